@@ -35,7 +35,7 @@ mod watch;
 #[cfg(feature = "web")]
 mod web;
 
-use std::io;
+use std::io::{self, Write as _};
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -58,6 +58,7 @@ use crate::consensus::Rule;
 use crate::linear::Form;
 use crate::playground::{HostKind, Recording};
 use crate::programs::NamedProgram;
+use crate::system::shell::with_python;
 use crate::types::VirtualTime;
 
 const EXAMPLES: &str = "\
@@ -66,7 +67,7 @@ Examples:
   raft-play --nodes 3 --seed 42              three servers, the same run every time
   raft-play --load figure-7                  a scene from the paper
   raft-play --load last                      continue where you left
-  raft-play --nodes 3 --program 'python3 raft.py'   your own Raft: docs/PROTOCOL.md
+  raft-play --nodes 3 --program \"python3 raft.py\"   your own Raft: docs/PROTOCOL.md
   raft-play run --for 5s                     the events of five simulated seconds
   raft-play run figure-7 --for 2s --format json
   raft-play run --nodes 5 --for 20s --commands homework.ron
@@ -101,7 +102,7 @@ Examples:
   raft-play fuzz --seed 17 --nodes 5            repeat one seed
   raft-play fuzz --break up-to-date-check       would the checks notice?
   raft-play fuzz --mutants                      and all other rules?
-  raft-play fuzz --program 'python3 raft.py'    test your own Raft, see docs/PROTOCOL.md
+  raft-play fuzz --program \"python3 raft.py\"    test your own Raft, see docs/PROTOCOL.md
 
 Exit codes: 0 no violation; 1 a violation, or too few events; 2 a wrong command line; 130 Ctrl-C.";
 
@@ -144,7 +145,7 @@ Exit codes: 0 linearizable; 1 not linearizable; 2 not a history; 3 not enough me
 
 /// A laboratory for the Raft consensus algorithm, in the terminal.
 #[derive(Clone, Debug, Parser)]
-#[command(version, about, after_help = EXAMPLES, args_conflicts_with_subcommands = true)]
+#[command(version, about, after_help = with_python(EXAMPLES), args_conflicts_with_subcommands = true)]
 pub struct Cli {
     /// A subcommand, instead of the screen.
     #[command(subcommand)]
@@ -161,7 +162,7 @@ pub enum Task {
     #[command(after_help = RUN_EXAMPLES)]
     Run(RunArgs),
     /// Run many clusters with random faults, and search for violations
-    #[command(after_help = FUZZ_EXAMPLES)]
+    #[command(after_help = with_python(FUZZ_EXAMPLES))]
     Fuzz(FuzzArgs),
     /// Check if a history is linearizable
     #[command(after_help = CHECK_EXAMPLES)]
@@ -173,7 +174,7 @@ pub enum Task {
     #[command(after_help = experiment::EXAMPLES)]
     Experiment(experiment::ExperimentArgs),
     /// Test your own Raft server, stage by stage
-    #[command(after_help = lab::EXAMPLES)]
+    #[command(after_help = with_python(lab::EXAMPLES))]
     Lab(LabArgs),
     /// Show the speaker notes of the lecture in another terminal
     #[cfg(feature = "tui")]
@@ -214,6 +215,22 @@ pub enum Task {
     /// Measure speed, and print a line of JSON for each benchmark
     #[command(after_help = bench::EXAMPLES)]
     Bench(bench::BenchArgs),
+    /// Needs a build with the feature `serve`
+    #[cfg(not(feature = "serve"))]
+    #[command(name = "serve", alias = "watch", hide = true, disable_help_flag = true)]
+    MissingServe(IgnoredArgs),
+    /// Needs a build with the feature `web`
+    #[cfg(not(feature = "web"))]
+    #[command(name = "web", hide = true, disable_help_flag = true)]
+    MissingWeb(IgnoredArgs),
+}
+
+/// The arguments of a subcommand that this build lacks.
+#[derive(Clone, Debug, Args)]
+#[non_exhaustive]
+pub struct IgnoredArgs {
+    #[arg(trailing_var_arg = true, allow_hyphen_values = true, hide = true)]
+    arguments: Vec<std::ffi::OsString>,
 }
 
 #[cfg(feature = "tui")]
@@ -625,7 +642,36 @@ pub enum Format {
 ///
 /// Says in one sentence what went wrong; [`CliError::code`] is the exit code.
 pub fn perform(cli: &Cli) -> Result<ExitCode, CliError> {
+    let result = perform_task(cli);
+    if let Some(folder) = crate::save::place::UNSYNCED.get() {
+        warn(&format!(
+            "{} can't be synced. Your files are saved, but a power failure could lose them",
+            folder.display()
+        ));
+    }
+    result
+}
+
+/// Prints a warning. It is lost if standard error is closed.
+fn warn(sentence: &str) {
+    let _ = writeln!(io::stderr(), "raft-play: warning: {sentence}");
+}
+
+/// Returns the error for a feature that this build lacks.
+#[cfg(not(all(feature = "serve", feature = "web")))]
+fn missing(feature: &str, first_step: &str) -> CliError {
+    CliError::Usage(format!(
+        "this build lacks the feature `{feature}`. Use the program from a release archive, or run this in the \
+         source folder:\n{first_step}    cargo install --locked --path . --features {feature}"
+    ))
+}
+
+fn perform_task(cli: &Cli) -> Result<ExitCode, CliError> {
     match &cli.task {
+        #[cfg(not(feature = "serve"))]
+        Some(Task::MissingServe(_)) => Err(missing("serve", "")),
+        #[cfg(not(feature = "web"))]
+        Some(Task::MissingWeb(_)) => Err(missing("web", "    web/build\n")),
         Some(Task::Run(args)) => run::run(args, &mut io::stdout().lock(), &mut io::stderr().lock()),
         Some(Task::Bench(args)) => bench::bench(args, &mut io::stdout().lock()),
         Some(Task::Fuzz(args)) => fuzz::fuzz(args, &mut io::stdout().lock()),

@@ -23,6 +23,11 @@ pub mod replay;
 pub mod save;
 #[cfg(feature = "serve")]
 pub mod service;
+#[cfg(feature = "cli")]
+mod system;
+#[cfg(all(test, feature = "cli"))]
+#[path = "../tests/common/tools.rs"]
+mod tools;
 #[cfg(feature = "screen")]
 pub mod ui;
 

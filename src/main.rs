@@ -3,15 +3,23 @@
 use std::io::Write as _;
 use std::process::ExitCode;
 
-use clap::Parser as _;
+use clap::{CommandFactory as _, FromArgMatches as _};
 use raft_play::cli::{Cli, perform};
 
 #[cfg(feature = "mimalloc")]
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
+/// The commit is read here and not in the library, which would be compiled again after each commit.
+const COMMIT: &str = git_version::git_version!(
+    args = ["--always", "--abbrev=8", "--exclude=*"],
+    fallback = "unknown commit"
+);
+
 fn main() -> ExitCode {
-    match perform(&Cli::parse()) {
+    let version: &str = format!("{} ({COMMIT})", env!("CARGO_PKG_VERSION")).leak();
+    let matches = Cli::command().version(version).get_matches();
+    match perform(&Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit())) {
         Ok(code) => code,
         Err(error) if error.is_broken_pipe() => ExitCode::SUCCESS,
         Err(error) => {

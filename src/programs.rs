@@ -13,13 +13,14 @@ mod process;
 
 use std::collections::BTreeMap;
 use std::io;
-use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
-
-use signal_hook::consts::{SIGINT, SIGTERM};
-use signal_hook::flag;
+use std::num::NonZeroUsize;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use crate::playground::{Program, ProgramSource};
+use crate::system::process::allow_open_files;
+use crate::system::shell::{SHELL, with_python};
+use crate::system::signals::{self, Signal};
 use crate::types::NodeId;
 pub(crate) use fields::Checked;
 pub(crate) use message::{read_log, read_message};
@@ -49,16 +50,18 @@ impl NamedProgram {
             Some((number, rest)) => (Some(NodeId::new(number)), rest),
             None => (None, text),
         };
-        let words = shell_words::split(command).map_err(|_| format!("`{command}` lacks a closing quote"))?;
+        let words = SHELL
+            .split(command)
+            .ok_or_else(|| format!("`{command}` lacks a closing quote"))?;
         if words.is_empty() {
-            return Err("name a program, for example \"python3 raft.py\"".to_owned());
+            return Err(with_python("name a program, for example \"python3 raft.py\""));
         }
         Ok(Self { server, words })
     }
 
     /// Returns the text that [`parse`](Self::parse) reads.
     fn text(&self) -> String {
-        let command = shell_words::join(&self.words);
+        let command = SHELL.join(&self.words);
         match self.server {
             Some(server) => format!("{}={command}", server.number()),
             None => command,
@@ -82,10 +85,25 @@ pub enum TimeTravel {
 ///
 /// If the signals can't be handled.
 pub fn interrupt_on_signals(interrupted: &Arc<AtomicBool>) -> io::Result<()> {
-    for signal in [SIGINT, SIGTERM] {
-        flag::register(signal, Arc::clone(interrupted))?;
-    }
-    Ok(())
+    let interrupted = Arc::clone(interrupted);
+    signals::listen(Signal::STOPPING, move |_| {
+        interrupted.store(true, Ordering::Relaxed)
+    })
+}
+
+/// Returns how many clusters of programs can run at once within the limit of open files, up to
+/// `wanted`.
+pub(crate) fn clusters_at_once(wanted: NonZeroUsize, nodes: u64) -> NonZeroUsize {
+    const OWN_FILES: u64 = 16;
+    // A process needs three files, and five more while it starts. The two pipes of the process that
+    // it replaces can still be open.
+    let per_cluster = 5 * nodes + 5;
+    let needed = per_cluster
+        .saturating_mul(wanted.get() as u64)
+        .saturating_add(OWN_FILES);
+    let possible = allow_open_files(needed).saturating_sub(OWN_FILES) / per_cluster;
+    let possible = NonZeroUsize::new(usize::try_from(possible).unwrap_or(usize::MAX));
+    possible.unwrap_or(NonZeroUsize::MIN).min(wanted)
 }
 
 /// All programs that the user named.
@@ -94,6 +112,8 @@ pub struct Programs {
     named: Vec<NamedProgram>,
     time_travel: TimeTravel,
     interrupted: Arc<AtomicBool>,
+    /// The first reason why a process could not start.
+    failed_start: Arc<OnceLock<String>>,
 }
 
 impl Programs {
@@ -103,7 +123,14 @@ impl Programs {
             named,
             time_travel,
             interrupted,
+            failed_start: Arc::default(),
         }
+    }
+
+    /// Returns the reason if a process could not start. The simulator reports that as a failed
+    /// server, but it says nothing about the program. So callers must check this before a verdict.
+    pub(crate) fn check_starts(&self) -> Result<(), String> {
+        self.failed_start.get().cloned().map_or(Ok(()), Err)
     }
 
     /// True if the user named no program.
@@ -121,7 +148,7 @@ impl ProgramSource for Programs {
     fn options(&self) -> String {
         let options = self.named.iter().map(|program| {
             let text = program.text();
-            format!(" --program {}", shell_words::quote(&text))
+            format!(" --program {}", SHELL.quote(&text))
         });
         options.collect()
     }
@@ -148,7 +175,7 @@ impl ProgramSource for Programs {
             return Err("a program needs at least one other server. Use --nodes 2 or more".to_owned());
         }
         let started = chosen.into_iter().map(|(id, program)| {
-            let launcher = Launcher::new(id, program.words.clone(), Arc::clone(&self.interrupted));
+            let launcher = Launcher::new(id, program.words.clone(), self);
             let program: Box<dyn Program> = match self.time_travel {
                 TimeTravel::Possible => Box::new(RewindableProgram::start(launcher)?),
                 TimeTravel::Impossible => Box::new(ForwardProgram::start(launcher)?),

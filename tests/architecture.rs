@@ -145,8 +145,13 @@ const CRATES: &[Crate] = &[
         never: &[],
         layers: &[
             Layer {
+                module: "system",
+                may_use: &[],
+                never: SCREENS,
+            },
+            Layer {
                 module: "programs",
-                may_use: &["types", "consensus", "playground"],
+                may_use: &["types", "consensus", "playground", "system"],
                 never: SCREENS,
             },
             Layer {

@@ -2,7 +2,6 @@
 //! that was recorded from an easier starting state.
 
 use std::path::Path;
-use std::time::Duration;
 
 use proptest::prelude::*;
 use raft_play::consensus::Rule;
@@ -331,15 +330,18 @@ fn what_would_take_for_ever_is_given_up() {
         "(at: 0.5, do: Heartbeat(every_ms: 1)), (at: 0.5, do: Link(settings: (latency: (0, 0), duplication_ppm: 1000000)))",
     );
     let flood = Script { until: None, ..flood };
-    let begun = std::time::Instant::now();
-    let patience = || begun.elapsed() < Duration::from_secs(2);
-    let grade = grade_while(&task, &flood, &mut |_| patience()).expect("the start was read");
+    let mut questions = 0;
+    let mut goes_on = |_| {
+        questions += 1;
+        questions < 20
+    };
+    let grade = grade_while(&task, &flood, &mut goes_on).expect("the start was read");
     assert!(
         grade.faults.iter().any(|fault| fault.contains("stopped at")),
         "{:?}",
         grade.faults
     );
-    assert!(begun.elapsed() < Duration::from_secs(30));
+    assert_eq!(questions, 20, "it stops at the first no");
 }
 
 /// A mistake can concern only some students.

@@ -5,6 +5,7 @@ use std::path::Path;
 use std::process::Command as Process;
 use std::time::Instant;
 
+use crate::common::tools::{PYTHON, lacks_python};
 use raft_play::playground::Command;
 use raft_play::save::script::Script;
 
@@ -143,7 +144,7 @@ fn changed(changes: &[(&str, &str)]) -> String {
 fn report(folder: &Path, program: &str, stage: &str) -> serde_json::Value {
     std::fs::write(folder.join("raft.py"), program).expect("the folder can be written");
     let mut lab = Process::new(env!("CARGO_BIN_EXE_raft-play"));
-    lab.args(["lab", stage, "--format", "json", "--", "python3", "raft.py"]);
+    lab.args(["lab", stage, "--format", "json", "--", PYTHON, "raft.py"]);
     let output = lab
         .current_dir(folder)
         .output()
@@ -166,6 +167,9 @@ fn is_setting(command: &Command) -> bool {
 
 #[test]
 fn the_lab_finds_typical_mistakes() {
+    if lacks_python() {
+        return;
+    }
     let mut times = Vec::new();
     for mistake in MISTAKES {
         let folder = tempfile::tempdir().expect("a temporary folder");
@@ -199,6 +203,9 @@ fn the_lab_finds_typical_mistakes() {
 #[test]
 #[ignore = "minutes; cargo test --test suite -- --ignored other_styles"]
 fn correct_programs_in_other_styles_pass_all_stages() {
+    if lacks_python() {
+        return;
+    }
     let slow = [
         // It sends entries only with heartbeats, and finds the last common entry step by step.
         (

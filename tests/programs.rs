@@ -7,6 +7,7 @@ use std::path::Path;
 use std::process::Command as Process;
 use std::sync::Arc;
 
+use crate::common::tools::{PYTHON, lacks_python};
 use lab::{Lab, act, id, isolate, propose, run};
 use raft_play::check::Property;
 use raft_play::playground::{
@@ -20,7 +21,7 @@ use random::Random;
 const NODES: u64 = 3;
 
 fn solution() -> String {
-    format!("python3 {}/tests/lab/raft.py", env!("CARGO_MANIFEST_DIR"))
+    format!("{PYTHON} '{}/tests/lab/raft.py'", env!("CARGO_MANIFEST_DIR"))
 }
 
 /// Starts three servers. `named` are values of `--program`.
@@ -43,7 +44,7 @@ fn cluster(seed: u64, named: &[String]) -> Lab {
 fn written(folder: &Path, text: &str) -> String {
     let path = folder.join("program.py");
     std::fs::write(&path, text).expect("a file in a temporary folder");
-    format!("python3 {}", path.display())
+    format!("{PYTHON} '{}'", path.display())
 }
 
 /// Runs a cluster with random faults, and then without. Returns all servers that led.
@@ -101,6 +102,9 @@ fn survive(seed: u64, named: &[String]) -> BTreeSet<NodeId> {
 
 #[test]
 fn copies_of_a_program_survive_faults() {
+    if lacks_python() {
+        return;
+    }
     for seed in 1..=6 {
         survive(seed, &[solution()]);
     }
@@ -108,6 +112,9 @@ fn copies_of_a_program_survive_faults() {
 
 #[test]
 fn a_program_works_together_with_our_servers() {
+    if lacks_python() {
+        return;
+    }
     let program = id(2);
     let mut leaders = BTreeSet::new();
     for seed in 1..=6 {
@@ -121,6 +128,9 @@ fn a_program_works_together_with_our_servers() {
 /// term, which must be on disk before.
 #[test]
 fn pre_votes_wait_for_the_disk_of_a_program() {
+    if lacks_python() {
+        return;
+    }
     for seed in 1..=6 {
         let mut world = cluster(seed, &[format!("2={}", solution())]);
         let latency = Span::of_millis(5, 150);
@@ -134,6 +144,9 @@ fn pre_votes_wait_for_the_disk_of_a_program() {
 
 #[test]
 fn time_travel_repeats_the_run_and_allows_another_one() {
+    if lacks_python() {
+        return;
+    }
     let mut world = cluster(1, &[solution()]);
     run(&mut world, 1_000);
     act(&mut world, propose(None, "x=1"));
@@ -170,12 +183,15 @@ fn changed(folder: &Path, name: &str, right: &str, other: &str) -> String {
     assert_eq!(text.matches(right).count(), 1, "{right}");
     let path = folder.join(name);
     std::fs::write(&path, text.replace(right, other)).expect("a file in a temporary folder");
-    format!("python3 {}", path.display())
+    format!("{PYTHON} '{}'", path.display())
 }
 
 /// If a leader answers each response with a request, duplicates multiply. That must not go on for ever.
 #[test]
 fn messages_that_multiply_stop_time() {
+    if lacks_python() {
+        return;
+    }
     let folder = tempfile::tempdir().expect("a temporary folder");
     let advance = "self.advance_match_index(follower, previous + len(request[\"entries\"]))\n";
     let more = format!("{advance}            self.send_entries(follower)\n");
@@ -210,6 +226,9 @@ fn long_run(program: &str) -> Lab {
 /// A program that can dump its variables, one that can't, and one that never goes back in time.
 #[test]
 fn dumps_change_nothing_but_the_speed() {
+    if lacks_python() {
+        return;
+    }
     let folder = tempfile::tempdir().expect("a temporary folder");
     let used = folder.path().join("used");
     let noted = format!(
@@ -256,6 +275,9 @@ fn dumps_change_nothing_but_the_speed() {
 
 #[test]
 fn a_wrong_restore_is_named() {
+    if lacks_python() {
+        return;
+    }
     let folder = tempfile::tempdir().expect("a temporary folder");
     let incomplete = format!("{RESTORE}; server.votedFor = None");
     let table = [
@@ -323,6 +345,9 @@ for line in sys.stdin:
 
 #[test]
 fn a_mistake_stops_time_with_one_sentence() {
+    if lacks_python() {
+        return;
+    }
     let table = [
         (
             "raise KeyError('entries')",
@@ -356,6 +381,9 @@ fn a_mistake_stops_time_with_one_sentence() {
 
 #[test]
 fn the_checks_find_mistakes_in_the_algorithm() {
+    if lacks_python() {
+        return;
+    }
     let text = std::fs::read_to_string(format!("{}/tests/lab/raft.py", env!("CARGO_MANIFEST_DIR")));
     let text = text.expect("the solution");
     let table = [
@@ -395,6 +423,9 @@ fn the_checks_find_mistakes_in_the_algorithm() {
 /// The program prints its process ID.
 #[test]
 fn a_program_ends_with_its_cluster() {
+    if lacks_python() {
+        return;
+    }
     let processes = Path::new("/proc");
     if !processes.join("self").exists() {
         return;
@@ -429,10 +460,13 @@ fn raft_play(folder: &Path, arguments: &[&str]) -> (Option<i32>, String, String)
 
 #[test]
 fn the_solution_passes_all_stages_of_the_lab() {
+    if lacks_python() {
+        return;
+    }
     let folder = tempfile::tempdir().expect("a temporary folder");
     let solution = format!("{}/tests/lab/raft.py", env!("CARGO_MANIFEST_DIR"));
     for (stage, situations) in [("1", 4), ("2", 4), ("3", 5), ("4", 2), ("5", 3), ("6", 1)] {
-        let (code, out, error) = raft_play(folder.path(), &["lab", stage, "--", "python3", &solution]);
+        let (code, out, error) = raft_play(folder.path(), &["lab", stage, "--", PYTHON, &solution]);
         assert_eq!((code, &*error), (Some(0), ""), "{out}");
         assert_eq!(out.matches("pass  ").count(), situations, "{out}");
     }
@@ -442,12 +476,15 @@ fn the_solution_passes_all_stages_of_the_lab() {
 #[cfg(unix)]
 #[test]
 fn ctrl_c_ends_the_lab_and_its_programs() {
+    if lacks_python() {
+        return;
+    }
     let folder = tempfile::tempdir().expect("a temporary folder");
     let text =
         "import os\nopen('new', 'w').write(str(os.getpid()))\nos.rename('new', 'id')\nwhile True: pass\n";
     std::fs::write(folder.path().join("hangs.py"), text).expect("the folder can be written");
     let mut lab = Process::new(env!("CARGO_BIN_EXE_raft-play"));
-    lab.args(["lab", "1", "--", "python3", "hangs.py"])
+    lab.args(["lab", "1", "--", PYTHON, "hangs.py"])
         .current_dir(folder.path())
         .stdout(std::process::Stdio::null());
     let mut lab = lab.spawn().expect("the program can be started");
@@ -474,6 +511,9 @@ fn ctrl_c_ends_the_lab_and_its_programs() {
 
 #[test]
 fn each_stage_of_the_lab_finds_its_mistakes() {
+    if lacks_python() {
+        return;
+    }
     let text = std::fs::read_to_string(format!("{}/tests/lab/raft.py", env!("CARGO_MANIFEST_DIR")));
     let text = text.expect("the solution");
     let folder = tempfile::tempdir().expect("a temporary folder");
@@ -489,7 +529,7 @@ fn each_stage_of_the_lab_finds_its_mistakes() {
         let wrong = text.replace(right, "pass");
         std::fs::write(folder.path().join("wrong.py"), wrong).expect("the folder can be written");
         let graded = [
-            "lab", stage, "--seed", "700", "--format", "json", "--", "python3", "wrong.py",
+            "lab", stage, "--seed", "700", "--format", "json", "--", PYTHON, "wrong.py",
         ];
         let (code, out, _) = raft_play(folder.path(), &graded);
         assert_eq!(code, Some(1), "{out}");
@@ -504,7 +544,7 @@ fn each_stage_of_the_lab_finds_its_mistakes() {
         "--seed",
         "18446744073709551606",
         "--",
-        "python3",
+        PYTHON,
         "wrong.py",
     ];
     assert_eq!(raft_play(folder.path(), &graded).0, Some(2));
@@ -512,9 +552,12 @@ fn each_stage_of_the_lab_finds_its_mistakes() {
 
 #[test]
 fn the_lab_shows_what_the_starter_lacks() {
+    if lacks_python() {
+        return;
+    }
     let folder = tempfile::tempdir().expect("a temporary folder");
     let starter = format!("{}/assets/lab/raft.py", env!("CARGO_MANIFEST_DIR"));
-    let (code, out, error) = raft_play(folder.path(), &["lab", "1", "--", "python3", &starter]);
+    let (code, out, error) = raft_play(folder.path(), &["lab", "1", "--", PYTHON, &starter]);
     assert_eq!((code, &*error), (Some(1), ""), "{out}");
     assert!(out.contains("FAIL  S3 votes for the only candidate"), "{out}");
     assert!(
@@ -522,7 +565,7 @@ fn the_lab_shows_what_the_starter_lacks() {
         "{out}"
     );
     assert!(
-        out.contains("--commands lab-failures/stage-1.ron --program '3=python3"),
+        out.contains("--commands lab-failures/stage-1.ron --program "),
         "{out}"
     );
     assert!(folder.path().join("lab-failures/stage-1.ron").exists());
@@ -530,6 +573,9 @@ fn the_lab_shows_what_the_starter_lacks() {
 
 #[test]
 fn the_fuzzer_tests_programs() {
+    if lacks_python() {
+        return;
+    }
     let folder = tempfile::tempdir().expect("a temporary folder");
     let fuzz = ["fuzz", "--for", "6s", "--shrink", "2s", "--threads", "1"];
     let program = solution();
@@ -552,6 +598,9 @@ fn the_fuzzer_tests_programs() {
 
 #[test]
 fn the_smallest_program_of_the_documentation_runs() {
+    if lacks_python() {
+        return;
+    }
     let page = include_str!("../docs/PROTOCOL.md");
     let text = page
         .split("```python\n")

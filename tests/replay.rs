@@ -4,6 +4,7 @@ use std::path::Path;
 use std::process::Command as Process;
 use std::sync::Arc;
 
+use crate::common::tools::{PYTHON, lacks_python};
 use raft_play::playground::{Command, HostKind, ProgramSource, ReportedState, Settings, World, WorldOptions};
 use raft_play::programs::{NamedProgram, Programs, TimeTravel};
 use raft_play::replay::{Mapping, parse};
@@ -112,9 +113,11 @@ fn a_snapshot_in_an_etcd_trace_has_the_entries_that_it_covers() {
 
 /// Three copies of a program log their events and answers, with snapshots, crashes and a server that
 /// needs a snapshot. The replay of the log ends like the run.
-#[cfg(unix)]
 #[test]
 fn a_log_of_a_program_with_snapshots_leads_to_the_same_state() {
+    if lacks_python() {
+        return;
+    }
     let folder = tempfile::tempdir().expect("a temporary folder");
     let log = folder.path().join("trace.ndjson").display().to_string();
     let solution = format!("{}/tests/lab/raft.py", env!("CARGO_MANIFEST_DIR"));
@@ -126,7 +129,7 @@ fn a_log_of_a_program_with_snapshots_leads_to_the_same_state() {
     let program = folder.path().join("raft.py");
     std::fs::write(&program, text.replace(answer, &logged)).expect("the folder can be written");
 
-    let named = NamedProgram::parse(&format!("python3 {}", program.display())).expect("a program");
+    let named = NamedProgram::parse(&format!("{PYTHON} '{}'", program.display())).expect("a program");
     let programs = Programs::new(vec![named], TimeTravel::Impossible, Arc::default());
     let options = WorldOptions {
         nodes: 3,

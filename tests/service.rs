@@ -28,6 +28,10 @@ impl Program {
 
     fn start_with(environment: &[(&str, &str)], arguments: &[&str]) -> Self {
         let mut process = Command::new(env!("CARGO_BIN_EXE_raft-play"))
+            // Nothing listens there, so all tests fail if servers use the proxy.
+            .envs(["http_proxy", "https_proxy", "ALL_PROXY"].map(|name| (name, "http://127.0.0.1:0")))
+            .env_remove("no_proxy")
+            .env_remove("NO_PROXY")
             .envs(environment.iter().copied())
             .args(arguments)
             .args(["--log", "error"])
@@ -78,6 +82,7 @@ type Answer = (u16, Option<String>, String);
 
 fn agent() -> ureq::Agent {
     ureq::Agent::config_builder()
+        .proxy(None)
         .timeout_global(Some(Duration::from_secs(10)))
         .http_status_as_error(false)
         .allow_non_standard_methods(true)

@@ -4,6 +4,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command as Process;
 
+use crate::common::tools::{skip, works};
+
 /// Maximum number of lines of a file.
 const LINES_MAX: usize = 80;
 
@@ -35,7 +37,7 @@ const STARTERS: &[Starter] = &[
         language: "cpp",
         build: Some(&["g++", "-std=c++17", "raft.cpp", "-o", "raft"]),
         run: "./raft",
-        missing: "nlohmann/json.hpp: No such file",
+        missing: "nlohmann/json.hpp",
     },
     Starter {
         language: "go",
@@ -75,22 +77,22 @@ fn write(starter: &Starter, folder: &Path) {
     let output = lab.output().expect("the program can be started");
     let text = String::from_utf8_lossy(&output.stdout);
     assert!(output.status.success(), "{text}");
-    assert!(text.contains(&format!("lab 1 -- {}", starter.run)), "{text}");
+    // The name of Python depends on the computer.
+    assert!(
+        text.trim_end()
+            .ends_with(starter.run.trim_start_matches("python3")),
+        "{text}"
+    );
     // It never replaces a file.
     let again = lab.output().expect("the program can be started");
     assert_eq!(again.status.code(), Some(2));
-}
-
-fn is_installed(tool: &str) -> bool {
-    let paths = std::env::var_os("PATH").unwrap_or_default();
-    std::env::split_paths(&paths).any(|path| path.join(tool).is_file())
 }
 
 /// Builds a starter. Returns why it can't be tested.
 fn build(starter: &Starter, folder: &Path) -> Result<(), String> {
     let tool = starter.build.map_or(starter.run, |build| build[0]);
     let tool = tool.split(' ').next().unwrap_or(tool);
-    if !is_installed(tool) {
+    if !works(tool) {
         return Err(format!("`{tool}` is not installed"));
     }
     let Some([tool, arguments @ ..]) = starter.build else {
@@ -118,7 +120,7 @@ fn the_starters_run_in_the_lab() {
         let folder = tempfile::tempdir().expect("a temporary folder");
         write(starter, folder.path());
         if let Err(reason) = build(starter, folder.path()) {
-            println!("skipped {}: {reason}", starter.language);
+            skip(&format!("for {}, {reason}", starter.language));
             continue;
         }
         let mut lab = Process::new(env!("CARGO_BIN_EXE_raft-play"));

@@ -14,6 +14,8 @@ mod common {
     #[expect(dead_code, reason = "the tests of the servers use the rest")]
     #[path = "../../crates/server/tests/common/storage.rs"]
     pub mod storage;
+    #[cfg(feature = "cli")]
+    pub mod tools;
 }
 
 mod architecture;
@@ -34,11 +36,11 @@ mod lecture;
 mod load;
 mod manual;
 mod membership;
-#[cfg(all(unix, feature = "cli"))]
+#[cfg(feature = "cli")]
 mod mistakes;
 #[cfg(feature = "tui")]
 mod picture;
-#[cfg(all(unix, feature = "cli"))]
+#[cfg(feature = "cli")]
 mod programs;
 #[cfg(feature = "tui")]
 mod readme;
@@ -61,8 +63,10 @@ mod sessions;
 mod snapshots;
 #[cfg(all(unix, feature = "cli"))]
 mod starters;
+#[cfg(feature = "cli")]
+mod systems;
 #[cfg(all(unix, feature = "tui"))]
 mod terminal;
-#[cfg(all(unix, feature = "cli"))]
+#[cfg(feature = "cli")]
 mod tutor;
 mod world;

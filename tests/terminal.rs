@@ -2,6 +2,7 @@
 //! emulator shows what a user would see.
 
 pub mod person;
+mod restricted;
 mod tour;
 
 use std::process::{Command, Stdio};

@@ -5,6 +5,7 @@ use crate::common::{lab, random};
 use std::path::Path;
 use std::sync::Arc;
 
+use crate::common::tools::{PYTHON, lacks_python};
 use lab::{Lab, act, id, isolate, propose, run};
 use raft_play::playground::{
     Command, HostKind, LinkSettings, ProgramSource, Settings, Span, StepRule, World, WorldOptions,
@@ -24,7 +25,7 @@ fn text_of(program: &str) -> String {
 fn cluster(seed: u64, program: &Path, server: Option<NodeId>) -> Lab {
     let named = NamedProgram {
         server,
-        words: vec!["python3".to_owned(), program.display().to_string()],
+        words: vec![PYTHON.to_owned(), program.display().to_string()],
     };
     let programs = Programs::new(vec![named], TimeTravel::Impossible, Arc::default());
     let options = WorldOptions {
@@ -191,6 +192,9 @@ const MISTAKES: &[Mistake] = &[
 #[test]
 fn each_mistake_has_its_own_sentence() {
     const SEEDS: u64 = 60;
+    if lacks_python() {
+        return;
+    }
     let folder = tempfile::tempdir().expect("a temporary folder");
     let path = folder.path().join("wrong.py");
     let mut missed = Vec::new();
@@ -216,6 +220,9 @@ fn each_mistake_has_its_own_sentence() {
 /// Correct programs use the freedoms of the paper in different ways. None of them is ever wrong.
 #[test]
 fn freedom_is_never_called_wrong() {
+    if lacks_python() {
+        return;
+    }
     // `raft-play fuzz --program` runs more seeds.
     const SEEDS: u64 = 12;
     for program in ["raft.py", "styles/plain.py", "styles/eager.py"] {
@@ -232,6 +239,9 @@ fn freedom_is_never_called_wrong() {
 /// follower may learn of a new term from a snapshot, in chunks from a server of ours.
 #[test]
 fn snapshots_are_never_called_wrong() {
+    if lacks_python() {
+        return;
+    }
     let folder = tempfile::tempdir().expect("a temporary folder");
     let path = folder.path().join("eager.py");
     let sent = "**self.snapshot}\n";

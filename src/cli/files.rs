@@ -13,6 +13,7 @@ use crate::lecture::{Lecture, SpeakerNotes};
 use crate::save::script::Script;
 use crate::save::text::{STDIN, read_text};
 use crate::save::{self, DocumentError, Listed, Origin, Save, SaveError, Shelf};
+use crate::system::shell::SHELL;
 use crate::types::VirtualTime;
 use crate::ui::desk::Store;
 use crate::ui::library::{Overwrite, Refusal};
@@ -31,11 +32,11 @@ impl Store for Shelf {
     }
 
     fn load(&self, name: &str) -> Result<Save, String> {
-        self.load(&with_home(name)).map_err(|error| error.to_string())
+        self.load(&typed_path(name)).map_err(|error| error.to_string())
     }
 
     fn load_large(&self, name: &str, watcher: &Watcher) -> Result<Save, String> {
-        let (saves, name) = (self.clone(), with_home(name));
+        let (saves, name) = (self.clone(), typed_path(name));
         let (sender, loaded) = crossbeam_channel::bounded(1);
         let load = move || {
             // The channel is closed if the user has stopped the loading.
@@ -60,7 +61,7 @@ impl Store for Shelf {
     }
 
     fn task(&self, name: &str) -> Option<TaskText> {
-        let path = self.file_of(&with_home(name))?;
+        let path = self.file_of(&typed_path(name))?;
         let text = read_text(&path, PREVIEWED_MAX).ok()?;
         homework::is_task(&text).then(|| TaskText::of(text, &path.display().to_string()))
     }
@@ -71,7 +72,8 @@ impl Store for Shelf {
 
     /// Reading a pipe would block until its writer closes it.
     fn check_ready(&self, name: &str) -> Result<(), String> {
-        let path = Path::new(name);
+        let name = typed_path(name);
+        let path = Path::new(&name);
         let is_slow = name == STDIN || path.exists() && !path.is_file() && !path.is_dir();
         if is_slow {
             return Err(format!(
@@ -82,19 +84,19 @@ impl Store for Shelf {
     }
 
     fn is_large(&self, name: &str) -> bool {
-        let file = self.file_of(&with_home(name));
+        let file = self.file_of(&typed_path(name));
         let file = file.and_then(|path| std::fs::metadata(path).ok());
         file.is_some_and(|file| file.len() > PREVIEWED_MAX)
     }
 
     fn remember(&self, name: &str) {
-        if let Some(path) = self.file_of(&with_home(name)) {
+        if let Some(path) = self.file_of(&typed_path(name)) {
             self.remember(&path);
         }
     }
 
     fn save(&mut self, name: &str, save: &Save, overwrite: Overwrite) -> Result<PathBuf, Refusal> {
-        let path = self.target(&with_home(name)).map_err(refusal)?;
+        let path = self.target(&typed_path(name)).map_err(refusal)?;
         let path = Self::write(self, &path, save, mode(overwrite)).map_err(refusal)?;
         Self::remember(self, &path);
         Ok(path)
@@ -117,7 +119,7 @@ impl Store for Shelf {
     }
 
     fn path(&self, name: &str, extension: &str) -> PathBuf {
-        let path = PathBuf::from(with_home(name));
+        let path = PathBuf::from(typed_path(name));
         if path.extension().is_some() {
             path
         } else {
@@ -131,7 +133,7 @@ impl Store for Shelf {
 
     fn lecture(&self, name: &str) -> Option<Result<Lecture, DocumentError>> {
         self.check_ready(name).ok()?;
-        Lecture::in_file(&with_home(name))
+        Lecture::in_file(&typed_path(name))
     }
 
     fn inform_speaker(&mut self, notes: &SpeakerNotes) -> Result<(), String> {
@@ -150,14 +152,16 @@ fn mode(overwrite: Overwrite) -> save::Overwrite {
     }
 }
 
-/// Replaces a leading `~` with the user's home directory, as shells do.
-fn with_home(name: &str) -> String {
+/// Reads a path as shells do: removes the quoting of a dropped file, and replaces a leading `~` with
+/// the user's home directory.
+fn typed_path(name: &str) -> String {
+    let name = SHELL.dropped_path(name);
     let rest = name
         .strip_prefix('~')
-        .filter(|rest| rest.is_empty() || rest.starts_with('/'));
+        .filter(|rest| rest.is_empty() || rest.starts_with(std::path::is_separator));
     match (rest, etcetera::home_dir()) {
         (Some(rest), Ok(home)) => format!("{}{rest}", home.display()),
-        (Some(_), Err(_)) | (None, _) => name.to_owned(),
+        (Some(_), Err(_)) | (None, _) => name,
     }
 }
 
@@ -222,11 +226,11 @@ mod tests {
     #[test]
     fn a_tilde_at_the_beginning_of_a_path_is_the_home_directory() {
         let home = etcetera::home_dir().unwrap();
-        assert_eq!(Path::new(&with_home("~/a/b.ron")), home.join("a/b.ron"));
-        assert_eq!(Path::new(&with_home("~")), home);
+        assert_eq!(Path::new(&typed_path("~/a/b.ron")), home.join("a/b.ron"));
+        assert_eq!(Path::new(&typed_path("~")), home);
         assert_eq!(Shelf::here().path("~/picture", "svg"), home.join("picture.svg"));
         for other in ["~anna/b.ron", "a/~/b.ron", "b~", ""] {
-            assert_eq!(with_home(other), other);
+            assert_eq!(typed_path(other), other);
         }
     }
 }

@@ -6,14 +6,11 @@ mod mutants;
 use std::io::{self, IsTerminal, Write};
 use std::num::NonZeroUsize;
 use std::ops::ControlFlow;
-use std::process::{self, ExitCode};
+use std::process::ExitCode;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
-
-use signal_hook::consts::{SIGINT, SIGTERM};
-use signal_hook::iterator::Signals;
 
 use super::FuzzArgs;
 use super::error::CliError;
@@ -22,7 +19,8 @@ use crate::consensus::RuleSet;
 use crate::fuzz::{Campaign, Counter, Coverage, Options, Run};
 use crate::machine::KeyValue;
 use crate::playground::ProgramSource;
-use crate::programs::{Programs, TimeTravel};
+use crate::programs::{Programs, TimeTravel, clusters_at_once};
+use crate::system::signals::{self, Signal};
 
 /// Default duration, if neither the seeds nor the time are limited.
 const USUAL_TIME: Duration = Duration::from_secs(60);
@@ -40,7 +38,8 @@ const INTERRUPTED: u8 = 130;
 /// user's programs, and exits at once.
 pub(super) fn fuzz(args: &FuzzArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
     let (interrupted, abandoned) = (Arc::default(), Arc::default());
-    let campaign = campaign_of(args, programs_of(args, &abandoned)?);
+    let programs = programs_of(args, &abandoned)?;
+    let campaign = campaign_of(args, programs.clone().into_source());
     if args.mutants {
         return mutants::table(&campaign, out);
     }
@@ -50,8 +49,8 @@ pub(super) fn fuzz(args: &FuzzArgs, out: &mut impl Write) -> Result<ExitCode, Cl
     let mut tally = Tally::new();
     let mut progress = Progress::new(&campaign, time);
     campaign.run::<KeyValue>(|run| {
-        if abandoned.load(Ordering::Relaxed) {
-            // Its programs were ended, which is no mistake of theirs.
+        if abandoned.load(Ordering::Relaxed) || programs.check_starts().is_err() {
+            // Its programs were ended or could not start, which is no mistake of theirs.
             return ControlFlow::Break(());
         }
         tally.take(run);
@@ -67,6 +66,7 @@ pub(super) fn fuzz(args: &FuzzArgs, out: &mut impl Write) -> Result<ExitCode, Cl
         }
     });
     progress.clear();
+    programs.check_starts().map_err(CliError::Usage)?;
     if abandoned.load(Ordering::Relaxed) {
         return Ok(ExitCode::from(INTERRUPTED));
     }
@@ -110,44 +110,51 @@ fn watch_signals(
     has_programs: bool,
 ) -> io::Result<()> {
     let (interrupted, abandoned) = (Arc::clone(interrupted), Arc::clone(abandoned));
-    let mut signals = Signals::new([SIGINT, SIGTERM])?;
-    let watch = move || {
-        for signal in signals.forever() {
-            if !interrupted.swap(true, Ordering::Relaxed) && signal == SIGINT {
-                if has_programs {
-                    let more = "The current runs are completed first. Ctrl-C again ends them at once.";
-                    // The message is lost if standard error is closed.
-                    let _ = writeln!(io::stderr(), "\n{more}");
-                }
-                continue;
+    signals::listen(Signal::STOPPING, move |signal| {
+        let is_first = !interrupted.swap(true, Ordering::Relaxed) && signal == Signal::Interrupt;
+        match (is_first, has_programs) {
+            (true, true) => {
+                let more = "The current runs are completed first. Ctrl-C again ends them at once.";
+                // The message is lost if standard error is closed.
+                let _ = writeln!(io::stderr(), "\n{more}");
             }
-            if !has_programs {
-                process::exit(i32::from(INTERRUPTED));
-            }
-            abandoned.store(true, Ordering::Relaxed);
+            (true, false) => {}
+            (false, true) => abandoned.store(true, Ordering::Relaxed),
+            (false, false) => Signal::Interrupt.exit(),
         }
-    };
-    thread::Builder::new().name("signals".to_owned()).spawn(watch)?;
-    Ok(())
+    })
 }
 
 /// Returns the user's programs. They must be able to start. The first Ctrl-C does not interrupt
 /// them, because the runs in progress are still completed.
-fn programs_of(
-    args: &FuzzArgs,
-    abandoned: &Arc<AtomicBool>,
-) -> Result<Option<Arc<dyn ProgramSource>>, CliError> {
+fn programs_of(args: &FuzzArgs, abandoned: &Arc<AtomicBool>) -> Result<Programs, CliError> {
     let programs = Programs::new(
         args.programs.clone(),
         TimeTravel::Impossible,
         Arc::clone(abandoned),
     );
-    let programs = programs.into_source();
-    if let Some(programs) = &programs {
-        let started = programs.start(args.nodes.unwrap_or(NODES));
-        drop(started.map_err(CliError::Usage)?);
-    }
+    drop(
+        programs
+            .start(args.nodes.unwrap_or(NODES))
+            .map_err(CliError::Usage)?,
+    );
     Ok(programs)
+}
+
+/// Returns the number of threads. Warns if the system allows fewer programs than that needs.
+fn threads_of(args: &FuzzArgs) -> NonZeroUsize {
+    let wanted = args.threads.or_else(|| thread::available_parallelism().ok());
+    let wanted = wanted.unwrap_or(NonZeroUsize::MIN);
+    if args.programs.is_empty() {
+        return wanted;
+    }
+    let possible = clusters_at_once(wanted, args.nodes.unwrap_or(NODES));
+    if possible < wanted {
+        super::warn(&format!(
+            "the limit of open files (ulimit -n) allows only {possible} of {wanted} threads"
+        ));
+    }
+    possible
 }
 
 fn campaign_of(args: &FuzzArgs, programs: Option<Arc<dyn ProgramSource>>) -> Campaign {
@@ -163,7 +170,6 @@ fn campaign_of(args: &FuzzArgs, programs: Option<Arc<dyn ProgramSource>>) -> Cam
         .rules
         .iter()
         .fold(RuleSet::sound(), |rules, &rule| rules.without(rule));
-    let threads = args.threads.or_else(|| thread::available_parallelism().ok());
     Campaign {
         first: seeds.first,
         end: seeds.end,
@@ -173,7 +179,7 @@ fn campaign_of(args: &FuzzArgs, programs: Option<Arc<dyn ProgramSource>>) -> Cam
             length: args.duration,
             programs,
         },
-        threads: threads.unwrap_or(NonZeroUsize::MIN),
+        threads: threads_of(args),
         // The twins of a run continue from saves, and these can't contain programs.
         watch_every: if args.programs.is_empty() {
             args.twice_every

@@ -9,6 +9,8 @@ use crate::recording::CONNECTION_REFUSED;
 /// error of the request, because its body says what is wrong.
 pub(super) fn agent(patience: Duration) -> ureq::Agent {
     ureq::Agent::config_builder()
+        // Servers reach each other directly. A proxy from the environment is for the internet.
+        .proxy(None)
         .timeout_global(Some(patience))
         .http_status_as_error(false)
         .build()

@@ -27,6 +27,7 @@ use crate::playground::{
 use crate::programs::{NamedProgram, Programs, TimeTravel, interrupt_on_signals};
 use crate::save::script::{SCRIPT_BYTES_MAX, Script};
 use crate::save::{self, Overwrite, SaveError};
+use crate::system::shell::{SHELL, with_python};
 use crate::types::{NodeId, VirtualTime};
 
 pub(super) const EXAMPLES: &str = "\
@@ -38,7 +39,7 @@ Examples:
 
 docs/PROTOCOL.md describes how a program runs as a server.
 
-Exit codes: 0 the program passes; 1 it does not; 2 a wrong command line.";
+Exit codes: 0 the program passes; 1 it does not; 2 a wrong command line, or it can't be started.";
 
 /// Each situation is repeated with this number of seeds. They change the timing.
 const SEEDS: u64 = 10;
@@ -89,7 +90,7 @@ pub(super) fn lab(args: &LabArgs, out: &mut impl Write) -> Result<ExitCode, CliE
     let stage = stage.ok_or_else(|| CliError::Usage(format!("the stages are 1 to {}", STAGES.len())))?;
     if args.program.is_empty() {
         let sentence = format!("name your program: raft-play lab {number} -- python3 raft.py");
-        return Err(CliError::Usage(sentence));
+        return Err(CliError::Usage(with_python(&sentence)));
     }
     if args.format == Format::Text {
         return test(args, number, stage, out).map(|failure| exit_code(failure.as_ref()));
@@ -175,11 +176,11 @@ fn test(
         }
         writeln!(out, "pass  {expected}")?;
     }
-    let program = shell_words::join(&args.program);
+    let program = SHELL.join(&args.program);
     if number < STAGES.len() {
         writeln!(out, "\nThe next stage: raft-play lab {} -- {program}", number + 1)?;
     } else {
-        let program = shell_words::quote(&program);
+        let program = SHELL.quote(&program);
         writeln!(
             out,
             "\nNow test everything, with random faults: raft-play fuzz --nodes 5 --program {program}"
@@ -198,6 +199,7 @@ fn failed(
     programs: &Programs,
     out: &mut impl Write,
 ) -> Result<Failure, CliError> {
+    programs.check_starts().map_err(CliError::Usage)?;
     let rule = mistake.rule.clone().unwrap_or_else(|| rule.to_owned());
     writeln!(out, "FAIL  {expected}\n      {}", mistake.sentence)?;
     let needed = |step: &WrongStep| is_needed(stage, step.rule);
@@ -231,7 +233,8 @@ fn list(out: &mut impl Write) -> io::Result<()> {
     }
     writeln!(
         out,
-        "\nTo begin: raft-play lab --starter python\nTo test your program: raft-play lab 1 -- python3 raft.py"
+        "\nTo begin: raft-play lab --starter python\nTo test your program: raft-play lab 1 -- {}",
+        with_python("python3 raft.py")
     )
 }
 
@@ -382,9 +385,10 @@ fn written(args: &LabArgs, stage: usize, mistake: &Mistake) -> Result<PathBuf, C
     Ok(path)
 }
 
-#[cfg(all(test, unix))]
+#[cfg(test)]
 mod tests {
     use super::*;
+    use crate::tools::{PYTHON, lacks_python};
 
     /// A correct program, and a change that is still correct.
     type Style = (&'static str, &'static str, &'static str);
@@ -417,6 +421,9 @@ mod tests {
     #[test]
     fn every_correct_style_passes_all_situations() {
         const SEED: u64 = 1;
+        if lacks_python() {
+            return;
+        }
         let folder = tempfile::tempdir().expect("a temporary folder");
         let stages = &STAGES[..STAGES.len() - 1];
         for (place, &(name, old, new)) in STYLES.iter().enumerate() {
@@ -428,7 +435,7 @@ mod tests {
             for situation in stages.iter().flat_map(|stage| stage.situations) {
                 let named = NamedProgram {
                     server: situation.server.map(NodeId::new),
-                    words: vec!["python3".to_owned(), program.display().to_string()],
+                    words: vec![PYTHON.to_owned(), program.display().to_string()],
                 };
                 let programs = Programs::new(vec![named], TimeTravel::Impossible, Arc::default());
                 let mistake = situation.mistake(&programs, SEED, &mut Vec::new());

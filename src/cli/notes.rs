@@ -15,8 +15,6 @@ use crossterm::event::{self, Event, KeyCode, KeyEventKind, KeyModifiers};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use serde::{Deserialize, Serialize};
-use signal_hook::consts::{SIGHUP, SIGTERM};
-use signal_hook::flag;
 
 use super::NotesArgs;
 use super::error::CliError;
@@ -24,6 +22,8 @@ use super::screen::theme;
 use crate::lecture::SpeakerNotes;
 use crate::save;
 use crate::save::text::read_text;
+use crate::system::process::memory_of;
+use crate::system::signals::{self, Signal};
 use crate::ui::draw::text::{Pen, width, wrap};
 use crate::ui::event_loop::ScreenError;
 use crate::ui::terminal::{self, Mouse, Screen};
@@ -79,9 +79,6 @@ fn now_ms() -> u64 {
 pub(super) fn publish(notes: &SpeakerNotes) -> Result<(), String> {
     let failed = |reason: String| format!("`raft-play notes` can't follow this lecture: {reason}");
     let path = path().ok_or_else(|| failed("set XDG_STATE_HOME or HOME".to_owned()))?;
-    if let Some(folder) = path.parent() {
-        fs::create_dir_all(folder).map_err(|error| failed(format!("{}: {error}", folder.display())))?;
-    }
     let shared = Shared {
         version: VERSION,
         process: std::process::id(),
@@ -89,8 +86,7 @@ pub(super) fn publish(notes: &SpeakerNotes) -> Result<(), String> {
         notes: notes.clone(),
     };
     let text = serde_json::to_string(&shared).map_err(|error| failed(error.to_string()))?;
-    let written = save::write_text(&path, &text, save::Overwrite::Replace);
-    written.map(drop).map_err(|error| failed(error.to_string()))
+    save::place::put_unsynced(&path, &text).map_err(|error| failed(format!("{}: {error}", path.display())))
 }
 
 /// Ends the lecture for `raft-play notes`. Leaves the file if another lecture has replaced it.
@@ -126,20 +122,8 @@ fn find() -> Found {
     }
 }
 
-#[cfg(unix)]
 fn is_running(process: u32) -> bool {
-    use rustix::process::{Pid, test_kill_process};
-    let pid = i32::try_from(process).ok().and_then(Pid::from_raw);
-    pid.is_some_and(|pid| match test_kill_process(pid) {
-        Ok(()) => true,
-        // The process exists, but belongs to another user.
-        Err(error) => error == rustix::io::Errno::PERM,
-    })
-}
-
-#[cfg(not(unix))]
-fn is_running(_: u32) -> bool {
-    true
+    memory_of(process).is_some()
 }
 
 /// Importance of a line.
@@ -223,9 +207,11 @@ pub(super) fn notes(args: &NotesArgs, out: &mut impl Write) -> Result<ExitCode, 
     }
     let theme = Theme::named(theme(args.theme));
     let is_ended = Arc::new(AtomicBool::new(false));
-    for signal in [SIGTERM, SIGHUP] {
-        flag::register(signal, Arc::clone(&is_ended))?;
-    }
+    let flag = Arc::clone(&is_ended);
+    signals::listen(
+        &[Signal::Interrupt, Signal::Terminate, Signal::HangUp],
+        move |_| flag.store(true, Ordering::Relaxed),
+    )?;
     terminal::guard_panics();
     let mut screen = Screen::take(Mouse::Left).map_err(ScreenError::Terminal)?;
     let mut hint = "";

@@ -53,7 +53,7 @@ pub(super) fn run(
         then,
     } = start::begin(
         source,
-        programs.into_source().as_deref(),
+        programs.clone().into_source().as_deref(),
         args.host.into(),
         args.data_dir.clone(),
     )?;
@@ -83,6 +83,7 @@ pub(super) fn run(
         },
         early: 0,
         interrupted,
+        programs,
         line: ProgressLine::new(args.format == Format::Json || !io::stdout().is_terminal()),
     };
     // If the save contains commands for a later time, they are written to the new save. Commands of
@@ -247,6 +248,7 @@ struct Run<'a, O> {
     early: usize,
     /// Set by Ctrl-C if there are programs of the user.
     interrupted: Arc<AtomicBool>,
+    programs: Programs,
     /// Shows the progress if the run prints nothing.
     line: ProgressLine,
 }
@@ -348,21 +350,21 @@ impl<O: Write> Run<'_, O> {
     /// Runs up to a number of events at a given time, and prints what happens.
     fn run_into(&mut self, time: VirtualTime, events: u32) -> Result<(), CliError> {
         while self.world.next_event_at().is_some_and(|at| at < time) && self.steps_before(time) {
-            self.check_interrupted()?;
+            self.check_programs()?;
             self.tell()?;
             let now = self.world.now();
             self.line.show(|| format!("running: {now} s"));
         }
         self.world.run_into(time, events);
-        self.check_interrupted()?;
+        self.check_programs()?;
         Ok(self.tell()?)
     }
 
-    fn check_interrupted(&self) -> Result<(), CliError> {
+    fn check_programs(&self) -> Result<(), CliError> {
         if self.interrupted.load(Ordering::Relaxed) {
             return Err(CliError::Interrupted);
         }
-        Ok(())
+        self.programs.check_starts().map_err(CliError::Usage)
     }
 
     fn steps_before(&mut self, time: VirtualTime) -> bool {

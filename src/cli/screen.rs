@@ -164,10 +164,8 @@ fn screen_of(args: &ScreenArgs, save: Option<Save>) -> Result<ExitCode, CliError
         let headless = options.headless;
         return Err(ScreenError::NoTerminal { missing, headless }.into());
     }
+    // Declared before the cluster, so that the folder is deleted after its files are closed.
     let temporary = args.data_dir.is_none().then(tempfile::tempdir);
-    let temporary = temporary.transpose().map_err(CliError::Temporary)?;
-    let data_dir = temporary.as_ref().map(|folder| folder.path().to_owned());
-    let data_dir = args.data_dir.clone().or(data_dir);
     // A shared task is a save of it. It begins at the start of the task.
     let begun = begun(args, shared.as_ref().filter(|_| task.is_none()), &source);
     let programs = match &args.replay {
@@ -179,7 +177,15 @@ fn screen_of(args: &ScreenArgs, save: Option<Save>) -> Result<ExitCode, CliError
         narrator,
         scene,
         then,
-    } = start::begin(source, programs.as_deref(), HostKind::Threads, data_dir)?;
+    } = start::begin(
+        source,
+        programs.as_deref(),
+        HostKind::Threads,
+        args.data_dir.clone(),
+    )?;
+    let warning = temporary
+        .as_ref()
+        .and_then(|folder| mirror(&mut world, folder.as_ref()).err());
     let start = Start {
         title: scene.title.clone(),
         notes: scene.notes.clone(),
@@ -213,6 +219,9 @@ fn screen_of(args: &ScreenArgs, save: Option<Save>) -> Result<ExitCode, CliError
     };
     let world = NarratedWorld::new(world, narrator).followed_by(then);
     let mut app = App::new(world, Box::new(desk), start);
+    if let Some(warning) = warning {
+        app.warn(&warning);
+    }
     if args.log_file.is_some() {
         app.keep_journal();
     }
@@ -228,6 +237,19 @@ fn screen_of(args: &ScreenArgs, save: Option<Save>) -> Result<ExitCode, CliError
         notes::withdraw();
     }
     Ok(ExitCode::from(exit?.code()))
+}
+
+/// Writes the servers' files to a temporary folder. Returns a warning if they must run without.
+fn mirror(world: &mut start::Lab, folder: Result<&tempfile::TempDir, &std::io::Error>) -> Result<(), String> {
+    let warning =
+        |reason: String| format!("The servers run without files. The temporary folder fails: {reason}");
+    let folder = folder.map_err(|error| warning(error.to_string()))?;
+    let mirrored = world.mirror_to_temporary(folder.path().to_owned());
+    mirrored.map_err(|error| {
+        // Each server would report the same.
+        world.drain_complaints();
+        warning(error.to_string())
+    })
 }
 
 /// Returns the run that the screen repeats first: that of a script, of a share code, or the log of

@@ -16,8 +16,6 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use signal_hook::consts::{SIGINT, SIGTERM};
-use signal_hook::flag;
 use tokio::sync::{mpsc, watch};
 
 use self::join::Cluster;
@@ -28,6 +26,7 @@ use crate::server::{
     AskError, Begin, BeginError, MutualTls, Server, ServerError, ServerOptions, StreamLayer, TcpLinks,
 };
 use crate::service::{Metrics, Service, ServiceOptions, Store};
+use crate::system::signals::{self, Signal};
 use crate::types::{Address, ClusterId, Configuration, LogIndex, NodeId};
 
 pub(super) const EXAMPLES: &str = "\
@@ -165,11 +164,13 @@ fn checked_address(text: &str) -> Result<Address, String> {
 /// Runs the server until it fails or a signal arrives.
 pub(super) fn serve(args: &ServeArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
     let is_over = Arc::new(AtomicBool::new(false));
-    for signal in [SIGINT, SIGTERM] {
+    let flag = Arc::clone(&is_over);
+    signals::listen(Signal::STOPPING, move |signal| {
         // The second signal ends the process at once.
-        flag::register_conditional_default(signal, Arc::clone(&is_over))?;
-        flag::register(signal, Arc::clone(&is_over))?;
-    }
+        if flag.swap(true, Ordering::AcqRel) {
+            signal.exit();
+        }
+    })?;
     if let Some(servers) = args.demo {
         return demo::run(servers, args.data_dir.as_deref(), &is_over, out);
     }

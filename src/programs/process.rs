@@ -2,14 +2,18 @@
 
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom, Write};
-use std::process::{Child, ChildStdin, ChildStdout, Command, ExitStatus, Stdio};
-use std::sync::Arc;
+use std::path::Path;
+use std::process::{ChildStdin, ChildStdout, Command, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, bounded};
 
+use super::Programs;
+use crate::system::process::ProcessGroup;
+use crate::system::shell::{PYTHONS, SHELL, python};
 use crate::types::NodeId;
 
 /// Real time that a program has for its first answer. Some languages start slowly.
@@ -18,7 +22,7 @@ const FIRST_ANSWER: Duration = Duration::from_secs(30);
 const ANSWER: Duration = Duration::from_secs(5);
 /// Time between two checks of a program that has not answered yet.
 const CHECK: Duration = Duration::from_millis(50);
-/// Maximum memory of a program, in bytes. It is only checked where the system has `/proc`.
+/// Maximum memory of a program, in bytes.
 const MEMORY_MAX: u64 = 2 << 30;
 /// Number of answers between two checks of the memory.
 const ANSWERS_PER_CHECK: u64 = 256;
@@ -40,15 +44,17 @@ pub(super) struct Launcher {
     server: NodeId,
     words: Vec<String>,
     interrupted: Arc<AtomicBool>,
+    failed_start: Arc<OnceLock<String>>,
 }
 
 impl Launcher {
     /// Creates a launcher. `words` are the program and its arguments.
-    pub(super) fn new(server: NodeId, words: Vec<String>, interrupted: Arc<AtomicBool>) -> Self {
+    pub(super) fn new(server: NodeId, words: Vec<String>, programs: &Programs) -> Self {
         Self {
             server,
             words,
-            interrupted,
+            interrupted: Arc::clone(&programs.interrupted),
+            failed_start: Arc::clone(&programs.failed_start),
         }
     }
 
@@ -63,16 +69,69 @@ impl Launcher {
     ///
     /// Returns a sentence for the user if the program can't start.
     pub(super) fn launch(&self) -> Result<Process, String> {
-        let failed = |error: io::Error| {
-            let reason = match error.kind() {
-                io::ErrorKind::NotFound => "there is no such program".to_owned(),
-                io::ErrorKind::PermissionDenied => "it is not executable".to_owned(),
-                _ => error.to_string(),
-            };
-            format!("can't start `{}`: {reason}", shell_words::join(&self.words))
-        };
-        Process::start(self).map_err(failed)
+        let started =
+            error_file().and_then(|errors| Process::start(self, errors).map_err(|error| self.reason(&error)));
+        started.map_err(|reason| {
+            let sentence = format!("can't start `{}`: {reason}", SHELL.join(&self.words));
+            self.failed_start.get_or_init(|| sentence.clone());
+            sentence
+        })
     }
+
+    /// Says why the program does not start, and what to do.
+    fn reason(&self, error: &io::Error) -> String {
+        let other_python = python().filter(|_| PYTHONS.contains(&self.words[0].as_str()));
+        match (error.kind(), other_python) {
+            (io::ErrorKind::NotFound, Some(python)) => {
+                format!("there is no such program. On this computer, Python is called `{python}`")
+            }
+            (io::ErrorKind::NotFound, None) => "there is no such program".to_owned(),
+            (io::ErrorKind::PermissionDenied, _) => "it is not executable".to_owned(),
+            _ => format!("the system refuses: {error}. If a limit is reached, raise it or use fewer servers"),
+        }
+    }
+}
+
+/// Returns a nameless file for standard error, opened for appending and for reading. It is in the
+/// temporary folder, or else in the current one.
+///
+/// What the program prints before an answer must be readable when the answer arrives. A file
+/// guarantees that, a pipe with a thread does not.
+fn error_file() -> Result<(File, File), String> {
+    let create = |folder: &Path| -> io::Result<(File, File)> {
+        let file = tempfile::Builder::new().append(true).tempfile_in(folder)?;
+        let mut to_read = file.reopen()?;
+        // On a full disk, the program would fail when it prints something.
+        to_read.write_all(b"\n")?;
+        to_read.set_len(0)?;
+        Ok((file.into_file(), to_read))
+    };
+    create(&std::env::temp_dir()).or_else(|error| {
+        create(Path::new("."))
+            .map_err(|_| format!("the system refuses a temporary file for its output: {error}"))
+    })
+}
+
+/// Returns lines of JSON in ASCII. On Windows, most languages do not read pipes as UTF-8.
+fn ascii_lines(lines: &[impl AsRef<str>]) -> String {
+    let mut text = String::new();
+    for line in lines {
+        // In JSON, other characters occur only inside strings.
+        for letter in line.as_ref().chars() {
+            if letter.is_ascii() {
+                text.push(letter);
+            } else {
+                text.extend(
+                    letter
+                        .encode_utf16(&mut [0; 2])
+                        .iter()
+                        .map(|unit| format!("\\u{unit:04x}")),
+                );
+            }
+        }
+        text.push('\n');
+    }
+    text
 }
 
 /// Lines of events that a program gets at once.
@@ -95,7 +154,7 @@ enum Output {
 
 /// A running program.
 pub(super) struct Process {
-    child: Child,
+    child: ProcessGroup,
     events: Sender<Batch>,
     outputs: Receiver<Output>,
     /// File that receives the standard error.
@@ -107,25 +166,18 @@ pub(super) struct Process {
 }
 
 impl Process {
-    fn start(launcher: &Launcher) -> io::Result<Self> {
-        // What the program prints before an answer must be readable when the answer arrives. A file
-        // guarantees that, a pipe with a thread does not.
-        let errors = tempfile::Builder::new().append(true).tempfile()?;
-        let to_read = errors.reopen()?;
+    fn start(launcher: &Launcher, (errors, to_read): (File, File)) -> io::Result<Self> {
         let mut command = Command::new(&launcher.words[0]);
         command
             .args(&launcher.words[1..])
             // Without it, the order of sets of strings differs from process to process.
             .env("PYTHONHASHSEED", "0")
+            .env("PYTHONIOENCODING", "utf-8")
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
-            .stderr(errors.into_file());
-        // In a group of its own, the program can be ended together with its child processes.
-        #[cfg(unix)]
-        std::os::unix::process::CommandExt::process_group(&mut command, 0);
-        let mut child = command.spawn()?;
-        let input = child.stdin.take().expect("it was requested above");
-        let output = child.stdout.take().expect("it was requested above");
+            .stderr(errors);
+        let mut child = ProcessGroup::spawn(command)?;
+        let (input, output) = child.take_pipes().expect("they were requested above");
         let (events, to_write) = bounded(1);
         let (answers, outputs) = bounded(ANSWERS_AHEAD);
         let talk = thread::Builder::new()
@@ -163,7 +215,7 @@ impl Process {
     /// As for [`ask`](Self::ask). `event` is the first event.
     pub(super) fn send(&mut self, event: &str, lines: &[impl AsRef<str>]) -> Result<(), String> {
         let batch = Batch {
-            lines: lines.iter().flat_map(|line| [line.as_ref(), "\n"]).collect(),
+            lines: ascii_lines(lines),
             count: lines.len(),
         };
         // The thread takes the next events after the answers to these, unless the program has ended.
@@ -218,7 +270,7 @@ impl Process {
     }
 
     fn check_memory(&self) -> Result<(), String> {
-        match memory_of(self.child.id()) {
+        match self.child.memory() {
             Some(bytes) if bytes > MEMORY_MAX => {
                 Err(format!("uses more than {} GiB of memory", MEMORY_MAX >> 30))
             }
@@ -230,8 +282,8 @@ impl Process {
     fn describe_end(&mut self, event: &str) -> String {
         let begun = Instant::now();
         while begun.elapsed() < Duration::from_secs(1) {
-            if let Ok(Some(status)) = self.child.try_wait() {
-                return format!("{} instead of answering `{event}`", describe(status));
+            if let Some(end) = self.child.end() {
+                return format!("{end} instead of answering `{event}`");
             }
             thread::sleep(Duration::from_millis(5));
         }
@@ -270,19 +322,6 @@ impl Process {
     }
 }
 
-impl Drop for Process {
-    fn drop(&mut self) {
-        // Errors mean that the program has ended already.
-        #[cfg(unix)]
-        {
-            let group = rustix::process::Pid::from_child(&self.child);
-            let _ = rustix::process::kill_process_group(group, rustix::process::Signal::KILL);
-        }
-        let _ = self.child.kill();
-        let _ = self.child.wait();
-    }
-}
-
 /// Writes the lines of events to a program, and reads a line for each. A thread of its own does this,
 /// because both can block.
 fn talk(mut input: ChildStdin, output: ChildStdout, events: &Receiver<Batch>, outputs: &Sender<Output>) {
@@ -316,25 +355,6 @@ fn read_line(output: &mut BufReader<ChildStdout>, others: usize) -> Output {
         _ if others > 0 => Output::Line(text(&line)),
         rest if line.starts_with(b"{") => Output::Surplus(text(rest)),
         _ => Output::Surplus(text(&line)),
-    }
-}
-
-/// Returns the memory of a process in bytes, or `None` if the system doesn't tell.
-fn memory_of(process: u32) -> Option<u64> {
-    let status = std::fs::read_to_string(format!("/proc/{process}/status")).ok()?;
-    let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"))?;
-    let kibibytes: u64 = line.trim().strip_suffix("kB")?.trim().parse().ok()?;
-    Some(kibibytes << 10)
-}
-
-fn describe(status: ExitStatus) -> String {
-    #[cfg(unix)]
-    if let Some(signal) = std::os::unix::process::ExitStatusExt::signal(&status) {
-        return format!("was ended by signal {signal}");
-    }
-    match status.code() {
-        Some(code) => format!("ended with exit code {code}"),
-        None => "ended".to_owned(),
     }
 }
 

@@ -9,10 +9,15 @@ use std::ffi::OsStr;
 use std::fs;
 use std::io::{self, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 
 use tempfile::NamedTempFile;
 
 use super::Overwrite;
+use crate::storage::Syncing;
+
+/// The first folder whose file system can't sync. The command line warns of it once, when it ends.
+pub(crate) static UNSYNCED: OnceLock<PathBuf> = OnceLock::new();
 
 /// The operations that writing a file atomically needs.
 pub trait Folder {
@@ -77,13 +82,31 @@ pub fn put<F: Folder>(folder: &mut F, name: &OsStr, text: &str, overwrite: Overw
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RealFolder {
     path: PathBuf,
+    syncing: Syncing,
 }
 
 impl RealFolder {
     /// Opens the folder at a path.
     pub fn at(path: &Path) -> Self {
-        Self { path: path.into() }
+        Self {
+            path: path.into(),
+            syncing: Syncing::IfPossible,
+        }
     }
+}
+
+/// Replaces a file that need not survive a power failure, and creates its folder.
+pub(crate) fn put_unsynced(path: &Path, text: &str) -> io::Result<()> {
+    let (folder, name) = path
+        .parent()
+        .zip(path.file_name())
+        .ok_or(ErrorKind::InvalidInput)?;
+    fs::create_dir_all(folder)?;
+    let mut folder = RealFolder {
+        path: folder.into(),
+        syncing: Syncing::Never,
+    };
+    put(&mut folder, name, text, Overwrite::Replace)
 }
 
 /// Removes the name of the temporary file from an error, because the user has named another file.
@@ -114,7 +137,10 @@ impl Folder for RealFolder {
     }
 
     fn sync(&mut self, file: &mut NamedTempFile) -> io::Result<()> {
-        file.as_file().sync_all()
+        if !self.syncing.file(file.as_file())? && self.syncing != Syncing::Never {
+            UNSYNCED.get_or_init(|| self.path.clone());
+        }
+        Ok(())
     }
 
     fn rename(
@@ -125,21 +151,18 @@ impl Folder for RealFolder {
     ) -> Result<(), (io::Error, NamedTempFile)> {
         let path = self.path.join(name);
         let named = match overwrite {
-            Overwrite::Ask => file.persist_noclobber(path),
+            Overwrite::Ask => match file.persist_noclobber(&path) {
+                // Some network shares and USB sticks can only rename without this check.
+                Err(refused) if !self.has(name) => refused.file.persist(path),
+                named => named,
+            },
             Overwrite::Replace => file.persist(path),
         };
         named.map(drop).map_err(|refused| (refused.error, refused.file))
     }
 
-    #[cfg(unix)]
     fn sync_names(&mut self) -> io::Result<()> {
-        fs::File::open(&self.path)?.sync_all()
-    }
-
-    /// Other systems can't sync a folder.
-    #[cfg(not(unix))]
-    fn sync_names(&mut self) -> io::Result<()> {
-        Ok(())
+        self.syncing.folder(&self.path).map(drop)
     }
 
     /// Dropping the handle deletes the file.

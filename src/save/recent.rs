@@ -4,7 +4,8 @@
 
 use std::path::{Path, PathBuf};
 
-use super::shelf::{Overwrite, Shelf, write_text};
+use super::place::put_unsynced;
+use super::shelf::Shelf;
 use super::text::read_text;
 
 /// Maximum number of files in the list.
@@ -43,10 +44,7 @@ impl Shelf {
         paths.insert(0, path);
         paths.truncate(MOST);
         let lines: Vec<String> = paths.iter().map(|path| format!("{}\n", path.display())).collect();
-        if let Some(folder) = file.parent() {
-            let _ = std::fs::create_dir_all(folder);
-        }
-        let _ = write_text(&file, &lines.concat(), Overwrite::Replace);
+        let _ = put_unsynced(&file, &lines.concat());
     }
 
     fn recent_file(&self) -> Option<PathBuf> {

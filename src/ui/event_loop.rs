@@ -3,6 +3,8 @@
 //!
 //! While nothing moves, there is no next frame, and the program uses no CPU time.
 
+mod paste;
+
 use std::cell::RefCell;
 use std::collections::VecDeque;
 use std::fs::{File, OpenOptions};
@@ -15,12 +17,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use crossbeam_channel::{Receiver, TrySendError, after, bounded, never, select};
+use crossbeam_channel::{Receiver, after, bounded, never, select};
 use crossterm::event::{
     self, Event, KeyCode as TerminalKey, KeyEvent, KeyModifiers, MouseButton, MouseEvent, MouseEventKind,
 };
-use signal_hook::consts::{SIGCONT, SIGHUP, SIGINT, SIGTERM, SIGTSTP, SIGWINCH};
-use signal_hook::iterator::Signals;
 
 use super::action::{Action, Exit, Place, Size, Step};
 use super::app::{App, AppRequest};
@@ -30,6 +30,7 @@ use super::key::{KeyCode, KeyPress, Modifiers};
 use super::session::Playable;
 use super::terminal::{self, Missing, Mouse, Screen};
 use super::work::{Progress, Watcher};
+use crate::system::signals::{self, Signal};
 
 /// Options for the screen.
 #[derive(Clone, Debug)]
@@ -142,7 +143,7 @@ fn say_goodbye(saved: Result<String, String>, shared: Option<&str>) {
 /// The channels that wake the loop.
 struct Sources {
     input: Receiver<io::Result<Event>>,
-    signals: Receiver<i32>,
+    signals: Receiver<Signal>,
 }
 
 /// The terminal, and the input and signals from it. Used by the loop, and by long work to show its
@@ -152,7 +153,7 @@ struct Desk {
     sources: Sources,
     /// Input that arrived during long work, or that was left over when the next frame was due.
     waiting: VecDeque<io::Result<Event>>,
-    signals: VecDeque<i32>,
+    signals: VecDeque<Signal>,
 }
 
 /// The state of the event loop.
@@ -228,7 +229,7 @@ impl Desk {
             self.waiting.drain(..stop + usize::from(!is_leaving));
             return false;
         }
-        let is_ending = |signal: &i32| ENDING.contains(signal);
+        let is_ending = |signal: &Signal| signal.exit_code().is_some();
         progress.elapsed < LONGEST_WORK && !self.signals.iter().any(is_ending)
     }
 }
@@ -348,7 +349,7 @@ impl Loop {
         Ok(())
     }
 
-    fn next_signal(&mut self) -> Option<i32> {
+    fn next_signal(&mut self) -> Option<Signal> {
         self.desk.borrow_mut().signals.pop_front()
     }
 
@@ -388,20 +389,19 @@ impl Loop {
         }
     }
 
-    fn obey<W: Playable>(&mut self, app: &mut App<W>, signal: i32) -> io::Result<()> {
+    fn obey<W: Playable>(&mut self, app: &mut App<W>, signal: Signal) -> io::Result<()> {
         HAS_ANSWERED.store(true, Ordering::SeqCst);
         match signal {
-            SIGINT => app.update(Action::Leave(Exit::Interrupt)),
-            SIGTERM => app.update(Action::Leave(Exit::Terminate)),
-            SIGHUP => app.update(Action::Leave(Exit::HangUp)),
-            SIGTSTP => app.update(Action::Suspend),
+            Signal::Interrupt => app.update(Action::Leave(Exit::Interrupt)),
+            Signal::Terminate => app.update(Action::Leave(Exit::Terminate)),
+            Signal::HangUp => app.update(Action::Leave(Exit::HangUp)),
+            Signal::Suspend => app.update(Action::Suspend),
             // The program continues after a stop, and possibly after a SIGSTOP, which can't be
             // caught. The shell may have changed the terminal meanwhile.
-            SIGCONT => self.wake(app)?,
+            Signal::Continue => self.wake(app)?,
             // crossterm reports a new size only after its first read. The terminal can be resized
             // before that.
-            SIGWINCH => app.update(Action::Resize(self.size()?)),
-            _ => {}
+            Signal::Resize => app.update(Action::Resize(self.size()?)),
         }
         Ok(())
     }
@@ -418,7 +418,8 @@ impl Loop {
         match app.take_request() {
             Some(AppRequest::Leave(exit)) => Ok(Some(exit)),
             Some(AppRequest::Copy(text)) => {
-                self.desk.borrow_mut().screen.copy(&text)?;
+                // The screen has already said what to do if the text does not reach the clipboard.
+                let _ = self.desk.borrow_mut().screen.copy(&text);
                 Ok(None)
             }
             Some(AppRequest::Repaint) => {
@@ -441,15 +442,31 @@ fn input() -> io::Result<Receiver<io::Result<Event>>> {
     let (sender, receiver) = bounded(256);
     thread::Builder::new().name("input".to_owned()).spawn(move || {
         loop {
-            let event = event::read();
-            let is_noise = matches!(&event, Ok(Event::Mouse(mouse)) if pointed(*mouse).is_none());
-            let is_end = event.is_err();
-            if !is_noise && (sender.send(event).is_err() || is_end) {
+            let events = match read_events() {
+                Ok(events) => events,
+                Err(error) => return drop(sender.send(Err(error))),
+            };
+            if events.into_iter().any(|event| sender.send(Ok(event)).is_err()) {
                 return;
             }
         }
     })?;
     Ok(receiver)
+}
+
+/// Waits for input, and returns the events that have a meaning.
+fn read_events() -> io::Result<Vec<Event>> {
+    let first = event::read()?;
+    let mut events = if cfg!(windows) {
+        paste::join_keys(first, |gap| event::poll(gap)?.then(event::read).transpose())?
+    } else {
+        vec![first]
+    };
+    events.retain(|event| match event {
+        Event::Mouse(mouse) => pointed(*mouse).is_some(),
+        other => !other.is_key_release(),
+    });
+    Ok(events)
 }
 
 /// Returns the error that stands for a reader thread that has ended.
@@ -457,38 +474,39 @@ fn ended() -> io::Result<Event> {
     Err(io::ErrorKind::UnexpectedEof.into())
 }
 
-fn signals() -> io::Result<Receiver<i32>> {
+fn signals() -> io::Result<Receiver<Signal>> {
     let (sender, receiver) = bounded(16);
-    let mut signals = Signals::new([SIGINT, SIGTERM, SIGHUP, SIGTSTP, SIGCONT, SIGWINCH])?;
-    thread::Builder::new().name("signals".to_owned()).spawn(move || {
-        for signal in &mut signals {
-            if ENDING.contains(&signal) {
-                HAS_ANSWERED.store(false, Ordering::SeqCst);
-                let guard = thread::Builder::new().name("signal-guard".to_owned());
-                // If the thread can't be started, the loop still answers signals unless it is busy.
-                let _ = guard.spawn(move || end_without_answer(signal));
-            }
-            // If the channel is full, the loop will wake up anyway.
-            if let Err(TrySendError::Disconnected(_)) = sender.try_send(signal) {
-                return;
-            }
+    let all = &[
+        Signal::Interrupt,
+        Signal::Terminate,
+        Signal::HangUp,
+        Signal::Suspend,
+        Signal::Continue,
+        Signal::Resize,
+    ];
+    signals::listen(all, move |signal| {
+        if signal.exit_code().is_some() {
+            HAS_ANSWERED.store(false, Ordering::SeqCst);
+            let guard = thread::Builder::new().name("signal-guard".to_owned());
+            // If the thread can't be started, the loop still answers signals unless it is busy.
+            let _ = guard.spawn(move || end_without_answer(signal));
         }
+        // If the channel is full, the loop will wake up anyway.
+        let _ = sender.try_send(signal);
     })?;
     Ok(receiver)
 }
 
-/// The signals that end the program.
-const ENDING: [i32; 3] = [SIGINT, SIGTERM, SIGHUP];
 /// True if the loop has answered the last signal.
 static HAS_ANSWERED: AtomicBool = AtomicBool::new(true);
 
 /// Exits if the loop doesn't answer a signal in time, so that long work can't prevent the exit.
-fn end_without_answer(signal: i32) {
+fn end_without_answer(signal: Signal) {
     thread::sleep(SIGNAL_GRACE);
     if !HAS_ANSWERED.load(Ordering::SeqCst) {
         terminal::give_back();
         let _ = writeln!(io::stderr(), "raft-play was busy and ended without saving `last`");
-        std::process::exit(128 + signal);
+        signal.exit();
     }
 }
 

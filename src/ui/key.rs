@@ -144,18 +144,17 @@ impl fmt::Display for KeyPress {
 pub fn edit(key: KeyPress) -> Option<InputRequest> {
     const NONE: Modifiers = Modifiers::NONE;
     const CONTROL: Modifiers = Modifiers::CONTROL;
+    const ALT: Modifiers = Modifiers::ALT;
     Some(match (key.code, key.modifiers) {
         (KeyCode::Backspace, NONE) | (KeyCode::Char('h'), CONTROL) => InputRequest::DeletePrevChar,
         (KeyCode::Delete, NONE) => InputRequest::DeleteNextChar,
         (KeyCode::Left, NONE) | (KeyCode::Char('b'), CONTROL) => InputRequest::GoToPrevChar,
-        (KeyCode::Left, CONTROL) => InputRequest::GoToPrevWord,
+        (KeyCode::Left, CONTROL | ALT) | (KeyCode::Char('b'), ALT) => InputRequest::GoToPrevWord,
         (KeyCode::Right, NONE) | (KeyCode::Char('f'), CONTROL) => InputRequest::GoToNextChar,
-        (KeyCode::Right, CONTROL) => InputRequest::GoToNextWord,
+        (KeyCode::Right, CONTROL | ALT) | (KeyCode::Char('f'), ALT) => InputRequest::GoToNextWord,
         (KeyCode::Char('u'), CONTROL) => InputRequest::DeleteLine,
-        (KeyCode::Char('w'), CONTROL) | (KeyCode::Backspace, CONTROL | Modifiers::ALT) => {
-            InputRequest::DeletePrevWord
-        }
-        (KeyCode::Delete, CONTROL) => InputRequest::DeleteNextWord,
+        (KeyCode::Char('w'), CONTROL) | (KeyCode::Backspace, CONTROL | ALT) => InputRequest::DeletePrevWord,
+        (KeyCode::Delete, CONTROL | ALT) | (KeyCode::Char('d'), ALT) => InputRequest::DeleteNextWord,
         (KeyCode::Char('k'), CONTROL) => InputRequest::DeleteTillEnd,
         (KeyCode::Char('y'), CONTROL) => InputRequest::Yank,
         (KeyCode::Char('a'), CONTROL) | (KeyCode::Home, NONE) => InputRequest::GoToStart,

@@ -24,10 +24,9 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Modifier;
 use ratatui::{Frame, Terminal, TerminalOptions, Viewport};
-use signal_hook::consts::SIGTSTP;
-use signal_hook::low_level::emulate_default_handler;
 
 use super::action::Size;
+use crate::system::signals::SUSPEND;
 
 /// True while the terminal is in raw mode and shows the program's screen.
 static IS_TAKEN: AtomicBool = AtomicBool::new(false);
@@ -192,16 +191,18 @@ impl Screen {
         self.begin_again()
     }
 
-    /// Restores the terminal and suspends the program until the shell resumes it.
+    /// Restores the terminal and suspends the program until the shell resumes it. Does nothing on
+    /// Windows.
     ///
     /// # Errors
     ///
     /// Returns the error of the operating system.
     pub fn sleep(&mut self) -> io::Result<()> {
+        let Some(suspend) = SUSPEND else { return Ok(()) };
         give_back();
         // Ignore errors: the program must be suspended in any case.
         let _ = writeln!(stdout(), "raft-play is suspended. Type fg to continue");
-        emulate_default_handler(SIGTSTP)?;
+        suspend()?;
         self.take_again()
     }
 }
@@ -258,14 +259,14 @@ fn take(mouse: Mouse) -> io::Result<()> {
         stdout(),
         EnterAlternateScreen,
         Clear(ClearType::All),
-        EnableBracketedPaste,
-        EnableFocusChange,
         cursor::Hide
     )?;
-    match mouse {
-        Mouse::Captured => execute!(stdout(), EnableMouseCapture),
-        Mouse::Left => Ok(()),
+    // Old consoles of Windows refuse these modes, and the screen works without them.
+    let _ = execute!(stdout(), EnableFocusChange, EnableBracketedPaste);
+    if mouse == Mouse::Captured {
+        let _ = execute!(stdout(), EnableMouseCapture);
     }
+    Ok(())
 }
 
 /// Restores the terminal if it was set up.

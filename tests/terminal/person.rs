@@ -27,6 +27,11 @@ use vt100::{MouseProtocolMode, Parser};
 /// Maximum time that the user waits for a text. It is long, because the test machine can be busy.
 const PATIENCE: Duration = Duration::from_secs(30);
 
+/// Returns the program to test. `RAFT_PLAY` can name an installed one.
+fn program() -> PathBuf {
+    std::env::var_os("RAFT_PLAY").map_or_else(|| env!("CARGO_BIN_EXE_raft-play").into(), PathBuf::from)
+}
+
 /// A simulated user at a terminal.
 pub struct Person {
     home: Rc<TempDir>,
@@ -49,18 +54,13 @@ impl Person {
 
     pub fn starts_with(environment: &[(&str, &str)], arguments: &[&str]) -> Self {
         let home = Rc::new(tempfile::tempdir().unwrap());
-        Self::at(
-            home,
-            env!("CARGO_BIN_EXE_raft-play").as_ref(),
-            environment,
-            arguments,
-        )
+        Self::at(home, &program(), environment, arguments)
     }
 
     /// Starts the program again in the same folder.
     pub fn starts_again(&self, arguments: &[&str]) -> Self {
         let home = Rc::clone(&self.home);
-        Self::at(home, env!("CARGO_BIN_EXE_raft-play").as_ref(), &[], arguments)
+        Self::at(home, &program(), &[], arguments)
     }
 
     /// Runs an ignored test of this binary.

@@ -15,7 +15,9 @@ mod contents;
 mod name;
 pub mod real;
 pub mod simulated;
+mod syncing;
 pub mod wal;
 
 pub use crate::consensus::memory;
 pub use contents::{DiskOp, contents, difference, mirror};
+pub use syncing::Syncing;

@@ -408,14 +408,14 @@ fn each_of_very_many_commands_is_answered() {
 }
 
 /// Starts the founders of a cluster. Each one can be stopped individually.
-fn founders(count: u64, network: &LocalNetwork, election_timeout: Duration) -> Vec<Server> {
+fn founders(count: u64, network: &LocalNetwork, election_timeout: fn(NodeId) -> Duration) -> Vec<Server> {
     let ids = || (1..=count).map(NodeId::new);
     let address = |id: NodeId| Address::new(&format!("s{}", id.number())).unwrap();
     let servers = ids().map(|id| {
         let mut options = ServerOptions::new(id, address(id));
         options.peers = ids().map(|peer| (peer, address(peer))).collect();
         options.peers.retain(|(peer, _)| *peer != id);
-        options.election_timeout = election_timeout;
+        options.election_timeout = election_timeout(id);
         let begin = Begin::Found(Configuration::of_voters(ids()));
         let started = Server::start_in_memory(&options, begin, KeyValue::default(), |mailbox| {
             network.connect(address(id), mailbox);
@@ -426,8 +426,19 @@ fn founders(count: u64, network: &LocalNetwork, election_timeout: Duration) -> V
     servers.collect()
 }
 
+/// Only S1 times out during a test, however slow the machine is.
+fn only_s1(id: NodeId) -> Duration {
+    if id.number() == 1 {
+        Duration::from_secs(3)
+    } else {
+        20 * PATIENCE
+    }
+}
+
 fn take_leader(servers: &mut Vec<Server>) -> Server {
+    let begun = Instant::now();
     loop {
+        assert!(begun.elapsed() < 2 * PATIENCE, "there is no leader");
         let leads = |server: &Server| server.status().unwrap().role == RoleName::Leader;
         if let Some(place) = servers.iter().position(leads) {
             return servers.remove(place);
@@ -441,15 +452,12 @@ fn take_leader(servers: &mut Vec<Server>) -> Server {
 #[test]
 fn a_leader_that_is_shut_down_transfers_its_leadership_first() {
     for count in [2, 3] {
-        let election_timeout = Duration::from_secs(3);
-        let mut servers = founders(count, &LocalNetwork::new(), election_timeout);
+        let mut servers = founders(count, &LocalNetwork::new(), only_s1);
         let leader = take_leader(&mut servers);
         leader.propose_command("x=1").wait().unwrap();
         let term = leader.status().unwrap().term;
         leader.shutdown().unwrap();
-        let stopped = Instant::now();
         let next = take_leader(&mut servers);
-        assert!(stopped.elapsed() < election_timeout, "{count} servers");
         assert_eq!(next.status().unwrap().term, term.next());
     }
 }
@@ -457,7 +465,7 @@ fn a_leader_that_is_shut_down_transfers_its_leadership_first() {
 #[test]
 fn commands_of_a_session_client_take_effect_once_while_a_leader_stops() {
     const COMMANDS: u64 = 1_000;
-    let mut servers = founders(3, &LocalNetwork::new(), Duration::from_secs(1));
+    let mut servers = founders(3, &LocalNetwork::new(), |_| Duration::from_secs(1));
     let mut client = SessionClient::new(servers.iter().map(Server::client).collect(), PATIENCE);
     let (half, is_half) = mpsc::channel();
     let append_all = move || {
@@ -482,13 +490,17 @@ fn commands_of_a_session_client_take_effect_once_while_a_leader_stops() {
     let begun = Instant::now();
     assert!(client.propose("x=1").is_err());
     assert!(client.read("x").is_err());
-    assert!(begun.elapsed() < Duration::from_secs(10));
+    assert!(begun.elapsed() < 2 * PATIENCE);
 }
 
 #[test]
 fn a_leader_without_a_reachable_voter_stops_soon() {
-    let (network, election_timeout) = (LocalNetwork::new(), Duration::from_secs(3));
-    let mut servers = founders(3, &network, election_timeout);
+    let network = LocalNetwork::new();
+    let mut servers = founders(3, &network, only_s1);
+    // The next leader has a long election timeout, and must not wait for it.
+    let first = take_leader(&mut servers);
+    first.propose_command("x=0").wait().unwrap();
+    first.shutdown().unwrap();
     let leader = take_leader(&mut servers);
     leader.propose_command("x=1").wait().unwrap();
     for server in &servers {
@@ -496,5 +508,5 @@ fn a_leader_without_a_reachable_voter_stops_soon() {
     }
     let begun = Instant::now();
     leader.shutdown().unwrap();
-    assert!(begun.elapsed() < election_timeout);
+    assert!(begun.elapsed() < 10 * PATIENCE);
 }

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use super::{Mistake, rule_of};
 use crate::fuzz::{Broken, Campaign, Options, Run, shrink};
 use crate::machine::KeyValue;
-use crate::programs::Programs;
+use crate::programs::{Programs, clusters_at_once};
 use crate::save::script::Script;
 
 /// The rule behind a failure that is not a violated guarantee.
@@ -53,7 +53,10 @@ fn mistake_of(
             programs: Some(Arc::new(programs.clone())),
             ..Options::default()
         },
-        threads: thread::available_parallelism().unwrap_or(NonZeroUsize::MIN),
+        threads: clusters_at_once(
+            thread::available_parallelism().unwrap_or(NonZeroUsize::MIN),
+            nodes,
+        ),
         // The check for determinism continues runs from saves, and these can't contain programs.
         watch_every: 0,
     };

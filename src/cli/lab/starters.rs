@@ -7,6 +7,7 @@ use std::path::Path;
 use clap::ValueEnum;
 
 use super::super::error::CliError;
+use crate::system::shell::with_python;
 
 /// A language with a starter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -34,8 +35,8 @@ struct Starter {
 }
 
 macro_rules! files {
-    ($folder:literal: $($name:literal),+) => {
-        &[$(($name, include_str!(concat!("../../../assets/lab/", $folder, $name)))),+]
+    ($folder:literal: $($name:literal $(+ $ending:literal)?),+) => {
+        &[$(($name, include_str!(concat!("../../../assets/lab/", $folder, $name $(, $ending)?)))),+]
     };
 }
 
@@ -54,7 +55,11 @@ impl Language {
             },
             Self::Go => Starter {
                 files: files!("go/": "raft.go", "protocol.go", "go.mod"),
-                build: "go build -o raft .",
+                build: if cfg!(windows) {
+                    "go build -o raft.exe ."
+                } else {
+                    "go build -o raft ."
+                },
                 run: "./raft",
             },
             Self::Java => Starter {
@@ -63,7 +68,8 @@ impl Language {
                 run: "java Raft",
             },
             Self::Rust => Starter {
-                files: files!("rust/": "Cargo.toml", "src/main.rs", "src/protocol.rs", "src/server.rs"),
+                // `cargo package` leaves out folders with a `Cargo.toml`.
+                files: files!("rust/": "Cargo.toml" + ".in", "src/main.rs", "src/protocol.rs", "src/server.rs"),
                 build: "cargo build",
                 run: "target/debug/raft",
             },
@@ -94,7 +100,7 @@ pub(super) fn write(language: Language, out: &mut impl Write) -> Result<(), CliE
     if !build.is_empty() {
         writeln!(out, "    {build}")?;
     }
-    writeln!(out, "    raft-play lab 1 -- {run}")?;
+    writeln!(out, "    raft-play lab 1 -- {}", with_python(run))?;
     Ok(())
 }
 

@@ -17,6 +17,14 @@ use crate::storage::real::{DirectoryError, RealDisk};
 /// Maximum time until the servers have elected a leader.
 const PATIENCE: Duration = Duration::from_secs(30);
 
+/// In Windows PowerShell, `curl` is another command.
+const CURL: &str = if cfg!(windows) { "curl.exe" } else { "curl" };
+const KILL: &str = if cfg!(windows) {
+    "taskkill /F /PID"
+} else {
+    "kill -9"
+};
+
 /// A server and its process.
 struct Member {
     id: u64,
@@ -51,6 +59,10 @@ fn delete_unless_used(folder: TempDir, servers: u64, out: &mut impl Write) -> Re
         }
     }
     if running.is_empty() {
+        if cfg!(windows) {
+            // An open file can keep its folder from being deleted.
+            locks.clear();
+        }
         folder.close()?;
         writeln!(
             out,
@@ -157,7 +169,11 @@ fn begin(
                 is_over.store(true, Ordering::Release);
                 return Err(format!("its process ended: {status}"));
             }
-            ureq::get(&url).call().map_err(|error| error.to_string())
+            match crate::cli::http::agent(PATIENCE).get(&url).call() {
+                Ok(response) if response.status().is_success() => Ok(()),
+                Ok(response) => Err(format!("it answers {}", response.status())),
+                Err(error) => Err(error.to_string()),
+            }
         });
         ready.map_err(|reason| CliError::Serve(format!("S{} does not start: {reason}", member.id)))?;
         writeln!(
@@ -172,19 +188,19 @@ fn begin(
     writeln!(out, "\nTry this in another terminal:")?;
     for (command, effect) in [
         (
-            format!("curl -X PUT http://{}/kv/x -d hello", first.http),
+            format!("{CURL} -X PUT http://{}/kv/x -d hello", first.http),
             "write a value; prints nothing if it worked",
         ),
         (
-            format!("curl http://{}/kv/x", last.http),
+            format!("{CURL} http://{}/kv/x", last.http),
             "read it from another server",
         ),
         (
-            format!("curl http://{}/status", first.http),
+            format!("{CURL} http://{}/status", first.http),
             "show term, leader and log",
         ),
-        (format!("kill -9 {}", last.process.id()), "crash the last server"),
-        (format!("curl http://{}/", first.http), "list all requests"),
+        (format!("{KILL} {}", last.process.id()), "crash the last server"),
+        (format!("{CURL} http://{}/", first.http), "list all requests"),
         (
             format!("raft-play watch http://{}", first.http),
             "show the cluster on a screen",

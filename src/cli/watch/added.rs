@@ -47,8 +47,7 @@ impl Added {
             .stdout(Stdio::null())
             .stderr(File::create(folder.path().join(LOG))?);
         // Signals from the terminal must not end it before it has left the cluster.
-        #[cfg(unix)]
-        std::os::unix::process::CommandExt::process_group(&mut command, 0);
+        crate::system::process::detach(&mut command);
         let process = command.spawn()?;
         let folder = folder.keep();
         Ok(Self { process, folder })

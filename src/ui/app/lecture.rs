@@ -32,6 +32,8 @@ pub(super) struct Running {
     until: Option<VirtualTime>,
     /// Time since the first `PgDn`.
     elapsed: Option<Duration>,
+    /// True if the screen has said that the speaker notes can't be written.
+    is_speaker_warned: bool,
 }
 
 /// A scene of the lecture.
@@ -251,10 +253,12 @@ impl<W: Playable> App<W> {
             left: None,
             until: None,
             elapsed: None,
+            is_speaker_warned: false,
         }));
         self.view.presents = true;
         self.restore(at)?;
-        self.inform_speaker()
+        self.inform_speaker();
+        Ok(())
     }
 
     /// Begins the lecture with this name, or one with these scenes.
@@ -304,8 +308,9 @@ impl<W: Playable> App<W> {
             Step::Forward => self.lecture_on(),
             Step::Back => self.lecture_back(),
         };
-        if let Err(sentence) = turned.and_then(|()| self.inform_speaker()) {
-            self.complain(sentence);
+        match turned {
+            Ok(()) => self.inform_speaker(),
+            Err(sentence) => self.complain(sentence),
         }
     }
 
@@ -434,11 +439,9 @@ impl<W: Playable> App<W> {
             return;
         }
         let note = self.end_note();
-        let informed = self.inform_speaker();
+        self.inform_speaker();
         if !is_met {
             self.complain(not_met(note.as_ref()));
-        } else if let Err(sentence) = informed {
-            self.complain(sentence);
         }
     }
 
@@ -512,11 +515,14 @@ impl<W: Playable> App<W> {
         }
     }
 
-    /// Updates the speaker notes in the other window.
-    fn inform_speaker(&mut self) -> Result<(), String> {
-        match &self.lecture {
-            Some(lecture) => self.library.inform_speaker(&lecture.speaker_notes()),
-            None => Ok(()),
+    /// Updates the speaker notes in the other window. A failure is shown only once, because the
+    /// audience sees it.
+    fn inform_speaker(&mut self) {
+        if let Some(lecture) = &mut self.lecture
+            && let Err(sentence) = self.library.inform_speaker(&lecture.speaker_notes())
+            && !std::mem::replace(&mut lecture.is_speaker_warned, true)
+        {
+            self.complain(sentence);
         }
     }
 }

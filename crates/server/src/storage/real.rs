@@ -16,6 +16,7 @@ use std::io::{self, ErrorKind, Seek as _, SeekFrom, Write as _};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use super::Syncing;
 use super::name::{self, LOCK};
 use crate::types::disk::{Disk, ReadAt};
 
@@ -26,6 +27,7 @@ pub struct RealDisk {
     handles: BTreeMap<String, Handle>,
     /// Holds the lock while it is open.
     lock: Arc<File>,
+    syncing: Syncing,
 }
 
 /// A file open for writing.
@@ -36,6 +38,8 @@ struct Handle {
     changes: u64,
     /// Number of those changes that are synced.
     synced: u64,
+    /// See [`forbid_deletion`].
+    guard: Option<File>,
 }
 
 /// A sync of one file of a [`RealDisk`].
@@ -44,6 +48,7 @@ pub struct RealSync {
     name: String,
     file: Arc<File>,
     through: u64,
+    syncing: Syncing,
 }
 
 /// Reason why a directory can't be opened.
@@ -68,7 +73,13 @@ pub enum DirectoryError {
 impl RealDisk {
     /// Opens and locks a directory. Creates it if it does not exist.
     pub fn open(directory: &Path) -> Result<Self, DirectoryError> {
-        create_durably(directory).map_err(|source| DirectoryError::Io {
+        Self::open_with(directory, Syncing::Required)
+    }
+
+    /// Like [`open`](Self::open), for copies of a log. The log of a real server is safe only with
+    /// [`Syncing::Required`].
+    pub fn open_with(directory: &Path, syncing: Syncing) -> Result<Self, DirectoryError> {
+        create_durably(directory, syncing).map_err(|source| DirectoryError::Io {
             path: directory.into(),
             source,
         })?;
@@ -82,6 +93,7 @@ impl RealDisk {
                 directory: directory.into(),
                 handles: BTreeMap::new(),
                 lock: Arc::new(lock),
+                syncing,
             }),
             Err(TryLockError::WouldBlock) => Err(DirectoryError::InUse {
                 path: directory.into(),
@@ -103,6 +115,13 @@ impl RealDisk {
         Ok(path)
     }
 
+    /// Allows deleting or renaming a file.
+    fn release(&mut self, name: &str) {
+        if let Some(handle) = self.handles.get_mut(name) {
+            handle.guard = None;
+        }
+    }
+
     /// Returns the handle of a file, and opens the file for writing if needed.
     fn handle(&mut self, name: &str) -> io::Result<&mut Handle> {
         if !self.handles.contains_key(name) {
@@ -110,7 +129,8 @@ impl RealDisk {
                 .read(true)
                 .write(true)
                 .open(self.existing(name)?)?;
-            self.handles.insert(name.to_owned(), Handle::new(file));
+            self.handles
+                .insert(name.to_owned(), Handle::new(file, &self.directory.join(name))?);
         }
         self.handles
             .get_mut(name)
@@ -119,12 +139,13 @@ impl RealDisk {
 }
 
 impl Handle {
-    fn new(file: File) -> Self {
-        Self {
+    fn new(file: File, path: &Path) -> io::Result<Self> {
+        Ok(Self {
             file: Arc::new(file),
             changes: 0,
             synced: 0,
-        }
+            guard: forbid_deletion(path)?,
+        })
     }
 }
 
@@ -184,6 +205,7 @@ impl Disk for RealDisk {
             directory: self.directory.clone(),
             handles: BTreeMap::new(),
             lock: Arc::clone(&self.lock),
+            syncing: self.syncing,
         })
     }
 
@@ -195,7 +217,8 @@ impl Disk for RealDisk {
             .write(true)
             .create_new(true)
             .open(path)?;
-        self.handles.insert(name.to_owned(), Handle::new(file));
+        self.handles
+            .insert(name.to_owned(), Handle::new(file, &self.directory.join(name))?);
         Ok(())
     }
 
@@ -215,15 +238,19 @@ impl Disk for RealDisk {
 
     fn rename(&mut self, from: &str, to: &str) -> io::Result<()> {
         name::check(to)?;
+        self.release(from);
+        self.release(to);
         fs::rename(self.existing(from)?, self.directory.join(to))?;
         self.handles.remove(to);
-        if let Some(handle) = self.handles.remove(from) {
+        if let Some(mut handle) = self.handles.remove(from) {
+            handle.guard = forbid_deletion(&self.directory.join(to))?;
             self.handles.insert(to.to_owned(), handle);
         }
         Ok(())
     }
 
     fn remove(&mut self, name: &str) -> io::Result<()> {
+        self.release(name);
         fs::remove_file(self.existing(name)?)?;
         self.handles.remove(name);
         Ok(())
@@ -231,7 +258,7 @@ impl Disk for RealDisk {
 
     fn sync_directory(&mut self) -> io::Result<()> {
         self.handles.retain(|_, handle| handle.synced < handle.changes);
-        sync_path(&self.directory)
+        self.syncing.folder(&self.directory).map(drop)
     }
 
     fn begin_sync(&mut self, name: &str) -> io::Result<RealSync> {
@@ -247,11 +274,12 @@ impl Disk for RealDisk {
             name: name.to_owned(),
             file: Arc::clone(&handle.file),
             through: handle.changes,
+            syncing: self.syncing,
         })
     }
 
     fn sync(sync: RealSync) -> io::Result<RealSync> {
-        sync.file.sync_data()?;
+        sync.syncing.file(&sync.file)?;
         Ok(sync)
     }
 
@@ -267,16 +295,13 @@ impl Disk for RealDisk {
 
 /// Creates a directory and its missing parents, and syncs each parent. Otherwise a power failure
 /// could remove a directory whose files are synced.
-fn create_durably(directory: &Path) -> io::Result<()> {
+fn create_durably(directory: &Path, syncing: Syncing) -> io::Result<()> {
     let is_missing = |path: &&Path| !path.as_os_str().is_empty() && !path.exists();
     let missing: Vec<&Path> = directory.ancestors().take_while(is_missing).collect();
     fs::create_dir_all(directory)?;
-    for path in missing {
-        match path.parent() {
-            Some(parent) if parent.as_os_str().is_empty() => sync_path(Path::new("."))?,
-            Some(parent) => sync_path(parent)?,
-            None => {}
-        }
+    for parent in missing.into_iter().filter_map(Path::parent) {
+        // The parent of a relative path can be empty.
+        syncing.folder(&Path::new(".").join(parent))?;
     }
     Ok(())
 }
@@ -314,7 +339,7 @@ impl ReadAt for OpenFile {
     }
 }
 
-/// Returns true if an open file has no name any more. Windows refuses to delete open files.
+/// Returns true if an open file has no name any more. On Windows, [`forbid_deletion`] prevents that.
 #[cfg(unix)]
 fn is_deleted(file: &File) -> io::Result<bool> {
     use std::os::unix::fs::MetadataExt as _;
@@ -330,17 +355,22 @@ fn is_deleted(_: &File) -> io::Result<bool> {
     Ok(false)
 }
 
-/// Syncs a directory. Windows has no such call and needs none, because NTFS journals file names.
-#[cfg(unix)]
-fn sync_path(directory: &Path) -> io::Result<()> {
-    File::open(directory)?.sync_all()
+/// Returns a handle that keeps all processes from deleting or moving the file while it is open. It is
+/// not the handle for writing, because a running sync keeps that one open.
+#[cfg(windows)]
+fn forbid_deletion(path: &Path) -> io::Result<Option<File>> {
+    use std::os::windows::fs::OpenOptionsExt as _;
+    const SHARE_READ_AND_WRITE: u32 = 0x1 | 0x2;
+    OpenOptions::new()
+        .read(true)
+        .share_mode(SHARE_READ_AND_WRITE)
+        .open(path)
+        .map(Some)
 }
 
-#[cfg(not(unix))]
-#[expect(
-    clippy::unnecessary_wraps,
-    reason = "the same signature as on Unix, where it can fail"
-)]
-fn sync_path(_: &Path) -> io::Result<()> {
-    Ok(())
+/// Only Windows can forbid deletion. Unix notices it with [`is_deleted`].
+#[cfg(not(windows))]
+#[expect(clippy::unnecessary_wraps, reason = "the same signature as on Windows")]
+fn forbid_deletion(_: &Path) -> io::Result<Option<File>> {
+    Ok(None)
 }

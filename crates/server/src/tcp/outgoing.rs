@@ -210,8 +210,12 @@ fn connect(address: &Address) -> io::Result<TcpStream> {
     for host in address.text().to_socket_addrs()? {
         match TcpStream::connect_timeout(&host, CONNECT_TIMEOUT) {
             Ok(socket) => {
-                close_when_dead(&socket)?;
-                socket.set_nodelay(true)?;
+                // Without these options, the link is slower, but it works.
+                let options = [close_when_dead(&socket), socket.set_nodelay(true)];
+                options
+                    .into_iter()
+                    .filter_map(Result::err)
+                    .for_each(|error| warn_of_option(&error));
                 socket.set_read_timeout(Some(PATIENCE))?;
                 socket.set_write_timeout(Some(PATIENCE))?;
                 return Ok(socket);
@@ -221,6 +225,18 @@ fn connect(address: &Address) -> io::Result<TcpStream> {
     }
     Err(last.unwrap_or_else(|| io::Error::new(io::ErrorKind::NotFound, "the name has no address")))
 }
+
+/// Logs the first socket option that the system refuses.
+#[cfg(feature = "tracing")]
+fn warn_of_option(error: &io::Error) {
+    static ONCE: std::sync::Once = std::sync::Once::new();
+    ONCE.call_once(|| {
+        tracing::warn!("the system refuses a TCP option, so links can recover slowly: {error}")
+    });
+}
+
+#[cfg(not(feature = "tracing"))]
+fn warn_of_option(_: &io::Error) {}
 
 /// Lets the operating system close the connection if the other computer can't be reached for
 /// [`PATIENCE`]. Otherwise it would send everything again after pauses of up to two minutes, and the

@@ -248,6 +248,18 @@ fn a_file_that_was_deleted_by_others_is_not_synced() {
     assert_eq!(disk.sync_now("a").unwrap_err().kind(), ErrorKind::NotFound);
 }
 
+#[cfg(windows)]
+#[test]
+fn only_the_disk_can_delete_a_file_that_it_writes() {
+    let directory = tempfile::tempdir().unwrap();
+    let mut disk = RealDisk::open(directory.path()).unwrap();
+    disk.create("a").unwrap();
+    assert!(fs::remove_file(directory.path().join("a")).is_err());
+    disk.rename("a", "b").unwrap();
+    assert!(fs::remove_file(directory.path().join("b")).is_err());
+    disk.remove("b").unwrap();
+}
+
 // ---- images of simulated disks
 
 fn image() -> DiskImage {

@@ -1,11 +1,12 @@
 //! The data directory: one folder for each node, and a file that describes the cluster.
 
-use std::fs::{self, File};
+use std::fs;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
+use crate::storage::Syncing;
 use crate::types::NodeId;
 
 /// Name of the file that describes the cluster.
@@ -13,6 +14,23 @@ const NOTE: &str = "cluster.ron";
 
 /// Version of the directory's layout. This build reads and writes only this one.
 const VERSION: u32 = 1;
+
+/// Folder with the files that mirror the nodes' disks.
+#[derive(Clone, Debug)]
+pub(super) struct DataDir {
+    pub path: PathBuf,
+    pub syncing: Syncing,
+}
+
+impl DataDir {
+    /// Returns a folder from which a later run can continue.
+    pub(super) fn lasting(path: PathBuf) -> Self {
+        Self {
+            path,
+            syncing: Syncing::IfPossible,
+        }
+    }
+}
 
 /// Description of the cluster in a data directory.
 #[derive(Debug, Serialize, Deserialize)]
@@ -149,14 +167,15 @@ fn read_note(path: &Path, text: &str) -> Result<Note, DataDirError> {
 
 /// Prepares a data directory for a cluster: for a new one, or for the one that it contains. A new
 /// cluster must be [marked](mark) as complete when all its nodes have started.
-pub(super) fn power_on(folder: &Path, nodes: u64) -> Result<Stored, DataDirError> {
+pub(super) fn power_on(data_dir: &DataDir, nodes: u64) -> Result<Stored, DataDirError> {
+    let folder = &data_dir.path;
     match stored_note(folder)? {
         None => {
             let stored = Stored {
                 founders: nodes,
                 is_founding: true,
             };
-            write_note(folder, nodes, stored).map(|()| stored)
+            write_note(data_dir, nodes, stored).map(|()| stored)
         }
         Some(note) if note.nodes == nodes => Ok(Stored {
             founders: note.founders.unwrap_or(nodes).clamp(1, nodes),
@@ -181,14 +200,15 @@ pub(super) fn check_vacant(folder: &Path) -> Result<(), DataDirError> {
 }
 
 /// Durably removes the description of the cluster while the nodes' files are written.
-pub(super) fn unmark(folder: &Path) -> Result<(), DataDirError> {
+pub(super) fn unmark(data_dir: &DataDir) -> Result<(), DataDirError> {
+    let folder = &data_dir.path;
     let unmark = || {
         fs::create_dir_all(folder)?;
         match fs::remove_file(folder.join(NOTE)) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
             Ok(()) | Err(_) => {}
         }
-        File::open(folder)?.sync_all()
+        data_dir.syncing.folder(folder).map(drop)
     };
     unmark().map_err(|source| DataDirError::Io {
         path: folder.to_owned(),
@@ -197,10 +217,10 @@ pub(super) fn unmark(folder: &Path) -> Result<(), DataDirError> {
 }
 
 /// Atomically writes the description of a complete cluster.
-pub(super) fn mark(folder: &Path, nodes: u64, founders: u64) -> Result<(), DataDirError> {
+pub(super) fn mark(data_dir: &DataDir, nodes: u64, founders: u64) -> Result<(), DataDirError> {
     let is_founding = false;
     write_note(
-        folder,
+        data_dir,
         nodes,
         Stored {
             founders,
@@ -209,7 +229,8 @@ pub(super) fn mark(folder: &Path, nodes: u64, founders: u64) -> Result<(), DataD
     )
 }
 
-fn write_note(folder: &Path, nodes: u64, stored: Stored) -> Result<(), DataDirError> {
+fn write_note(data_dir: &DataDir, nodes: u64, stored: Stored) -> Result<(), DataDirError> {
+    let folder = &data_dir.path;
     let Stored {
         founders,
         is_founding,
@@ -229,9 +250,9 @@ fn write_note(folder: &Path, nodes: u64, stored: Stored) -> Result<(), DataDirEr
     let write = || {
         let mut file = tempfile::NamedTempFile::new_in(folder)?;
         file.write_all(text.as_bytes())?;
-        file.as_file().sync_all()?;
+        data_dir.syncing.file(file.as_file())?;
         file.persist(folder.join(NOTE))?;
-        File::open(folder)?.sync_all()
+        data_dir.syncing.folder(folder).map(drop)
     };
     write().map_err(failed)
 }
@@ -244,12 +265,13 @@ mod tests {
     fn a_folder_remembers_its_cluster() {
         let parent = tempfile::tempdir().unwrap();
         let folder = parent.path().join("data");
+        let data_dir = DataDir::lasting(folder.clone());
         assert_eq!(stored_nodes(&folder).unwrap(), None);
-        power_on(&folder, 5).unwrap();
+        power_on(&data_dir, 5).unwrap();
         assert_eq!(stored_nodes(&folder).unwrap(), Some(5));
-        power_on(&folder, 5).unwrap();
+        power_on(&data_dir, 5).unwrap();
         assert!(matches!(
-            power_on(&folder, 3),
+            power_on(&data_dir, 3),
             Err(DataDirError::OtherSize {
                 found: 5,
                 asked: 3,
@@ -260,7 +282,7 @@ mod tests {
             check_vacant(&folder),
             Err(DataDirError::Occupied { .. })
         ));
-        unmark(&folder).unwrap();
+        unmark(&data_dir).unwrap();
         assert_eq!(stored_nodes(&folder).unwrap(), None);
     }
 
@@ -269,7 +291,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         fs::write(folder.path().join("thesis.tex"), "").unwrap();
         assert!(matches!(
-            power_on(folder.path(), 3),
+            power_on(&DataDir::lasting(folder.path().into()), 3),
             Err(DataDirError::Foreign { .. })
         ));
         assert!(!folder.path().join(NOTE).exists());

@@ -33,7 +33,6 @@ pub use image::{
 pub use start::{NODES_MAX, WorldError, WorldOptions};
 
 use std::collections::{BTreeMap, VecDeque};
-use std::path::PathBuf;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -94,7 +93,7 @@ pub struct World<M> {
     reused_step: Option<Box<Stepped>>,
     mirror_errors: Vec<String>,
     /// Folder with the files that mirror the nodes' disks.
-    data_dir: Option<PathBuf>,
+    data_dir: Option<super::data_dir::DataDir>,
     /// The log of another implementation, if the world plays one.
     replay: Option<Replay>,
 }

@@ -422,7 +422,12 @@ fn a_frame_does_not_wait_for_a_busy_cluster() {
     let world = crate::playground::World::restore(save.image, crate::playground::HostKind::Inline, None);
     let world = crate::ui::narrated::NarratedWorld::<crate::machine::KeyValue>::from_here(world.unwrap());
     let mut session = Session::new(world);
-    session.limit_work(Duration::from_millis(20), crate::ui::event_loop::CLOCK);
+    // Each look at this clock takes a millisecond.
+    let clock = crate::ui::clock::Clock(|| {
+        static LOOKS: std::sync::atomic::AtomicU64 = std::sync::atomic::AtomicU64::new(0);
+        Duration::from_millis(LOOKS.fetch_add(1, std::sync::atomic::Ordering::Relaxed))
+    });
+    session.limit_work(Duration::from_millis(20), clock);
     for speed in [
         Speed::Max,
         Speed::Times {
@@ -432,9 +437,11 @@ fn a_frame_does_not_wait_for_a_busy_cluster() {
         Speed::Auto,
     ] {
         for _ in 0..5 {
-            let begun = std::time::Instant::now();
+            let before = session.world_mut().world_mut().happened();
             session.tick(Duration::from_millis(100), speed);
-            assert!(begun.elapsed() < Duration::from_secs(2), "{speed:?}");
+            let records = session.world_mut().world_mut().happened() - before;
+            // A virtual second has more than ten million.
+            assert!(records < 200_000, "{speed:?}: {records}");
         }
     }
 }

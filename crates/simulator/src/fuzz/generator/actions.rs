@@ -144,7 +144,9 @@ impl<M: Workload> Generator<'_, M> {
 
     fn black_out(&mut self) {
         let cut = self.power_cut();
-        let how = self.random.one_of(&[Command::Crash, cut]);
+        let how = self
+            .random
+            .one_of(&[Command::Crash as fn(NodeId) -> Command, cut]);
         for id in self.all_nodes() {
             self.give(how(id));
             self.undo(Command::Restart(id));

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use super::super::clock::Clock;
-use super::super::data_dir::{self, DataDirError, Stored};
+use super::super::data_dir::{self, DataDir, DataDirError, Stored};
 use super::super::draw::Draws;
 use super::super::host::{HostKind, Hosted, Hosts, StoppedNode};
 use super::super::mirror::Mirror;
@@ -104,6 +104,7 @@ impl<M: Inspect + Default> World<M> {
             return Err(WorldError::Nodes(nodes));
         }
         settings.check().map_err(WorldError::Settings)?;
+        let data_dir = data_dir.map(DataDir::lasting);
         let stored = match &data_dir {
             Some(folder) => data_dir::power_on(folder, nodes)?,
             None => Stored {
@@ -114,7 +115,7 @@ impl<M: Inspect + Default> World<M> {
         let configuration = Configuration::of_voters(first_nodes(stored.founders));
         let mut world = Self::empty(Draws::new(seed), settings, configuration, host);
         for id in first_nodes(nodes) {
-            let (disk, mirror) = open_files(data_dir.as_deref(), id, stored)?;
+            let (disk, mirror) = open_files(data_dir.as_ref(), id, stored)?;
             let stopped = StoppedNode {
                 disk,
                 mirror,
@@ -139,7 +140,7 @@ impl<M: Inspect + Default> World<M> {
             }
         }
         world.begin_replay();
-        if let Some(folder) = data_dir.as_deref().filter(|_| stored.is_founding) {
+        if let Some(folder) = data_dir.as_ref().filter(|_| stored.is_founding) {
             world.sync_mirrors();
             data_dir::mark(folder, nodes, stored.founders)?;
         }
@@ -344,7 +345,7 @@ impl Server {
 
 /// Returns a node's disk and its mirror. The disk is empty only if the cluster is being founded.
 fn open_files(
-    data_dir: Option<&Path>,
+    data_dir: Option<&DataDir>,
     id: NodeId,
     stored: Stored,
 ) -> Result<(SimulatedDisk, Option<Mirror>), WorldError> {
@@ -368,7 +369,11 @@ fn open_files(
 }
 
 /// Writes a node's disk to files, and returns the mirror.
-pub(super) fn lay_files(folder: &Path, id: NodeId, disk: &mut SimulatedDisk) -> Result<Mirror, WorldError> {
+pub(super) fn lay_files(
+    folder: &DataDir,
+    id: NodeId,
+    disk: &mut SimulatedDisk,
+) -> Result<Mirror, WorldError> {
     let real = open_folder(folder, id)?;
     let path = real.directory().to_owned();
     let mirror = Mirror::begin(real, &disk.contents());
@@ -377,8 +382,11 @@ pub(super) fn lay_files(folder: &Path, id: NodeId, disk: &mut SimulatedDisk) -> 
     mirror.map_err(|source| WorldError::Files { path, source })
 }
 
-pub(super) fn open_folder(data_dir: &Path, id: NodeId) -> Result<RealDisk, WorldError> {
-    Ok(RealDisk::open(&data_dir.join(id.to_string()))?)
+pub(super) fn open_folder(data_dir: &DataDir, id: NodeId) -> Result<RealDisk, WorldError> {
+    Ok(RealDisk::open_with(
+        &data_dir.path.join(id.to_string()),
+        data_dir.syncing,
+    )?)
 }
 
 pub(super) fn node_settings(

@@ -1,9 +1,9 @@
 //! Restores a world from an image.
 
 use std::collections::VecDeque;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
-use super::super::super::data_dir;
+use super::super::super::data_dir::{self, DataDir};
 use super::super::super::draw::Draws;
 use super::super::super::host::{HostKind, Hosted, Request, Response, StoppedNode};
 use super::super::super::mirror::Mirror;
@@ -16,6 +16,7 @@ use super::validate::{check_snapshot, check_timer, check_writes};
 use super::{BacklogImage, ImageError, MessageImage, NodeImage, ProcessImage, TimerImage, WorldImage};
 use crate::machine::Inspect;
 use crate::node::{self, Node, NodeSettings};
+use crate::storage::Syncing;
 use crate::storage::simulated::SimulatedDisk;
 use crate::types::{LocalTime, NodeId, VirtualTime};
 
@@ -29,7 +30,7 @@ impl<M: Inspect + Default> World<M> {
         let mut world = Self::restored(image, host)?;
         if let Some(folder) = data_dir {
             data_dir::check_vacant(&folder).map_err(WorldError::from)?;
-            world.write_disks(&folder)?;
+            world.write_disks(&DataDir::lasting(folder))?;
         }
         Ok(world)
     }
@@ -70,6 +71,20 @@ impl<M: Inspect + Default> World<M> {
         Ok(world)
     }
 
+    /// Mirrors the disks to an empty folder that the caller deletes after the run. Nothing in it is
+    /// synced.
+    ///
+    /// # Errors
+    ///
+    /// If the files can't be written. The world can continue without them.
+    pub fn mirror_to_temporary(&mut self, path: PathBuf) -> Result<(), WorldError> {
+        data_dir::check_vacant(&path)?;
+        self.write_disks(&DataDir {
+            path,
+            syncing: Syncing::Never,
+        })
+    }
+
     /// Takes over the data directory of another world, and mirrors this world's disks there. If
     /// that fails, it is [reported](Self::drain_complaints), and the world continues without files.
     pub fn take_files_from(&mut self, mut before: Self) {
@@ -84,7 +99,7 @@ impl<M: Inspect + Default> World<M> {
 
     /// Writes all disks to the data directory. The description of the cluster is removed first and
     /// written last, so that an incomplete folder is never used as a cluster.
-    fn write_disks(&mut self, folder: &Path) -> Result<(), WorldError> {
+    fn write_disks(&mut self, folder: &DataDir) -> Result<(), WorldError> {
         data_dir::unmark(folder)?;
         let ids: Vec<NodeId> = self.nodes.keys().copied().collect();
         for id in ids {

@@ -1,0 +1,86 @@
+//! Syncing of files and folders, on all systems.
+
+use std::fs::File;
+use std::io::{self, ErrorKind};
+use std::path::Path;
+
+/// How much a file depends on being synced.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Syncing {
+    /// A file system that can't sync is an error. The log of a real server needs this.
+    Required,
+    /// The sync is left out if the file system has none, like some network shares, or if the user
+    /// may write to a folder but not open it. A sync that fails is still an error.
+    IfPossible,
+    /// Nothing is synced. For files that are useless after a power failure.
+    Never,
+}
+
+impl Syncing {
+    /// Makes the contents of a file durable. Returns false if the sync was left out.
+    pub fn file(self, file: &File) -> io::Result<bool> {
+        self.attempt(|| file.sync_data())
+    }
+
+    /// Makes the names in a folder durable. Returns false if the sync was left out.
+    pub fn folder(self, folder: &Path) -> io::Result<bool> {
+        // Windows can't open a folder as a file, and need not: NTFS journals file names.
+        self.attempt(|| {
+            if cfg!(unix) {
+                File::open(folder)?.sync_all()
+            } else {
+                Ok(())
+            }
+        })
+    }
+
+    fn attempt(self, sync: impl FnOnce() -> io::Result<()>) -> io::Result<bool> {
+        if self == Self::Never {
+            return Ok(false);
+        }
+        match sync() {
+            Err(error) if self == Self::IfPossible && is_impossible(&error) => Ok(false),
+            result => result.map(|()| true),
+        }
+    }
+}
+
+/// Error numbers that mean "not supported", but have no [`ErrorKind`].
+#[cfg(unix)]
+const UNSUPPORTED: [i32; 2] = [libc::ENOTSUP, libc::ENOTTY];
+/// `ERROR_INVALID_FUNCTION` and `ERROR_NOT_SUPPORTED` of Windows.
+#[cfg(not(unix))]
+const UNSUPPORTED: [i32; 2] = [1, 50];
+
+fn is_impossible(error: &io::Error) -> bool {
+    matches!(
+        error.kind(),
+        ErrorKind::Unsupported | ErrorKind::InvalidInput | ErrorKind::PermissionDenied
+    ) || error
+        .raw_os_error()
+        .is_some_and(|number| UNSUPPORTED.contains(&number))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn unsupported_sync_fails_only_if_required() {
+        for number in UNSUPPORTED {
+            let refuse = || Err(io::Error::from_raw_os_error(number));
+            assert!(Syncing::Required.attempt(refuse).is_err());
+            assert!(!Syncing::IfPossible.attempt(refuse).unwrap());
+        }
+        let write_only = || Err(ErrorKind::PermissionDenied.into());
+        assert!(!Syncing::IfPossible.attempt(write_only).unwrap());
+    }
+
+    #[test]
+    fn failed_sync_is_an_error_unless_nothing_is_synced() {
+        let fail = || Err(ErrorKind::StorageFull.into());
+        assert!(Syncing::IfPossible.attempt(fail).is_err());
+        assert!(!Syncing::Never.attempt(fail).unwrap());
+    }
+}

@@ -1,0 +1,40 @@
+//! Other programs that some tests need.
+
+use std::io::Write as _;
+use std::process::Command;
+use std::sync::LazyLock;
+
+/// The command that starts Python 3.
+pub const PYTHON: &str = if cfg!(windows) { "python" } else { "python3" };
+
+/// Says that the current test leaves something out. In CI, that is a failure.
+pub fn skip(reason: &str) {
+    let is_ci = std::env::var_os("CI").is_some_and(|value| !value.is_empty());
+    assert!(!is_ci, "CI must run all tests, but {reason}");
+    let thread = std::thread::current();
+    // Unlike `eprintln!`, this is not hidden if the test passes.
+    writeln!(
+        std::io::stderr(),
+        "SKIPPED {}: {reason}",
+        thread.name().unwrap_or_default()
+    )
+    .unwrap();
+}
+
+/// True if a program works. Windows and macOS have placeholders for programs that are not installed.
+pub fn works(program: &str) -> bool {
+    let argument = if program == "go" { "version" } else { "--version" };
+    Command::new(program)
+        .arg(argument)
+        .output()
+        .is_ok_and(|output| output.status.success())
+}
+
+/// True if the current test must be [skipped](skip), because Python is missing.
+pub fn lacks_python() -> bool {
+    static WORKS: LazyLock<bool> = LazyLock::new(|| works(PYTHON));
+    if !*WORKS {
+        skip(&format!("`{PYTHON}` is not installed"));
+    }
+    !*WORKS
+}
