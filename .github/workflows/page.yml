@@ -14,6 +14,8 @@ concurrency:
   group: pages
 
 jobs:
+  test:
+    uses: ./.github/workflows/test.yml
   build:
     runs-on: ubuntu-latest
     timeout-minutes: 30
@@ -27,7 +29,7 @@ jobs:
 
   # Only this job may publish. It runs no code of the project or of its dependencies.
   publish:
-    needs: build
+    needs: [test, build]
     runs-on: ubuntu-latest
     timeout-minutes: 15
     permissions:
