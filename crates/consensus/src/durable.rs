@@ -45,6 +45,9 @@ use crate::types::{
     SnapshotData, Term, WriteSequence,
 };
 
+#[expect(deprecated, reason = "released names stay")]
+pub use crate::renamed::{Durable, Held};
+
 /// Term and vote, which must survive a crash (paper, Figure 2: `currentTerm` and `votedFor`). They
 /// are stored as one atomic record.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]

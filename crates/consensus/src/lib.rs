@@ -191,6 +191,7 @@ mod progress;
 pub mod quorum;
 mod raft;
 mod reads;
+mod renamed;
 mod replication;
 mod rule;
 mod sessions;
@@ -219,3 +220,6 @@ pub use state::{
     WaitingRead,
 };
 pub use types::{ChangeRefusal, ProposalOutcome, ProposalRefusal, ReadWay, TransferRefusal};
+
+#[expect(deprecated, reason = "released names stay")]
+pub use crate::renamed::{Flow, PassedOn, Served, Unobserved};

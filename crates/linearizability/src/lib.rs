@@ -39,6 +39,7 @@ mod outlook;
 mod picture;
 mod pieces;
 mod read;
+mod renamed;
 mod replay;
 mod search;
 mod shrink;
@@ -59,3 +60,6 @@ pub use read::json_text;
 pub use read::{Form, HISTORY_VERSION, ReadError, read, ron_text};
 pub use search::{Call, Finding, Limits, Stuck, search};
 pub use shrink::{Stretch, shorten};
+
+#[expect(deprecated, reason = "released names stay")]
+pub use crate::renamed::{Sure, Unfitting};

@@ -8,13 +8,14 @@
 //! 3. The server runs, and counts its starts in the file `starts`.
 //!
 //! A directory without `origin` never had a running server, so founding or joining can be repeated.
-//! A directory with `origin` but without a log has lost its log.
+//! A directory with `origin` but without a log has lost its log. Directories of the first release
+//! are [adopted](adoption).
 
 use std::io;
 
 use serde::{Deserialize, Serialize};
 
-use super::starts;
+use super::{adoption, starts};
 use crate::consensus::durable::Metadata;
 use crate::storage::wal::{Identity, LOST, OpenError, Recovered, Wal, WalOptions};
 use crate::types::disk::Disk;
@@ -37,6 +38,8 @@ pub enum Begin {
     ///
     /// If the process ends during founding, repeat it. If that fails with [`BeginError::Exists`],
     /// founding was complete: use [`Continue`](Self::Continue).
+    ///
+    /// This also adopts a directory of the first release, which did not store its founders.
     Found(Configuration),
     /// The server has run before, and continues from its directory.
     Continue,
@@ -181,10 +184,15 @@ impl Begin {
     /// Returns an error if the disk does not match `self`, or can't be read or written.
     pub fn prepare<D: Disk>(
         self,
-        disk: D,
+        mut disk: D,
         identity: Identity,
         options: WalOptions,
     ) -> Result<(D, Configuration), BeginError> {
+        if adoption::is_needed(&disk)? {
+            let origin = adoption::origin(self, &disk, identity)?;
+            origin.write(&mut disk, ORIGIN)?;
+            return Ok((disk, origin.genesis()));
+        }
         let node = identity.node;
         let stored = Origin::read(&disk, ORIGIN)?;
         if stored.is_some() && !Wal::is_on(&disk)? {

@@ -151,13 +151,30 @@ fn found(servers: u64, directory: &Path) -> Result<(), ServerError> {
     }
     // If servers have run here, the file `cluster` was lost. Then no server may be founded again.
     let has_run = directories.iter().any(|(_, disk, _)| starts::has_run(disk));
-    let begin = if has_run {
-        Begin::Continue
-    } else {
-        Begin::Found(founders)
+    // The first release recorded no founders, so only the number of directories can confirm them.
+    let is_used = |id: &u64| {
+        directory
+            .join(address_of(NodeId::new(*id)).text())
+            .join(starts::FILE)
+            .exists()
     };
+    let stored = (1..=u64::MAX).take_while(is_used).last().unwrap_or_default();
     for (options, disk, own_directory) in directories {
-        let prepared = begin.clone().prepare(disk, options.identity(), options.wal);
+        let is_old = super::adoption::is_needed(&disk).map_err(|error| failed(error.into()))?;
+        if is_old {
+            asked
+                .check(
+                    options.id,
+                    Origin::Founded(Configuration::of_voters(first_nodes(stored))),
+                )
+                .map_err(failed)?;
+        }
+        let begin = if has_run && !is_old {
+            Begin::Continue
+        } else {
+            Begin::Found(founders.clone())
+        };
+        let prepared = begin.prepare(disk, options.identity(), options.wal);
         let checked = prepared.and_then(|(_, genesis)| asked.check(options.id, Origin::Founded(genesis)));
         checked.map_err(|source| ServerError::begin(&own_directory, source))?;
     }

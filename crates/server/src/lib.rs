@@ -34,6 +34,7 @@
 //!   says so, it also applies commands.
 //! - A snapshot thread. It writes snapshot files.
 
+mod adoption;
 mod apply;
 mod begin;
 mod client;
@@ -51,6 +52,7 @@ mod observer;
 mod open_requests;
 mod options;
 mod recovery;
+mod renamed;
 mod report;
 mod run;
 mod session_client;
@@ -91,3 +93,6 @@ pub use tcp::{PlainTcp, StreamLayer, TcpLinks, TcpTransport};
 pub use ticket::{Changed, Done, ReadDone, Ticket};
 pub use transport::{ByteLinks, LocalNetwork, Transport};
 pub use watch::Watch;
+
+#[expect(deprecated, reason = "released names stay")]
+pub use crate::renamed::{FlowStatus, Told};

@@ -15,6 +15,8 @@ use bytes::Bytes;
 
 use crate::types::LogIndex;
 
+pub use crate::renamed::Exhibit;
+
 /// A state machine. Every server applies the committed commands to it in log order (§2).
 ///
 /// It must be deterministic: the same commands in the same order must give the same state and the

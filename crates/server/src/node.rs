@@ -39,6 +39,9 @@ use crate::types::{
     NodeId, ProposalId, Snapshot, Term,
 };
 
+#[expect(deprecated, reason = "released names stay")]
+pub use crate::renamed::ProposalEnd;
+
 /// Settings of a node. They are needed only when it starts.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct NodeSettings {

@@ -7,7 +7,7 @@ use crate::types::Incarnation;
 use crate::types::disk::Disk;
 
 /// File with the number of the last start.
-const FILE: &str = "starts";
+pub(super) const FILE: &str = "starts";
 /// Temporary name of the file until it is complete.
 const DRAFT: &str = "starts.tmp";
 

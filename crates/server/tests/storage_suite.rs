@@ -1,5 +1,6 @@
 //! Tests of the disks and of the write-ahead log.
 
+mod adoption;
 mod corruption;
 mod disks;
 mod dying;

@@ -39,6 +39,9 @@ use crate::linear::{Limits, judge, tell};
 use crate::machine::{Inspect, KeyValue};
 use crate::playground::World;
 
+#[expect(deprecated, reason = "released names stay")]
+pub use crate::renamed::{Brink, Twin};
+
 /// A state machine with random commands and queries for the fuzzer.
 pub trait Workload: Inspect + Default {
     /// Returns a random command as text.

@@ -8,6 +8,7 @@
 pub mod check;
 pub mod fuzz;
 pub mod playground;
+mod renamed;
 
 use linearizability as linear;
 use raft_consensus as consensus;

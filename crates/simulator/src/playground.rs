@@ -57,3 +57,6 @@ pub use world::{
 pub use written::{DiskRecords, Fate, WrittenBatch};
 
 pub use crate::node::ClientAnswer;
+
+#[expect(deprecated, reason = "released names stay")]
+pub use crate::renamed::{Happening, Told};

@@ -231,7 +231,7 @@ fn connect(address: &Address) -> io::Result<TcpStream> {
 fn warn_of_option(error: &io::Error) {
     static ONCE: std::sync::Once = std::sync::Once::new();
     ONCE.call_once(|| {
-        tracing::warn!("the system refuses a TCP option, so links can recover slowly: {error}")
+        tracing::warn!("the system refuses a TCP option, so links can recover slowly: {error}");
     });
 }
 
