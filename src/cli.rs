@@ -19,6 +19,7 @@ mod lab;
 mod network;
 #[cfg(feature = "tui")]
 mod notes;
+mod outputs;
 mod pages;
 mod progress;
 mod replay;
@@ -124,7 +125,7 @@ count-too-much, second-vote. To write your own:
       questions: [\"How did you do it?\"],
   )
 
-Exit codes: 0 every goal is met; 1 a goal is not met; 2 a file can't be read.";
+Exit codes: 0 every goal is met; 1 a goal is not met; 2 a file can't be read; 3 a run can't be repeated.";
 
 const CHECK_EXAMPLES: &str = "\
 Examples:
@@ -642,6 +643,7 @@ pub enum Format {
 ///
 /// Says in one sentence what went wrong; [`CliError::code`] is the exit code.
 pub fn perform(cli: &Cli) -> Result<ExitCode, CliError> {
+    outputs::check(cli)?;
     let result = perform_task(cli);
     if let Some(folder) = crate::save::place::UNSYNCED.get() {
         warn(&format!(

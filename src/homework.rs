@@ -49,11 +49,16 @@ mod variant;
 mod words;
 
 pub use grade::{EVENTS_MOST, GoalGrade, Grade, QuestionGrade, grade, grade_while};
+#[cfg(test)]
+pub(crate) use shipped::TASKS;
 pub use shipped::{TaskText, named, shipped_names};
 pub use solution::read_solution;
 pub use task::{Aim, Goal, Question, Task, file_name, is_task};
 pub use variant::Variant;
 pub use words::{COMBINED, COMMANDS, CONDITIONS, words};
+
+#[expect(deprecated, reason = "released names stay")]
+pub use crate::renamed::TaskError;
 
 /// Maximum size of a solution, in bytes. People write it by hand or record it on the screen.
 pub const SUBMISSION_BYTES_MAX: u64 = 1 << 20;

@@ -166,6 +166,19 @@ impl Lecture {
         .checked(name)
     }
 
+    /// Returns the name that opens one of its scenes. An included lecture shows the included scenes, also
+    /// if the user has saves with their names.
+    pub(crate) fn source_of(&self, scene: &LectureScene) -> String {
+        let included = KIND
+            .shipped_text(&self.name)
+            .and_then(|text| Self::parse(text, &self.name).ok());
+        if included.as_ref() == Some(self) {
+            save::SCENES.pinned(&scene.name)
+        } else {
+            scene.name.clone()
+        }
+    }
+
     /// Reads a lecture from a text. Errors use `name` for the file.
     ///
     /// # Errors

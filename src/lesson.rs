@@ -22,6 +22,9 @@ use self::watch::latest_leader;
 use crate::playground::{Snapshot, TimedCommand};
 use crate::types::{NodeId, Term};
 
+#[expect(deprecated, reason = "released names stay")]
+pub use crate::renamed::Deed;
+
 /// Follows the user through the steps, and decides when a waiting step is done.
 #[derive(Clone, Debug, Default)]
 pub struct Guide {

@@ -18,6 +18,7 @@ pub mod lesson;
 pub mod programs;
 #[cfg(feature = "cli")]
 pub mod recording;
+mod renamed;
 #[cfg(feature = "cli")]
 pub mod replay;
 pub mod save;
@@ -33,11 +34,18 @@ pub mod ui;
 
 pub use linearizability as linear;
 pub use linearizability::{nearest, syntax};
-pub use raft_consensus as consensus;
 pub use raft_consensus::types;
 pub use raft_server as server;
 pub use raft_server::{machine, node, storage, wire};
 pub use raft_simulator::{check, fuzz, playground};
+
+/// The crate [`raft_consensus`].
+pub mod consensus {
+    pub use raft_consensus::*;
+
+    #[expect(deprecated, reason = "released names stay")]
+    pub use crate::renamed::Switch;
+}
 
 /// Compiles and runs the examples of the documentation.
 #[cfg(doctest)]

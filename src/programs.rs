@@ -87,7 +87,7 @@ pub enum TimeTravel {
 pub fn interrupt_on_signals(interrupted: &Arc<AtomicBool>) -> io::Result<()> {
     let interrupted = Arc::clone(interrupted);
     signals::listen(Signal::STOPPING, move |_| {
-        interrupted.store(true, Ordering::Relaxed)
+        interrupted.store(true, Ordering::Relaxed);
     })
 }
 

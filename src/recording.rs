@@ -132,7 +132,9 @@ pub enum RecordingError {
     #[error("it can't be read: {0}")]
     Read(#[from] io::Error),
     /// It was written by another version of the program.
-    #[error("raft-play {0} has written this recording. Open it with the same version")]
+    #[error(
+        "raft-play {0} has written this recording in a newer format. Open it with that version or a later one"
+    )]
     Version(String),
     /// A line is not valid.
     #[error("line {line}: {reason}")]
@@ -211,7 +213,7 @@ pub fn read(path: &Path) -> Result<Vec<Observation>, RecordingError> {
         let wrong = |reason: String| RecordingError::Line { line: number, reason };
         if number == 1 {
             let header: Header = parse(&line).map_err(wrong)?;
-            if header.recording != VERSION || header.program != env!("CARGO_PKG_VERSION") {
+            if header.recording > VERSION {
                 return Err(RecordingError::Version(header.program));
             }
             continue;

@@ -35,24 +35,36 @@
 //! exactly like the original. The term, vote and log of each node are readable. The bytes of its
 //! disk follow at the end, and must contain the same.
 //!
+//! A [`SavedRun`] also has the [`Past`] that led to this state.
+//!
 //! A save is written to a temporary file and then renamed, so there is always a complete file. A
 //! save can come from anyone. So the reader limits its size, lists, numbers and texts, and creates
 //! a [`World`] from it to check that it is possible.
 
 pub(crate) mod document;
 mod error;
+mod fingerprint;
 mod format;
 mod from_file;
 mod locate;
+mod migration;
+#[cfg(any(feature = "cli", feature = "screen"))]
+mod outline;
+#[cfg_attr(
+    not(feature = "screen"),
+    expect(dead_code, reason = "only the screen repeats a past")
+)]
+pub(crate) mod past;
 pub mod place;
 mod recent;
 mod render;
+pub(crate) mod revision;
 pub(crate) mod scalar;
 pub mod script;
 pub(crate) mod seconds;
 #[cfg(any(feature = "cli", feature = "screen"))]
 pub mod share;
-mod shelf;
+pub(crate) mod shelf;
 pub(crate) mod text;
 mod to_file;
 
@@ -67,29 +79,28 @@ use serde::de::DeserializeOwned;
 
 pub use self::document::DocumentError;
 pub use self::error::{SaveError, SyntaxError};
-use self::format::{Head, SaveFile};
+pub use self::fingerprint::Fingerprint;
+use self::format::{Head, PastFile, SaveFile};
 use self::from_file::Located;
 use self::locate::{Place, locate};
+pub use self::past::{Past, SavedRun};
 use self::scalar::neutralised;
 use self::script::Script;
-#[cfg(any(feature = "cli", feature = "screen"))]
-pub(crate) use self::shelf::shipped;
 pub use self::shelf::{
     Listed, Origin, Overwrite, Shelf, UNFINISHED, last_path, list, load, resolve_target, write, write_last,
     write_text,
 };
-pub(crate) use self::shelf::{shipped_names, shipped_text};
+pub(crate) use self::shelf::{SCENES, shipped, shipped_names, shipped_text};
 pub use self::text::TextError;
 use crate::lesson::Step;
 use crate::machine::KeyValue;
-use crate::playground::{
-    COUNT_MAX, CommandError, HostKind, NODES_MAX, TRACE_VERSION, TimedCommand, World, WorldImage,
-};
+use crate::playground::{COUNT_MAX, CommandError, HostKind, NODES_MAX, TimedCommand, World, WorldImage};
 use crate::syntax::{past, position};
 
-/// Version of the format that this build writes. It also reads what people wrote for earlier ones,
-/// but not the complete state of a running cluster, because that has the form of this build's types.
-pub const SAVE_VERSION: u64 = 2;
+/// The latest version of the format. This build also reads all earlier ones.
+pub const SAVE_VERSION: u64 = 3;
+/// Version of a save without a past, which earlier programs can read.
+const STATE_VERSION: u64 = 2;
 /// The shortest valid save.
 const EXAMPLE: &str = "(nodes: 5)";
 /// Maximum size of a save in bytes, for writing and reading. `--save-limit` changes it.
@@ -117,19 +128,58 @@ pub struct Save {
 ///
 /// If the text is not a valid save, or describes an impossible cluster.
 pub fn parse(text: &str, name: &str) -> Result<Save, SaveError> {
-    check_length(text.len() as u64, name, BYTES_MAX)?;
-    parse_any(text, name)
+    SavedRun::parse(text, name).map(|run| run.save)
 }
 
-/// Like [`parse`], without a limit for the length.
-fn parse_any(text: &str, name: &str) -> Result<Save, SaveError> {
-    save_of(file_of(text, name)?, text, name)
+impl SavedRun {
+    /// Reads a save with its past. Errors use `name` for the file.
+    ///
+    /// # Errors
+    ///
+    /// Those of [`parse`].
+    pub fn parse(text: &str, name: &str) -> Result<Self, SaveError> {
+        check_length(text.len() as u64, name, BYTES_MAX)?;
+        Self::parse_any(text, name)
+    }
+
+    /// Like [`parse`](Self::parse), without a limit for the length.
+    fn parse_any(text: &str, name: &str) -> Result<Self, SaveError> {
+        let mut file = file_of(text, name)?;
+        let past = file.past.take().map(PastFile::into_past).transpose();
+        let past = past.map_err(|problem| SaveError::Scene {
+            name: name.to_owned(),
+            place: place_of(text, "past"),
+            problem: format!("{problem}. Delete `past` to open only the cluster"),
+        })?;
+        let save = save_of(file, text, name)?;
+        Ok(if past.is_some() {
+            Self { save, past }
+        } else {
+            save.into()
+        })
+    }
+
+    /// Returns the text. Checks that a reader with a limit of `most` bytes can read it.
+    ///
+    /// # Errors
+    ///
+    /// Those of [`text_of`].
+    pub fn text(&self, most: u64) -> Result<String, SaveError> {
+        checked_text(&self.file()?, most)
+    }
+
+    fn file(&self) -> Result<SaveFile, SaveError> {
+        let mut file = to_file::file_of(&self.save);
+        if let Some(past) = &self.past {
+            (file.version, file.past) = (Some(SAVE_VERSION), Some(PastFile::of(past)?));
+        }
+        Ok(file)
+    }
 }
 
 /// Reads the structure of a save.
 fn file_of(text: &str, name: &str) -> Result<SaveFile, SaveError> {
     let head = head_of(text, name)?;
-    check_trace(&head, name)?;
     let without_nodes = |problem: &str| SaveError::Scene {
         name: name.to_owned(),
         place: String::new(),
@@ -139,7 +189,12 @@ fn file_of(text: &str, name: &str) -> Result<SaveFile, SaveError> {
     if let Some(other) = other_kind(text).filter(|_| !has_nodes) {
         return Err(without_nodes(other));
     }
-    let file: SaveFile = from_ron(text).map_err(|error| SyntaxError::of(&error, text, name, EXAMPLE))?;
+    let file = match from_ron(text) {
+        Ok(file) => file,
+        Err(error) => {
+            migrated(&head, text, name)?.ok_or_else(|| SyntaxError::of(&error, text, name, EXAMPLE))?
+        }
+    };
     check_numbers(text).map_err(|(at, problem)| {
         let (line, column) = position(text, at);
         SaveError::Scene {
@@ -154,6 +209,28 @@ fn file_of(text: &str, name: &str) -> Result<SaveFile, SaveError> {
         ));
     }
     Ok(file)
+}
+
+/// Reads a text as version 1. Returns `None` if it has another version. Scenes of both releases state
+/// version 1 or none, so only their form tells.
+fn migrated(head: &Head, text: &str, name: &str) -> Result<Option<SaveFile>, SaveError> {
+    if head.version.is_some_and(|version| version > 1) {
+        return Ok(None);
+    }
+    let read = |text: String| {
+        check_numbers(&text).map_err(|(_, problem)| problem)?;
+        from_ron(&text).map_err(|error| SyntaxError::of(&error, &text, name, EXAMPLE).problem)
+    };
+    let text = migration::save_1::migrate(text).ok_or_else(|| "a part has the wrong form".to_owned());
+    match text.and_then(read) {
+        // The reader of today's version would blame the first line that differs between the versions.
+        Err(problem) if head.version.is_some() && head.trace.is_some() => Err(SaveError::Scene {
+            name: name.to_owned(),
+            place: String::new(),
+            problem: format!("this save of version 1 is damaged: {problem}"),
+        }),
+        file => Ok(file.ok()),
+    }
 }
 
 /// Refuses numbers above [`COUNT_MAX`], so that counting on from them can't overflow. Only a seed and
@@ -374,11 +451,14 @@ pub fn render(save: &Save) -> String {
 ///
 /// Describes the part that exceeds the limits of the format.
 pub fn text_of(save: &Save, most: u64) -> Result<String, SaveError> {
-    let file = to_file::file_of(save);
-    from_file::check_size(&file).map_err(SaveError::Unsavable)?;
-    let text = render::text_of(&file).map_err(SaveError::Unsavable)?;
+    checked_text(&to_file::file_of(save), most)
+}
+
+fn checked_text(file: &SaveFile, most: u64) -> Result<String, SaveError> {
+    from_file::check_size(file).map_err(SaveError::Unsavable)?;
+    let text = render::text_of(file).map_err(SaveError::Unsavable)?;
     check_numbers(&text).map_err(|(_, problem)| SaveError::Unsavable(problem))?;
-    let name = save.title.as_deref().unwrap_or("the cluster");
+    let name = file.title.as_deref().unwrap_or("the cluster");
     check_length(text.len() as u64, name, most)?;
     Ok(text)
 }
@@ -412,20 +492,7 @@ fn head_of(text: &str, name: &str) -> Result<Head, SaveError> {
             name: name.to_owned(),
             found,
         }),
-        Some(found) if found < SAVE_VERSION && head.trace.is_some() => Err(SaveError::Old {
-            name: name.to_owned(),
-        }),
         Some(_) | None => Ok(head),
-    }
-}
-
-fn check_trace(head: &Head, name: &str) -> Result<(), SaveError> {
-    match head.trace {
-        Some(found) if found != u64::from(TRACE_VERSION) => Err(SaveError::Trace {
-            name: name.to_owned(),
-            found,
-        }),
-        Some(_) | None => Ok(()),
     }
 }
 

@@ -286,7 +286,6 @@ mod tests {
                 error("(keys: {\"heal\": [\"F3\"],\n  \"crash\": [\"F3\"]})"),
                 error("(keys: {\"heal\": [\"F3\", \"F3\"]})"),
                 error("(keys: {\"heal\": [\"F3\"], \"heal\": [\"F4\"]})"),
-                error("(keys: {\"heal\": [\"c\"]})"),
                 error("(keys: {\"heal\": [\"5\"]})"),
                 error("(keys: {\"heal\": [\"Ctrl-C\"]})"),
                 error("(keys: {\"heal\": [\"Esc\"]})"),
@@ -304,7 +303,6 @@ mod tests {
         line 2, column 18: F3 is bound to `heal` and to `crash`; leave one of them
         line 1, column 29: F3 is bound to `heal` and to `heal`; leave one of them
         line 1, column 26: `heal` is listed twice
-        line 1, column 22: c would be bound to `heal` and to `crash`; give `crash` another key as well, or none: "crash": []
         line 1, column 22: 5 selects a server and can't be bound to `heal`
         line 1, column 27: Ctrl-C can't be bound to another command
         line 1, column 24: Esc can't be bound to another command

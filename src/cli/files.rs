@@ -12,7 +12,7 @@ use crate::homework::{self, SUBMISSION_BYTES_MAX, TaskText};
 use crate::lecture::{Lecture, SpeakerNotes};
 use crate::save::script::Script;
 use crate::save::text::{STDIN, read_text};
-use crate::save::{self, DocumentError, Listed, Origin, Save, SaveError, Shelf};
+use crate::save::{self, DocumentError, Listed, Origin, Save, SaveError, SavedRun, Shelf};
 use crate::system::shell::SHELL;
 use crate::types::VirtualTime;
 use crate::ui::desk::Store;
@@ -36,11 +36,18 @@ impl Store for Shelf {
     }
 
     fn load_large(&self, name: &str, watcher: &Watcher) -> Result<Save, String> {
+        Store::load_run(self, name, watcher).map(|run| run.save)
+    }
+
+    fn load_run(&self, name: &str, watcher: &Watcher) -> Result<SavedRun, String> {
         let (saves, name) = (self.clone(), typed_path(name));
+        if !self.is_large(&name) {
+            return saves.load_run(&name).map_err(|error| error.to_string());
+        }
         let (sender, loaded) = crossbeam_channel::bounded(1);
         let load = move || {
             // The channel is closed if the user has stopped the loading.
-            let _ = sender.send(saves.load(&name));
+            let _ = sender.send(saves.load_run(&name));
         };
         thread::Builder::new()
             .name("load".to_owned())
@@ -96,8 +103,22 @@ impl Store for Shelf {
     }
 
     fn save(&mut self, name: &str, save: &Save, overwrite: Overwrite) -> Result<PathBuf, Refusal> {
+        self.save_run(name, &save.clone().into(), overwrite)
+    }
+
+    fn load_automatic(&self, name: &str) -> Option<Result<SavedRun, String>> {
+        self.automatic(name)?
+            .exists()
+            .then(|| self.load_run(name).map_err(|error| error.to_string()))
+    }
+
+    fn save_automatic(&mut self, name: &str, run: &SavedRun) -> Result<PathBuf, String> {
+        self.write_automatic(name, run).map_err(|error| error.to_string())
+    }
+
+    fn save_run(&mut self, name: &str, run: &SavedRun, overwrite: Overwrite) -> Result<PathBuf, Refusal> {
         let path = self.target(&typed_path(name)).map_err(refusal)?;
-        let path = Self::write(self, &path, save, mode(overwrite)).map_err(refusal)?;
+        let path = self.write_run(&path, run, mode(overwrite)).map_err(refusal)?;
         Self::remember(self, &path);
         Ok(path)
     }

@@ -45,7 +45,7 @@ pub(super) fn grade(
         let names = COLUMNS.iter().map(|name| (*name).to_owned()).chain(answers);
         table.write_record(names).map_err(io::Error::from)?;
     }
-    let (mut do_all_pass, mut are_all_read) = (true, true);
+    let (mut verdicts, mut are_all_read) = (Vec::new(), true);
     for (place, (submission, result)) in args.submissions.iter().zip(results).enumerate() {
         if args.format == GradeFormat::Csv {
             let row = row_of(submission, result.as_ref(), questions);
@@ -67,7 +67,7 @@ pub(super) fn grade(
                 continue;
             }
         };
-        do_all_pass &= graded.grade.passes();
+        verdicts.push(graded.grade.verdict());
         match args.format {
             GradeFormat::Text => {
                 if place > 0 {
@@ -84,10 +84,11 @@ pub(super) fn grade(
             .into_inner()
             .map_err(|error| io::Error::other(error.to_string()))?,
     )?;
-    Ok(match (are_all_read, do_all_pass) {
+    Ok(match (are_all_read, verdicts.into_iter().min()) {
         (false, _) => ExitCode::from(2),
-        (true, true) => ExitCode::SUCCESS,
-        (true, false) => ExitCode::FAILURE,
+        (true, Some(None)) => ExitCode::from(3),
+        (true, Some(Some(false))) => ExitCode::FAILURE,
+        (true, Some(Some(true)) | None) => ExitCode::SUCCESS,
     })
 }
 
@@ -142,6 +143,8 @@ struct Graded {
     commands: Vec<TimedCommand>,
     /// Other files that could be copies, in one sentence each.
     alike: Vec<String>,
+    /// What the teacher must know about the version of the task or the program.
+    remarks: Vec<String>,
 }
 
 /// Grades all solutions, on all cores. The results have the order of the files.
@@ -165,10 +168,22 @@ fn grade_all(args: &GradeArgs, task: &TaskText) -> Vec<Result<Graded, CliError>>
 
 fn grade_one(args: &GradeArgs, task: &TaskText, submission: &Path) -> Result<Graded, CliError> {
     let script = homework::read_solution(submission).map_err(CliError::Submission)?;
-    let task = task.task(script.student.as_deref())?;
+    let (today, task) = (task.task(script.student.as_deref())?, task.task_of(&script)?);
     let begun = Instant::now();
     let grade = homework::grade_while(&task, &script, &mut |_| begun.elapsed() < args.time)?;
+    let revision = task.revision.filter(|_| task.revision != today.revision);
+    let title = task
+        .variant
+        .key
+        .as_deref()
+        .filter(|_| revision.is_none() && task.variant.key != today.variant.key);
+    let remarks = [
+        revision.map(|revision| format!("graded by revision {revision} of the task, which the student had")),
+        title.map(|title| format!("the variant is that for the title `{}`", line_of(title))),
+        grade.unrepeatable.clone(),
+    ];
     Ok(Graded {
+        remarks: remarks.into_iter().flatten().collect(),
         task,
         grade,
         commands: script.commands,
@@ -227,7 +242,11 @@ const COLUMNS: [&str; 11] = [
 fn row_of(submission: &Path, graded: Result<&Graded, &CliError>, questions: usize) -> Vec<String> {
     let file = submission.display().to_string();
     let Graded {
-        task, grade, alike, ..
+        task,
+        grade,
+        alike,
+        remarks,
+        ..
     } = match graded {
         Ok(graded) => graded,
         Err(error) => {
@@ -240,13 +259,15 @@ fn row_of(submission: &Path, graded: Result<&Graded, &CliError>, questions: usiz
     let row = [
         cell(&file),
         cell(task.variant.student.as_deref().unwrap_or_default()),
-        grade.passes().to_string(),
+        grade
+            .verdict()
+            .map_or("unknown".to_owned(), |passes| passes.to_string()),
         grade.goals.iter().filter(|goal| goal.is_met).count().to_string(),
         grade.goals.len().to_string(),
         judged().filter(|is_right| *is_right).count().to_string(),
         judged().count().to_string(),
         unanswered(grade).to_string(),
-        cell(&grade.faults.join("; ")),
+        cell(&[&grade.faults[..], remarks].concat().join("; ")),
         cell(&alike.join("; ")),
         String::new(),
     ];
@@ -297,14 +318,24 @@ fn tell(graded: &Graded, submission: &Path, out: &mut impl Write) -> io::Result<
         grade.end,
         hash_text(grade.trace_hash)
     )?;
+    for remark in &graded.remarks {
+        writeln!(out, "note  {remark}")?;
+    }
+    let of_run = |is_well: bool| {
+        if is_well || grade.verdict().is_some() {
+            word(is_well)
+        } else {
+            "?   "
+        }
+    };
     for fault in &grade.faults {
-        writeln!(out, "FAIL  {}", line_of(fault))?;
+        writeln!(out, "{}  {}", of_run(false), line_of(fault))?;
     }
     for other in alike {
         writeln!(out, "copy? {}", line_of(other))?;
     }
     for goal in &grade.goals {
-        let verdict = word(goal.is_met);
+        let verdict = of_run(goal.is_met);
         let when = match (goal.at, goal.is_met) {
             (Some(at), true) => format!(": at {at}"),
             (Some(at), false) => format!(": not at {at}"),
@@ -330,7 +361,12 @@ fn tell(graded: &Graded, submission: &Path, out: &mut impl Write) -> io::Result<
         let expected = expected.map_or_else(String::new, |right| format!("   (expected: {right})"));
         writeln!(out, "{verdict}  {}\n      {answer}{expected}", question.question)?;
     }
-    writeln!(out, "{}: {}", word(grade.passes()), summary(grade))
+    writeln!(
+        out,
+        "{}: {}",
+        grade.verdict().map_or("unknown", word),
+        summary(grade)
+    )
 }
 
 /// Returns a text of a student in one line, so that it can't look like a line of the output.
@@ -378,7 +414,8 @@ struct Report<'a> {
     file: String,
     task: &'a str,
     student: Option<&'a str>,
-    passed: bool,
+    passed: Option<bool>,
+    remarks: &'a [String],
     faults: &'a [String],
     duplicates: &'a [String],
     goals: Vec<GoalReport<'a>>,
@@ -435,7 +472,8 @@ impl<'a> Report<'a> {
             file: submission.display().to_string(),
             task: &task.title,
             student: task.variant.student.as_deref(),
-            passed: grade.passes(),
+            passed: grade.verdict(),
+            remarks: &graded.remarks,
             faults: &grade.faults,
             duplicates: alike,
             goals: goals.collect(),

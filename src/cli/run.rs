@@ -1,6 +1,7 @@
 //! `raft-play run`: runs a cluster without a screen.
 
 mod long_notes;
+mod past;
 #[cfg(feature = "tui")]
 mod recorded;
 
@@ -13,7 +14,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use super::error::CliError;
 use super::progress::ProgressLine;
 use super::report::{Report, hash_text};
-use super::start::{self, Begun, Lab, Source};
+use super::start::{self, Begun, Lab};
 use super::values::Expectation;
 use super::{Format, RunArgs};
 use crate::linear::{History, json_text, ron_text};
@@ -39,9 +40,9 @@ pub(super) fn run(
     {
         return recorded::run(path, args, out);
     }
-    let script = args.commands.as_deref().map(Script::read).transpose()?;
+    let script = script_of(args, complaints)?;
     let shelf = start::shelf(args.save_limit);
-    let source = Source::named(args.save_to_load.as_deref(), &shelf, args.nodes, args.seed)?;
+    let (source, mut past) = past::source(args, &shelf, script.as_ref())?;
     #[cfg(feature = "tui")]
     let to_record = args.record.is_some().then(|| source.clone());
     let interrupted = Arc::new(AtomicBool::new(false));
@@ -82,6 +83,7 @@ pub(super) fn run(
             Format::Json => Printer::Nothing,
         },
         early: 0,
+        done: Vec::new(),
         interrupted,
         programs,
         line: ProgressLine::new(args.format == Format::Json || !io::stdout().is_terminal()),
@@ -112,8 +114,21 @@ pub(super) fn run(
     }
     let mut world = run.world;
     if let Some(path) = &args.save {
-        start::save(&mut world, scene, still, (path, &shelf))?;
+        if let Some(past) = &mut past {
+            past.extend(run.done, world.now(), world.carried_out());
+        }
+        start::save(&mut world, scene, (still, past), (path, &shelf))?;
     }
+    finish(world, args, out, complaints)
+}
+
+/// Writes the client history and the result, and returns the exit code.
+fn finish(
+    mut world: Lab,
+    args: &RunArgs,
+    out: &mut impl Write,
+    complaints: &mut impl Write,
+) -> Result<ExitCode, CliError> {
     if let (Some(path), Some(history)) = (&args.history, world.history()) {
         write_history(path, &history, complaints)?;
     }
@@ -134,6 +149,21 @@ pub(super) fn run(
     })
 }
 
+fn script_of(args: &RunArgs, complaints: &mut impl Write) -> Result<Option<Script>, CliError> {
+    let Some(path) = &args.commands else {
+        return Ok(None);
+    };
+    let script = Script::read(path)?;
+    if script.is_of_other_simulator() {
+        writeln!(
+            complaints,
+            "{}: another version recorded it, so this run can differ from that one",
+            path.display()
+        )?;
+    }
+    Ok(Some(script))
+}
+
 /// Returns the user's programs.
 fn programs(args: &RunArgs, interrupted: &Arc<AtomicBool>) -> io::Result<Programs> {
     if !args.programs.is_empty() {
@@ -151,7 +181,7 @@ fn programs(args: &RunArgs, interrupted: &Arc<AtomicBool>) -> io::Result<Program
 #[cfg(feature = "tui")]
 fn record(
     path: &Path,
-    source: Source,
+    source: start::Source,
     commands: &[TimedCommand],
     (args, end): (&RunArgs, VirtualTime),
 ) -> Result<(), CliError> {
@@ -246,6 +276,8 @@ struct Run<'a, O> {
     printer: Printer<'a, O>,
     /// The number of commands that were executed early, because manual mode stopped time.
     early: usize,
+    /// The executed commands, with the moments at which they were really executed.
+    done: Vec<TimedCommand>,
     /// Set by Ctrl-C if there are programs of the user.
     interrupted: Arc<AtomicBool>,
     programs: Programs,
@@ -337,6 +369,11 @@ impl<O: Write> Run<'_, O> {
                 return Ok(0);
             }
             self.early += usize::from(self.world.now() < timed.at);
+            self.done.push(TimedCommand {
+                at: self.world.now(),
+                after: self.world.carried_out(),
+                command: timed.command.clone(),
+            });
             let done = self.world.command(timed.command.clone());
             done.map_err(|source| CliError::Command {
                 path: path.to_owned(),

@@ -13,20 +13,23 @@ use super::replay::first_violation;
 use super::start::{self, Begun, Source};
 use super::{Motion, ScreenArgs, Theme, notes};
 use crate::lecture::{Lecture, shipped_names};
+use crate::machine::KeyValue;
 use crate::nearest::nearest;
 use crate::playground::{HostKind, ProgramSource, RecordedServers};
 use crate::programs::{NamedProgram, Programs, TimeTravel};
 use crate::recording;
 use crate::save::script::Script;
-use crate::save::share::Shared;
-use crate::save::{self, BYTES_MAX, Save, SaveError};
+use crate::save::share::{Code, Shared};
+use crate::save::{self, BYTES_MAX, Past, Save, SaveError, Shelf};
 use crate::ui::app::{App, Repeat, Start};
+use crate::ui::desk::runs::continued;
 use crate::ui::desk::{Desk, Homework};
 use crate::ui::event_loop::{ScreenError, ScreenOptions, play};
 use crate::ui::keymap;
 use crate::ui::narrated::NarratedWorld;
 use crate::ui::observed::{ObservedDesk, ObservedWorld};
 use crate::ui::pace::parse_speed;
+use crate::ui::session::Playable as _;
 use crate::ui::terminal::{self, Mouse};
 use crate::ui::view::{self, Speed, ThemeName};
 use crate::ui::work::Watcher;
@@ -130,7 +133,9 @@ pub(super) fn show(save: Save) -> Result<ExitCode, CliError> {
 
 fn screen_of(args: &ScreenArgs, save: Option<Save>) -> Result<ExitCode, CliError> {
     let lecture = args.lecture.as_deref().map(Lecture::named).transpose()?;
-    let first = lecture.as_ref().map(|lecture| lecture.scenes[0].name.clone());
+    let first = lecture
+        .as_ref()
+        .map(|lecture| lecture.source_of(&lecture.scenes[0]));
     let args = &ScreenArgs {
         load: args.load.clone().or(first),
         ..args.clone()
@@ -138,21 +143,14 @@ fn screen_of(args: &ScreenArgs, save: Option<Save>) -> Result<ExitCode, CliError
     let config = config::read(args.config.as_deref())?;
     let is_new = args.load.is_none() && args.task.is_none() && args.data_dir.is_none();
     let shelf = start::shelf(args.save_limit.unwrap_or(config.save_limit()));
-    let task = args.task.as_deref();
-    let task = task.map(|task| Homework::named(task, args.student.as_deref()));
-    let task = task.transpose()?.map(|task| task.with_reminder(&shelf));
     let nodes = args.nodes.or(config.nodes.filter(|_| is_new));
     let seed = args.seed.unwrap_or_else(drawn_seed);
-    let shared = args.share.as_deref().map(Shared::parse).transpose();
-    let shared = shared.map_err(|error| CliError::Share(error.to_string()))?;
-    let source = match (save, &task, &shared) {
-        (Some(save), ..) => Source::Save(Box::new(save)),
-        (None, Some(task), _) => Source::Save(Box::new(task.start())),
-        (None, None, Some(shared)) => start::source_of(&shared.begun)?,
-        (None, None, None) => Source::named(args.load.as_deref(), &shelf, nodes, seed)
-            .map_err(|error| with_lectures(error, args.lecture.as_deref()))?,
-    };
-    let (task, source) = continued(task, source)?;
+    let Chosen {
+        source,
+        task,
+        past,
+        shared,
+    } = chosen(args, save, &shelf, Source::Fresh { nodes, seed })?;
     let args = &ScreenArgs {
         nodes,
         task: task.as_ref().map(|task| task.source().to_owned()),
@@ -166,8 +164,7 @@ fn screen_of(args: &ScreenArgs, save: Option<Save>) -> Result<ExitCode, CliError
     }
     // Declared before the cluster, so that the folder is deleted after its files are closed.
     let temporary = args.data_dir.is_none().then(tempfile::tempdir);
-    // A shared task is a save of it. It begins at the start of the task.
-    let begun = begun(args, shared.as_ref().filter(|_| task.is_none()), &source);
+    let begun = begun(args, shared.as_ref(), &source);
     let programs = match &args.replay {
         Some(recording) => Some(Arc::new(RecordedServers(Arc::clone(recording))) as Arc<dyn ProgramSource>),
         None => programs_of(&args.programs).into_source(),
@@ -193,7 +190,7 @@ fn screen_of(args: &ScreenArgs, save: Option<Save>) -> Result<ExitCode, CliError
             && args.load.is_none()
             && args.commands.is_none()
             && task.is_none()
-            && shared.is_none()
+            && args.share.is_none()
             && args.replay.is_none(),
         ..start_of(args, &config, scene.notes.is_empty())?
     };
@@ -217,22 +214,37 @@ fn screen_of(args: &ScreenArgs, save: Option<Save>) -> Result<ExitCode, CliError
         programs,
         watcher: Watcher::default(),
     };
-    let world = NarratedWorld::new(world, narrator).followed_by(then);
+    let mut world = NarratedWorld::new(world, narrator).followed_by(then);
+    world.replace_past(past);
     let mut app = App::new(world, Box::new(desk), start);
     if let Some(warning) = warning {
         app.warn(&warning);
     }
+    play_from(&mut app, args, (shared, lecture), &options)
+}
+
+/// Gives the screen what it plays first, and runs it.
+fn play_from(
+    app: &mut App<NarratedWorld<KeyValue>>,
+    args: &ScreenArgs,
+    (shared, lecture): (Option<Shared>, Option<Lecture>),
+    options: &ScreenOptions,
+) -> Result<ExitCode, CliError> {
     if args.log_file.is_some() {
         app.keep_journal();
     }
-    if let Some(repeat) = to_repeat(args, shared)? {
+    let script = args.commands.as_deref().map(Script::read).transpose()?;
+    if let Some(script) = script.or(shared.map(|shared| shared.script)) {
+        app.repeat_script(script);
+    }
+    if let Some(repeat) = replayed(args)? {
         app.repeat_later(repeat);
     }
     if let Some(lecture) = lecture {
         app.begin_lecture(lecture, args.from.unwrap_or((1, 1)))
             .map_err(CliError::Usage)?;
     }
-    let exit = play(&mut app, &options);
+    let exit = play(app, options);
     if args.lecture.is_some() {
         notes::withdraw();
     }
@@ -252,17 +264,6 @@ fn mirror(world: &mut start::Lab, folder: Result<&tempfile::TempDir, &std::io::E
     })
 }
 
-/// Returns the run that the screen repeats first: that of a script, of a share code, or the log of
-/// another implementation.
-fn to_repeat(args: &ScreenArgs, shared: Option<Shared>) -> Result<Option<Repeat>, CliError> {
-    let script = args.commands.as_deref().map(Script::read).transpose()?;
-    let script = script.or(shared.map(|shared| shared.script));
-    match script.and_then(repeated) {
-        Some(repeat) => Ok(Some(repeat)),
-        None => replayed(args),
-    }
-}
-
 /// Returns the log of another implementation up to its first violation, if one is shown.
 fn replayed(args: &ScreenArgs) -> Result<Option<Repeat>, CliError> {
     let until = args.replay.as_ref().map(first_violation).transpose()?;
@@ -279,26 +280,13 @@ fn start_of(args: &ScreenArgs, config: &Config, has_no_notes: bool) -> Result<St
     let pace = parse_speed(args.speed.as_deref().unwrap_or(pace)).map_err(CliError::Usage)?;
     Ok(Start {
         // The notes of a scene may ask for a prediction, so time is paused at first.
-        is_paused: args.paused || config.paused || !has_no_notes,
+        is_paused: args.paused || config.paused || !has_no_notes || args.share.is_some(),
         speed: Some(pace),
         host: view::Host::Terminal,
         theme: theme(args.theme.or(config.theme)),
         ascii: args.ascii || config.ascii || !shows_unicode(|name| std::env::var(name).ok()),
         motion: motion(args.motion.or(config.motion)),
         ..Start::default()
-    })
-}
-
-/// Returns the run of a script, or `None` if it contains no run. A share code can contain only a
-/// state.
-fn repeated(script: Script) -> Option<Repeat> {
-    let last = script.commands.last().map(|last| last.at);
-    let until = script.until.or(last)?;
-    Some(Repeat {
-        until,
-        events: script.after.unwrap_or(u32::MAX),
-        commands: script.commands,
-        back_to: None,
     })
 }
 
@@ -361,19 +349,57 @@ fn now(world: &mut start::Lab) -> Result<save::share::Begun, CliError> {
     })))
 }
 
-/// If the source is the save of a task, returns the task and its start. The screen repeats the
-/// solution from there.
-fn continued(task: Option<Homework>, source: Source) -> Result<(Option<Homework>, Source), CliError> {
-    let saved = match (&task, &source) {
-        (None, Source::Save(save)) => Homework::saved_in(save).map_err(CliError::Usage)?,
-        (Some(_), _) | (None, Source::Fresh { .. }) => None,
+/// What the command line has chosen to open.
+struct Chosen {
+    source: Source,
+    task: Option<Homework>,
+    /// The run that led to the source.
+    past: Option<Past>,
+    /// A share code whose commands begin at the source.
+    shared: Option<Shared>,
+}
+
+fn chosen(args: &ScreenArgs, save: Option<Save>, shelf: &Shelf, fresh: Source) -> Result<Chosen, CliError> {
+    let plain = |source| Chosen {
+        source,
+        task: None,
+        past: None,
+        shared: None,
     };
-    Ok(match saved {
-        Some(task) => {
-            let start = Source::Save(Box::new(task.start()));
-            (Some(task), start)
+    if let Some(task) = &args.task {
+        let task = Homework::named(task, args.student.as_deref())?.with_reminder(shelf);
+        let start = plain(Source::Save(Box::new(task.start())));
+        return Ok(Chosen {
+            task: Some(task),
+            ..start
+        });
+    }
+    let code = args.share.as_deref().map(Code::parse).transpose();
+    let run = match (
+        save,
+        code.map_err(|error| CliError::Share(error.to_string()))?,
+        &args.load,
+    ) {
+        (Some(save), ..) => save.into(),
+        (None, Some(Code::Run(run)), _) => *run,
+        (None, Some(Code::Commands(shared)), _) => {
+            let start = plain(start::source_of(&shared.begun)?);
+            return Ok(Chosen {
+                shared: Some(*shared),
+                ..start
+            });
         }
-        None => (task, source),
+        (None, None, Some(name)) => shelf
+            .load_run(name)
+            .map_err(|error| with_lectures(error.into(), args.lecture.as_deref()))?,
+        (None, None, None) => return Ok(plain(fresh)),
+    };
+    let (run, task) = continued(run).map_err(CliError::Usage)?;
+    Ok(Chosen {
+        source: Source::Save(Box::new(run.save)),
+        task,
+        past: run.past,
+        shared: None,
     })
 }
 

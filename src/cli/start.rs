@@ -8,7 +8,7 @@ use crate::machine::{Inspect, KeyValue};
 use crate::playground::{
     HostKind, Narrator, ProgramSource, Settings, TimedCommand, World, WorldOptions, stored_nodes,
 };
-use crate::save::{Overwrite, Save, Shelf};
+use crate::save::{Overwrite, Past, Save, SavedRun, Shelf};
 
 /// The simulated cluster of the program, with the key-value store as state machine.
 pub(super) type Lab = World<KeyValue>;
@@ -29,21 +29,6 @@ pub(super) enum Source {
     },
     /// A save.
     Save(Box<Save>),
-}
-
-impl Source {
-    /// Returns the source for the options of the command line. `save` takes precedence.
-    pub(super) fn named(
-        save: Option<&str>,
-        shelf: &Shelf,
-        nodes: Option<u64>,
-        seed: u64,
-    ) -> Result<Self, CliError> {
-        match save {
-            Some(name) => Ok(Self::Save(Box::new(shelf.load(name)?))),
-            None => Ok(Self::Fresh { nodes, seed }),
-        }
-    }
 }
 
 /// Returns the store for saves in the current folder and in the user's data folder. `limit` is the
@@ -139,11 +124,11 @@ pub(super) fn source_of(begun: &crate::save::share::Begun) -> Result<Source, Cli
     })
 }
 
-/// Saves a cluster. Overwrites an existing file, because the user has named it on the command line.
+/// Saves a cluster. Replaces an existing save, because the user has named it on the command line.
 pub(super) fn save(
     world: &mut Lab,
     scene: Scene,
-    then: Vec<TimedCommand>,
+    (then, past): (Vec<TimedCommand>, Option<Past>),
     (path, shelf): (&Path, &Shelf),
 ) -> Result<(), CliError> {
     let Scene { title, notes } = scene;
@@ -155,6 +140,6 @@ pub(super) fn save(
         then,
         solution: None,
     };
-    shelf.write(path, &save, Overwrite::Replace)?;
+    shelf.write_run(path, &SavedRun { save, past }, Overwrite::Replace)?;
     Ok(())
 }

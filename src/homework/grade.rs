@@ -4,7 +4,8 @@ use super::answer;
 use super::task::{Aim, Task};
 use crate::lesson::Watch;
 use crate::machine::KeyValue;
-use crate::playground::{HostKind, ImageError, TimedCommand, World};
+use crate::playground::{Command, HostKind, ImageError, TimedCommand, World};
+use crate::save::Fingerprint;
 use crate::save::scalar::neutralised;
 use crate::save::script::Script;
 use crate::types::VirtualTime;
@@ -28,6 +29,8 @@ pub struct Grade {
     pub end: VirtualTime,
     /// Hash of the trace.
     pub trace_hash: u128,
+    /// Says why this may not be the run that the student saw.
+    pub unrepeatable: Option<String>,
 }
 
 /// Result of a goal.
@@ -66,6 +69,12 @@ impl QuestionGrade {
 }
 
 impl Grade {
+    /// Returns whether the solution passes. Returns `None` if it does not, but its run could not be
+    /// repeated.
+    pub fn verdict(&self) -> Option<bool> {
+        Some(self.passes()).filter(|passes| *passes || self.unrepeatable.is_none())
+    }
+
     /// True if all goals are met, all questions are answered, no answer is wrong, and the script has
     /// no problems.
     pub fn passes(&self) -> bool {
@@ -118,16 +127,70 @@ pub fn grade_while(
     };
     play.look();
     play.execute(&script.commands, start, end);
+    play.run_into(end, script.after.unwrap_or(u32::MAX));
+    let reached = Fingerprint::of(&play.world.snapshot());
+    // If the task has forbidden a part of the run, that explains any difference.
+    let is_whole = !play.is_over
+        && script.until.is_none_or(|until| until == end)
+        && script.commands.len() <= task.most
+        && script
+            .commands
+            .iter()
+            .all(|timed| task.permits(&timed.command).is_ok());
+    let unrepeatable = difference(task, script, reached).filter(|_| is_whole);
     play.run_into(end, u32::MAX);
     play.look();
-    Ok(play.judge(script, end))
+    Ok(play.judge(script, end, unrepeatable))
+}
+
+/// Says why a run that has reached this state may differ from the recorded one.
+fn difference(task: &Task, script: &Script, reached: Fingerprint) -> Option<String> {
+    let is_same_task = match task.is_start_of(script) {
+        Some(false) => script.is_of_other_simulator() && script.task.as_ref() == Some(&task.name),
+        Some(true) | None => true,
+    };
+    let reason = match script.expected() {
+        _ if !is_same_task => None,
+        Some(expected) => (expected != reached).then_some("here its commands lead to another state"),
+        None if script.is_of_first_release() => script
+            .commands
+            .iter()
+            .any(|timed| has_changed(&timed.command))
+            .then_some("one of its commands has another effect now"),
+        None => script
+            .is_of_other_simulator()
+            .then_some("it does not say which state it reached"),
+    };
+    reason.map(|reason| {
+        format!("the run can't be repeated for certain: {reason}. Grade it with the version that recorded it")
+    })
+}
+
+/// True if a command can have another effect than in the first release.
+fn has_changed(command: &Command) -> bool {
+    matches!(
+        command,
+        Command::TieTimers(_)
+            | Command::ElectionTimeout { .. }
+            | Command::Promote(_)
+            | Command::Demote(_)
+            | Command::Remove(_)
+            | Command::Reconfigure { .. }
+            | Command::Reroute(_)
+            | Command::Via { .. }
+    )
 }
 
 /// Returns the problems that are visible before the script runs.
 fn faults_of(task: &Task, script: &Script) -> Vec<String> {
     let mut faults = Vec::new();
-    let is_from_start = script.start.map(|start| start == task.start_hash());
+    let is_from_start = task.is_start_of(script);
     let named = script.task.as_deref().filter(|named| *named != task.name);
+    // The first release named a teacher's task by its path on the student's computer.
+    let is_path = |named: &str| {
+        script.is_of_first_release() && task.revision.is_none() && super::TaskText::included(named).is_none()
+    };
+    let named = named.filter(|named| !is_path(named));
     if let Some(named) = named.filter(|_| is_from_start != Some(true)) {
         faults.push(format!(
             "this is a solution of `{}`, not of `{}`",
@@ -276,7 +339,7 @@ impl Play<'_> {
         }
     }
 
-    fn judge(self, script: &Script, end: VirtualTime) -> Grade {
+    fn judge(self, script: &Script, end: VirtualTime, unrepeatable: Option<String>) -> Grade {
         let goals = self.task.goals.iter().zip(&self.watches);
         let goals = goals.map(|(goal, seen)| {
             let (is_met, at) = match goal.aim {
@@ -296,6 +359,7 @@ impl Play<'_> {
             goals: goals.collect(),
             questions: questions_of(self.task, script),
             faults: self.faults,
+            unrepeatable,
             commands: self.done.len(),
             end,
             trace_hash: self.world.trace_hash(),

@@ -5,6 +5,8 @@ use std::path::Path;
 
 use super::task::Task;
 use crate::save::document::{DocumentKind, path_named};
+use crate::save::revision::{Included, earlier};
+use crate::save::script::Script;
 use crate::save::text::read_text;
 use crate::save::{BYTES_MAX, DocumentError};
 
@@ -32,6 +34,12 @@ const SHIPPED: &[(&str, &str)] = &[
     ),
     ("second-vote", include_str!("../../assets/tasks/second-vote.ron")),
 ];
+
+/// The same tasks, with their earlier revisions.
+pub(crate) const TASKS: Included = Included {
+    current: SHIPPED,
+    earlier: earlier!("tasks": 1 => ["count-too-much", "lost-value", "no-quorum"]),
+};
 
 /// Returns the names of the tasks that are part of the program.
 pub fn shipped_names() -> impl Iterator<Item = &'static str> {
@@ -70,7 +78,7 @@ impl TaskText {
     /// Returns the task with this name that is part of the program.
     pub fn included(name: &str) -> Option<Self> {
         Some(Self {
-            text: KIND.shipped_text(name)?.into(),
+            text: TASKS.text(name)?.into(),
             name: name.to_owned(),
         })
     }
@@ -102,7 +110,41 @@ impl TaskText {
     ///
     /// If the text is not a valid task.
     pub fn task(&self, student: Option<&str>) -> Result<Task, DocumentError> {
-        Task::parse_for(&self.text, &self.name, student)
+        self.variant(student, None)
+    }
+
+    fn variant(&self, student: Option<&str>, key: Option<&str>) -> Result<Task, DocumentError> {
+        // The title of a revision never changes, so it is the key.
+        let key = key.filter(|_| self.own_text().is_some());
+        Task::parse_with(&self.text, &self.name, student, key)
+    }
+
+    /// Returns the task as the author of a solution got it: its revision, variant and start.
+    ///
+    /// # Errors
+    ///
+    /// If the text is not a valid task, or if only a newer program has that revision.
+    pub fn task_of(&self, solution: &Script) -> Result<Task, DocumentError> {
+        let is_it = self.own_text().is_none() && solution.task.as_ref() == Some(&self.name);
+        let revised = solution
+            .recorded_revision()
+            .filter(|_| is_it)
+            .map(|revision| (revision, Self::included(&TASKS.name_of(&self.name, revision))));
+        let latest = TASKS.split(&self.name).1;
+        let text = match &revised {
+            Some((_, Some(text))) => text,
+            &Some((revision, None)) if revision > latest => {
+                return Err(DocumentError::Version {
+                    kind: KIND.name,
+                    name: self.name.clone(),
+                    found: revision.into(),
+                    supported: latest.into(),
+                });
+            }
+            Some((_, None)) | None => self,
+        };
+        let task = text.variant(solution.student.as_deref(), solution.variant.as_deref())?;
+        Ok(task.with_start_of(solution))
     }
 }
 

@@ -24,8 +24,16 @@ pub fn read_solution(path: &Path) -> Result<Script, ScriptError> {
     {
         return Ok(*solution);
     }
-    Script::parse(&text).map_err(|source| ScriptError::Format {
+    let mut script = Script::parse(&text).map_err(|source| ScriptError::Format {
         path: path.to_owned(),
         source,
-    })
+    })?;
+    if script.student.is_some() && script.variant.is_none() {
+        // In version 1, only the first comment has the title that selected the variant.
+        let comment = text.lines().next().and_then(|line| line.strip_prefix("// "));
+        script.variant = comment
+            .and_then(|line| line.rsplit_once(": raft-play grade "))
+            .map(|(title, _)| title.to_owned());
+    }
+    Ok(script)
 }

@@ -11,13 +11,15 @@ use serde::{Deserialize, Deserializer};
 
 use super::answer;
 use super::shipped::KIND;
+use super::shipped::TASKS;
 use super::variant::{Variant, placeholder_in};
 use crate::consensus::Rule;
 use crate::digest::digest;
 use crate::lesson::{CommandKind, Condition, Step, text_or_fields};
-use crate::playground::{Command, NODES_MAX};
+use crate::playground::{Command, NODES_MAX, TRACE_VERSION};
 use crate::save::scalar::{List, Seconds, neutralised};
-use crate::save::{self, DocumentError, Save, SyntaxError, Template};
+use crate::save::script::Script;
+use crate::save::{self, DocumentError, SCENES, Save, SyntaxError, Template, revision};
 
 /// The shortest valid task.
 const EXAMPLE: &str = "(title: \"…\", start: (nodes: 3), goals: [\"a leader\"])";
@@ -59,6 +61,10 @@ pub struct Task {
     pub goals: Vec<Goal>,
     /// Questions that the student answers.
     pub questions: Vec<Question>,
+    /// The revision, if the task is part of the program.
+    pub revision: Option<u32>,
+    /// The included scene that is the start, if it is one.
+    pub scene: Option<String>,
 }
 
 /// A goal of a task.
@@ -152,10 +158,26 @@ impl Task {
     ///
     /// Those of [`parse`](Self::parse).
     pub fn parse_for(text: &str, name: &str, student: Option<&str>) -> Result<Self, DocumentError> {
+        Self::parse_with(text, name, student, None)
+    }
+
+    /// Like [`parse_for`](Self::parse_for). `key` selects the variant in place of the title.
+    pub(super) fn parse_with(
+        text: &str,
+        name: &str,
+        student: Option<&str>,
+        key: Option<&str>,
+    ) -> Result<Self, DocumentError> {
         let head = Head::of(text, name)?;
-        let variant = Variant::of(&head.title, &head.variants, student);
+        // A comment contains the title as the screen shows it.
+        let key = key.filter(|key| *key != neutralised(&head.title));
+        let variant = Variant::of(key.unwrap_or(&head.title), &head.variants, student);
         let variant = variant.map_err(|problem| problem_in(text, name, "variants", problem))?;
-        Self::filled(text, name, variant)
+        let included = (TASKS.text(name) == Some(text)).then(|| TASKS.split(name));
+        Ok(Self {
+            revision: included.map(|(_, revision)| revision),
+            ..Self::filled(text, included.map_or(name, |(name, _)| name), variant)?
+        })
     }
 
     /// Reads the task with every value of its placeholders, because a mistake can concern only some
@@ -248,7 +270,40 @@ impl Task {
             ..self.start.clone()
         };
         // The starting state was read from a text, so writing it can't fail.
-        digest(&save::text_of(&bare, u64::MAX).unwrap_or_default())
+        let text = save::text_of(&bare, u64::MAX).unwrap_or_default();
+        // Solutions contain this hash, so it must not follow the version of the trace.
+        digest(&text.replacen(&format!("trace: {TRACE_VERSION},"), "trace: 18,", 1))
+    }
+
+    /// If the task starts from a scene, takes the revision from which a solution started.
+    pub(super) fn with_start_of(self, solution: &Script) -> Self {
+        let Some(scene) = self.scene.as_deref().filter(|scene| !scene.contains('@')) else {
+            return self;
+        };
+        let earlier = (revision::FIRST..SCENES.split(scene).1).filter_map(|revision| {
+            let start = Template::parse(SCENES.text(&SCENES.name_of(scene, revision))?, scene).ok()?;
+            let start = self
+                .variant
+                .seed
+                .map_or_else(|| start.save(), |seed| start.with_seed(seed))
+                .ok()?;
+            Some(Self {
+                start,
+                ..self.clone()
+            })
+        });
+        let found = { earlier }
+            .find(|task| solution.is_of_first_release() || solution.start == Some(task.start_hash()));
+        found.unwrap_or(self)
+    }
+
+    /// Returns whether a solution started from this task's state, or `None` if it does not tell. The first
+    /// release hashed another text.
+    pub(crate) fn is_start_of(&self, solution: &Script) -> Option<bool> {
+        solution
+            .start
+            .filter(|_| !solution.is_of_first_release())
+            .map(|start| start == self.start_hash())
     }
 
     /// Returns the proposed name for the file with the solution. It contains the task and the student.
@@ -440,6 +495,8 @@ impl TaskFile<'_> {
             time,
             goals: self.goals.into_iter().collect(),
             questions: self.questions.into_iter().collect(),
+            revision: None,
+            scene: self.start.into_rust().ok(),
         })
     }
 }

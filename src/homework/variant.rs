@@ -17,6 +17,8 @@ pub struct Variant {
     pub student: Option<String>,
     /// Seed of the run. `None` is the author's seed.
     pub seed: Option<u64>,
+    /// The text that selects the values and the seed, together with the student's name.
+    pub(crate) key: Option<String>,
     /// The placeholders, such as `{n}`, and their values.
     values: Vec<(String, String)>,
 }
@@ -28,20 +30,21 @@ impl Variant {
     ///
     /// Describes a placeholder or a value that is not allowed.
     pub(super) fn of(
-        title: &str,
+        key: &str,
         variants: &BTreeMap<String, Vec<String>>,
         student: Option<&str>,
     ) -> Result<Self, String> {
         let student = student.map(str::trim);
         let place = |name: &str, count: usize| {
             let place = student.map_or(0, |student| {
-                number_below(count as u64, &format!("{title}\n{student}\n{name}"))
+                number_below(count as u64, &format!("{key}\n{student}\n{name}"))
             });
             usize::try_from(place).unwrap_or_default()
         };
         Ok(Self {
             student: student.map(str::to_owned),
-            seed: student.map(|student| number_below(SEEDS, &format!("{title}\n{student}"))),
+            key: student.map(|_| key.to_owned()),
+            seed: student.map(|student| number_below(SEEDS, &format!("{key}\n{student}"))),
             values: values(variants, place)?,
         })
     }

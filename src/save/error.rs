@@ -99,7 +99,7 @@ pub enum SaveError {
         /// Its version.
         found: u64,
     },
-    /// The save contains the complete state of a cluster in the form of an earlier version.
+    /// Never returned: saves of all earlier versions are read.
     #[error(
         "{name}: an earlier raft-play wrote this running cluster in another form. To begin anew from there, \
          keep only its title, notes, seed and settings, and the role, term, vote, log and commit of its `nodes`"
@@ -108,7 +108,7 @@ pub enum SaveError {
         /// Name of the save.
         name: String,
     },
-    /// The save contains a trace of another version, which this build would continue differently.
+    /// Never returned: saves of all trace versions are read.
     #[error(
         "{name}: trace version {found}, and this build runs {TRACE_VERSION}, so it would not go on as it began; \
          delete its `trace:` to begin a new trace from there"

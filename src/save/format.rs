@@ -1,5 +1,6 @@
 //! The structs of a save's text. A `*File` type exists only if people write the text in another form
-//! than the program's own type has. All other fields have the program's types.
+//! than the program's own type has. All other fields have the program's types. Their names are
+//! part of the format, and `tests/released.rs` fails if one changes.
 //!
 //! A missing field has the default that its comment states. Readable fields are first. Fields that
 //! are only necessary for an exact continuation are last, and `disk` is at the very end.
@@ -10,6 +11,7 @@ mod leader;
 mod link;
 mod message;
 mod node;
+mod past;
 mod settings;
 mod snapshot;
 
@@ -22,6 +24,7 @@ pub(super) use self::leader::{FlowFile, PeerFile};
 pub(super) use self::link::LinkFile;
 pub(super) use self::message::{MessageContentFile, MessageFile};
 pub(super) use self::node::{HeldFile, NodeCountersFile, NodeFile, NodesFile, ProposalFile};
+pub(super) use self::past::PastFile;
 pub(super) use self::settings::{DiskSettingsFile, LimitsFile, LinkSettingsFile, SettingsFile};
 pub(super) use self::snapshot::{IncomingFile, SnapshotFile};
 use super::scalar::{Hash, List, Seconds};
@@ -83,6 +86,8 @@ pub(super) struct SaveFile {
     pub(super) solution: Option<Box<Script>>,
     /// The number of new nodes, or a list of nodes.
     pub(super) nodes: NodesFile,
+    /// The run that led to this state.
+    pub(super) past: Option<PastFile>,
 }
 
 /// Counters of the world. By default each continues after the largest number in the save.

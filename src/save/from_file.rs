@@ -135,6 +135,7 @@ pub(super) fn image_of(file: SaveFile) -> Result<WorldImage, Located> {
         joining,
         then: _,
         solution: _,
+        past: _,
         nodes,
     } = file;
     let next = clients.next;

@@ -71,7 +71,7 @@ fn inside(text: &str, range: Range<usize>) -> Option<Range<usize>> {
 }
 
 /// Splits at commas, and removes the blanks before each part.
-fn parts(text: &str, range: Range<usize>) -> Vec<Range<usize>> {
+pub(super) fn parts(text: &str, range: Range<usize>) -> Vec<Range<usize>> {
     let Some(whole) = text.get(range.clone()) else {
         return Vec::new();
     };

@@ -150,6 +150,10 @@ impl Folder for RealFolder {
         overwrite: Overwrite,
     ) -> Result<(), (io::Error, NamedTempFile)> {
         let path = self.path.join(name);
+        if let Some(replaced) = fs::symlink_metadata(&path).ok().filter(fs::Metadata::is_file) {
+            // Some file systems have no modes.
+            let _ = file.as_file().set_permissions(replaced.permissions());
+        }
         let named = match overwrite {
             Overwrite::Ask => match file.persist_noclobber(&path) {
                 // Some network shares and USB sticks can only rename without this check.

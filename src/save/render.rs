@@ -6,8 +6,10 @@ use serde::Serialize;
 
 use super::format::SaveFile;
 use super::ron_options;
+use super::scalar::is_default;
 use super::script::line_of;
 
+/// It must not change: solutions contain a hash of a save's text.
 const HEADER: &str = "\
 // A save of raft-play: open it with `raft-play --load` and this file's name.
 // Times are in seconds, or without a point in nanoseconds. An entry of a log is its term, or
@@ -39,6 +41,7 @@ pub(super) fn text_of(file: &SaveFile) -> Result<String, String> {
         then,
         solution,
         nodes,
+        past,
     } = file;
     let mut text = format!("{HEADER}(\n");
     push(&mut text, "version", version, 0)?;
@@ -47,10 +50,17 @@ pub(super) fn text_of(file: &SaveFile) -> Result<String, String> {
     push(&mut text, "notes", notes, 1)?;
     push(&mut text, "seed", seed, 0)?;
     push(&mut text, "now", now, 0)?;
-    push(&mut text, "settings", settings, 1)?;
+    // A save without a trace is an outline, which leaves out default values.
+    let is_exact = trace.is_some();
+    push(
+        &mut text,
+        "settings",
+        &(is_exact || !is_default(settings)).then_some(settings),
+        1,
+    )?;
     push(&mut text, "partition", partition, 0)?;
-    push(&mut text, "counters", counters, 0)?;
-    push(&mut text, "trace_hash", trace_hash, 0)?;
+    push(&mut text, "counters", &is_exact.then_some(counters), 0)?;
+    push(&mut text, "trace_hash", &is_exact.then_some(trace_hash), 0)?;
     push(&mut text, "clients", clients, 1)?;
     push(&mut text, "violations", violations, 1)?;
     push(&mut text, "stopped", &stopped.then_some(true), 0)?;
@@ -71,6 +81,9 @@ pub(super) fn text_of(file: &SaveFile) -> Result<String, String> {
         text.extend([INDENT, "solution: ", &value, ",\n"]);
     }
     push(&mut text, "nodes", nodes, 2)?;
+    if let Some(past) = past {
+        push(&mut text, "past", past, 4)?;
+    }
     text.push_str(")\n");
     Ok(text)
 }

@@ -16,9 +16,9 @@
 //! events of that time. `after` states that a command comes after a number of these events:
 //! `(at: 1.5, after: 1, do: Heal)`.
 //!
-//! A recorded script contains the version of the trace. Another version would lead to another run,
-//! so the script is rejected. A solution of [`homework`](crate::homework) also contains its
-//! starting state, its end, and the student's answers.
+//! A recorded script contains the version of the trace, because another version can lead to another
+//! run. A solution of [`homework`](crate::homework) also contains its starting state, its end, the
+//! state that it reached, and the student's answers.
 
 use std::path::{Path, PathBuf};
 
@@ -27,14 +27,16 @@ use ron::extensions::Extensions;
 use serde::{Deserialize, Serialize};
 
 use super::scalar::{Hash, Seconds, is_unsafe, is_variation};
-use super::seconds;
 use super::text::{TextError, read_text, size};
+use super::{Fingerprint, revision, seconds};
 use crate::playground::{Command, TRACE_VERSION, TimedCommand};
 use crate::syntax::Problem;
 use crate::types::VirtualTime;
 
-/// Version of the format. This build reads and writes only this one.
-pub const SCRIPT_VERSION: u32 = 1;
+/// The latest version of the format. A script without `revision`, `variant` and `result` has version 1.
+pub const SCRIPT_VERSION: u32 = 2;
+/// Version of the trace in the first release.
+const FIRST_TRACE: u32 = 15;
 /// Maximum size of a file, in bytes.
 pub const SCRIPT_BYTES_MAX: u64 = 16 << 20;
 /// Maximum number of commands.
@@ -70,6 +72,12 @@ pub struct Script {
     pub after: Option<u32>,
     /// The commands, in the order of execution.
     pub commands: Vec<TimedCommand>,
+    /// Revision of the included task or scene.
+    pub revision: Option<u32>,
+    /// The text that selects the student's variant: the task's title when the student began.
+    pub variant: Option<String>,
+    /// Fingerprints of the commands, and of the state that they led to.
+    pub result: Option<(Fingerprint, Fingerprint)>,
 }
 
 /// Reason why a script can't be read from a file.
@@ -107,13 +115,12 @@ pub enum FormatError {
         reason: String,
     },
     /// The script has another version.
-    #[error("script version {found}, but this program reads version {SCRIPT_VERSION}")]
+    #[error("script version {found}, but this program reads up to {SCRIPT_VERSION}. Use a newer raft-play")]
     Version {
         /// Its version.
         found: u32,
     },
-    /// The script was recorded with another version of the trace. The same commands would lead to
-    /// another run.
+    /// Never returned: scripts of all trace versions are read.
     #[error(
         "recorded with trace version {found}, but this program has {TRACE_VERSION}, so the same commands can have other \
          effects. Record it again, or delete its `trace:` to run it anyway"
@@ -171,15 +178,21 @@ struct ScriptFile {
     #[serde(default)]
     answers: Vec<String>,
     commands: Vec<LineFile>,
+    #[serde(default)]
+    revision: Option<u32>,
+    #[serde(default)]
+    variant: Option<String>,
+    #[serde(default)]
+    result: Option<(Fingerprint, Fingerprint)>,
 }
 
 /// Structure of a command in the file.
-#[derive(Clone, Debug, PartialEq, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename = "TimedCommand")]
 pub(super) struct LineFile {
-    #[serde(deserialize_with = "seconds::deserialize")]
+    #[serde(with = "seconds")]
     at: VirtualTime,
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "super::scalar::is_default")]
     after: u32,
     #[serde(rename = "do")]
     command: Command,
@@ -190,13 +203,6 @@ pub(super) struct LineFile {
 struct VersionFile {
     #[serde(default)]
     version: Option<u32>,
-}
-
-/// The version of the trace, which is checked before the rest.
-#[derive(Deserialize)]
-struct TraceFile {
-    #[serde(default)]
-    trace: Option<u32>,
 }
 
 /// Returns RON options that make scripts easier to write by hand: `to: 3` instead of `to: Some(3)`.
@@ -229,14 +235,9 @@ impl Script {
         }
         // A later version can contain unknown fields, so the version is checked first.
         if let Ok(VersionFile { version: Some(found) }) = options().from_str(text)
-            && found != SCRIPT_VERSION
+            && !(1..=SCRIPT_VERSION).contains(&found)
         {
             return Err(FormatError::Version { found });
-        }
-        if let Ok(TraceFile { trace: Some(found) }) = options().from_str(text)
-            && found != TRACE_VERSION
-        {
-            return Err(FormatError::Trace { found });
         }
         let file: ScriptFile = options().from_str(text).map_err(|error| {
             let Problem { line, column, what } = Problem::in_ron(&error, text, "(commands: [])");
@@ -327,13 +328,74 @@ impl Script {
         let until = self.until.map(|until| field("until", seconds::text(until)));
         let after = self.after.map(|after| field("after", after.to_string()));
         let answers = (!answers.is_empty()).then(|| format!("    answers: [\n{}    ],\n", answers.concat()));
-        let optional: String = [task, task_text, student, trace, start, until, after, answers]
-            .into_iter()
-            .flatten()
-            .collect();
+        let revision = self
+            .revision
+            .map(|revision| field("revision", revision.to_string()));
+        let variant = self
+            .variant
+            .as_ref()
+            .map(|variant| field("variant", ron_of(variant)));
+        let result = self
+            .result
+            .map(|result| field("result", ron_with(options, &result)));
+        let is_new = revision.is_some() || variant.is_some() || result.is_some();
+        let version = if is_new { SCRIPT_VERSION } else { 1 };
+        let optional: String = [
+            task, revision, task_text, student, variant, trace, start, until, after, result, answers,
+        ]
+        .into_iter()
+        .flatten()
+        .collect();
         format!(
-            "(\n    version: {SCRIPT_VERSION},\n{optional}    answer: {answer},\n    commands: [\n{commands}    ],\n)\n"
+            "(\n    version: {version},\n{optional}    answer: {answer},\n    commands: [\n{commands}    ],\n)\n"
         )
+    }
+}
+
+/// What a recorded script tells about the program that recorded it.
+impl Script {
+    /// Returns the revision of its included task or scene, or `None` if a person wrote it.
+    pub(crate) fn recorded_revision(&self) -> Option<u32> {
+        let implied = if self.is_of_first_release() {
+            revision::FIRST
+        } else {
+            revision::SECOND
+        };
+        self.revision.or(self.trace.map(|_| implied))
+    }
+
+    pub(crate) fn is_of_first_release(&self) -> bool {
+        self.trace.is_some_and(|trace| trace <= FIRST_TRACE)
+    }
+
+    /// True if another simulator recorded it, so that the commands can have other effects.
+    pub(crate) fn is_of_other_simulator(&self) -> bool {
+        self.trace.is_some_and(|trace| trace != TRACE_VERSION)
+    }
+
+    /// Records the state at the end of the script.
+    #[must_use]
+    pub fn reaching(self, state: Fingerprint) -> Self {
+        Self {
+            result: Some((self.fingerprint(), state)),
+            ..self
+        }
+    }
+
+    /// Returns the recorded state at the end, or `None` if the commands were edited since.
+    pub(crate) fn expected(&self) -> Option<Fingerprint> {
+        self.result
+            .filter(|(commands, _)| *commands == self.fingerprint())
+            .map(|(_, state)| state)
+    }
+
+    fn fingerprint(&self) -> Fingerprint {
+        let commands: Vec<LineFile> = self.commands.iter().cloned().map(LineFile::from).collect();
+        let until = self.until.map(VirtualTime::nanos);
+        Fingerprint::of_text(&ron_with(
+            &options(),
+            &(&self.student, until, self.after, commands),
+        ))
     }
 }
 
@@ -389,9 +451,6 @@ impl TryFrom<ScriptFile> for Script {
     type Error = FormatError;
 
     fn try_from(file: ScriptFile) -> Result<Self, FormatError> {
-        if let Some(found) = file.trace.filter(|found| *found != TRACE_VERSION) {
-            return Err(FormatError::Trace { found });
-        }
         let mut commands: Vec<TimedCommand> = file.commands.into_iter().map(TimedCommand::from).collect();
         // The sort is stable, so commands of the same moment keep their order.
         commands.sort_by_key(|timed| (timed.at, timed.after));
@@ -405,6 +464,9 @@ impl TryFrom<ScriptFile> for Script {
             start: file.start.map(|Hash(hash)| hash),
             until: file.until.map(Seconds::instant),
             after: file.after,
+            revision: file.revision,
+            variant: file.variant,
+            result: file.result,
             commands,
         };
         script.check()?;
@@ -475,8 +537,7 @@ mod tests {
                 error("(commands: [\n  (at: 1.0, do: Heal, when: 3),\n])"),
                 error("(commands: [\n  (at: 1.0, do: Crash(three)),\n])"),
                 error("(commands: [(do: Heal)])"),
-                error("(version: 2, lessons: [])"),
-                error("(trace: 1, commands: [])").replace(&TRACE_VERSION.to_string(), "N"),
+                error("(version: 3, lessons: [])"),
                 error("(commands: [], answer: \"\\u{1b}[2J\")"),
                 error("()"),
             ]
@@ -488,8 +549,7 @@ mod tests {
         line 2, column 23: there is no field `when` here; the fields are `at`, `after`, `do`
         line 2, column 28: expected a server: its number, or `leader`
         line 1, column 22: the field `at` is missing
-        script version 2, but this program reads version 1
-        recorded with trace version 1, but this program has N, so the same commands can have other effects. Record it again, or delete its `trace:` to run it anyway
+        script version 3, but this program reads up to 2. Use a newer raft-play
         an answer contains an invisible or control character. Delete it
         line 1, column 2: the field `commands` is missing
         "
@@ -595,7 +655,7 @@ mod tests {
             let trace = trace.then_some(TRACE_VERSION);
             let until = until.map(|nanos| VirtualTime::from_nanos(nanos >> 2));
             let task_text = task.clone();
-            let script = Script {
+            let script = Script { revision: Some(3), variant: Some("A \"title\"".to_owned()), result: None,
                 answer, answers, task, task_text, student, trace, start, until, after, commands,
             };
             prop_assert_eq!(Script::parse(&script.text(&comment)), Ok(script));

@@ -1,8 +1,8 @@
 //! Share codes: a whole run as one line of text, for a chat, a slide or an exercise sheet.
 //!
-//! A run depends only on its starting point and its commands. So a code contains a seed or a save,
-//! and a [`Script`], compressed, in URL-safe Base64. `raft-play --share CODE` opens the moment at
-//! which the code was made, and the run before it.
+//! A code is a [`SavedRun`] in its short form, compressed, in URL-safe Base64. `raft-play --share CODE`
+//! opens the moment at which the code was made, and the run before it. Codes of earlier releases, and
+//! those whose state is too large, contain only a starting point and a [`Script`].
 //!
 //! A code can come from anyone. So its length, its uncompressed size and its contents are limited
 //! and checked.
@@ -12,8 +12,9 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use miniz_oxide::deflate::compress_to_vec_zlib;
 use miniz_oxide::inflate::decompress_to_vec_zlib_with_limit;
 
+pub use super::past::Begun;
 use super::script::{FormatError, SCRIPT_BYTES_MAX, Script};
-use super::{Save, SaveError, parse, shipped, text_of};
+use super::{SCENES, SaveError, SavedRun, parse, revision, shipped_text, text_of};
 use crate::playground::NODES_MAX;
 
 /// Beginning of every code. It contains the version of the format.
@@ -34,20 +35,14 @@ pub struct Shared {
     pub script: Script,
 }
 
-/// Starting point of a run.
+/// The content of a share code.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Begun {
-    /// A new cluster with the default settings.
-    Fresh {
-        /// Number of nodes.
-        nodes: u64,
-        /// Seed of all random values.
-        seed: u64,
-    },
-    /// A save that is part of the program, by its name.
-    Shipped(String),
-    /// Any other save.
-    Save(Box<Save>),
+#[non_exhaustive]
+pub enum Code {
+    /// A state with its past.
+    Run(Box<SavedRun>),
+    /// Commands without the state that they led to.
+    Commands(Box<Shared>),
 }
 
 /// Reason why a code can't be created or opened.
@@ -58,6 +53,9 @@ pub enum ShareError {
         "this is not a share code. A share code begins with {SHARE_PREFIX}, followed by letters, digits, - and _"
     )]
     NotACode,
+    /// The code has a later version.
+    #[error("this share code has version {0}, but this program reads up to 1. Use a newer raft-play")]
+    Version(u32),
     /// The code is incomplete or was changed.
     #[error("this share code is damaged. Copy it again")]
     Damaged,
@@ -82,14 +80,26 @@ pub enum ShareError {
     Script(#[from] FormatError),
 }
 
-impl Begun {
-    /// Returns the starting point for a save that was loaded by a name.
-    pub fn of(name: &str, save: &Save) -> Self {
-        match shipped(name) {
-            Some(Ok(known)) if known == *save => Self::Shipped(name.to_owned()),
-            Some(_) | None => Self::Save(Box::new(save.clone())),
-        }
+impl SavedRun {
+    /// Returns the share code.
+    ///
+    /// # Errors
+    ///
+    /// If the code would be too long.
+    pub fn code(&self) -> Result<String, ShareError> {
+        // Earlier programs read this far, and then name the version that they lack.
+        let text = self.short_text(SHARE_TEXT_MAX as u64)?;
+        pack(&format!("save {}\n{text}", text.len()))
     }
+}
+
+fn pack(text: &str) -> Result<String, ShareError> {
+    let packed = compress_to_vec_zlib(text.as_bytes(), LEVEL);
+    let code = format!("{SHARE_PREFIX}{}", URL_SAFE_NO_PAD.encode(packed));
+    if code.len() > SHARE_CODE_MAX || text.len() > SHARE_TEXT_MAX {
+        return Err(ShareError::NoRoom(code.len()));
+    }
+    Ok(code)
 }
 
 impl Shared {
@@ -101,22 +111,33 @@ impl Shared {
     pub fn code(&self) -> Result<String, ShareError> {
         let begun = match &self.begun {
             Begun::Fresh { nodes, seed } => format!("fresh {nodes} {seed}\n"),
-            Begun::Shipped(name) => format!("scene {name}\n"),
+            Begun::Shipped(name) => format!("scene {}\n", SCENES.pinned(name)),
             Begun::Save(save) => {
                 let text = text_of(save, SHARE_TEXT_MAX as u64)?;
                 format!("save {}\n{text}", text.len())
             }
         };
         let script = self.script.text_up_to("", SCRIPT_BYTES_MAX)?;
-        let text = format!("{begun}{script}");
-        let packed = compress_to_vec_zlib(text.as_bytes(), LEVEL);
-        let code = format!("{SHARE_PREFIX}{}", URL_SAFE_NO_PAD.encode(packed));
-        if code.len() > SHARE_CODE_MAX || text.len() > SHARE_TEXT_MAX {
-            return Err(ShareError::NoRoom(code.len()));
-        }
-        Ok(code)
+        pack(&format!("{begun}{script}"))
     }
 
+    /// Reads the way to the moment of a code. [`Code::parse`] also reads its state and its other branches.
+    ///
+    /// # Errors
+    ///
+    /// Those of [`Code::parse`].
+    pub fn parse(code: &str) -> Result<Self, ShareError> {
+        let SavedRun { save, past } = match Code::parse(code)? {
+            Code::Commands(shared) => return Ok(*shared),
+            Code::Run(run) => *run,
+        };
+        let way = past.and_then(|past| Some((past.script(), past.start?)));
+        let (script, begun) = way.unwrap_or_else(|| (Script::default(), Begun::Save(Box::new(save))));
+        Ok(Self { begun, script })
+    }
+}
+
+impl Code {
     /// Reads a code. Ignores spaces and line breaks in it, and text before it, such as
     /// `raft-play --share` or the address of a page.
     ///
@@ -131,7 +152,9 @@ impl Shared {
         if code.len() > SHARE_CODE_MAX {
             return Err(ShareError::TooLarge);
         }
-        let (_, packed) = code.split_once(SHARE_PREFIX).ok_or(ShareError::NotACode)?;
+        let (_, packed) = code
+            .split_once(SHARE_PREFIX)
+            .ok_or_else(|| without_prefix(&code))?;
         let packed = URL_SAFE_NO_PAD.decode(packed).map_err(|_| ShareError::Damaged)?;
         let unpacked = decompress_to_vec_zlib_with_limit(&packed, SHARE_TEXT_MAX);
         let unpacked = unpacked.map_err(|error| match error.status {
@@ -140,10 +163,36 @@ impl Shared {
         })?;
         let text = String::from_utf8(unpacked).map_err(|_| ShareError::Damaged)?;
         let (head, rest) = text.split_once('\n').ok_or(ShareError::Damaged)?;
-        let (begun, script) = begun(head, rest)?;
+        if head == format!("save {}", rest.len()) {
+            return Ok(Self::Run(Box::new(SavedRun::parse(rest, "save")?)));
+        }
+        let (mut begun, script) = begun(head, rest)?;
         let script = Script::parse(script)?;
-        Ok(Self { begun, script })
+        if let Begun::Shipped(name) = &mut begun {
+            let (bare, stated) = SCENES.split(name);
+            let implied = script.recorded_revision().unwrap_or(revision::SECOND);
+            *name = SCENES.name_of(bare, if bare == name { implied } else { stated });
+        }
+        Ok(match begun {
+            // A shared task is a save of it.
+            Begun::Save(save) if save.solution.is_some() && script.commands.is_empty() => {
+                Self::Run(Box::new(SavedRun {
+                    save: *save,
+                    past: None,
+                }))
+            }
+            begun => Self::Commands(Box::new(Shared { begun, script })),
+        })
     }
+}
+
+/// Returns the error for a text without [`SHARE_PREFIX`]. It can have the prefix of a later version.
+fn without_prefix(text: &str) -> ShareError {
+    let mut versions = text
+        .split("rp")
+        .skip(1)
+        .filter_map(|rest| rest.split_once('.')?.0.parse().ok());
+    versions.next().map_or(ShareError::NotACode, ShareError::Version)
 }
 
 /// Reads the starting point. Also returns the rest of the text, which is the script.
@@ -157,7 +206,7 @@ fn begun<'a>(head: &str, rest: &'a str) -> Result<(Begun, &'a str), ShareError> 
             let seed = seed.parse().map_err(|_| ShareError::Damaged)?;
             Ok((Begun::Fresh { nodes, seed }, rest))
         }
-        ["scene", name] if shipped(name).is_some() => Ok((Begun::Shipped(name.to_owned()), rest)),
+        ["scene", name] if shipped_text(name).is_some() => Ok((Begun::Shipped(name.to_owned()), rest)),
         ["scene", _] => Err(ShareError::Begun(
             "a scene that this build does not have".to_owned(),
         )),
@@ -177,6 +226,7 @@ mod tests {
     use super::*;
     use crate::playground::any::any_command;
     use crate::playground::{TRACE_VERSION, TimedCommand};
+    use crate::save::shipped;
     use crate::types::VirtualTime;
 
     fn script(commands: Vec<TimedCommand>) -> Script {
@@ -257,7 +307,7 @@ mod tests {
         assert!(refused(&packed("save 999\n(nodes: 3)")).contains("damaged"));
         assert!(refused(&packed("save 12\n(nodes: 300)(commands: [])")).contains("save: "));
         assert!(refused(&packed("fresh 5 1\n(commands: [(at: 1, do: Fly)])")).contains("line 1, column 25"));
-        assert!(refused(&packed("fresh 5 1\n(trace: 1, commands: [])")).contains("trace version 1"));
+        assert!(refused("rp2.abc").contains("version 2"));
         // A small code with a very large uncompressed size.
         assert!(refused(&packed(&" ".repeat(SHARE_TEXT_MAX + 1))).contains("too large"));
         assert!(refused(&"a".repeat(SHARE_CODE_MAX + 1)).contains("too large"));

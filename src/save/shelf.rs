@@ -5,9 +5,11 @@ use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
+use super::migration::last_task;
 use super::place::{RealFolder, put};
+use super::revision::{Included, earlier};
 use super::text::{STDIN, TextError, read_text};
-use super::{BYTES_MAX, Save, SaveError, head_of, neutralised, parse, parse_any, text_of};
+use super::{BYTES_MAX, Save, SaveError, SavedRun, head_of, neutralised, parse, text_of};
 use crate::nearest::nearest;
 
 /// Saves that are part of the program, easier ones first.
@@ -47,11 +49,22 @@ const SHIPPED: &[(&str, &str)] = &[
         include_str!("../../saves/behind-compaction.ron"),
     ),
 ];
-/// Name of the automatic save, which is written when the user quits.
-const LAST: &str = "last";
+/// The same saves, with their earlier revisions.
+pub(crate) const SCENES: Included = Included {
+    current: SHIPPED,
+    earlier: earlier!("scenes": 1 => [
+        "behind-compaction", "disruptive-server", "duplicate-command", "figure-7", "figure-8", "five-nodes",
+        "lost-entry", "lost-vote", "minority-leader", "naive-swap", "one-node", "one-way-link",
+        "partial-connectivity", "single-server-bug", "slow-network", "split-vote", "stale-read", "three-groups"
+    ]),
+};
+/// Name of the automatic save.
+pub(crate) const LAST: &str = "last";
+/// Name of the automatic save while `last` can't be read, and so must not be replaced.
+pub(crate) const SPARE: &str = "last-spare";
 /// Names of the automatic saves of clusters that the user left by opening another one. The latest
 /// is the first.
-const PREVIOUS: [&str; 3] = ["previous", "previous-2", "previous-3"];
+pub(crate) const PREVIOUS: [&str; 3] = ["previous", "previous-2", "previous-3"];
 /// Beginning of the names under which unfinished tasks are saved automatically.
 pub const UNFINISHED: &str = "unfinished-";
 /// Folder for new saves, if it exists.
@@ -145,6 +158,11 @@ impl Shelf {
     ///
     /// If the save does not exist or is invalid.
     pub fn load(&self, name: &str) -> Result<Save, SaveError> {
+        self.load_run(name).map(|run| run.save)
+    }
+
+    /// Like [`load`](Self::load), with the past of the save.
+    pub fn load_run(&self, name: &str) -> Result<SavedRun, SaveError> {
         if is_automatic(name) {
             return match self.automatic(name).filter(|path| path.exists()) {
                 Some(path) => self.read(&path),
@@ -160,10 +178,9 @@ impl Shelf {
             return self.read(&self.folder.join(name));
         }
         let file = self.candidates(name).into_iter().find(|path| path.is_file());
-        let shipped = SHIPPED.iter().find(|(shipped, _)| *shipped == name);
-        match (file, shipped) {
+        match (file, shipped_text(name)) {
             (Some(path), _) => self.read(&path),
-            (None, Some((_, text))) => parse(text, name),
+            (None, Some(text)) => SavedRun::parse(text, name),
             (None, None) => Err(self.unknown(name)),
         }
     }
@@ -214,7 +231,7 @@ impl Shelf {
             let origin = Origin::Last(path.clone());
             listed.extend(list_file(LAST, path, origin, &mut room));
         }
-        for name in PREVIOUS {
+        for name in [SPARE].into_iter().chain(PREVIOUS) {
             if let Some(path) = self.automatic(name).filter(|path| path.is_file()) {
                 let origin = Origin::Previous(path.clone());
                 listed.extend(list_file(name, &path, origin, &mut room));
@@ -267,7 +284,7 @@ impl Shelf {
     ///
     /// If there is no folder for it, or if the file can't be written.
     pub fn write_last(&self, save: &Save) -> Result<PathBuf, SaveError> {
-        self.write_automatic(LAST, save)
+        self.write_automatic(LAST, &save.clone().into())
     }
 
     /// Writes the save of the cluster that the user left by opening another one. Keeps the two
@@ -285,7 +302,7 @@ impl Shelf {
                 let _ = fs::rename(from, to);
             }
         }
-        self.write_automatic(PREVIOUS[0], save)
+        self.write_automatic(PREVIOUS[0], &save.clone().into())
     }
 
     /// Writes the automatic save of an unfinished task, and replaces the previous one. The name begins
@@ -296,7 +313,7 @@ impl Shelf {
     /// If there is no folder for it, or if the file can't be written.
     pub fn write_unfinished(&self, name: &str, save: &Save) -> Result<PathBuf, SaveError> {
         if is_unfinished(name) {
-            self.write_automatic(name, save)
+            self.write_automatic(name, &save.clone().into())
         } else {
             Err(bad_name(name))
         }
@@ -311,12 +328,12 @@ impl Shelf {
     }
 
     /// Returns the path of an automatic save, whether it exists or not.
-    fn automatic(&self, name: &str) -> Option<PathBuf> {
+    pub(crate) fn automatic(&self, name: &str) -> Option<PathBuf> {
         let last = self.last.as_ref()?;
         Some(last.with_file_name(format!("{name}.{EXTENSION}")))
     }
 
-    fn write_automatic(&self, name: &str, save: &Save) -> Result<PathBuf, SaveError> {
+    pub(crate) fn write_automatic(&self, name: &str, run: &SavedRun) -> Result<PathBuf, SaveError> {
         let path = self.automatic(name).ok_or(SaveError::NoPlace)?;
         if let Some(folder) = path.parent() {
             fs::create_dir_all(folder).map_err(|source| SaveError::Write {
@@ -324,7 +341,28 @@ impl Shelf {
                 source,
             })?;
         }
-        self.write(&path, save, Overwrite::Replace)
+        write_text(&path, &run.text(self.bytes_max)?, Overwrite::Replace)
+    }
+
+    /// Writes a save with its past. Replaces only a file that is empty, or a save that can be read.
+    ///
+    /// # Errors
+    ///
+    /// Those of [`write()`].
+    pub fn write_run(&self, path: &Path, run: &SavedRun, overwrite: Overwrite) -> Result<PathBuf, SaveError> {
+        if overwrite == Overwrite::Replace
+            && fs::symlink_metadata(path).is_ok_and(|file| file.is_file() && file.len() > 0)
+            && let Err(error) = self.read(path)
+        {
+            let reason = format!(
+                "it would replace a file that can't be read as a save. Choose another name ({error})"
+            );
+            return Err(SaveError::Write {
+                path: path.to_owned(),
+                source: io::Error::other(reason),
+            });
+        }
+        write_text(path, &run.text(self.bytes_max)?, overwrite)
     }
 
     /// Like [`write()`], with the size limit of this shelf.
@@ -336,9 +374,16 @@ impl Shelf {
         write_text(path, &text_of(save, self.bytes_max)?, overwrite)
     }
 
-    fn read(&self, path: &Path) -> Result<Save, SaveError> {
+    fn read(&self, path: &Path) -> Result<SavedRun, SaveError> {
         let text = text_in(path, self.bytes_max)?;
-        parse_any(&text, &path.display().to_string())
+        let run = SavedRun::parse_any(&text, &path.display().to_string())?;
+        if self.last() == Some(path)
+            && let Some(solution) = last_task::solution_beside(path, &text)?
+        {
+            let solution = Some(Box::new(solution));
+            return Ok(Save { solution, ..run.save }.into());
+        }
+        Ok(run)
     }
 
     fn candidates(&self, name: &str) -> Vec<PathBuf> {
@@ -367,15 +412,13 @@ impl Shelf {
 }
 
 /// Returns the save with this name that is part of the program. Ignores all files.
-#[cfg(any(feature = "cli", feature = "screen"))]
 pub(crate) fn shipped(name: &str) -> Option<Result<Save, SaveError>> {
     shipped_text(name).map(|text| parse(text, name))
 }
 
 /// Returns the text of the save with this name that is part of the program.
 pub(crate) fn shipped_text(name: &str) -> Option<&'static str> {
-    let (_, text) = SHIPPED.iter().find(|(shipped, _)| *shipped == name)?;
-    Some(text)
+    SCENES.text(name)
 }
 
 /// Returns the names of the saves that are part of the program.
@@ -529,7 +572,7 @@ fn ron_files_in(folder: &Path) -> Vec<(String, PathBuf)> {
 
 /// True for the names of the saves that the program writes on its own.
 fn is_automatic(name: &str) -> bool {
-    name == LAST || PREVIOUS.contains(&name) || is_unfinished(name)
+    [LAST, SPARE].contains(&name) || PREVIOUS.contains(&name) || is_unfinished(name)
 }
 
 fn is_unfinished(name: &str) -> bool {

@@ -34,7 +34,7 @@ pub(super) fn file_of(save: &Save) -> SaveFile {
     let groups = image.partition.iter();
     let joining = image.joining.iter();
     SaveFile {
-        version: Some(super::SAVE_VERSION),
+        version: Some(super::STATE_VERSION),
         trace: Some(u64::from(TRACE_VERSION)),
         title: save.title.clone(),
         notes: save.notes.iter().cloned().collect(),
@@ -53,6 +53,7 @@ pub(super) fn file_of(save: &Save) -> SaveFile {
         joining: joining.map(|(token, seed)| (*token, *seed)).collect(),
         then: save.then.iter().cloned().map(LineFile::from).collect(),
         solution: save.solution.clone(),
+        past: None,
         nodes: NodesFile::Each(image.nodes.iter().map(|node| node_of(node, image)).collect()),
     }
 }

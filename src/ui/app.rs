@@ -10,6 +10,7 @@ use std::time::Duration;
 
 mod act;
 mod hand;
+mod keeping;
 mod lecture;
 mod links;
 mod notes;
@@ -17,12 +18,14 @@ mod overlay;
 mod panes;
 mod point;
 mod pointer;
+mod recovery;
 mod time;
 mod travel;
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
 
+pub use keeping::Navigation;
 pub use lecture::NextTurn;
 use overlay::{Touch, Typed};
 use pointer::Press;
@@ -41,7 +44,7 @@ use super::pace;
 use super::palette::Context;
 use super::prompt::History;
 use super::servers::Servers;
-use super::session::{Playable, Session};
+use super::session::{Playable, Recovery, Session};
 use super::view::{Host, Motion, OpenRow, Pace, Scene, Speed, Tab, Toast, View};
 use super::work::Watcher;
 use crate::lesson::{Guide, Step as Note};
@@ -74,6 +77,11 @@ pub struct App<W: Playable> {
     typed: BTreeMap<Mode, History>,
     /// A recorded run that must be repeated before the user can act.
     to_repeat: Option<Repeat>,
+    /// The script of that run, which knows what the run must reach.
+    repeated: Option<Box<crate::save::script::Script>>,
+    /// Time stands still until the past of an opened save is recovered.
+    recovery: Option<Box<Recovery<W>>>,
+    keeping: keeping::Keeping,
 }
 
 /// A request to the host of the screen.
@@ -171,7 +179,11 @@ impl<W: Playable> App<W> {
             shared: None,
             typed: BTreeMap::new(),
             to_repeat,
+            repeated: None,
+            recovery: None,
+            keeping: keeping::Keeping::default(),
         };
+        app.begin_recovery();
         app.follow_servers();
         app
     }
@@ -257,8 +269,10 @@ impl<W: Playable> App<W> {
     }
 
     /// Repeats the run that was scheduled by [`repeat_later`](Self::repeat_later). If this fails,
-    /// the screen shows why.
+    /// the screen shows why. Also continues to recover the past of an opened save.
     pub fn catch_up(&mut self) {
+        self.recover_for_a_frame();
+        let script = self.repeated.take();
         let Some(Repeat {
             commands,
             until,
@@ -277,15 +291,9 @@ impl<W: Playable> App<W> {
             self.complain(sentence);
         } else if let Some(at) = back_to {
             self.go_to_time(at);
+        } else if let Some(script) = script {
+            self.check_repeated(&script);
         }
-    }
-
-    /// Saves the cluster as `last` and returns the path of the save.
-    pub fn save_last(&mut self) -> Result<std::path::PathBuf, String> {
-        self.session.sync_files();
-        self.library
-            .update_progress(self.session.whole_run(), self.view.notes.current);
-        self.library.save_last(self.session.world_mut())
     }
 
     /// Returns the sentence for the user who has left the screen.
@@ -350,6 +358,13 @@ impl<W: Playable> App<W> {
         if !self.view.servers.allow(&action) {
             return self.complain(self.view.servers.refusal());
         }
+        if self.recover_before(&action) {
+            self.note_action(&action);
+            self.execute(action);
+        }
+    }
+
+    fn execute(&mut self, action: Action) {
         match action {
             Action::ToggleRun => self.toggle_run(),
             Action::Run => self.go(Pace::Running),

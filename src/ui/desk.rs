@@ -1,6 +1,8 @@
 //! Saves, share codes, scripts, tasks and images. The host only stores the files, see [`Store`].
 
+mod automatic;
 mod homework;
+pub(crate) mod runs;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -27,7 +29,8 @@ use crate::playground::{
 };
 use crate::save::script::{SCRIPT_BYTES_MAX, Script};
 use crate::save::share::{Begun, Shared};
-use crate::save::{self, DocumentError, Save};
+use crate::save::shelf::{LAST, PREVIOUS};
+use crate::save::{self, DocumentError, Fingerprint, Past, SCENES, Save, SavedRun, revision};
 use crate::types::{NodeId, VirtualTime};
 
 /// File storage of a host. A terminal stores files on disk, a web page in the browser.
@@ -78,6 +81,38 @@ pub trait Store {
     /// Stores an unfinished task. The name begins with [`UNFINISHED`](save::UNFINISHED).
     fn save_unfinished(&mut self, _name: &str, _save: &Save) -> Result<(), String> {
         Ok(())
+    }
+
+    /// Loads a save with its past. The watcher can stop it.
+    fn load_run(&self, name: &str, watcher: &Watcher) -> Result<SavedRun, String> {
+        let save = if self.is_large(name) {
+            self.load_large(name, watcher)
+        } else {
+            self.load(name)
+        };
+        save.map(SavedRun::from)
+    }
+
+    /// Like [`save`](Self::save), with the past.
+    fn save_run(&mut self, name: &str, run: &SavedRun, overwrite: Overwrite) -> Result<PathBuf, Refusal> {
+        self.save(name, &run.save, overwrite)
+    }
+
+    /// Loads an automatic save, such as `last`. Returns `None` if it does not exist.
+    fn load_automatic(&self, name: &str) -> Option<Result<SavedRun, String>> {
+        self.load(name).ok().map(|save| Ok(save.into()))
+    }
+
+    /// Replaces an automatic save. By default, the past is left out.
+    fn save_automatic(&mut self, name: &str, run: &SavedRun) -> Result<PathBuf, String> {
+        match name {
+            LAST => return self.save_last(&run.save),
+            _ if name == PREVIOUS[0] => self.save_previous(&run.save)?,
+            _ if name.starts_with(save::UNFINISHED) => self.save_unfinished(name, &run.save)?,
+            // `save_previous` moves the earlier ones itself.
+            _ => {}
+        }
+        Ok(name.into())
     }
 
     /// Returns the lecture in this file, or `None` if it is something else.
@@ -223,40 +258,20 @@ impl<S: Store> Desk<S> {
         })
     }
 
-    /// Saves the current task under its own name, so that other clusters can't replace it. Other
-    /// solutions of the same task are kept, too.
-    fn save_unfinished(&mut self, save: &Save) -> Result<(), String> {
-        let (Some(homework), Some(solution)) = (&mut self.task, save.solution.as_deref()) else {
-            return Ok(());
-        };
-        if solution.commands.is_empty() && !homework.has_answers() {
-            return Ok(());
-        }
-        let is_free = |name: &String| match self.store.load(name) {
-            Ok(other) => other.solution.as_deref() == homework.saved.as_ref(),
-            Err(_) => true,
-        };
-        let name = homework.names().find(is_free).or_else(|| homework.names().last());
-        self.store.save_unfinished(&name.unwrap_or_default(), save)?;
-        homework.saved = Some(solution.clone());
-        Ok(())
-    }
-
     /// Opens a save that was loaded by this name. If it is a task, the user continues it.
     ///
     /// # Errors
     ///
     /// Returns a message for the user if the save can't be opened.
     pub fn open_save(&mut self, save: Save, name: &str) -> Result<Opened<NarratedWorld<KeyValue>>, String> {
-        if let Some(homework) = Homework::saved_in(&save)? {
-            return self.open_task(homework);
-        }
-        let begun = Begun::of(name, &save);
-        self.show(save, (begun, format!("raft-play run {name}")), None)
+        self.open_run(save.into(), name)
     }
 
-    fn open_task(&mut self, homework: Homework) -> Result<Opened<NarratedWorld<KeyValue>>, String> {
-        let save = homework.start();
+    fn open_task(
+        &mut self,
+        save: Save,
+        homework: Homework,
+    ) -> Result<Opened<NarratedWorld<KeyValue>>, String> {
         let begun = Begun::of("", &save);
         let headless = format!(
             "raft-play grade {} {}",
@@ -271,6 +286,46 @@ impl<S: Store> Desk<S> {
 }
 
 impl<S: Store> Desk<S> {
+    fn start_of(&self, past: &Past) -> Option<Begun> {
+        let of_task = self
+            .task
+            .as_ref()
+            .map(|homework| Begun::Save(Box::new(homework.start())));
+        of_task.or_else(|| past.start.clone())
+    }
+
+    fn write_script(
+        &mut self,
+        name: &str,
+        recording: Recording<'_>,
+        state: Option<Fingerprint>,
+    ) -> Result<PathBuf, Refusal> {
+        let path = self.store.path(name, "ron");
+        let mut script = script_of(recording);
+        let text = if let Some(homework) = &self.task {
+            script = state.into_iter().fold(homework.script(script), Script::reaching);
+            // The limit for homework is lower, because `grade` reads no more.
+            script.text_up_to(&homework.comment(&path), tasks::SUBMISSION_BYTES_MAX)
+        } else {
+            if let Begun::Shipped(scene) = &self.begun {
+                script.revision = Some(SCENES.split(scene).1).filter(|number| *number != revision::SECOND);
+            }
+            script.text_up_to(&self.how_to_run(recording, &path), SCRIPT_BYTES_MAX)
+        };
+        let text = text.map_err(|error| Refusal::Failed(format!("the script was not saved: {error}")))?;
+        // The user can correct a solution and save it again. Other files are never replaced.
+        let is_own = |homework: &Homework| {
+            let earlier = self.store.script(&path);
+            earlier.is_some_and(|earlier| homework.replaces(&earlier))
+        };
+        let overwrite = if self.task.as_ref().is_some_and(is_own) {
+            Overwrite::Yes
+        } else {
+            Overwrite::No
+        };
+        self.store.write(&path, &text, overwrite)
+    }
+
     fn how_to_run(&self, recording: Recording<'_>, path: &Path) -> String {
         let seconds = |at: VirtualTime| at.nanos() / 1_000_000_000 + 1;
         format!(
@@ -343,15 +398,50 @@ impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
         if let Some(text) = task {
             let homework = Homework::new(text, self.student.as_deref());
             let homework = homework.map_err(|error| error.to_string())?;
-            return self.open_task(homework.with_reminder(&self.store));
+            let homework = homework.with_reminder(&self.store);
+            return self.open_task(homework.start(), homework);
         }
-        let save = if self.store.is_large(name) {
-            self.store.load_large(name, &self.watcher)?
-        } else {
-            self.store.load(name)?
-        };
+        let run = self.store.load_run(name, &self.watcher)?;
         self.store.remember(name);
-        self.open_save(save, name)
+        self.open_run(run, name)
+    }
+
+    fn peek(&mut self, name: &str) -> Result<Opened<NarratedWorld<KeyValue>>, String> {
+        let start = (self.begun.clone(), self.headless.clone());
+        let texts = (self.title.clone(), self.notes.clone());
+        let homework = (self.task.take(), self.student.clone());
+        let opened = self.open(name);
+        (
+            (self.begun, self.headless),
+            (self.title, self.notes),
+            (self.task, self.student),
+        ) = (start, texts, homework);
+        opened
+    }
+
+    fn begin_past(&self, past: &Past) -> Result<NarratedWorld<KeyValue>, String> {
+        let start = self.start_of(past).ok_or("this program does not have its task")?;
+        Ok(begin(&start, HostKind::Inline)?.world)
+    }
+
+    fn adopt_past(&mut self, past: Option<&Past>) {
+        let Some(start) = past.and_then(|past| self.start_of(past)) else {
+            // Grading repeats a solution from the start, so it can't continue from a stored state.
+            self.task = None;
+            return;
+        };
+        if self.task.is_none() {
+            self.headless = headless(&start);
+        }
+        // The programs of the user run only in new clusters.
+        self.begun = match (&start, &self.programs) {
+            (Begun::Fresh { .. }, Some(_)) => {
+                let save =
+                    begin(&start, HostKind::Inline).and_then(|mut opened| self.save_of(&mut opened.world));
+                save.map_or(start, |save| Begun::Save(Box::new(save)))
+            }
+            _ => start,
+        };
     }
 
     fn save(
@@ -360,8 +450,8 @@ impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
         name: &str,
         overwrite: Overwrite,
     ) -> Result<PathBuf, Refusal> {
-        let save = self.save_of(world).map_err(Refusal::Failed)?;
-        self.store.save(name, &save, overwrite)
+        let run = self.run_of(world).map_err(Refusal::Failed)?;
+        self.store.save_run(name, &run, overwrite)
     }
 
     fn save_last(&mut self, world: &mut NarratedWorld<KeyValue>) -> Result<PathBuf, String> {
@@ -371,10 +461,16 @@ impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
                 "a save can't contain your programs. To start again: {again}"
             ));
         }
-        let save = self.save_of(world)?;
-        let path = self.store.save_last(&save)?;
-        self.save_unfinished(&save)?;
-        Ok(path)
+        let run = self.run_of(world)?;
+        self.store_last(&run)
+    }
+
+    fn saves_last(&self) -> bool {
+        self.program_options().is_none()
+    }
+
+    fn has_last(&self) -> bool {
+        self.store.load_automatic(LAST).is_some()
     }
 
     fn farewell(&self) -> String {
@@ -383,7 +479,12 @@ impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
             .as_ref()
             .and_then(|homework| Some((homework, homework.saved.as_ref()?)))
         else {
-            return "To continue: raft-play --load last".to_owned();
+            return match self.last() {
+                Ok((name, _)) if name != LAST => {
+                    format!("`last` can't be read, and stays as it is. To continue: raft-play --load {name}")
+                }
+                Ok(_) | Err(_) => "To continue: raft-play --load last".to_owned(),
+            };
         };
         let (homework, solution) = saved;
         let is_it = |name: &String| {
@@ -398,13 +499,22 @@ impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
     }
 
     fn current(&mut self, world: &mut NarratedWorld<KeyValue>) -> Option<Save> {
-        if self.program_options().is_some() {
-            return None;
-        }
-        let save = self.save_of(world).ok()?;
+        self.current_run(world).map(|run| run.save)
+    }
+
+    fn current_run(&mut self, world: &mut NarratedWorld<KeyValue>) -> Option<SavedRun> {
+        let run = self.saves_last().then(|| self.run_of(world))?.ok()?;
         // The save `previous` contains the task, too.
-        let _ = self.save_unfinished(&save);
-        Some(save)
+        let _ = self.store_unfinished(&run);
+        Some(run)
+    }
+
+    fn keep_previous(&mut self, run: &SavedRun) -> Result<(), String> {
+        self.store_previous(run)
+    }
+
+    fn share_run(&mut self, world: &mut NarratedWorld<KeyValue>) -> Option<String> {
+        self.saves_last().then(|| self.code_of(world))?
     }
 
     fn save_previous(&mut self, save: &Save) -> Result<(), String> {
@@ -434,29 +544,16 @@ impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
     }
 
     fn script(&mut self, name: &str, recording: Recording<'_>) -> Result<PathBuf, Refusal> {
-        let path = self.store.path(name, "ron");
-        let (script, comment) = match &self.task {
-            Some(homework) => (homework.script(script_of(recording)), homework.comment(&path)),
-            None => (script_of(recording), self.how_to_run(recording, &path)),
-        };
-        // The limit for homework is lower, because `grade` reads no more.
-        let most = match &self.task {
-            Some(_) => tasks::SUBMISSION_BYTES_MAX,
-            None => SCRIPT_BYTES_MAX,
-        };
-        let text = script.text_up_to(&comment, most);
-        let text = text.map_err(|error| Refusal::Failed(format!("the script was not saved: {error}")))?;
-        // The user can correct a solution and save it again. Other files are never replaced.
-        let is_own = |homework: &Homework| {
-            let earlier = self.store.script(&path);
-            earlier.is_some_and(|earlier| homework.replaces(&earlier))
-        };
-        let overwrite = if self.task.as_ref().is_some_and(is_own) {
-            Overwrite::Yes
-        } else {
-            Overwrite::No
-        };
-        self.store.write(&path, &text, overwrite)
+        self.write_script(name, recording, None)
+    }
+
+    fn script_reaching(
+        &mut self,
+        name: &str,
+        recording: Recording<'_>,
+        state: Fingerprint,
+    ) -> Result<PathBuf, Refusal> {
+        self.write_script(name, recording, Some(state))
     }
 
     fn watch(&mut self, watcher: &Watcher) {

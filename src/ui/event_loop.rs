@@ -100,13 +100,13 @@ pub fn play<W: Playable>(app: &mut App<W>, options: &ScreenOptions) -> Result<Ex
     let ended = catch_unwind(AssertUnwindSafe(|| run(app, options, log)));
     terminal::give_back();
     // After a panic, saving can panic too. The first panic must still be reported.
-    let saved = catch_unwind(AssertUnwindSafe(|| app.save_last()));
+    let saved = catch_unwind(AssertUnwindSafe(|| app.leave()));
     match ended {
         // The terminal can be closed while a frame is drawn, before SIGHUP is handled.
         Ok(Err(ScreenError::Terminal(error))) if terminal::is_gone(&error) => Ok(Exit::HangUp),
         Ok(ended) => {
             if let Ok(saved) = saved {
-                say_goodbye(saved.map(|_| app.farewell()), app.shared());
+                say_goodbye(saved, app.shared());
             }
             ended
         }
@@ -265,6 +265,7 @@ fn run<W: Playable>(
     let screen = Screen::take(options.mouse)?;
     app.update(Action::Resize(screen.size()?));
     app.limit_work(WORK_LIMIT, CLOCK);
+    app.save_automatically(CLOCK);
     let desk = Rc::new(RefCell::new(Desk {
         screen,
         sources: Sources {

@@ -9,7 +9,7 @@ use super::work::Watcher;
 use crate::lecture::{Lecture, SpeakerNotes};
 use crate::lesson::CommandKind;
 use crate::playground::{Command, TimedCommand};
-use crate::save::Save;
+use crate::save::{Fingerprint, Past, Save, SavedRun};
 use crate::types::VirtualTime;
 
 /// A store of saves, which also writes other files.
@@ -28,6 +28,19 @@ pub trait Library<W> {
     ///
     /// Returns a message for the user that says what is wrong with the save.
     fn open(&mut self, name: &str) -> Result<Opened<W>, String>;
+
+    /// Like [`open`](Self::open), but the current cluster stays the one that is saved and shared.
+    fn peek(&mut self, name: &str) -> Result<Opened<W>, String> {
+        self.open(name)
+    }
+
+    /// Returns a cluster at the start of the opened cluster's past.
+    fn begin_past(&self, _past: &Past) -> Result<W, String> {
+        Err("this library has no starts".to_owned())
+    }
+
+    /// Called when the past of the opened cluster is recovered, or with `None` if it is given up.
+    fn adopt_past(&mut self, _past: Option<&Past>) {}
 
     /// Creates a new cluster of this size.
     ///
@@ -71,6 +84,41 @@ pub trait Library<W> {
     /// Returns a message for the user if the save can't be written.
     fn save_previous(&mut self, _save: &Save) -> Result<(), String> {
         Err("This library has no save `previous`.".to_owned())
+    }
+
+    /// Like [`current`](Self::current), with the past.
+    fn current_run(&mut self, world: &mut W) -> Option<SavedRun> {
+        self.current(world).map(SavedRun::from)
+    }
+
+    /// Like [`save_previous`](Self::save_previous), with the past.
+    fn keep_previous(&mut self, run: &SavedRun) -> Result<(), String> {
+        self.save_previous(&run.save)
+    }
+
+    /// True if the current cluster can be saved as `last`.
+    fn saves_last(&self) -> bool {
+        false
+    }
+
+    /// True if there is a save named `last`.
+    fn has_last(&self) -> bool {
+        false
+    }
+
+    /// Like [`script`](Self::script). A solution also records the state that it has reached.
+    fn script_reaching(
+        &mut self,
+        name: &str,
+        recording: Recording<'_>,
+        _state: Fingerprint,
+    ) -> Result<PathBuf, Refusal> {
+        self.script(name, recording)
+    }
+
+    /// Returns a share code for the current state and its past, or `None` if they are too large.
+    fn share_run(&mut self, _world: &mut W) -> Option<String> {
+        None
     }
 
     /// Writes the recorded commands to a script, which can be run without a screen.

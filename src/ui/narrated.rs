@@ -10,6 +10,7 @@ use crate::playground::{
     Calls, Checkpoint, ClientsView, Command, CommandError, DiskRecords, HostKind, Loss, MessageId, Narrator,
     Record, Rewind, Snapshot, Spacetime, StoryLine, TimedCommand, TraceEvent, Weight, World,
 };
+use crate::save::Past;
 use crate::types::{Envelope, NodeId, VirtualTime};
 
 /// A message that was lost.
@@ -53,6 +54,8 @@ pub struct NarratedWorld<M> {
     diagram: Option<Box<Spacetime>>,
     /// The long work that the cluster is used for.
     work: Option<Work>,
+    /// See [`Playable::replace_past`].
+    past: Option<Past>,
 }
 
 /// A checkpoint of a [`NarratedWorld`].
@@ -82,6 +85,7 @@ impl<M: Inspect + Default> NarratedWorld<M> {
             complaints: Vec::new(),
             diagram: None,
             work: None,
+            past: None,
         }
     }
 
@@ -369,6 +373,17 @@ impl<M: Inspect + Default> Playable for NarratedWorld<M> {
 
     fn take_files_from(&mut self, before: Self) {
         self.world.take_files_from(before.world);
+    }
+
+    fn replace_past(&mut self, past: Option<Past>) -> Option<Past> {
+        std::mem::replace(&mut self.past, past)
+    }
+
+    fn is_edit_of(&mut self, other: &mut Self) -> bool {
+        // A state without records, such as that of a share code, has no trace.
+        self.world.happened() > 0
+            && self.world.trace_hash() == other.world.trace_hash()
+            && (self.world.image().ok() != other.world.image().ok() || self.agenda != other.agenda)
     }
 
     fn sync_files(&mut self) {

@@ -51,6 +51,12 @@ pub fn knows(line: &str) -> bool {
     word(split(line.trim()).0).is_some()
 }
 
+/// Returns a line with the main name of its command in place of an alias.
+pub(super) fn with_main_name(line: &str) -> String {
+    let (name, rest) = split(line.trim());
+    joined(word(name).map_or(name, |word| word.name), rest)
+}
+
 /// Returns a palette with this text typed already.
 pub fn open(prefix: &str, context: &Context<'_>) -> Palette {
     let mut palette = Palette {

@@ -2,13 +2,16 @@
 
 mod compare;
 mod goal;
+mod past;
 mod run;
 mod travel;
 
+pub(crate) use past::Recovery;
 pub use run::Ticked;
 pub use travel::Undone;
 
 use std::cell::OnceCell;
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use self::goal::Goal;
@@ -23,9 +26,10 @@ use super::story::Story;
 use super::view::Banner;
 use super::work::{Watcher, Work};
 use crate::playground::{
-    BranchId, ClientsView, Command, CommandError, DiskRecords, HostKind, PORTION, Rewind, Snapshot,
+    BranchId, ClientsView, Command, CommandError, DiskRecords, HostKind, Moment, PORTION, Rewind, Snapshot,
     StoryLine, TimedCommand, Timeline,
 };
+use crate::save::{Fingerprint, Past};
 use crate::types::{NodeId, VirtualTime};
 
 /// A cluster that the user interface can run, inspect and rewind.
@@ -80,6 +84,18 @@ pub trait Playable: Rewind + Sized {
         None
     }
 
+    /// Attaches the run that led to the current state, and returns the one that was attached. A
+    /// [`Library`](super::library::Library) attaches it to a cluster that it opens, and takes it from one
+    /// that it saves.
+    fn replace_past(&mut self, _past: Option<Past>) -> Option<Past> {
+        None
+    }
+
+    /// True if this cluster has the trace of the other one, but another state.
+    fn is_edit_of(&mut self, _other: &mut Self) -> bool {
+        false
+    }
+
     /// Forgets everything before now if it needs too much memory. Returns true if it did.
     fn forget_past(&mut self) -> bool {
         false
@@ -108,6 +124,9 @@ pub const REPLAY_MOST: u64 = 1_000_000;
 pub struct Session<W: Playable> {
     world: W,
     snapshot: Snapshot,
+    snapshot_at: (BranchId, Moment),
+    /// The state at the end of each branch that the session has left.
+    ends: BTreeMap<BranchId, (Moment, Fingerprint)>,
     /// The client history, computed on demand, and the moment that it is valid for.
     clients: OnceCell<ClientsView>,
     clients_at: Option<(BranchId, u64)>,
@@ -152,6 +171,8 @@ impl<W: Playable> Session<W> {
             live,
             end: None,
             snapshot: world.snapshot(),
+            snapshot_at: (BranchId::MAIN, timeline.beginning()),
+            ends: BTreeMap::new(),
             clients: OnceCell::new(),
             clients_at: None,
             disk: None,
@@ -426,48 +447,58 @@ impl<W: Playable> Session<W> {
         until: VirtualTime,
         events: u32,
     ) -> Result<(), String> {
-        for TimedCommand { at, after, command } in commands {
-            self.replay_into(*at, *after)?;
-            let given = self.timeline.here(&self.world);
-            let done = self.world.command(command.clone());
-            done.map_err(|error| format!("The command at {at} can't be repeated: {error}"))?;
-            self.timeline.command(&mut self.world, given, command.clone());
-            self.harvest();
+        for timed in commands {
+            self.replay_into(timed.at, timed.after)?;
+            let done = self.replay_command(timed);
+            done.map_err(|error| format!("The command at {} can't be repeated: {error}", timed.at))?;
         }
         self.replay_into(until, events)
     }
 
+    fn replay_command(&mut self, timed: &TimedCommand) -> Result<(), CommandError> {
+        let given = self.timeline.here(&self.world);
+        self.world.command(timed.command.clone())?;
+        self.timeline
+            .command(&mut self.world, given, timed.command.clone());
+        self.harvest();
+        Ok(())
+    }
+
     fn replay_into(&mut self, at: VirtualTime, after: u32) -> Result<(), String> {
-        let mut carried_out: u32 = 0;
-        while self.world.is_due_before(at, after) {
-            if !self.is_repeatable() {
+        while self.is_repeatable() {
+            if self.replay_portion(at, after) {
+                return Ok(());
+            }
+            if !self.world.goes_on() {
                 return Err(format!(
-                    "The run is longer than {REPLAY_MOST} events, so it was repeated only up to {} of {at} s",
+                    "Stopped at {} of {at} s. Space continues from here",
                     self.world.now()
                 ));
             }
-            if self.world.is_halted() {
+        }
+        Err(format!(
+            "The run is longer than {REPLAY_MOST} events, so it was repeated only up to {} of {at} s",
+            self.world.now()
+        ))
+    }
+
+    /// Executes up to [`PORTION`] events, also after violations. Returns true if the moment is reached.
+    fn replay_portion(&mut self, at: VirtualTime, after: u32) -> bool {
+        let is_reached = (0..PORTION).any(|_| {
+            if !self.world.is_due_before(at, after) {
+                return true;
+            }
+            self.world.go_on();
+            !self.timeline.step(&mut self.world)
+        });
+        if is_reached {
+            if self.world.now() < at {
                 self.world.go_on();
             }
-            if !self.timeline.step(&mut self.world) {
-                break;
-            }
-            carried_out += 1;
-            if carried_out.is_multiple_of(PORTION) {
-                self.harvest();
-                if !self.world.goes_on() {
-                    return Err(format!(
-                        "Stopped at {} of {at} s. Space continues from here",
-                        self.world.now()
-                    ));
-                }
-            }
+            self.timeline.run_into(&mut self.world, at, after);
         }
-        if self.world.now() < at {
-            self.world.go_on();
-        }
-        self.timeline.run_into(&mut self.world, at, after);
-        Ok(())
+        self.harvest();
+        is_reached
     }
 
     /// Takes over new lines of the story, except those that are known from before. Returns true if

@@ -17,6 +17,7 @@
 
 import init, { Lab } from "lab";
 import { setNotes } from "speaker";
+import { arrive, keep } from "visits";
 
 const views = new Map();
 let active = null;
@@ -57,9 +58,9 @@ function address() {
 
 const isDark = () => matchMedia("(prefers-color-scheme: dark)").matches;
 
-function create({ open, seed, nodes, from }) {
+function create({ open, seed, nodes, from }, resume = null) {
     const theme = isDark() ? "dark" : "light";
-    return new Lab(JSON.stringify({ columns: 100, rows: 30, seed, nodes, open, from, files: added(), theme }));
+    return new Lab(JSON.stringify({ columns: 100, rows: 30, seed, nodes, open, from, resume, files: added(), theme }));
 }
 
 /** The place of the user's files, until the tab is closed. */
@@ -75,11 +76,10 @@ function added() {
     }
 }
 
-/** Keeps the files of a lecture, and its address, for the case that the page is loaded again. */
-function keepLecture(name, files) {
+/** Keeps the files of a lecture, for the case that the page is loaded again. */
+function keepLecture(files) {
     try {
         sessionStorage.setItem(ADDED, JSON.stringify(files));
-        history.replaceState(null, "", `#lecture=${encodeURIComponent(name)}`);
     } catch {
         // The lecture works without it.
     }
@@ -98,12 +98,22 @@ function turnTo(number) {
     }
 }
 
+/** Keeps the user's work, because the page may be closed, or show something else. */
+function leave() {
+    if (lab && !isEmbedded) {
+        keep(lab.changedRun());
+        lab.leave();
+    }
+}
+
 /** Opens what the address names. If that fails, a new cluster starts and the page says why. */
 function open() {
+    leave();
+    const resume = isEmbedded ? null : arrive();
     let next;
     let problem = "";
     try {
-        next = create(address());
+        next = create(address(), resume);
     } catch (error) {
         // The name of a file stays as it is.
         problem = `${error}`.replace(/^[a-z](?!\S*\.\w)/, (first) => first.toUpperCase());
@@ -113,13 +123,16 @@ function open() {
     lab = next;
     host.say(problem);
     const { view, note, ...begins } = address();
-    if (note !== null && !problem) {
+    if (note !== null && !problem && !resume) {
         turnTo(note);
     }
     const isNamed = Object.values(begins).some((value) => value !== null);
-    if ((!isNamed || problem) && !isEmbedded) {
+    if (((!isNamed && !resume) || problem) && !isEmbedded) {
         // A visitor reads what this is before the first election is over.
         lab.command("pause");
+    }
+    if (!isEmbedded) {
+        lab.saveAutomatically();
     }
     if (view || !active) {
         host.show(view);
@@ -163,7 +176,7 @@ const requests = {
         const link = `${page()}#share=${code}${title === null ? "" : `&note=${note?.number ?? 0}`}`;
         // Browsers offer the clipboard only to pages with HTTPS, and a lecture hall may have none.
         const failed = () => {
-            history.replaceState(null, "", link);
+            history.replaceState(history.state, "", link);
             host.say("The address of this page is the link now. Copy it from there.", 8000);
         };
         const copied = navigator.clipboard?.writeText(link) ?? Promise.reject();
@@ -187,13 +200,23 @@ const requests = {
         input.click();
     },
 
+    navigate({ address: parameters, left }) {
+        // In a frame, Back belongs to the slides around it.
+        if (!isEmbedded) {
+            const { view } = address();
+            keep(left);
+            history.pushState(null, "", `#${new URLSearchParams(view ? [...parameters, ["view", view]] : parameters)}`);
+            arrive();
+        }
+    },
+
     speak({ notes }) {
         setNotes(notes);
         const parameters = new URLSearchParams(location.hash.slice(1));
         if (parameters.has("lecture")) {
             // Some clickers reload the page. The lecture goes on where it was.
             parameters.set("from", [notes.place[0], notes.note[0]].join("."));
-            history.replaceState(null, "", `#${decodeURIComponent(parameters)}`);
+            history.replaceState(history.state, "", `#${decodeURIComponent(parameters)}`);
         }
     },
 };
@@ -209,7 +232,7 @@ async function openFiles(files) {
         // It names the line, so it stays until the user has corrected the file.
         host.say(lab.isError() ? message : "");
         if (lectures.includes(true) && !lab.isError()) {
-            keepLecture(first.name, read);
+            keepLecture(read);
         }
     });
 }
@@ -281,11 +304,12 @@ const isLecture = () => Boolean(JSON.parse(lab.view()).note?.nextTurn);
 export async function start() {
     await init({ module_or_path: compiled() });
     open();
-    addEventListener("hashchange", open);
+    addEventListener("popstate", open);
+    addEventListener("pagehide", leave);
     // Phones end a hidden page without another event.
     addEventListener("visibilitychange", () => {
-        if (document.hidden && !isEmbedded) {
-            lab.leave();
+        if (document.hidden) {
+            leave();
         }
     });
     addEventListener("dragover", (event) => {

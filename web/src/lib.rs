@@ -18,6 +18,8 @@
 //! lab.message()              that message, for inputs that return something else
 //! lab.addFile(name, text)    adds a file from the user's computer. Returns true if it is a lecture
 //! lab.openFile(name)         opens an added file: a save, a task or a lecture. Returns the message, too
+//! lab.saveAutomatically()    from now on, keeps the cluster in the browser after each action
+//! lab.changedRun()           the run as a save for `Options::resume`, if the user has changed it
 //! lab.leave()                keeps the cluster in the browser, because the page may be closed
 //! lab.seek(seconds)          moves the time line
 //! lab.key(name, ctrl, alt, shift)   a key press, named like `KeyboardEvent.key`. Returns false if the
@@ -43,10 +45,12 @@ use std::time::Duration;
 use raft_play::lecture::{Lecture, SpeakerNotes};
 use raft_play::machine::KeyValue;
 use raft_play::playground::HostKind;
-use raft_play::save::share::{Begun, Shared};
+use raft_play::save::script::Script;
+use raft_play::save::share::{Begun, Code, Shared};
+use raft_play::save::{BYTES_MAX, SavedRun};
 use raft_play::types::{NodeId, VirtualTime};
 use raft_play::ui::action::{Action, Place, Size, Step};
-use raft_play::ui::app::{App, AppRequest, Repeat, Start};
+use raft_play::ui::app::{App, AppRequest, Start};
 use raft_play::ui::desk::{self, Desk, Store as _};
 use raft_play::ui::draw::KeyHint;
 use raft_play::ui::key::{KeyCode, Modifiers};
@@ -83,6 +87,9 @@ struct Options {
     /// `lecture=45-minutes`.
     #[serde(default)]
     open: Option<String>,
+    /// A save to open instead of all that: what the user had made of it before the page was loaded again.
+    #[serde(default)]
+    resume: Option<String>,
     /// The scene and the note with which a lecture begins, from 1.
     #[serde(default)]
     from: Option<(usize, usize)>,
@@ -118,6 +125,13 @@ enum Request {
     },
     /// Let the user choose files, and open them.
     Open,
+    /// Add an entry to the browser's history, because the user has opened something else.
+    Navigate {
+        /// Parameters of the new address.
+        address: Vec<(&'static str, String)>,
+        /// The save with which the current entry resumes.
+        left: Option<String>,
+    },
     /// Show the notes of a lecture to the speaker.
     Speak {
         /// The new notes.
@@ -176,13 +190,27 @@ impl Lab {
             let added = desk.store.lecture(name);
             added.unwrap_or_else(|| Lecture::listed(name))
         });
-        let (opened, repeat) = open(options.open.as_deref(), &mut desk)?;
+        let (opened, script) = match &options.resume {
+            Some(text) => (
+                desk.open_run(
+                    SavedRun::parse(text, "your run").map_err(|error| error.to_string())?,
+                    "SAVE",
+                )?,
+                None,
+            ),
+            None => open(options.open.as_deref(), &mut desk)?,
+        };
+        let is_moment = options.resume.is_some()
+            || options
+                .open
+                .as_ref()
+                .is_some_and(|what| what.starts_with("share="));
         let start = Start {
-            is_paused: !opened.notes.is_empty(),
+            is_paused: !opened.notes.is_empty() || is_moment,
             host: Host::Page,
             title: opened.title,
             notes: opened.notes,
-            first_steps: options.open.is_none(),
+            first_steps: options.open.is_none() && !is_moment,
             theme: match options.theme {
                 Theme::Light => ThemeName::Light,
                 Theme::Dark => ThemeName::Dark,
@@ -195,8 +223,8 @@ impl Lab {
             app.begin_lecture(lecture, options.from.unwrap_or((1, 1)))?;
         }
         app.limit_work(WORK_LIMIT, browser::CLOCK);
-        if let Some(repeat) = repeat {
-            app.repeat_later(repeat);
+        if let Some(script) = script {
+            app.repeat_script(script);
         }
         let terminal = Terminal::new(TestBackend::new(options.columns, options.rows));
         let mut lab = Self {
@@ -243,7 +271,19 @@ impl Lab {
     /// Keeps the cluster in the browser as `last`, because the page may be closed now.
     pub fn leave(&mut self) {
         // There is no time left to show an error.
-        let _ = self.app.save_last();
+        let _ = self.app.leave();
+    }
+
+    /// From now on, keeps the cluster in the browser after each action.
+    #[wasm_bindgen(js_name = saveAutomatically)]
+    pub fn save_automatically(&mut self) {
+        self.app.save_automatically(browser::CLOCK);
+    }
+
+    /// Returns the run as a save, if the user has changed it.
+    #[wasm_bindgen(js_name = changedRun)]
+    pub fn changed_run(&mut self) -> Option<String> {
+        self.app.changed_run()?.text(BYTES_MAX).ok()
     }
 
     /// The moment on the screen, for the graphical view.
@@ -396,6 +436,13 @@ impl Lab {
     /// Returns the next request to the page, as JSON.
     #[wasm_bindgen(js_name = takeRequest)]
     pub fn take_request(&mut self) -> Option<String> {
+        if let Some(navigation) = self.app.take_navigation() {
+            let left = navigation.left.and_then(|run| run.text(BYTES_MAX).ok());
+            return Some(json(&Request::Navigate {
+                address: navigation.address,
+                left,
+            }));
+        }
         if let Some(request) = self.requests.borrow_mut().pop_front() {
             return Some(json(&request));
         }
@@ -414,7 +461,7 @@ impl Lab {
 /// The most columns and rows of the text screen.
 const SIDE_MAX: u16 = 500;
 
-type Begins = (Opened<NarratedWorld<KeyValue>>, Option<Repeat>);
+type Begins = (Opened<NarratedWorld<KeyValue>>, Option<Script>);
 
 fn open(what: Option<&str>, desk: &mut Desk<BrowserStore>) -> Result<Begins, String> {
     // A lecture opens its scenes itself.
@@ -425,26 +472,15 @@ fn open(what: Option<&str>, desk: &mut Desk<BrowserStore>) -> Result<Begins, Str
     match kind {
         "scene" => Ok((desk.open(name)?, None)),
         "share" => {
-            let Shared { begun, script } = Shared::parse(name).map_err(|error| error.to_string())?;
-            // A shared task is a save of it.
-            let begun = match begun {
-                Begun::Save(save) if save.solution.is_some() => {
-                    return Ok((desk.open_save(*save, "")?, None));
-                }
-                begun => begun,
+            let Shared { begun, script } = match Code::parse(name).map_err(|error| error.to_string())? {
+                Code::Run(run) => return Ok((desk.open_run(*run, "SAVE")?, None)),
+                Code::Commands(shared) => *shared,
+                _ => return Err("This page can't open such a link".to_owned()),
             };
             let opened = desk::begin(&begun, HostKind::Inline)?;
             (desk.title, desk.notes) = (opened.title.clone(), opened.notes.clone());
             (desk.headless, desk.begun) = (desk::headless(&begun), begun);
-            // A code of a moment alone has nothing to repeat.
-            let until = script.until.or(script.commands.last().map(|last| last.at));
-            let repeat = until.map(|until| Repeat {
-                until,
-                events: script.after.unwrap_or(u32::MAX),
-                commands: script.commands,
-                back_to: None,
-            });
-            Ok((opened, repeat))
+            Ok((opened, Some(script)))
         }
         other => Err(format!(
             "This page can't open `{other}`. A link ends with #scene=, #lecture= or #share="

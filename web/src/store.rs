@@ -7,10 +7,11 @@ use std::rc::Rc;
 
 use raft_play::homework::{self, TaskText};
 use raft_play::lecture::{Lecture, SpeakerNotes};
-use raft_play::save::{self, DocumentError, Save, SaveError, Shelf, UNFINISHED};
+use raft_play::save::{self, DocumentError, Save, SaveError, SavedRun, Shelf, UNFINISHED};
 use raft_play::ui::desk::Store;
 use raft_play::ui::library::{Overwrite, Refusal};
 use raft_play::ui::view::OpenRow;
+use raft_play::ui::work::Watcher;
 
 use crate::Request;
 use crate::browser;
@@ -78,17 +79,21 @@ impl Store for BrowserStore {
     }
 
     fn load(&self, name: &str) -> Result<Save, String> {
+        self.load_run(name, &Watcher::default()).map(|run| run.save)
+    }
+
+    fn load_run(&self, name: &str, _: &Watcher) -> Result<SavedRun, String> {
         if name == CHOOSE {
             return Err("Enter shows the files of this computer".to_owned());
         }
         let loaded = match self.uploaded(name).or_else(|| browser::saved(&place(name))) {
-            Some(text) => save::parse(&text, name),
+            Some(text) => SavedRun::parse(&text, name),
             None if Path::new(name).extension().is_some() => {
                 return Err(format!(
                     "`{name}` is a file on a computer. Drop it on this page to open it."
                 ));
             }
-            None => shipped().load(name),
+            None => shipped().load_run(name),
         };
         loaded.map_err(|error| match error {
             // The page lists its scenes itself.
@@ -131,10 +136,14 @@ impl Store for BrowserStore {
         Ok(())
     }
 
-    /// `name.ron` is downloaded, and a plain name stays in the browser.
     fn save(&mut self, name: &str, save: &Save, overwrite: Overwrite) -> Result<PathBuf, Refusal> {
+        self.save_run(name, &save.clone().into(), overwrite)
+    }
+
+    /// `name.ron` is downloaded, and a plain name stays in the browser.
+    fn save_run(&mut self, name: &str, run: &SavedRun, overwrite: Overwrite) -> Result<PathBuf, Refusal> {
         let failed = |error: SaveError| Refusal::Failed(error.to_string());
-        let text = save::text_of(save, save::BYTES_MAX).map_err(failed)?;
+        let text = run.text(save::BYTES_MAX).map_err(failed)?;
         let is_file = Path::new(name)
             .extension()
             .is_some_and(|found| found == EXTENSION);
@@ -146,31 +155,30 @@ impl Store for BrowserStore {
         if overwrite == Overwrite::No && browser::saved(&place(name)).is_some() {
             return Err(Refusal::Exists(PathBuf::from(name)));
         }
+        if let Some(Err(reason)) = self.load_automatic(name) {
+            return Err(Refusal::Failed(format!(
+                "A save that can't be read is not replaced. {reason}"
+            )));
+        }
         keep(&place(name), &text).map_err(Refusal::Failed)?;
         Ok(PathBuf::from(name))
     }
 
     fn save_last(&mut self, save: &Save) -> Result<PathBuf, String> {
-        let text = save::text_of(save, save::BYTES_MAX).map_err(|error| error.to_string())?;
-        keep(&place(LAST), &text)?;
-        Ok(PathBuf::from(LAST))
+        self.save_automatic(LAST, &save.clone().into())
     }
 
     fn save_previous(&mut self, save: &Save) -> Result<(), String> {
-        let text = save::text_of(save, save::BYTES_MAX).map_err(|error| error.to_string())?;
-        for names in PREVIOUS.windows(2).rev() {
-            if let [later, earlier] = names
-                && let Some(text) = browser::saved(&place(later))
-            {
-                keep(&place(earlier), &text)?;
-            }
-        }
-        keep(&place(PREVIOUS[0]), &text)
+        self.save_automatic(PREVIOUS[0], &save.clone().into()).map(drop)
     }
 
-    fn save_unfinished(&mut self, name: &str, save: &Save) -> Result<(), String> {
-        let text = save::text_of(save, save::BYTES_MAX).map_err(|error| error.to_string())?;
-        keep(&place(name), &text)
+    fn load_automatic(&self, name: &str) -> Option<Result<SavedRun, String>> {
+        Some(SavedRun::parse(&browser::saved(&place(name))?, name).map_err(|error| error.to_string()))
+    }
+
+    fn save_automatic(&mut self, name: &str, run: &SavedRun) -> Result<PathBuf, String> {
+        let text = run.text(save::BYTES_MAX).map_err(|error| error.to_string())?;
+        keep(&place(name), &text).map(|()| name.into())
     }
 
     fn path(&self, name: &str, extension: &str) -> PathBuf {

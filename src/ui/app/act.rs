@@ -151,8 +151,7 @@ impl<W: Playable> App<W> {
 
     /// Saves the cluster. If the file exists, asks the user first.
     pub(super) fn write_save(&mut self, name: &str, overwrite: Overwrite) {
-        self.library
-            .update_progress(self.session.whole_run(), self.view.notes.current);
+        self.prepare_save();
         match self.library.save(self.session.world_mut(), name, overwrite) {
             Ok(path) => {
                 self.view.overlay = None;
@@ -172,28 +171,38 @@ impl<W: Playable> App<W> {
         if let Some(lecture) = self.library.lecture(name) {
             return self.give_lecture(lecture);
         }
-        self.replace(name, |library| library.open(name));
+        self.replace(Some(name), |library| library.open(name));
     }
 
     /// Replaces the cluster with a new one.
     pub(super) fn new_cluster(&mut self, nodes: u64) {
-        self.replace("new cluster", |library| library.new_cluster(nodes));
+        self.replace(None, |library| library.new_cluster(nodes));
     }
 
     /// Opens another cluster. If the user has changed the current one, it is saved as `previous`.
-    fn replace(&mut self, name: &str, open: impl FnOnce(&mut dyn Library<W>) -> Result<Opened<W>, String>) {
-        self.session.sync_files();
-        let run = self.session.whole_run();
-        let is_changed = !run.commands.is_empty() || self.library.has_answers();
-        self.library.update_progress(run, self.view.notes.current);
-        let before = is_changed.then(|| self.library.current(self.session.world_mut()));
-        match open(&mut *self.library) {
-            Ok(opened) => {
-                // Not earlier: the user may have opened `previous` itself.
-                let kept = before.flatten().map(|save| self.library.save_previous(&save));
-                self.show(opened, name, matches!(kept, Some(Ok(()))));
-            }
-            Err(sentence) => self.complain(sentence),
+    fn replace(
+        &mut self,
+        name: Option<&str>,
+        open: impl FnOnce(&mut dyn Library<W>) -> Result<Opened<W>, String>,
+    ) {
+        let left = self.before_opening();
+        let opened = match open(&mut *self.library) {
+            Ok(opened) => opened,
+            Err(sentence) => return self.complain(sentence),
+        };
+        let kept = self.keep_left(&left);
+        self.show(opened, name.unwrap_or("new cluster"), kept == Ok(true));
+        if let Err(sentence) = kept {
+            self.complain(sentence);
+        }
+        // A lecture goes on after a look at another cluster.
+        if self.lecture.is_none() {
+            let Snapshot { nodes, seed, .. } = self.session.snapshot();
+            let address = match name {
+                Some(name) => vec![("scene", name.to_owned())],
+                None => vec![("nodes", nodes.len().to_string()), ("seed", seed.to_string())],
+            };
+            self.navigate(left, address);
         }
     }
 
@@ -230,11 +239,15 @@ impl<W: Playable> App<W> {
         self.tell(what_next);
         self.session.end_at(self.library.ends_at());
         self.to_repeat = self.library.take_run();
+        self.begin_recovery();
         self.catch_up();
     }
 
     pub(super) fn script(&mut self, name: &str) {
-        let written = self.library.script(name, self.session.run_so_far());
+        let state = crate::save::Fingerprint::of(self.session.snapshot());
+        let written = self
+            .library
+            .script_reaching(name, self.session.run_so_far(), state);
         // Otherwise a user who looks at the past could hand in half of a solution.
         let is_past = self.session.journey().past.is_some();
         let now = self.session.snapshot().now;
@@ -248,9 +261,10 @@ impl<W: Playable> App<W> {
     /// Creates a share code, in the clipboard or in a file. If the run is too long, the code
     /// contains only the current state.
     pub(super) fn share(&mut self, file: Option<&str>) {
-        self.library
-            .update_progress(self.session.run_so_far(), self.view.notes.current);
-        let whole = if self.session.is_repeatable() {
+        self.prepare_save();
+        let whole = if let Some(code) = self.library.share_run(self.session.world_mut()) {
+            Ok(code)
+        } else if self.session.is_repeatable() {
             self.library.share(self.session.run_so_far())
         } else {
             Err("This run is too long for a share code. Save it with s, and share the file".to_owned())

@@ -216,7 +216,9 @@ impl<W: Playable> App<W> {
     pub fn begin_lecture(&mut self, lecture: Lecture, (scene, note): (usize, usize)) -> Result<(), String> {
         let mut scenes = Vec::new();
         for scene in &lecture.scenes {
-            let opened = self.library.open(&scene.name)?;
+            // The store of an application may know no revisions.
+            let pinned = self.library.peek(&lecture.source_of(scene));
+            let opened = pinned.or_else(|_| self.library.peek(&scene.name))?;
             let title = opened.title.unwrap_or_else(|| scene.name.clone());
             let mut notes = notes_of(&opened.notes);
             if notes.is_empty() {
@@ -270,7 +272,15 @@ impl<W: Playable> App<W> {
 
     /// Begins a lecture, or shows why it can't be read.
     pub(super) fn give_lecture(&mut self, lecture: Result<Lecture, String>) {
-        if let Err(sentence) = lecture.and_then(|lecture| self.begin_lecture(lecture, (1, 1))) {
+        let left = self.before_opening();
+        let begun = lecture.and_then(|lecture| {
+            let address = vec![("lecture", lecture.name.clone())];
+            self.begin_lecture(lecture, (1, 1))?;
+            let kept = self.keep_left(&left);
+            self.navigate(left, address);
+            kept
+        });
+        if let Err(sentence) = begun {
             self.complain(sentence);
         }
     }
@@ -451,8 +461,12 @@ impl<W: Playable> App<W> {
         let Some(lecture) = &self.lecture else {
             return Ok(());
         };
-        let name = lecture.lecture.scenes[lecture.at.scene].name.clone();
-        let opened = self.library.open(&name)?;
+        let scene = &lecture.lecture.scenes[lecture.at.scene];
+        let name = scene.name.clone();
+        let pinned = self.library.open(&lecture.lecture.source_of(scene));
+        let mut opened = pinned.or_else(|_| self.library.open(&name))?;
+        // The notes of a lecture begin at the stored state.
+        opened.world.replace_past(None);
         let notes = std::mem::take(&mut self.view.notes);
         self.show(opened, &name, false);
         (self.view.notes, self.view.toast) = (notes, None);

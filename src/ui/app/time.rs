@@ -30,7 +30,10 @@ const TICK_MAX: Duration = Duration::from_millis(100);
 impl<W: Playable> App<W> {
     /// Returns true if time runs. Most overlays pause it.
     pub fn runs(&self) -> bool {
-        !self.view.is_held() && self.view.pace != Pace::Paused && self.session.is_alive()
+        self.recovery.is_none()
+            && !self.view.is_held()
+            && self.view.pace != Pace::Paused
+            && self.session.is_alive()
     }
 
     /// Returns how long the screen stays the same without input. `None` means for ever.
@@ -39,7 +42,11 @@ impl<W: Playable> App<W> {
         let is_live = self.session.is_live().then_some(SLOW_FRAME);
         let frame = is_live.or_else(|| self.runs().then(|| self.frame()));
         let toast = self.view.toast.is_some().then_some(self.toast_left);
-        [frame, toast].into_iter().flatten().min()
+        let recovery = self.recovery.is_some().then_some(Duration::ZERO);
+        [frame, toast, recovery, self.keeping.due]
+            .into_iter()
+            .flatten()
+            .min()
     }
 
     pub(super) fn speed_now(&self) -> Speed {
@@ -69,6 +76,8 @@ impl<W: Playable> App<W> {
         if self.toast_left.is_zero() {
             self.view.toast = None;
         }
+        self.recover_for_a_frame();
+        self.keep(wall);
         self.session.receive();
         if self.session.is_live()
             && let Some(answer) = self.session.drain_complaints().pop()

@@ -39,7 +39,11 @@ impl Homework {
 
     pub(super) fn new(text: TaskText, student: Option<&str>) -> Result<Self, DocumentError> {
         let task = text.task(student)?;
-        Ok(Self {
+        Ok(Self::of(text, task))
+    }
+
+    fn of(text: TaskText, task: Task) -> Self {
+        Self {
             answers: vec![String::new(); task.questions.len()],
             text,
             task,
@@ -47,7 +51,33 @@ impl Homework {
             saved: None,
             to_repeat: None,
             earlier: None,
+        }
+    }
+
+    /// Continues a solution, with the task as the student got it.
+    pub(super) fn continuing(solution: &Script) -> Result<Self, String> {
+        let name = solution.task.as_deref().unwrap_or_default();
+        let text = match &solution.task_text {
+            Some(text) => TaskText::of(text.clone(), name),
+            None => TaskText::included(name).ok_or_else(|| {
+                let name = neutralised(name);
+                format!("This save is a solution of the task `{name}`, which this program does not have")
+            })?,
+        };
+        let task = text.task_of(solution).map_err(|error| error.to_string())?;
+        let mut answers = solution.answers.clone();
+        answers.resize(task.questions.len(), String::new());
+        Ok(Self {
+            answers,
+            run: solution.clone(),
+            saved: Some(solution.clone()),
+            ..Self::of(text, task)
         })
+    }
+
+    /// Returns the number of notes before those of the task.
+    pub(super) fn reminders(&self) -> usize {
+        usize::from(self.earlier.is_some())
     }
 
     /// Continues the task in a save. Returns `None` if the save is not a task.
@@ -59,29 +89,16 @@ impl Homework {
         let Some(solution) = save.solution.as_deref() else {
             return Ok(None);
         };
-        let name = solution.task.as_deref().unwrap_or_default();
-        let text = match &solution.task_text {
-            Some(text) => TaskText::of(text.clone(), name),
-            None => TaskText::included(name).ok_or_else(|| {
-                let name = neutralised(name);
-                format!("This save is a solution of the task `{name}`, which this program does not have")
-            })?,
-        };
-        let new = Self::new(text, solution.student.as_deref()).map_err(|error| error.to_string())?;
-        if solution.start != Some(new.task.start_hash()) {
+        let new = Self::continuing(solution)?;
+        if new.task.is_start_of(solution) == Some(false) {
             return Err(format!(
                 "This save is a solution of another version of `{}`. Delete its `solution` to open only the cluster",
                 new.task.name
             ));
         }
-        let mut answers = solution.answers.clone();
-        answers.resize(new.answers.len(), String::new());
         let until = solution.until.unwrap_or_default();
         let start = new.task.start.image.now;
         Ok(Some(Self {
-            answers,
-            run: solution.clone(),
-            saved: Some(solution.clone()),
             to_repeat: Some(Repeat {
                 commands: solution.commands.clone(),
                 until,
@@ -130,6 +147,8 @@ impl Homework {
             task: Some(self.task.name.clone()),
             student: self.task.variant.student.clone(),
             start: Some(self.task.start_hash()),
+            revision: self.task.revision,
+            variant: self.task.variant.key.clone(),
             ..run
         }
     }

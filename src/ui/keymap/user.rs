@@ -39,13 +39,41 @@ pub(super) fn installed() -> &'static UserKeys {
 }
 
 impl UserKeys {
-    /// Checks the lines against each other and against the table.
+    /// Combines the lines with the table. An alias is the same command, and the user's key wins over
+    /// one of the table, which can be newer than the user's file.
     ///
     /// # Errors
     ///
-    /// Returns a message for the user if a key would have two functions.
-    pub fn new(mut lines: Vec<UserLine>) -> Result<Self, String> {
-        check_own(&lines)?;
+    /// Returns a message for the user if a key is named twice, or can't be changed.
+    pub fn new(named: Vec<UserLine>) -> Result<Self, String> {
+        check_own(&named)?;
+        let taken: Vec<Key> = named.iter().flat_map(|line| line.keys.clone()).collect();
+        let mut lines: Vec<UserLine> = Vec::new();
+        for UserLine { words, keys } in named {
+            let main = palette::with_main_name(&words);
+            let known = usual(&words).or_else(|| {
+                bindings(Mode::Main).find(|binding| palette::with_main_name(binding.words) == main)
+            });
+            let words = known.map_or(words, |binding| binding.words.to_owned());
+            match lines.iter_mut().find(|line| line.words == words) {
+                Some(line) => line.keys.extend(keys),
+                None => lines.push(UserLine { words, keys }),
+            }
+        }
+        for binding in bindings(Mode::Main).filter(|binding| !binding.words.is_empty()) {
+            if lines.iter().all(|line| line.words != binding.words) {
+                let keys = binding
+                    .keys
+                    .iter()
+                    .copied()
+                    .filter(|key| !taken.contains(key))
+                    .collect();
+                lines.push(UserLine {
+                    words: binding.words.to_owned(),
+                    keys,
+                });
+            }
+        }
         // Drop lines that repeat the table.
         lines.retain(|line| usual(&line.words).is_none_or(|binding| binding.keys != line.keys));
         lines.sort_by(|left, right| left.words.cmp(&right.words));
@@ -71,11 +99,7 @@ impl UserKeys {
             !is_its_own && !self.moves(other.words) && other.keys.contains(&key)
         });
         match taken {
-            Some(Binding { words: "", .. }) => Err(format!("{label} can't be bound to another command")),
-            Some(other) => Err(format!(
-                "{label} would be bound to `{words}` and to `{0}`; give `{0}` another key as well, or none: \"{0}\": []",
-                other.words
-            )),
+            Some(_) => Err(format!("{label} can't be bound to another command")),
             None => Ok(()),
         }
     }

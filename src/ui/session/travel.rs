@@ -21,9 +21,9 @@ pub enum Undone {
 /// A bookmark.
 #[derive(Clone, Debug)]
 pub(super) struct Bookmark {
-    name: String,
-    branch: BranchId,
-    moment: Moment,
+    pub(super) name: String,
+    pub(super) branch: BranchId,
+    pub(super) moment: Moment,
 }
 
 /// The history of a session, except for the current branch.
@@ -36,10 +36,10 @@ pub(super) struct Travels {
     /// The stories of the other branches, from the point where each one begins.
     tails: BTreeMap<BranchId, Tail>,
     /// The position before the last undo. Cleared when time continues.
-    undoing: Option<Moment>,
+    pub(super) undoing: Option<Moment>,
     /// The positions that redo returns to, newest last.
     undone: Vec<(BranchId, Moment)>,
-    bookmarks: Vec<Bookmark>,
+    pub(super) bookmarks: Vec<Bookmark>,
     /// The branch that the last command has left.
     left: Option<BranchId>,
 }
@@ -106,6 +106,7 @@ impl<W: Playable> Session<W> {
 
     /// Updates everything that is derived from the state of the cluster.
     pub(super) fn look(&mut self) {
+        self.note_end();
         self.snapshot = self.world.snapshot();
         self.disk = None;
         let clients_at = (self.timeline.branch().id(), self.world.clients_heard());

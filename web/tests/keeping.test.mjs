@@ -1,0 +1,87 @@
+// Work on the page survives reloads, other scenes and other tabs.
+
+import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
+import { test } from "node:test";
+
+import { open, visit } from "./browser.mjs";
+
+const run = (person, ...lines) => person.lab((lab, lines) => lines.map((line) => lab.command(line)), lines);
+const hash = (person) => person.lab((lab) => lab.traceHash());
+const stored = async ({ page }, name) =>
+    (await page.waitForFunction((name) => localStorage.getItem(`raft-play/saves/${name}`), name)).jsonValue();
+
+async function reload({ page }) {
+    await page.reload();
+    await page.waitForSelector("html[data-ready]");
+}
+
+test("two reloads keep the cluster and its past", async () => {
+    const person = await open("#seed=42");
+    await person.until(({ servers }) => servers.some(({ role }) => role === "leader"));
+    await run(person, "pause");
+    const before = await hash(person);
+    await run(person, "crash 2");
+    const after = await hash(person);
+    await reload(person);
+    await reload(person);
+    assert.equal(await hash(person), after);
+    await run(person, "undo");
+    assert.equal(await hash(person), before);
+    await person.leaves();
+});
+
+test("the address follows the scene, and Back returns to the work", async () => {
+    const person = await open("#scene=figure-8");
+    await run(person, "crash 2");
+    const left = await hash(person);
+    await run(person, "open figure-7");
+    assert.match(person.page.url(), /#scene=figure-7$/);
+    await person.page.goBack();
+    await person.until(({ title }) => title === "Figure 8");
+    assert.equal(await hash(person), left);
+    await person.page.goForward();
+    await person.until(({ title }) => title === "Figure 7");
+    await person.leaves();
+});
+
+test("a lecture does not lose the homework", async () => {
+    const person = await open("");
+    await run(person, "open task two-down", "answer 1 it waits", "lecture 15-minutes");
+    assert.match(await stored(person, "unfinished-two-down"), /it waits/);
+    assert.match(person.page.url(), /#lecture=15-minutes/);
+    await person.leaves();
+});
+
+test("an untouched tab leaves the automatic save alone", async () => {
+    const person = await open("#scene=figure-8");
+    await run(person, "crash 2");
+    const last = await stored(person, "last");
+    assert.match(last, /Crash\(2\)/);
+    const other = await visit(person.page.context(), "");
+    await reload(other);
+    assert.equal(await stored(other, "last"), last);
+    await person.leaves();
+});
+
+test("a full storage is reported at once", async () => {
+    const person = await open("#scene=figure-8");
+    await person.page.evaluate(() => {
+        Storage.prototype.setItem = () => {
+            throw new Error("full");
+        };
+    });
+    await run(person, "crash 2");
+    await person.page.getByText("not saved automatically").first().waitFor();
+    await person.leaves();
+});
+
+test("links of a release show their headlines", async () => {
+    for (const name of ["figure-8", "split-vote"]) {
+        const read = (ending) =>
+            readFile(new URL(`../../tests/released/5a0c5e7f/page-links/${name}.${ending}`, import.meta.url), "utf8");
+        const person = await open((await read("txt")).trim());
+        await person.page.locator("h1", { hasText: JSON.parse(await read("json")).headline }).waitFor();
+        await person.leaves();
+    }
+});
