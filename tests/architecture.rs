@@ -138,7 +138,7 @@ const CRATES: &[Crate] = &[
                 never: REPEATABLE,
             },
         ],
-        top: Some(&["lib", "fuzz"]),
+        top: Some(&["lib", "fuzz", "renamed"]),
     },
     Crate {
         folder: "",
@@ -171,6 +171,7 @@ const CRATES: &[Crate] = &[
                     "playground",
                     "lesson",
                     "syntax",
+                    "digest",
                     "nearest",
                 ],
                 never: SCREENS,
@@ -254,7 +255,7 @@ const CRATES: &[Crate] = &[
                 never: SCREENS,
             },
         ],
-        top: Some(&["lib", "main", "ui", "cli"]),
+        top: Some(&["lib", "main", "renamed", "ui", "cli"]),
     },
 ];
 
@@ -302,7 +303,12 @@ fn modules_use_only_what_stands_below_them() {
             let Some(layer) = row.layer_of(&source) else {
                 continue;
             };
-            for used in source.used_modules() {
+            // Any module may export the earlier names of its own items.
+            for used in source
+                .used_modules()
+                .into_iter()
+                .filter(|used| used[0] != "renamed")
+            {
                 let is_own = used.first().is_some_and(|first| first == layer.module);
                 if !is_own && !layer.may_use.iter().any(|allowed| is_within(&used, allowed)) {
                     findings.push(format!("{} uses crate::{}", row.name(&source), used.join("::")));

@@ -314,7 +314,7 @@ fn wrong_files_are_exit_code_2_and_say_where() {
         path,
         "run --commands later.ron",
         2,
-        &["script version 9", "reads version 1"],
+        &["script version 9", "reads up to 2"],
     );
     fs::write(path.join("far.ron"), "(commands: [(at: 1, do: Crash(7))])").expect("a file");
     let ended = raft_play_in(path, "run --commands far.ron");

@@ -88,12 +88,12 @@ fn a_mistake_in_the_form_is_told_with_its_place() {
             "line 1, column 12: there is no field `colour` here; the fields are `version`,",
         ),
         (
-            "(version: 3, nodes: what(ever), more: 3)",
-            "save version 3, but this program reads up to 2",
+            "(version: 4, nodes: what(ever), more: 3)",
+            "save version 4, but this program reads up to 3",
         ),
         (
             "(version: 1, trace: 17, nodes: [(writes: [(number: 1, through: 0)])])",
-            "an earlier raft-play wrote this running cluster in another form. To begin anew from there, keep only",
+            "this save of version 1 is damaged",
         ),
         ("(trace: 99, nodes: 3)", "trace version 99, and this build runs"),
         (

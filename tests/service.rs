@@ -2,6 +2,7 @@
 
 mod cluster;
 mod crashes;
+mod released;
 #[cfg(feature = "tui")]
 mod watch;
 

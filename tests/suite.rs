@@ -11,9 +11,13 @@ mod common {
     #[expect(dead_code, reason = "the tests of the simulator use the rest")]
     #[path = "../../crates/simulator/tests/common/random.rs"]
     pub mod random;
+    #[cfg(feature = "tui")]
+    pub mod screen;
     #[expect(dead_code, reason = "the tests of the servers use the rest")]
     #[path = "../../crates/server/tests/common/storage.rs"]
     pub mod storage;
+    #[cfg(feature = "tui")]
+    pub mod stored;
     #[cfg(feature = "cli")]
     pub mod tools;
 }
@@ -45,6 +49,8 @@ mod programs;
 #[cfg(feature = "tui")]
 mod readme;
 mod reads;
+#[cfg(feature = "tui")]
+mod released;
 #[cfg(feature = "cli")]
 mod replay;
 mod reroute;
@@ -54,6 +60,8 @@ mod save_exact;
 mod save_files;
 mod save_hostile;
 mod save_shipped;
+#[cfg(feature = "tui")]
+mod saved_runs;
 mod scenarios;
 mod scenes;
 mod script;

@@ -111,4 +111,13 @@ fn every_step_of_the_tour_does_what_the_readme_says() {
         "the tour goes on"
     );
     reader.person.types("q").leaves(0);
+
+    let mut person = reader.person.starts_again(&["--load", "last", "--paused"]);
+    person.sees("b1").types("u").sees("back to").sees("you crash S1");
+    person
+        .types(":compare main\r")
+        .sees("main")
+        .sees("b1")
+        .types("\x1b");
+    person.types("q").leaves(0);
 }

@@ -1,0 +1,338 @@
+//! Saves and share codes keep the whole past, and no work is lost.
+
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use raft_play::save::{BYTES_MAX, SavedRun};
+use raft_play::ui::action::Action;
+use raft_play::ui::clock::Clock;
+
+use crate::common::random::Random;
+use crate::common::screen::Screen;
+
+const ACTIONS: &[&str] = &[
+    "3",
+    "17",
+    "250",
+    "400",
+    "propose x=1",
+    "crash leader",
+    "crash 2",
+    "restart 2",
+    "cut-power 3",
+    "restart 3",
+    "freeze 1",
+    "thaw 1",
+    "partition 1,2|3,4,5",
+    "heal",
+    "previous",
+    "previous",
+    "undo",
+    "redo",
+    "home",
+    "end",
+    "branch main",
+    "bookmark here",
+    "join",
+    "snapshot 4",
+    "tie-timers",
+    "break one-vote-per-term",
+    "workload 20",
+    "transfer 4",
+    "read x",
+    "manual on",
+    "manual off",
+    "fire-timer 5",
+];
+
+/// Returns everything that the user can see of the run.
+fn seen(screen: &Screen) -> String {
+    let scene = screen.0.scene();
+    let story: Vec<&str> = scene.story.iter().map(|line| line.long.as_str()).collect();
+    let journey = scene.journey;
+    format!(
+        "{:#?}",
+        (
+            screen.hash(),
+            scene.snapshot.now,
+            &journey.branches,
+            journey.branch,
+            &journey.bookmarks,
+            journey.past,
+            story
+        )
+    )
+}
+
+fn servers(screen: &Screen) -> String {
+    let snapshot = screen.0.scene().snapshot;
+    let nodes = snapshot.nodes.iter().map(|node| {
+        (
+            node.condition,
+            node.term,
+            node.vote,
+            node.commit,
+            node.log.iter().collect::<Vec<_>>(),
+        )
+    });
+    format!(
+        "{:?}",
+        (
+            snapshot.now,
+            &snapshot.partition,
+            snapshot.current_leader().map(|node| node.id),
+            nodes.collect::<Vec<_>>()
+        )
+    )
+}
+
+fn edit(path: &Path, old: &str, new: &str) -> String {
+    let text = fs::read_to_string(path).unwrap();
+    assert!(text.contains(old), "{old} in {text}");
+    fs::write(path, text.replace(old, new)).unwrap();
+    text.replace(old, new)
+}
+
+fn raft_play(folder: &Path, arguments: &str) -> (i32, String) {
+    let output = Command::new(env!("CARGO_BIN_EXE_raft-play"))
+        .args(arguments.split(' '))
+        .current_dir(folder)
+        .output()
+        .unwrap();
+    (
+        output.status.code().unwrap(),
+        String::from_utf8([output.stdout, output.stderr].concat()).unwrap(),
+    )
+}
+
+#[test]
+fn random_sessions_come_back_whole() {
+    for seed in 0..40 {
+        let (folder, mut random) = (tempfile::tempdir().unwrap(), Random(seed));
+        let mut original = Screen::new(folder.path(), seed);
+        let start = random.one_of(&["500", "500", "open figure-8", "open task lost-value"]);
+        let lines: Vec<&str> = [start]
+            .into_iter()
+            .chain((0..25).map(|_| random.one_of(ACTIONS)))
+            .collect();
+        println!("{seed}: {lines:?}");
+        assert_eq!(original.does(&lines.join(";")).does("save mine").error(), "");
+        let mut copies = [
+            Screen::load(folder.path(), "mine"),
+            Screen::shared(folder.path(), &original.code()),
+        ];
+        for copy in &copies {
+            assert_eq!(copy.error(), "");
+            assert_eq!(
+                copy.0.scene().view.notes.current,
+                original.0.scene().view.notes.current
+            );
+        }
+        for next in ["pause", "undo", "branch main", "home"] {
+            original.does(next);
+            for copy in &mut copies {
+                assert_eq!(seen(copy.does(next)), seen(&original), "after {next}");
+            }
+        }
+    }
+}
+
+/// All timeouts and delays follow from the seed. So with another one, the past is repeated by a simulator
+/// that behaves differently.
+#[test]
+fn another_simulator_shows_the_stored_state_and_says_so() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut original = Screen::new(folder.path(), 42);
+    original.does("600; propose x=1; 100; crash leader; partition 1|2,3,4,5; 900; save mine");
+    let path = folder.path().join("mine.ron");
+    edit(&path, "trace: 18", "trace: 99");
+    assert_eq!(seen(&Screen::load(folder.path(), "mine")), seen(&original));
+    let text = edit(&path, "            seed: 42", "seed: 43");
+    let code = SavedRun::parse(&text, "").unwrap().code().unwrap();
+    assert!(code.len() < 450, "{code}");
+    for mut copy in [
+        Screen::load(folder.path(), "mine"),
+        Screen::shared(folder.path(), &code),
+    ] {
+        assert!(copy.error().contains("without its past"), "{}", copy.error());
+        assert_eq!(servers(&copy), servers(&original));
+        copy.does("heal; 1000; propose x=2; 300");
+        assert!(servers(&copy).contains("x=2") && copy.0.scene().view.violation.is_none());
+        assert_eq!(seen(&Screen::shared(folder.path(), &copy.code())), seen(&copy));
+    }
+}
+
+#[test]
+fn edits_and_differences_in_other_branches_are_noticed() {
+    for (old, new, reason) in [
+        ("heartbeat_ms: 50", "heartbeat_ms: 60", "edited"),
+        ("Crash(2)", "Crash(3)", "another state"),
+    ] {
+        let folder = tempfile::tempdir().unwrap();
+        Screen::new(folder.path(), 1).does("500; crash 2; 100; undo; crash 1; save mine");
+        edit(&folder.path().join("mine.ron"), old, new);
+        assert!(
+            Screen::load(folder.path(), "mine").error().contains(reason),
+            "{old}"
+        );
+    }
+}
+
+#[test]
+fn long_run_shows_its_state_before_its_past() {
+    static LOOKS: AtomicU64 = AtomicU64::new(0);
+    let folder = tempfile::tempdir().unwrap();
+    assert_eq!(raft_play(folder.path(), "run --for 30s --save half.ron").0, 0);
+    assert_eq!(
+        raft_play(folder.path(), "run half --for 30s --save long.ron").0,
+        0
+    );
+    let whole = Screen::load(folder.path(), "long");
+    let mut screen = Screen::new(folder.path(), 0);
+    screen.0.limit_work(
+        Duration::from_secs(1),
+        Clock(|| Duration::from_millis(LOOKS.fetch_add(50, Ordering::Relaxed))),
+    );
+    assert_eq!(screen.does("open long").hash(), whole.hash());
+    assert!(screen.0.scene().story.is_empty());
+    assert!(
+        screen
+            .0
+            .scene()
+            .view
+            .toast
+            .as_ref()
+            .unwrap()
+            .text
+            .contains("of 60.000 s")
+    );
+    screen.0.leave().unwrap();
+    assert_eq!(seen(&Screen::load(folder.path(), "last")), seen(&whole));
+    (0..100).for_each(|_| screen.0.tick(Duration::ZERO));
+    assert_eq!(seen(&screen), seen(&whole));
+    assert!(screen.0.scene().story[0].at.nanos() < 1_000_000_000);
+    screen.does("open long").0.update(Action::Back);
+    assert!(screen.error().contains("skipped"));
+}
+
+#[test]
+fn unrepeatable_solution_is_not_failed_but_an_edited_one_is() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("solution.ron");
+    Screen::new(folder.path(), 0).does(&format!(
+        "open task two-down; 900; crash 1; 200; save mine; script {}",
+        path.display()
+    ));
+    assert_eq!(
+        raft_play(folder.path(), "grade two-down solution.ron mine.ron").0,
+        1
+    );
+    edit(&path, "),\n    answers", "1),\n    answers");
+    let (code, text) = raft_play(folder.path(), "grade two-down solution.ron");
+    assert!(
+        code == 3 && text.contains("can't be repeated") && text.contains("\nunknown:"),
+        "{text}"
+    );
+    edit(&path, "Crash(1)", "Crash(2)");
+    assert_eq!(raft_play(folder.path(), "grade two-down solution.ron").0, 1);
+}
+
+#[test]
+fn work_is_saved_without_quitting_and_other_windows_keep_it() {
+    let folder = tempfile::tempdir().unwrap();
+    let hash_of = |name| Screen::load(folder.path(), name).hash();
+    let mut first = Screen::new(folder.path(), 1);
+    first.does("500; crash 1").0.tick(Duration::from_secs(1));
+    assert_eq!(hash_of("last"), first.hash());
+    Screen::new(folder.path(), 2).does("quit").0.leave().unwrap();
+    assert_eq!(hash_of("last"), first.hash());
+    let mut second = Screen::new(folder.path(), 3);
+    second.does("crash 2; 3000; crash 3; 3000").0.leave().unwrap();
+    assert_eq!(
+        (hash_of("last"), hash_of("previous")),
+        (second.hash(), first.hash())
+    );
+}
+
+#[test]
+fn unreadable_files_and_inputs_are_never_replaced() {
+    let (folder, newer) = (tempfile::tempdir().unwrap(), "(version: 99, nodes: 3)");
+    fs::create_dir(folder.path().join("raft-play")).unwrap();
+    let paths = ["last", "previous", "unfinished-two-down-student-1"]
+        .map(|name| folder.path().join(format!("raft-play/{name}.ron")));
+    for path in &paths {
+        fs::write(path, newer).unwrap();
+    }
+    let mut screen = Screen::load(folder.path(), "last");
+    assert!(screen.error().contains("version 99"));
+    let farewell = screen
+        .does("open task two-down; crash 1; nodes 3; crash 2")
+        .0
+        .leave()
+        .unwrap();
+    assert_eq!(
+        Screen::load(folder.path(), farewell.rsplit(' ').next().unwrap()).hash(),
+        screen.hash()
+    );
+    assert_eq!(
+        raft_play(folder.path(), "run --for 0s --save raft-play/last.ron").0,
+        1
+    );
+    for path in &paths {
+        assert_eq!(fs::read_to_string(path).unwrap(), newer);
+    }
+    fs::write(folder.path().join("own.ron"), "(nodes: 3)").unwrap();
+    for option in ["save", "history", "lamport"] {
+        assert_eq!(
+            raft_play(folder.path(), &format!("run own --{option} ./own.ron")).0,
+            2
+        );
+    }
+}
+
+#[cfg(unix)]
+#[test]
+fn replaced_file_keeps_its_mode() {
+    use std::os::unix::fs::PermissionsExt as _;
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("own.ron");
+    fs::write(&path, "(nodes: 3)").unwrap();
+    fs::set_permissions(&path, fs::Permissions::from_mode(0o640)).unwrap();
+    assert_eq!(raft_play(folder.path(), "run --for 0s --save own.ron").0, 0);
+    assert_eq!(fs::metadata(path).unwrap().permissions().mode() & 0o777, 0o640);
+}
+
+#[test]
+fn own_saves_do_not_change_included_lectures() {
+    let folder = tempfile::tempdir().unwrap();
+    let expected = Screen::new(folder.path(), 1).does("lecture 15-minutes").hash();
+    assert_eq!(
+        Screen::new(folder.path(), 1)
+            .does("500; save election; lecture 15-minutes")
+            .hash(),
+        expected
+    );
+}
+
+#[test]
+fn damaged_past_never_panics() {
+    let (folder, mut random) = (tempfile::tempdir().unwrap(), Random(1));
+    Screen::new(folder.path(), 1)
+        .does("nodes 2; 300; crash 2; bookmark a; 100; undo; crash 1; 50; undo; save mine");
+    let text = fs::read_to_string(folder.path().join("mine.ron")).unwrap();
+    assert_eq!(SavedRun::parse(&text, "").unwrap().text(BYTES_MAX).unwrap(), text);
+    let past = text.find("past:").unwrap();
+    for (place, _) in text
+        .match_indices(char::is_numeric)
+        .filter(|(place, _)| *place > past)
+    {
+        let mut damaged = text.clone();
+        damaged.replace_range(place..=place, random.one_of(&["0", "1", "2", "9"]));
+        fs::write(folder.path().join("damaged.ron"), damaged).unwrap();
+        let mut screen = Screen::load(folder.path(), "damaged");
+        assert!(!screen.does("undo; end; branch main; go a").code().is_empty());
+    }
+}
