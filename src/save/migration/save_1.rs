@@ -105,6 +105,7 @@ impl Migration {
     }
 
     fn node(&mut self, node: &mut Fields) -> Option<()> {
+        let now = local_time(node, &self.now)?;
         node.convert("heard", nanos)?;
         if let Some(heard) = node.get("heard").map(str::to_owned) {
             node.add("contact", heard);
@@ -140,13 +141,13 @@ impl Migration {
             }
             _ => Some(waiting.to_owned()),
         })?;
-        self.leadership(node)?;
+        Self::leadership(node, &now)?;
         self.requests(node)?;
         self.storage(node)
     }
 
-    fn leadership(&self, node: &mut Fields) -> Option<()> {
-        node.change_each("peers", |peer| self.peer(peer))?;
+    fn leadership(node: &mut Fields, now: &str) -> Option<()> {
+        node.change_each("peers", |peer| Self::peer(peer, now))?;
         node.change("transfer", |transfer| {
             let is_asked = transfer.take("asked").is_some_and(|asked| asked == "true");
             transfer.add("stage", if is_asked { "Asked" } else { "CatchingUp" });
@@ -174,13 +175,13 @@ impl Migration {
                     None => format!("Here({id})"),
                 };
                 read.add("caller", caller)
-                    .add("since", &self.now)
+                    .add("since", now)
                     .convert("since", nanos)
             })
         })
     }
 
-    fn peer(&self, peer: &mut Fields) -> Option<()> {
+    fn peer(peer: &mut Fields, now: &str) -> Option<()> {
         peer.convert("heard", nanos)?;
         peer.change("round", |round| {
             round
@@ -200,7 +201,7 @@ impl Migration {
             sending
                 .add("piece", piece)
                 .add("most", received)
-                .add("grew", &self.now)
+                .add("grew", now)
                 .convert("grew", nanos)
         })
     }
@@ -268,6 +269,20 @@ impl Migration {
             Some(format!("({}, {write})", write.take("through")?))
         })
     }
+}
+
+/// Returns the time on the own clock of a node, in seconds, rounded down.
+fn local_time(node: &Fields, now: &str) -> Option<String> {
+    let Some(clock) = node.get("clock") else {
+        return Some(now.to_owned());
+    };
+    let clock = Fields::of(clock)?;
+    let [since, reading, drift] =
+        ["since", "reading", "drift_ppm"].map(|name| clock.get(name).unwrap_or("0"));
+    let time = |text| seconds::parse(text).ok().map(|time| i128::from(time.nanos()));
+    let speed = 1_000_000 + i128::from(drift.parse::<i32>().ok()?);
+    let local = time(reading)? + (time(now)? - time(since)?) * speed / 1_000_000;
+    Some(format!("{}.{:09}", local / 1_000_000_000, local % 1_000_000_000))
 }
 
 fn disk(disk: &mut Fields) -> Option<()> {
