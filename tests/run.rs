@@ -915,3 +915,19 @@ fn a_class_is_compared() {
     // A spreadsheet must not execute an answer.
     assert!(first.ends_with(",'=1+1,\"Three, because …\""), "{first}");
 }
+
+#[test]
+fn session_after_a_quiet_time_has_its_whole_timeout() {
+    let ended = raft_play("run tests/cases/session-after-a-quiet-time.ron --for 11s");
+    assert!(
+        ended.out.contains("x=1") && !ended.out.contains("not open"),
+        "{}",
+        ended.out
+    );
+}
+
+#[test]
+fn joint_configuration_outlasts_a_failed_transfer() {
+    let ended = raft_play("run tests/cases/failed-transfer-in-joint.ron --for 1s");
+    assert_eq!(ended.code, Some(0), "{}", ended.out);
+}

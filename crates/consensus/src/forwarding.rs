@@ -124,12 +124,14 @@ impl Raft {
         match request {
             ClientRequest::Propose(command) => self.on_propose(caller, Payload::Command(command), observer),
             ClientRequest::OpenSession { timeout } => {
+                self.refresh_cluster_time(observer);
                 self.on_propose(caller, Payload::OpenSession { timeout }, observer);
             }
             ClientRequest::CloseSession(session) => {
                 self.on_propose(caller, Payload::CloseSession(session), observer);
             }
             ClientRequest::ProposeIn(guarded) => {
+                self.refresh_cluster_time(observer);
                 self.on_propose(caller, Payload::SessionCommand(guarded), observer);
             }
             ClientRequest::Read(way) => self.on_read(caller, way, observer),

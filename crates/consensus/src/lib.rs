@@ -194,6 +194,7 @@ mod reads;
 mod renamed;
 mod replication;
 mod rule;
+mod safeguards;
 mod sessions;
 mod settings;
 mod snapshots;

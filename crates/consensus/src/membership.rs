@@ -137,6 +137,9 @@ impl Raft {
         if !change.is_forced() {
             let mut new_voters = after.voters.difference(&before.voters);
             new_voters.try_for_each(|&voter| self.check_new_voter(voter))?;
+            if !after.voters.is_superset(&before.voters) {
+                self.check_running_majority(&after)?;
+            }
         }
         Ok(after)
     }
@@ -200,7 +203,7 @@ impl Raft {
     }
 
     /// Thesis §4.1, corrected in 2015: the leader must first commit an entry of its own term.
-    fn may_change_membership(&self) -> bool {
+    pub(super) fn may_change_membership(&self) -> bool {
         let committed = self.state.persistent.log.term_at(self.state.volatile.commit);
         committed == Some(self.term()) || !self.rules().keeps(Rule::OwnTermCommitBeforeChange)
     }

@@ -9,6 +9,7 @@ use super::durable::{DurabilityProof, Metadata, PendingSend, Write};
 use super::event::{Event, IgnoreReason, IgnoredInput, Observer, RoleName, emit};
 use super::io::{Answer, Input, Output, TimerChange};
 use super::rule::{Rule, RuleSet};
+use super::safeguards::Safeguards;
 use super::settings::Settings;
 use super::state::{Follower, Role, State, StateError};
 use crate::types::{
@@ -33,6 +34,8 @@ pub struct Raft {
     pub(super) is_restoring: bool,
     /// The leader, while the connection from it is closed. It has probably crashed.
     pub(super) disconnected_leader: Option<NodeId>,
+    /// `None` until they are [enabled](Self::enable_safeguards).
+    pub(super) safeguards: Option<Safeguards>,
 }
 
 /// Results of the inputs since the last flush.
@@ -124,6 +127,7 @@ impl Raft {
             host_stores_chunks: false,
             is_restoring: false,
             disconnected_leader: None,
+            safeguards: None,
         })
     }
 
@@ -177,6 +181,9 @@ impl Raft {
     /// [`flush`](Self::flush).
     pub fn absorb(&mut self, now: LocalTime, input: Input, observer: &mut impl Observer) {
         self.batch.now = now;
+        if let Some(safeguards) = &mut self.safeguards {
+            safeguards.note(&input);
+        }
         match input {
             Input::Receive(inbound) => self.on_message(inbound.into_inner(), observer),
             Input::ElectionTimeout => self.on_election_timeout(observer),

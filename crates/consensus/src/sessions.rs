@@ -16,6 +16,9 @@ use crate::types::{ClusterTime, Entry, Payload};
 /// Minimum time between two entries with the cluster time.
 const TIME_ENTRY_INTERVAL: Duration = Duration::from_secs(1);
 
+/// The same before a session is used, with [safeguards](Raft::enable_safeguards).
+const REFRESH_INTERVAL: Duration = Duration::from_millis(100);
+
 impl Raft {
     /// Appends the cluster time if enough time has passed. `latest` is the latest time that the
     /// state machine has applied. A new leader continues from there.
@@ -24,6 +27,27 @@ impl Raft {
     /// commit would fill its log. It also appends none when it would refuse proposals: during a
     /// leadership transfer, or if too much is uncommitted.
     pub(super) fn append_cluster_time(&mut self, latest: ClusterTime, observer: &mut impl Observer) {
+        self.append_time_after(TIME_ENTRY_INTERVAL, latest, observer);
+    }
+
+    /// Stops the cluster time, because no session is open. Otherwise the quiet time would count against
+    /// the next session. The host calls this in place of [`Input::SessionsOpen`](crate::Input::SessionsOpen).
+    pub fn pause_cluster_time(&mut self) {
+        if let Role::Leader(leader) = &mut self.state.role {
+            leader.stamped = None;
+        }
+    }
+
+    /// The timeout of a session begins at the last time in the log, so that time must be recent.
+    pub(super) fn refresh_cluster_time(&mut self, observer: &mut impl Observer) {
+        if let (Some(_), Role::Leader(leader)) = (&self.safeguards, &self.state.role)
+            && let Some((latest, _)) = leader.stamped
+        {
+            self.append_time_after(REFRESH_INTERVAL, latest, observer);
+        }
+    }
+
+    fn append_time_after(&mut self, interval: Duration, latest: ClusterTime, observer: &mut impl Observer) {
         let now = self.batch.now;
         let Role::Leader(leader) = &self.state.role else {
             return;
@@ -33,7 +57,7 @@ impl Raft {
         }
         let time = match leader.stamped {
             None => latest,
-            Some((time, at)) if latest < time || now.since(at) < TIME_ENTRY_INTERVAL => return,
+            Some((time, at)) if latest < time || now.since(at) < interval => return,
             Some((time, at)) => time.max(latest).after(now.since(at)),
         };
         let payload = Payload::ClusterTime(time);

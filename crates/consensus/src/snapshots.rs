@@ -25,8 +25,8 @@ use super::raft::{DurabilityRequirement, Raft, SnapshotOrigin};
 use super::rule::Rule;
 use super::state::{Incoming, Leader, Role};
 use crate::types::{
-    Configuration, InstallSnapshot, InstallSnapshotResponse, LocalTime, LogIndex, LogPosition, Message,
-    MessageKind, NodeId, Round, Snapshot, SnapshotData, Term,
+    Configuration, Entry, InstallSnapshot, InstallSnapshotResponse, LocalTime, LogIndex, LogPosition,
+    Message, MessageKind, NodeId, Payload, Round, Snapshot, SnapshotData, Term,
 };
 
 /// Maximum index that a snapshot may cover. It leaves enough room for further entries.
@@ -115,6 +115,20 @@ impl Raft {
         snapshot.map_or(LogIndex::GENESIS, |snapshot| snapshot.last.index)
     }
 
+    /// Makes a newer snapshot possible, because the current one can't be read. Followers tell snapshots
+    /// apart by their last entries. So a leader appends a no-op if no entry follows the snapshot.
+    pub fn outdate_snapshot(&mut self) {
+        if self.is_leader()
+            && !self.is_transferring()
+            && self.state.persistent.log.last_index() == self.snapshot_index()
+        {
+            self.append(Entry {
+                term: self.term(),
+                payload: Payload::Noop,
+            });
+        }
+    }
+
     /// Puts a finished snapshot in force and compacts the log.
     pub(super) fn on_snapshot_taken(
         &mut self,
@@ -135,10 +149,8 @@ impl Raft {
         };
         let configuration = Arc::clone(log.configuration_at(index));
         let (before, bytes) = (log.base(), data.len());
-        let retain = self.settings.limits.compaction.retain;
-        let behind = LogIndex::new(index.number().saturating_sub(retain)).max(before.index);
         let base = log
-            .position_at(behind)
+            .position_at(self.last_compacted(index))
             .expect("the log contains all entries between its base and the last applied one");
         // The log stores the snapshot's configuration for its new base, as after a restart. The
         // configuration entries between the two are still in the log.

@@ -122,7 +122,10 @@ impl Raft {
         }
         emit(observer, || Event::TransferAborted { target });
         // Appends the configuration changes that were postponed during the transfer.
-        self.after_configuration_commit(observer);
+        // Otherwise a joint configuration ends with the first commit of this term.
+        if self.may_change_membership() || !self.configuration().is_joint() {
+            self.after_configuration_commit(observer);
+        }
     }
 
     /// Starts an election immediately, because the leader asked for it.

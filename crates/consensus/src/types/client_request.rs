@@ -233,8 +233,9 @@ pub enum ChangeRefusal {
     /// All server IDs have been assigned.
     NoMoreIds,
     /// A new voter has not answered the leader for an election timeout, or has never answered it.
+    /// Or the change would leave no running majority without this voter.
     NotAnswering {
-        /// The new voter.
+        /// The voter.
         server: NodeId,
         /// Time since its last answer, in milliseconds.
         silent_ms: u64,
