@@ -299,6 +299,23 @@ impl Checker {
         is_left.then(|| (Configuration::clone(joint), before.index))
     }
 
+    /// Checks that a majority has confirmed a leader for its reads (thesis §6.4). `appended` is a
+    /// configuration that the leader has not written yet.
+    pub(crate) fn check_confirmation(
+        &self,
+        node: NodeId,
+        by: &BTreeSet<NodeId>,
+        appended: Option<&Configuration>,
+    ) -> Option<Violation> {
+        let configuration =
+            appended.or_else(|| Some(self.configuration_of(&self.servers.get(&node)?.log)))?;
+        let lacks_majority = |voters: &BTreeSet<NodeId>| 2 * voters.intersection(by).count() <= voters.len();
+        configuration.electorates().any(lacks_majority).then(|| {
+            let detail = format!("{node} confirmed a read without a majority of {configuration}");
+            Violation::new(Property::ReadsSeeAcknowledged, node, detail)
+        })
+    }
+
     /// Sets the configuration of servers whose logs contain none.
     pub fn use_configuration(&mut self, configuration: &Arc<Configuration>) {
         self.genesis = Arc::clone(configuration);

@@ -130,7 +130,8 @@ impl<M: Workload> Generator<'_, M> {
     }
 
     fn react_to_configuration(&mut self, leader: NodeId) {
-        match self.random.below(3) {
+        self.meet_change(leader);
+        match self.random.below(5) {
             0 => {
                 self.inject_fault(leader);
                 self.expire_another_timer(leader);
@@ -144,11 +145,45 @@ impl<M: Workload> Generator<'_, M> {
                 self.expire_another_timer(leader);
                 self.undo(Command::Heal);
             }
-            2.. => drop(self.change()),
+            2 => {
+                // The leader keeps only servers that must not be enough for it.
+                let snapshot = self.world.snapshot();
+                let Some(configuration) = snapshot.node(leader).map(|node| node.log.configuration()) else {
+                    return;
+                };
+                let sides: Vec<_> = configuration
+                    .electorates()
+                    .chain([&configuration.learners])
+                    .collect();
+                let side = self.random.one_of(&sides);
+                let (near, far) = self
+                    .all_nodes()
+                    .into_iter()
+                    .partition(|id| *id == leader || side.contains(id));
+                self.now(Command::Partition(vec![near, far]));
+                self.undo(Command::Heal);
+            }
+            3 => drop(self.change()),
+            4.. => {}
         }
     }
 
-    fn react_to_transfer(&mut self, leader: NodeId) {
+    /// Aims reads, a transfer and a join at a change in progress.
+    fn meet_change(&mut self, leader: NodeId) {
+        self.read_soon(leader);
+        let others = self.others(leader);
+        if self.profile.has(ActionKind::Transfer)
+            && self.random.one_in(2)
+            && let Some(target) = self.random.any_of(&others)
+        {
+            self.later((0, 30), Command::Transfer(target));
+        }
+        if (others.len() as u64) + 1 < self.profile.most_nodes && self.random.one_in(4) {
+            self.now(Command::Join);
+        }
+    }
+
+    fn read_soon(&mut self, leader: NodeId) {
         if self.profile.has(ActionKind::Read) {
             let at = Some(leader);
             for way in self.profile.ways.clone() {
@@ -156,6 +191,10 @@ impl<M: Workload> Generator<'_, M> {
                 self.later((0, 80), Command::Read { at, query, way });
             }
         }
+    }
+
+    fn react_to_transfer(&mut self, leader: NodeId) {
+        self.read_soon(leader);
         if self.random.one_in(2) {
             self.inject_fault(leader);
         }

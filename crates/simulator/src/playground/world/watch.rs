@@ -188,6 +188,7 @@ impl Watch {
         if self.is_off {
             return;
         }
+        self.check_confirmations(node, events);
         if let Some(Write {
             sequence,
             metadata,
@@ -233,6 +234,20 @@ impl Watch {
                     follower,
                     through,
                 });
+            }
+        }
+    }
+
+    fn check_confirmations(&mut self, node: NodeId, events: &[Event]) {
+        let mut appended = None;
+        for event in events {
+            if let Event::ConfigurationAppended { after, .. } = event {
+                appended = Some(&**after);
+            } else if let Event::RoundConfirmed { by, .. } = event
+                && let Some(violation) = self.checker.check_confirmation(node, by, appended)
+                && self.found.insert(violation.property)
+            {
+                self.report(violation);
             }
         }
     }
