@@ -4,10 +4,15 @@
 use std::io;
 use std::thread::{self, JoinHandle};
 
+use std::time::{Duration, Instant};
+
 use crossbeam_channel::{Receiver, RecvError, Sender, unbounded};
 
 use crate::machine::StateMachine;
 use crate::node::{Work, Worked};
+
+/// After this time, the thread returns its results, so that answers do not wait for a whole batch.
+const TURN: Duration = Duration::from_millis(2);
 
 /// Handle of the apply thread.
 pub(super) struct Applier<M> {
@@ -23,7 +28,12 @@ impl<M: StateMachine> Applier<M> {
     pub(super) fn start(name: String) -> io::Result<(Self, JoinHandle<()>)> {
         let (work, received) = unbounded::<Work<M>>();
         let (done, worked) = unbounded();
-        let apply_all = move || received.iter().for_each(|work| drop(done.send(work.run())));
+        let apply_all = move || {
+            for work in received {
+                let begun = Instant::now();
+                drop(done.send(work.run_while(|| begun.elapsed() < TURN)));
+            }
+        };
         let thread = thread::Builder::new().name(name).spawn(apply_all)?;
         let applier = Self {
             work,

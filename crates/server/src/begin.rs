@@ -15,7 +15,7 @@ use std::io;
 
 use serde::{Deserialize, Serialize};
 
-use super::{adoption, starts};
+use super::{adoption, side_file, starts};
 use crate::consensus::durable::Metadata;
 use crate::storage::wal::{Identity, LOST, OpenError, Recovered, Wal, WalOptions};
 use crate::types::disk::Disk;
@@ -23,8 +23,6 @@ use crate::types::{Configuration, LogPosition, NodeId};
 
 /// File that records how the server began.
 const ORIGIN: &str = "origin";
-/// Temporary name of the file until it is complete.
-const DRAFT: &str = "origin.tmp";
 
 /// How a server begins.
 ///
@@ -137,42 +135,6 @@ impl Origin {
         let (stored, asked) = (Box::new(stored), Box::new(self.clone()));
         Err(BeginError::OtherOrigin { node, stored, asked })
     }
-
-    /// Reads a file with this content. Returns `None` if it does not exist.
-    pub(super) fn read(disk: &impl Disk, file: &str) -> io::Result<Option<Self>> {
-        if !exists(disk, file)? {
-            return Ok(None);
-        }
-        let bytes = disk.read(file)?;
-        let origin = std::str::from_utf8(&bytes).ok().and_then(|text| {
-            let (checksum, text) = text.split_once(' ')?;
-            let is_sound = checksum == checksum_of(text);
-            is_sound.then(|| ron::from_str(text).ok()).flatten()
-        });
-        let damaged = || io::Error::new(io::ErrorKind::InvalidData, format!("{file}: damaged; {LOST}"));
-        origin.map(Some).ok_or_else(damaged)
-    }
-
-    /// Writes a file with this content, atomically and durably.
-    pub(super) fn write(&self, disk: &mut impl Disk, file: &str) -> io::Result<()> {
-        let text = ron::to_string(self).map_err(io::Error::other)?;
-        if exists(disk, DRAFT)? {
-            disk.remove(DRAFT)?;
-        }
-        disk.create(DRAFT)?;
-        disk.write_at(DRAFT, 0, format!("{} {text}", checksum_of(&text)).as_bytes())?;
-        disk.sync_now(DRAFT)?;
-        disk.rename(DRAFT, file)?;
-        disk.sync_directory()
-    }
-}
-
-fn exists(disk: &impl Disk, file: &str) -> io::Result<bool> {
-    Ok(disk.list()?.iter().any(|name| name == file))
-}
-
-fn checksum_of(text: &str) -> String {
-    format!("{:08x}", crc32c::crc32c(text.as_bytes()))
 }
 
 impl Begin {
@@ -190,11 +152,11 @@ impl Begin {
     ) -> Result<(D, Configuration), BeginError> {
         if adoption::is_needed(&disk)? {
             let origin = adoption::origin(self, &disk, identity)?;
-            origin.write(&mut disk, ORIGIN)?;
+            side_file::write(&mut disk, ORIGIN, &origin)?;
             return Ok((disk, origin.genesis()));
         }
         let node = identity.node;
-        let stored = Origin::read(&disk, ORIGIN)?;
+        let stored = side_file::read::<Origin>(&disk, ORIGIN)?;
         if stored.is_some() && !Wal::is_on(&disk)? {
             return Err(BeginError::Lost {
                 node,
@@ -220,7 +182,7 @@ impl Begin {
         }
         let mut disk = Wal::open(disk, identity, options)?.0.into_disk();
         if !is_recorded {
-            asked.write(&mut disk, ORIGIN)?;
+            side_file::write(&mut disk, ORIGIN, &asked)?;
         }
         Ok((disk, asked.genesis()))
     }

@@ -9,7 +9,7 @@ use super::error::AskError;
 use super::handle::Ended;
 use super::journal::JournalPage;
 use super::mailbox::{Reply, Request, ServerMessage};
-use super::status::Status;
+use super::status::{Health, Status};
 use super::streams::Stream;
 use super::ticket::{self, Changed, Done, ReadDone, Ticket};
 use super::watch::Watch;
@@ -150,6 +150,9 @@ impl Client {
     }
 
     /// Removes a server from the cluster. Stop it afterwards.
+    ///
+    /// This and [`demote`](Self::demote) are refused if no majority of the remaining voters answers.
+    /// [`MembershipChange::ForceReplace`] skips that check.
     pub fn remove(&self, node: NodeId) -> Ticket<Changed> {
         self.reconfigure(MembershipChange::Remove(node))
     }
@@ -193,6 +196,11 @@ impl Client {
     /// Returns [`AskError::Stopped`] if the server has stopped.
     pub fn status(&self) -> Result<Status, AskError> {
         self.watch.status()
+    }
+
+    /// Returns the identity of the cluster, and the failures that the server has survived.
+    pub fn health(&self) -> Health {
+        self.watch.health()
     }
 
     /// Returns a view of the server's status that can wait for conditions.

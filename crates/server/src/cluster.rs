@@ -6,8 +6,8 @@ use std::time::Duration;
 use super::begin::{Begin, Origin};
 use super::handle::{Server, ServerError};
 use super::options::ServerOptions;
-use super::starts;
 use super::transport::LocalNetwork;
+use super::{side_file, starts};
 use crate::consensus::RoleName;
 use crate::machine::StateMachine;
 use crate::node::first_nodes;
@@ -139,7 +139,7 @@ fn found(servers: u64, directory: &Path) -> Result<(), ServerError> {
     let mut disk = RealDisk::open(directory)?;
     let founders = Configuration::of_voters(first_nodes(servers));
     let asked = Origin::Founded(founders.clone());
-    let stored = Origin::read(&disk, CLUSTER).map_err(|error| failed(error.into()))?;
+    let stored = side_file::read(&disk, CLUSTER).map_err(|error| failed(error.into()))?;
     if let Some(stored) = stored {
         return asked.check(NodeId::new(1), stored).map_err(failed);
     }
@@ -178,9 +178,7 @@ fn found(servers: u64, directory: &Path) -> Result<(), ServerError> {
         let checked = prepared.and_then(|(_, genesis)| asked.check(options.id, Origin::Founded(genesis)));
         checked.map_err(|source| ServerError::begin(&own_directory, source))?;
     }
-    asked
-        .write(&mut disk, CLUSTER)
-        .map_err(|error| failed(error.into()))
+    side_file::write(&mut disk, CLUSTER, &asked).map_err(|error| failed(error.into()))
 }
 
 /// Returns the options of a server in a local cluster.

@@ -11,9 +11,11 @@ use std::thread::{self, JoinHandle};
 
 use crossbeam_channel::unbounded;
 
+use super::addresses::Addresses;
 use super::apply::Applier;
 use super::begin::{Begin, BeginError};
 use super::client::Client;
+use super::founding::Founding;
 use super::journal::Journal;
 use super::links::{ClosedLinks, Links, PeerVersions};
 use super::mailbox::{Mailbox, ServerMessage};
@@ -24,7 +26,7 @@ use super::report::{Reporter, SyncTime};
 use super::run::Engine;
 use super::snapshots::SnapshotThread;
 use super::starts;
-use super::status::Status;
+use super::status::{Health, Status};
 use super::streams::Streams;
 use super::sync::{FinishedSyncs, Syncer};
 use super::timers::Timers;
@@ -37,7 +39,8 @@ use crate::node::{Effects, Node, StartError};
 use crate::storage::memory::MemoryStore;
 use crate::storage::real::{DirectoryError, RealDisk};
 use crate::storage::wal::TornTail;
-use crate::types::{Incarnation, LogPosition};
+use crate::types::disk::Disk;
+use crate::types::{Incarnation, LogIndex, LogPosition};
 
 /// Reason why a server did not start.
 #[derive(Debug, thiserror::Error)]
@@ -120,6 +123,58 @@ struct Storage<M, S: GroupSync> {
     finished_syncs: FinishedSyncs<S>,
     /// Called with the node when the server has stopped.
     close: fn(Node<M, S>),
+    /// The directory for the files beside the log. `None` for a server in memory.
+    disk: Option<RealDisk>,
+}
+
+impl<M: StateMachine, S: GroupSync + 'static> Storage<M, S> {
+    fn durable(
+        options: &ServerOptions,
+        disk: Option<RealDisk>,
+        close: fn(Node<M, S>),
+    ) -> Result<Self, ServerError> {
+        let name = format!("raft-sync-{}", options.id.number());
+        let (syncer, finished_syncs) =
+            Syncer::with_thread(name, SyncTime::of(options.id)).map_err(ServerError::Thread)?;
+        Ok(Self {
+            syncer,
+            finished_syncs,
+            close,
+            disk,
+        })
+    }
+
+    /// Reads the files beside the log. The start is recorded last, so that a refused one changes nothing.
+    fn begin(&mut self, node: &mut Node<M, S>, log: TracingObserver) -> io::Result<(Founding, Addresses)> {
+        let share = || self.disk.as_ref().and_then(Disk::share);
+        let founding = Founding::open(share(), node.settings().cluster, &node.state().persistent.log)?;
+        let addresses = Addresses::open(share(), node.routes_mut(), log)?;
+        if let Some(mut disk) = self.disk.take() {
+            starts::record(&mut disk, node.settings().raft.incarnation)?;
+        }
+        Ok((founding, addresses))
+    }
+}
+
+/// Refuses a state machine that has applied entries of another log. It would skip as many new ones.
+/// `log` is `None` for a new server.
+fn check_machine(
+    machine: &impl StateMachine,
+    log: Option<&Log>,
+    directory: &Path,
+) -> Result<(), ServerError> {
+    let (applied, last) = (machine.applied(), log.map_or(LogIndex::GENESIS, Log::last_index));
+    // Other servers can commit an entry before it is durable here. They send it again.
+    let may_be_ahead =
+        log.is_some_and(|log| last > LogIndex::GENESIS && log.configuration().members().len() != 1);
+    if applied <= last || may_be_ahead {
+        return Ok(());
+    }
+    let reason = format!(
+        "the state machine has applied entry {applied}, but the log ends at {last}. Give a new server an \
+         empty state machine, or continue from the directory that belongs to this state"
+    );
+    Err(ServerError::begin(directory, io::Error::other(reason).into()))
 }
 
 /// Start and stop.
@@ -142,22 +197,55 @@ impl Server {
         connect: impl FnOnce(Mailbox) -> T,
     ) -> Result<Self, ServerError> {
         options.check().map_err(ServerError::Options)?;
-        let prepared = begin.prepare(RealDisk::open(directory)?, options.identity(), options.wal);
-        let (mut disk, genesis) = prepared.map_err(|source| ServerError::begin(directory, source))?;
-        let incarnation = starts::begin(&mut disk).map_err(ServerError::Io)?;
-        let settings = options.node_settings(genesis, incarnation);
+        let disk = RealDisk::open(directory)?;
+        if begin != Begin::Continue && !starts::has_run(&disk) {
+            check_machine(&machine, None, directory)?;
+        }
+        let prepared = begin.prepare(disk, options.identity(), options.wal);
+        let (disk, genesis) = prepared.map_err(|source| ServerError::begin(directory, source))?;
+        let settings = options.node_settings(genesis, starts::next(&disk).map_err(ServerError::Io)?);
+        let storage = Storage::durable(options, disk.share(), Node::close)?;
         let (node, effects, cut) = Node::start(settings, disk, machine)?;
-        let name = format!("raft-sync-{}", options.id.number());
-        let (syncer, finished_syncs) =
-            Syncer::with_thread(name, SyncTime::of(options.id)).map_err(ServerError::Thread)?;
-        let storage = Storage {
-            syncer,
-            finished_syncs,
-            close: Node::close,
-        };
+        check_machine(node.machine(), Some(&node.state().persistent.log), directory)?;
         let mut server = Self::run(options, node, effects, storage, connect)?;
         server.cut = cut;
         Ok(server)
+    }
+
+    /// Starts a server on a log store of the application. `content` is what the store has made durable.
+    ///
+    /// A new server has an empty log [after](Log::after) [`LogPosition::GENESIS`]. Its configuration is
+    /// that of the founders, or the default if the server joins. Never start a server whose store has
+    /// lost data. `directory` gets three small files: the starts, the founding and the addresses.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error if an option or the content is invalid, or if the directory can't be used.
+    pub fn start_with_store<M: StateMachine, S: GroupSync + Send + 'static, T: Transport>(
+        options: &ServerOptions,
+        store: S,
+        content: Persistent,
+        directory: &Path,
+        machine: M,
+        connect: impl FnOnce(Mailbox) -> T,
+    ) -> Result<Self, ServerError> {
+        options.check().map_err(ServerError::Options)?;
+        check_machine(&machine, Some(&content.log), directory)?;
+        let disk = RealDisk::open(directory)?;
+        let genesis = content
+            .log
+            .configuration_at(content.log.base().index)
+            .as_ref()
+            .clone();
+        let settings = options.node_settings(genesis, starts::next(&disk).map_err(ServerError::Io)?);
+        let (node, effects) = Node::with_store(settings, store, content, machine)?;
+        Self::run(
+            options,
+            node,
+            effects,
+            Storage::durable(options, Some(disk), drop)?,
+            connect,
+        )
     }
 
     /// Starts a server that keeps its log only in memory. Never start it again under the same ID:
@@ -174,6 +262,7 @@ impl Server {
         connect: impl FnOnce(Mailbox) -> T,
     ) -> Result<Self, ServerError> {
         options.check().map_err(ServerError::Options)?;
+        check_machine(&machine, None, Path::new("in memory"))?;
         let genesis = begin
             .in_memory(options.id)
             .map_err(|source| ServerError::begin(Path::new("in memory"), source))?;
@@ -188,6 +277,7 @@ impl Server {
             syncer,
             finished_syncs,
             close: drop,
+            disk: None,
         };
         Self::run(options, node, effects, storage, connect)
     }
@@ -196,25 +286,30 @@ impl Server {
         options: &ServerOptions,
         mut node: Node<M, S>,
         effects: Effects<S>,
-        storage: Storage<M, S>,
+        mut storage: Storage<M, S>,
         connect: impl FnOnce(Mailbox) -> T,
     ) -> Result<Self, ServerError> {
         let (messages, received) = unbounded();
-        let closed_links = ClosedLinks::default();
-        let versions = PeerVersions::new(options.versions);
+        let observer = TracingObserver::server_started(options.id);
+        let (founding, addresses) = storage.begin(&mut node, observer).map_err(ServerError::Io)?;
+        let health = Health {
+            cluster: founding.cluster(&node.state().persistent.log),
+            ..Health::default()
+        };
         let mailbox = Mailbox {
             messages: messages.clone(),
-            closed_links: closed_links.clone(),
-            versions: versions.clone(),
+            closed_links: ClosedLinks::default(),
+            versions: PeerVersions::new(options.versions),
             unread: Arc::default(),
             node: options.id,
-            cluster: options.cluster,
+            cluster: health.cluster,
             incarnation: node.settings().raft.incarnation,
         };
         let Storage {
             syncer,
             finished_syncs,
             close,
+            ..
         } = storage;
         let name = |work| format!("raft-{work}-{}", options.id.number());
         let (applier, apply_thread) = Applier::start(name("apply")).map_err(ServerError::Thread)?;
@@ -222,20 +317,10 @@ impl Server {
             SnapshotThread::start(name("snapshot"), messages.clone()).map_err(ServerError::Thread)?;
         node.set_applying(options.applying);
         node.set_hosted();
-        let timers = Timers::new(
-            options.election_timeout,
-            options.heartbeat_interval,
-            options.gossip_interval,
-        );
-        let links = Links::new(
-            options.cluster,
-            options.id,
-            options.election_timeout,
-            closed_links,
-            versions,
-        );
-        let watch = Watch::new(Status::of(&node, 0, &links, timers.now()));
-        let observer = TracingObserver::server_started(options.id);
+        node.enable_safeguards();
+        let timers = Timers::new(options);
+        let links = Links::new(&mailbox, options.election_timeout);
+        let watch = Watch::new(Status::of(&node, 0, &links, timers.now()), health.clone());
         let engine = Engine {
             node,
             effects,
@@ -248,6 +333,9 @@ impl Server {
             snapshots,
             now: timers.now(),
             timers,
+            founding,
+            addresses,
+            health,
             observer,
             journal: Journal::new(observer),
             journal_reads: Vec::new(),
@@ -392,21 +480,22 @@ mod tests {
         let address = Address::new("s1").unwrap();
         let mut options = ServerOptions::new(id, address);
         options.election_timeout = Duration::from_millis(5);
+        options.heartbeat_interval = Duration::from_millis(1);
         let founders = Configuration::of_voters([id]);
         let genesis = Persistent {
-            log: Log::after(LogPosition::GENESIS, founders.clone().into()),
+            log: Log::after(LogPosition::GENESIS, founders.into()),
             ..Persistent::default()
         };
-        let settings = options.node_settings(founders, Incarnation::new(1));
-        let (node, effects) =
-            Node::with_store(settings, PanickingStore, genesis, KeyValue::default()).unwrap();
-        let (syncer, finished_syncs) = Syncer::with_thread("panicking".to_owned(), SyncTime::of(id)).unwrap();
-        let storage = Storage {
-            syncer,
-            finished_syncs,
-            close: drop,
-        };
-        let mut server = Server::run(&options, node, effects, storage, |_| NoTransport).unwrap();
+        let folder = tempfile::tempdir().unwrap();
+        let mut server = Server::start_with_store(
+            &options,
+            PanickingStore,
+            genesis,
+            folder.path(),
+            KeyValue::default(),
+            |_| NoTransport,
+        )
+        .unwrap();
         server.thread.take().unwrap().join().unwrap();
         let panicked = ServerFailure::Panicked("simulated fault".to_owned());
         assert_eq!(server.ended(), Some(Err(panicked)));

@@ -34,12 +34,15 @@
 //!   says so, it also applies commands.
 //! - A snapshot thread. It writes snapshot files.
 
+mod addresses;
 mod adoption;
 mod apply;
 mod begin;
 mod client;
+mod clock;
 mod cluster;
 mod error;
+mod founding;
 mod handle;
 mod journal;
 mod links;
@@ -56,6 +59,7 @@ mod renamed;
 mod report;
 mod run;
 mod session_client;
+mod side_file;
 mod snapshots;
 mod starts;
 mod status;
@@ -85,7 +89,7 @@ pub use mailbox::{LinkId, Mailbox, StreamAnswer};
 pub use options::ServerOptions;
 pub use recovery::Recovery;
 pub use session_client::SessionClient;
-pub use status::{PeerStatus, ReplicationStatus, Status};
+pub use status::{Health, PeerStatus, ReplicationStatus, Status};
 pub use streams::Stream;
 #[cfg(feature = "tls")]
 pub use tcp::{MutualTls, TlsStream};

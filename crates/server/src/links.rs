@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
-use super::mailbox::LinkId;
+use super::mailbox::{LinkId, Mailbox};
 use crate::types::{ClusterId, LocalTime, NodeId};
 use crate::wire::{Decoder, Fault, Hello, HelloFault, Limits, Versions, WireError};
 
@@ -119,21 +119,15 @@ impl Incoming {
 }
 
 impl Links {
-    pub(super) fn new(
-        cluster: ClusterId,
-        own: NodeId,
-        election_timeout: Duration,
-        closed: ClosedLinks,
-        versions: PeerVersions,
-    ) -> Self {
+    pub(super) fn new(mailbox: &Mailbox, election_timeout: Duration) -> Self {
         Self {
-            cluster,
-            own,
+            cluster: mailbox.cluster,
+            own: mailbox.node,
             election_timeout,
             open: BTreeMap::new(),
             hosts: BTreeMap::new(),
-            closed,
-            versions,
+            closed: mailbox.closed_links.clone(),
+            versions: mailbox.versions.clone(),
             errors: 0,
             last_error: None,
             unreachable: BTreeMap::new(),
@@ -153,7 +147,9 @@ impl Links {
             return None;
         }
         let mut incoming = known.unwrap_or_else(|| Incoming {
-            decoder: Decoder::new(self.cluster, self.own, Limits::default()).with_versions(self.versions.own),
+            decoder: Decoder::new(self.cluster, self.own, Limits::default())
+                .with_versions(self.versions.own)
+                .following_cluster(),
             is_new: true,
             incomplete: None,
         });
@@ -274,7 +270,7 @@ impl Links {
         self.note(Some(host), None, WireError { offset, fault })
     }
 
-    fn note(&mut self, host: Option<IpAddr>, from: Option<NodeId>, error: WireError) -> LinkError {
+    pub(super) fn note(&mut self, host: Option<IpAddr>, from: Option<NodeId>, error: WireError) -> LinkError {
         let error = LinkError { host, from, error };
         self.errors += 1;
         self.last_error = Some(error.clone());

@@ -6,10 +6,11 @@ mod sessions;
 mod snapshot;
 
 pub use key_value::{KeyValue, KeyValueCommand, KeyValueError};
+pub(crate) use sessions::ApplyFailure;
 pub use sessions::{Execution, SerialCheck, Session, SessionRefusal, SessionTable, Sessions, WINDOW};
 pub use snapshot::{MachineSnapshot, RestoreError, SnapshotError, SnapshotTask, Snapshots, read_all};
 
-use std::io::Read;
+use std::io::{self, Read};
 
 use bytes::Bytes;
 
@@ -36,9 +37,19 @@ pub trait StateMachine: Send + 'static {
         self.apply(command)
     }
 
+    /// Like [`apply_at`](Self::apply_at), for a state machine that can fail. The server calls this method.
+    ///
+    /// # Errors
+    ///
+    /// Fails if this computer can't apply the command, for example with a full disk. The server then
+    /// stops, and applies the command again at its next start. An invalid command is no such failure.
+    fn try_apply(&mut self, index: LogIndex, command: &[u8]) -> io::Result<Bytes> {
+        Ok(self.apply_at(index, command))
+    }
+
     /// Returns the last index that is contained in the state when the server starts. A state
     /// machine that keeps its state on disk overrides this method. The server then does not restore
-    /// it from a snapshot that ends at this index or earlier.
+    /// it from a snapshot that ends at this index or earlier, and asks for no snapshot below it.
     fn applied(&self) -> LogIndex {
         LogIndex::GENESIS
     }

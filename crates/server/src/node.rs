@@ -4,6 +4,7 @@
 //! when the write is durable. Other messages leave at once. The node has no clock and no thread.
 //! Its host delivers inputs, runs the syncs and transports the messages.
 
+mod backoff;
 mod callers;
 mod gossip;
 #[cfg(feature = "simulation")]
@@ -26,6 +27,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 
+use self::backoff::Backoff;
 use self::gossip::foreign;
 use self::proposals::Proposals;
 use self::snapshot::{Backlog, SnapshotInProgress};
@@ -83,9 +85,8 @@ pub struct Node<M, S: Store> {
     is_hosted: bool,
     /// True if the state machine must take a snapshot when it is back on this thread.
     is_snapshot_wanted: bool,
-    /// The last entry of the last snapshot that the host could not write. The next attempt waits
-    /// for another entry.
-    failed_snapshot: Option<LogIndex>,
+    /// When to take another snapshot, after one could not be written or read.
+    snapshot_retry: Backoff,
     /// Pieces of a snapshot from the leader that the host has not written yet.
     backlog: Backlog,
     proposals: Proposals,
@@ -214,7 +215,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         observer: &mut impl Observer,
     ) -> Result<(), NodeError<S::Error>> {
         self.flush(effects)?;
-        self.apply_committed(now, effects, observer);
+        self.apply_committed(now, effects, observer)?;
         self.answer_ready(effects);
         self.end_stalled_waits(now, effects, observer);
         self.correct_repeated(effects);
@@ -293,6 +294,11 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         self.raft.change_settings(change);
     }
 
+    /// See [`Raft::enable_safeguards`].
+    pub fn enable_safeguards(&mut self) {
+        self.raft.enable_safeguards();
+    }
+
     fn flush(&mut self, effects: &mut Effects<S>) -> Result<(), NodeError<S::Error>> {
         self.raft.flush(&mut self.out);
         self.repeated.extend(self.out.repeated.drain(..));
@@ -343,14 +349,21 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     fn update_session_time(&mut self, now: LocalTime, observer: &mut impl Observer) {
         if let Some(time) = self.machine.sessions_time() {
             self.raft.absorb(now, Input::SessionsOpen(time), observer);
+        } else {
+            self.raft.pause_cluster_time();
         }
     }
 
-    fn apply_committed<O: Observer>(&mut self, now: LocalTime, effects: &mut Effects<S>, observer: &mut O) {
+    fn apply_committed<O: Observer>(
+        &mut self,
+        now: LocalTime,
+        effects: &mut Effects<S>,
+        observer: &mut O,
+    ) -> Result<(), NodeError<S::Error>> {
         let volatile = &self.raft.state().volatile;
         let (commit, applied) = (volatile.commit, volatile.applied);
         if self.applying == Applying::Apart || commit <= applied || self.machine.if_here().is_none() {
-            return;
+            return Ok(());
         }
         let check = serial_check(&self.raft);
         let mut before = self.applied_term();
@@ -361,6 +374,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             assert!(!run.is_empty(), "committed entries are in the log");
             for (index, entry) in run.iter().take_while(|(index, _)| *index <= commit) {
                 let execution = self.machine.here_mut().apply(index, &entry.payload, check);
+                self.machine.here().check()?;
                 self.note_applied(
                     (index, entry),
                     execution,
@@ -372,6 +386,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             next = run.last_index().next();
         }
         self.raft.absorb(now, Input::Applied(commit), observer);
+        Ok(())
     }
 
     /// Completes the requests that waited for an applied entry. The state machine has applied

@@ -62,6 +62,11 @@ impl TracingObserver {
         tracing::warn!(node = %self.node, reason, "a snapshot failed; the server tries again");
     }
 
+    /// Logs that the stored addresses can't be used.
+    pub(super) fn addresses_damaged(self) {
+        tracing::warn!(node = %self.node, "the file `addresses` is damaged; the server learns them again");
+    }
+
     /// Logs the end of a server.
     pub(super) fn server_ended(self, reason: Option<&str>) {
         let node = self.node;
@@ -107,6 +112,9 @@ impl TracingObserver {
 
     #[expect(clippy::unused_self, reason = "the feature `tracing` needs the node")]
     pub(super) fn snapshot_failed(self, _: &str) {}
+
+    #[expect(clippy::unused_self, reason = "the feature `tracing` needs the node")]
+    pub(super) fn addresses_damaged(self) {}
 
     #[expect(clippy::unused_self, reason = "the feature `tracing` needs the node")]
     pub(super) fn server_ended(self, _: Option<&str>) {}

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use super::clock::{self, Clock};
 use crate::consensus::{Compaction, Limits, Protections, RuleSet, Settings};
 use crate::node::{Applying, NodeSettings, ROUTES_MOST, Routes};
 use crate::storage::wal::{Identity, WalOptions};
@@ -26,12 +27,17 @@ const NO_LIMIT: &str = ". Use `None` for no limit";
 #[derive(Clone, Debug)]
 pub struct ServerOptions {
     /// ID of the cluster. Messages from other clusters are refused.
+    ///
+    /// With the default, 0, the first leader draws a number, and all servers store it. That needs a
+    /// transport that [follows](super::Transport::follows_cluster) it. If you choose a number, take a
+    /// new one for each founding.
     pub cluster: ClusterId,
     /// ID of the server. Unique in the cluster, and never reused.
     pub id: NodeId,
     /// Address under which other servers reach this one.
     pub address: Address,
     /// Known addresses of other servers, up to 256. The server learns further ones by gossip.
+    /// It stores what it has learned. An address here replaces that only if it differs from the last start.
     pub peers: Vec<(NodeId, Address)>,
     /// Minimum time without a leader until a server starts an election. The actual timeout is
     /// random, up to 1.4 times this value (§5.2).
@@ -62,6 +68,8 @@ pub struct ServerOptions {
     pub applying: Applying,
     /// Versions of the protocol between servers. Tests change them to simulate an upgrade.
     pub(super) versions: Versions,
+    /// Tests replace the clock to simulate sleep.
+    pub(super) clock: Clock,
 }
 
 impl ServerOptions {
@@ -98,6 +106,7 @@ impl ServerOptions {
             },
             applying: Applying::Here,
             versions: Versions::SUPPORTED,
+            clock: clock::system,
         }
     }
 

@@ -6,12 +6,23 @@ use std::sync::Arc;
 
 use super::begin::{Begin, BeginError};
 use super::handle::ServerError;
+use super::journal::unix_time;
 use super::options::ServerOptions;
+use super::{addresses, founding};
+use crate::consensus::Persistent;
 use crate::consensus::durable::{Metadata, Store, Write};
-use crate::node::{StartError, recovered_state};
+use crate::machine::{SerialCheck, SessionTable, Sessions, StateMachine};
+use crate::node::{StartError, recovered_state, snapshot};
 use crate::storage::real::RealDisk;
 use crate::storage::wal::{Wal, WalError};
-use crate::types::{Configuration, Entries, Entry, Incarnation, LogPosition, NodeId, WriteSequence};
+use crate::types::disk::Disk;
+use crate::types::{
+    ClusterId, Configuration, Entries, Entry, Incarnation, LogIndex, LogPosition, NodeId, Snapshot,
+    WriteSequence,
+};
+
+/// Minimum distance between the logs of an old cluster and a new one.
+const INDEX_GAP: u64 = 1 << 32;
 
 /// A stopped server that can continue without the majority of its old cluster.
 ///
@@ -40,9 +51,9 @@ pub struct Recovery {
     id: NodeId,
     directory: PathBuf,
     wal: Wal<RealDisk>,
-    metadata: Metadata,
-    last: LogPosition,
-    configuration: Arc<Configuration>,
+    content: Persistent,
+    /// True if a leader has drawn the number of the cluster, so that new servers accept another one.
+    has_drawn_number: bool,
 }
 
 impl Recovery {
@@ -59,32 +70,34 @@ impl Recovery {
         let opened = Wal::open(disk, options.identity(), options.wal);
         let (wal, recovered) = opened.map_err(StartError::from)?;
         let settings = options.node_settings(genesis, Incarnation::default());
-        let persistent = recovered_state(&settings, recovered);
+        let content = recovered_state(&settings, recovered);
+        let founding = founding::Founding::open(wal.disk().share(), options.cluster, &content.log)
+            .map_err(ServerError::Io)?;
         Ok(Self {
             id: options.id,
             directory: directory.into(),
             wal,
-            metadata: persistent.metadata,
-            last: persistent.log.last_position(),
-            configuration: Arc::clone(&persistent.log.latest_configuration().1),
+            has_drawn_number: founding.cluster(&content.log) != options.cluster,
+            content,
         })
     }
 
     /// Returns the position of the last entry in the log.
     pub fn last(&self) -> LogPosition {
-        self.last
+        self.content.log.last_position()
     }
 
     /// Returns the latest configuration in the log.
     pub fn configuration(&self) -> &Configuration {
-        &self.configuration
+        self.content.log.configuration()
     }
 
     /// Appends a configuration to the log, without asking any other server. When the server starts
     /// again, it needs only the majority of these voters.
     ///
     /// Call it on one server only. If other servers are left, the configuration can contain them.
-    /// They then take over the log of this server.
+    /// They then take over the log of this server. If none is left, a number that the cluster has drawn
+    /// is replaced. For a copy of a running cluster, use [`found_new_cluster`](Self::found_new_cluster).
     ///
     /// # Errors
     ///
@@ -98,25 +111,85 @@ impl Recovery {
             };
             return Err(ServerError::begin(&self.directory, source));
         }
+        if self.has_drawn_number && configuration.members().len() == 1 {
+            self.separate()?;
+        }
         let configuration = Configuration {
             // IDs of lost servers must not be used again.
-            last_id: configuration.last_id.max(self.configuration.last_id),
+            last_id: configuration.last_id.max(self.configuration().last_id),
             ..configuration
         };
-        // The server acts like a leader of the next term. With its vote for itself, no other server
-        // can lead in this term.
-        let term = self.metadata.term.next();
-        let entry = Entry::configuration(term, configuration);
+        let entry = Entry::configuration(self.content.metadata.term.next(), configuration);
+        let append = Entries::new(self.last().index.next(), vec![entry]);
+        self.write(None, append)
+    }
+
+    /// Makes the server the only member of a new cluster with the same state, and returns the number of
+    /// that cluster. The old and the new cluster refuse each other. This server keeps its options, and
+    /// servers that join use the new number, or 0.
+    ///
+    /// The log is applied to `machine`, and replaced by a snapshot. The old cluster may have used
+    /// further indices, and clients may remember them. So the new log begins far beyond this one and
+    /// beyond `used`, at least at the number of microseconds since 1970. All sessions end.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error if the state machine or the disk fails. The call can then be repeated.
+    pub fn found_new_cluster(
+        mut self,
+        machine: impl StateMachine,
+        used: LogIndex,
+    ) -> Result<ClusterId, ServerError> {
+        let mut machine = Sessions::around(machine);
+        let mut applied = LogIndex::GENESIS;
+        if let Some(snapshot) = &self.content.snapshot {
+            snapshot::restore_if_behind(&mut machine, snapshot).map_err(StartError::from)?;
+            applied = snapshot.last.index;
+        }
+        for (index, entry) in self.content.log.iter().filter(|(index, _)| *index > applied) {
+            machine.apply(index, &entry.payload, SerialCheck::Kept);
+        }
+        machine.check().map_err(StartError::from)?;
+        let beyond = used
+            .max(self.last().index)
+            .number()
+            .saturating_add(INDEX_GAP + fastrand::u64(..INDEX_GAP));
+        let index = LogIndex::new(beyond.max(unix_time() / 1000));
+        let state = state_of(machine.machine_mut(), index).map_err(ServerError::Io)?;
+        let snapshot = Snapshot {
+            last: LogPosition::new(index, self.content.metadata.term.next()),
+            configuration: Arc::new(Configuration {
+                last_id: self.configuration().last_id.max(self.id),
+                ..Configuration::of_voters([self.id])
+            }),
+            data: snapshot::encode(&SessionTable::default(), &state).into(),
+        };
+        let cluster = self.separate()?;
+        self.write(Some(snapshot), Entries::new(index.next(), Vec::new()))?;
+        Ok(cluster)
+    }
+
+    /// Ends all contact with the old cluster. This comes first, so that it also holds after a crash.
+    fn separate(&mut self) -> Result<ClusterId, ServerError> {
+        let disk = self.wal.disk_mut();
+        addresses::forget(disk)
+            .and_then(|()| founding::renew(disk))
+            .map_err(ServerError::Io)
+    }
+
+    fn write(mut self, snapshot: Option<Snapshot>, append: Entries) -> Result<(), ServerError> {
         let write = Write {
             sequence: WriteSequence::default().next(),
+            // The server acts like a leader of the next term. With its vote for itself, no other server
+            // can lead in this term.
             metadata: Some(Metadata {
-                term,
+                term: self.content.metadata.term.next(),
                 vote: Some(self.id),
             }),
-            snapshot: None,
-            compact: None,
+            compact: snapshot.as_ref().map(|snapshot| snapshot.last),
+            snapshot,
             truncate: None,
-            append: Entries::new(self.last.index.next(), vec![entry]),
+            append,
         };
         let failed = |error: WalError| ServerError::Io(io::Error::other(error));
         let sync = self.wal.begin(&write).map_err(failed)?;
@@ -125,4 +198,12 @@ impl Recovery {
         drop(self.wal.close());
         Ok(())
     }
+}
+
+fn state_of(machine: &mut impl StateMachine, index: LogIndex) -> io::Result<bytes::Bytes> {
+    machine.perform_snapshot(index).wait().map_err(io::Error::other)?;
+    machine
+        .snapshot()
+        .ok_or_else(|| io::Error::other("the state machine made no snapshot"))?
+        .into_bytes()
 }

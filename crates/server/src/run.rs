@@ -9,7 +9,9 @@ use std::time::Instant;
 use bytes::Bytes;
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, TryRecvError, select};
 
+use super::addresses::Addresses;
 use super::apply::Applier;
+use super::founding::Founding;
 use super::journal::{Journal, JournalPage};
 use super::links::Links;
 use super::mailbox::{LinkId, Mailbox, Reply, Request, ServerMessage, StreamAnswer};
@@ -17,7 +19,7 @@ use super::observer::TracingObserver;
 use super::open_requests::OpenRequests;
 use super::report::Reporter;
 use super::snapshots::SnapshotThread;
-use super::status::Status;
+use super::status::{Health, Status};
 use super::streams::Streams;
 use super::sync::Syncer;
 use super::timers::{ExpiredTimer, Timers};
@@ -27,11 +29,15 @@ use super::watch::Watch;
 use crate::consensus::durable::{Finished, GroupSync, Inbound, Write};
 use crate::consensus::{ChangeRefusal, Role, TransferRefusal};
 use crate::machine::StateMachine;
-use crate::node::{ClientAnswer, Effects, Node, NodeError, NodeInput, Worked};
-use crate::types::{ClientRequest, Configuration, LocalTime, MembershipChange, NodeId};
+use crate::node::{ClientAnswer, Effects, Node, NodeInput, ROUTES_MOST, Worked};
+use crate::types::{ClientRequest, ClusterId, Configuration, Envelope, LocalTime, MembershipChange, NodeId};
+use crate::wire::{HelloFault, WireError};
 
 /// Maximum number of inputs in a batch.
 const MAX_BATCH_LEN: usize = 4096;
+
+/// Why the server can't continue: a failure of a file, the log store or the state machine.
+type Failure = Box<dyn std::error::Error>;
 
 /// The main thread of a server, with everything that it owns.
 pub(super) struct Engine<M, S: GroupSync, T> {
@@ -45,7 +51,10 @@ pub(super) struct Engine<M, S: GroupSync, T> {
     pub(super) applier: Applier<M>,
     pub(super) snapshots: SnapshotThread,
     pub(super) timers: Timers,
-    /// Local time at the beginning of the current batch.
+    pub(super) founding: Founding,
+    pub(super) addresses: Addresses,
+    pub(super) health: Health,
+    /// Local time, read after the current input had arrived.
     pub(super) now: LocalTime,
     pub(super) observer: TracingObserver,
     pub(super) journal: Journal,
@@ -104,13 +113,14 @@ impl Wake for SnapshotWaker {
 impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     /// Runs until the server is shut down or fails. Returns the node, so that the caller can close
     /// the store last.
-    pub(super) fn run(mut self) -> Result<Node<M, S>, NodeError<S::Error>> {
+    pub(super) fn run(mut self) -> Result<Node<M, S>, Failure> {
         let ended = self.serve();
         self.answer_rest();
         ended.map(|()| self.node)
     }
 
-    fn serve(&mut self) -> Result<(), NodeError<S::Error>> {
+    fn serve(&mut self) -> Result<(), Failure> {
+        self.addresses.update(&self.node)?;
         self.execute_effects()?;
         loop {
             let run_state = self.receive_inputs()?;
@@ -127,7 +137,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
     /// Waits for the syncs and for the apply thread, so that their clients get results. The server
     /// joins these threads anyway, so this does not delay the shutdown.
-    fn finish(&mut self) -> Result<(), NodeError<S::Error>> {
+    fn finish(&mut self) -> Result<(), Failure> {
         loop {
             let event = if self.node.has_writes_under_way() {
                 self.synced.recv().map(Event::Synced)
@@ -158,13 +168,12 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     }
 
     /// Waits for an input. Then passes all available inputs to the node, up to [`MAX_BATCH_LEN`].
-    fn receive_inputs(&mut self) -> Result<RunState, NodeError<S::Error>> {
+    fn receive_inputs(&mut self) -> Result<RunState, Failure> {
         let first = self.next().or_else(|| {
             self.transport.rest();
             self.publish_status();
             self.wait()
         });
-        // The time must not be earlier than the arrival of the inputs.
         self.now = self.timers.now();
         let (mut next, mut room, mut run_state) = (first, MAX_BATCH_LEN, RunState::Running);
         while let Some(event) = next {
@@ -182,7 +191,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         Ok(run_state)
     }
 
-    fn handle_event(&mut self, event: Event<M, S>) -> Result<RunState, NodeError<S::Error>> {
+    fn handle_event(&mut self, event: Event<M, S>) -> Result<RunState, Failure> {
         match event {
             Event::Message(message) => return self.handle_message(message),
             Event::Synced(finished) => self.absorb(NodeInput::Synced(finished))?,
@@ -230,7 +239,15 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         }
     }
 
-    fn handle_message(&mut self, message: ServerMessage) -> Result<RunState, NodeError<S::Error>> {
+    fn handle_message(&mut self, message: ServerMessage) -> Result<RunState, Failure> {
+        // The thread can pause at any point. An earlier time would let a read use a lease that has ended,
+        // or end a follower's promise to its leader too soon.
+        if matches!(
+            message,
+            ServerMessage::Request(..) | ServerMessage::PeerMessage(..) | ServerMessage::Bytes(..)
+        ) {
+            self.now = self.timers.now();
+        }
         match message {
             ServerMessage::Command(command, reply) => self.collect_command(command, reply),
             ServerMessage::Commands(stream, first, commands) => {
@@ -239,8 +256,11 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
                 }
             }
             ServerMessage::PeerMessage(cluster, envelope) => {
-                let message = Inbound::received(*envelope);
-                self.absorb(NodeInput::Receive { cluster, message })?;
+                let from = Some(envelope.from);
+                if let Some(error) = self.receive(cluster, Inbound::received(*envelope))? {
+                    self.reporter
+                        .link_closed(self.links.note(None, from, error), self.observer);
+                }
             }
             ServerMessage::LinkOpened(link, host) => self.links.begin(link, host),
             ServerMessage::Bytes(link, chunks) => self.on_link_bytes(link, chunks)?,
@@ -280,7 +300,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
     /// Stops at once, or starts a leadership transfer. After a transfer was started, the server
     /// runs until it has ended.
-    fn shut_down(&mut self) -> Result<RunState, NodeError<S::Error>> {
+    fn shut_down(&mut self) -> Result<RunState, Failure> {
         let election_timeout = self.node.settings().raft.election_timeout;
         let heartbeat_interval = self.timers.heartbeat_interval;
         self.transfer =
@@ -299,24 +319,45 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
     /// Processes the messages in the next bytes of a link. Closes the link if the bytes are
     /// invalid.
-    fn on_link_bytes(&mut self, link: LinkId, chunks: Vec<Bytes>) -> Result<(), NodeError<S::Error>> {
+    fn on_link_bytes(&mut self, link: LinkId, chunks: Vec<Bytes>) -> Result<(), Failure> {
         let length = chunks.iter().map(Bytes::len).sum();
         self.mailbox.unread.fetch_sub(length, Ordering::Relaxed);
         let Some(mut incoming) = self.links.take(link, chunks) else {
             return Ok(());
         };
-        let cluster = self.mailbox.cluster;
         let closed = loop {
-            match incoming.decoder.next_message() {
-                Ok(Some(message)) => self.absorb(NodeInput::Receive { cluster, message })?,
-                Ok(None) => break self.links.keep(link, incoming, self.now),
-                Err(error) => break Err(self.links.refuse(link, &incoming, error)),
+            let refusal = match (incoming.decoder.next_message(), incoming.decoder.hello()) {
+                (Ok(Some(message)), Some(hello)) => self.receive(hello.cluster, message)?,
+                (Ok(_), _) => break self.links.keep(link, incoming, self.now),
+                (Err(error), _) => Some(error),
+            };
+            if let Some(error) = refusal {
+                break Err(self.links.refuse(link, &incoming, error));
             }
         };
         if let Err(error) = closed {
             self.reporter.link_closed(error, self.observer);
         }
         Ok(())
+    }
+
+    /// Passes a message to the node. Returns the reason if it is of another founding.
+    fn receive(
+        &mut self,
+        found: ClusterId,
+        message: Inbound<Envelope>,
+    ) -> Result<Option<WireError>, Failure> {
+        let log = &self.node.state().persistent.log;
+        if !self.founding.admit(found, &message.get().message, log)? {
+            let expected = self.founding.cluster(log);
+            return Ok(Some(WireError {
+                offset: 0,
+                fault: HelloFault::Cluster { found, expected }.into(),
+            }));
+        }
+        let cluster = self.node.settings().cluster;
+        self.absorb(NodeInput::Receive { cluster, message })?;
+        Ok(None)
     }
 
     /// Collects a command, so that commands that arrive together are proposed together.
@@ -327,7 +368,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
     /// Proposes the collected commands. No other request came after the first of them, so their IDs
     /// are consecutive.
-    fn absorb_commands(&mut self) -> Result<(), NodeError<S::Error>> {
+    fn absorb_commands(&mut self) -> Result<(), Failure> {
         if self.commands.is_empty() {
             return Ok(());
         }
@@ -336,7 +377,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         self.absorb(NodeInput::ProposeMany { first, commands })
     }
 
-    fn on_request(&mut self, request: Request, reply: Reply) -> Result<(), NodeError<S::Error>> {
+    fn on_request(&mut self, request: Request, reply: Reply) -> Result<(), Failure> {
         self.absorb_commands()?;
         let id = self.open_requests.add(reply);
         self.absorb(match request {
@@ -369,7 +410,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         Ok(successor.id)
     }
 
-    fn handle_expired_timers(&mut self) -> Result<(), NodeError<S::Error>> {
+    fn handle_expired_timers(&mut self) -> Result<(), Failure> {
         while let Some(timer) = self.timers.take_expired() {
             if timer == ExpiredTimer::Gossip {
                 self.disconnect_removed();
@@ -405,6 +446,11 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
             }
             self.removed.insert(node, connections);
         }
+        // Over the months, removed servers would fill the table and keep new ones out.
+        for &oldest in self.removed.keys().rev().skip(ROUTES_MOST / 4) {
+            self.transport.disconnect(oldest);
+            self.node.routes_mut().forget(oldest);
+        }
     }
 
     /// Passes a finished snapshot of the state machine to the snapshot thread. If the state machine
@@ -422,20 +468,24 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         }
     }
 
-    fn absorb(&mut self, input: NodeInput<S>) -> Result<(), NodeError<S::Error>> {
-        self.node
-            .absorb(self.now, input, &mut self.effects, &mut self.journal)
+    fn absorb(&mut self, input: NodeInput<S>) -> Result<(), Failure> {
+        Ok(self
+            .node
+            .absorb(self.now, input, &mut self.effects, &mut self.journal)?)
     }
 
-    fn take_back(&mut self, worked: Worked<M>) -> Result<(), NodeError<S::Error>> {
+    fn take_back(&mut self, worked: Worked<M>) -> Result<(), Failure> {
         self.applier.end();
         let (effects, observer) = (&mut self.effects, &mut self.journal);
-        self.node.take_back(self.now, worked, effects, observer)
+        Ok(self.node.take_back(self.now, worked, effects, observer)?)
     }
 
     /// Acts on all inputs, until no immediate work is left.
-    fn act(&mut self) -> Result<RunState, NodeError<S::Error>> {
+    fn act(&mut self) -> Result<RunState, Failure> {
         loop {
+            self.founding
+                .advance(self.node.state(), self.transport.follows_cluster())?;
+            self.health.cluster = self.founding.cluster(&self.node.state().persistent.log);
             self.node.act(self.now, &mut self.effects, &mut self.journal)?;
             let write = self.effects.write.as_ref().map(|(write, _)| write);
             self.journal.add_step(self.node.state(), write);
@@ -472,7 +522,10 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         let open = self.open_requests.count();
         let status = Status::of(&self.node, open, &self.links, self.now);
         self.reporter.update(&status, self.observer);
-        self.watch.publish(status);
+        if !self.node.is_machine_away() {
+            self.health.sessions = self.node.sessions().len();
+        }
+        self.watch.publish(status, self.health.clone());
     }
 
     /// True if the main thread should sync this write itself. This saves two switches between
@@ -487,8 +540,8 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
     /// Executes the effects of the node. Returns true if a write is already durable, so that there
     /// is more to do.
-    fn execute_effects(&mut self) -> Result<bool, NodeError<S::Error>> {
-        let cluster = self.node.settings().cluster;
+    fn execute_effects(&mut self) -> Result<bool, Failure> {
+        let cluster = self.health.cluster;
         for sent in self.effects.sent.drain(..) {
             let to = sent.message.get().to;
             if self.removed.get(&to) == Some(&Connections::Closed) {
@@ -508,7 +561,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
             self.timers.change_heartbeat(change);
         }
         if let Some(due) = self.effects.waits_due.take() {
-            self.timers.await_end_of_waits(due);
+            self.timers.await_end_of_waits(due.since(self.now));
         }
         for (id, end) in self.effects.answers.drain(..) {
             match self.open_requests.take(id) {
@@ -532,8 +585,12 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         }
         if let Some(reason) = self.effects.snapshot_failure.take() {
             self.observer.snapshot_failed(&reason);
+            self.health.snapshot_failures += 1;
+            self.health.last_snapshot_failure = Some(reason.into());
         }
-        self.effects.routes.clear();
+        if !std::mem::take(&mut self.effects.routes).is_empty() {
+            self.addresses.update(&self.node)?;
+        }
         self.effects.applied.clear();
         self.effects.commit = None;
         let Some((write, pending)) = self.effects.write.take() else {

@@ -3,33 +3,20 @@
 
 use std::io;
 
+use super::side_file;
 use crate::types::Incarnation;
 use crate::types::disk::Disk;
 
 /// File with the number of the last start.
 pub(super) const FILE: &str = "starts";
-/// Temporary name of the file until it is complete.
-const DRAFT: &str = "starts.tmp";
+/// Returns the number of the next start. It must be [recorded](record) before the server runs.
+pub(super) fn next(disk: &impl Disk) -> io::Result<Incarnation> {
+    let before = side_file::exists(disk, FILE)?.then(|| read(disk)).transpose()?;
+    Ok(before.unwrap_or_default().next())
+}
 
-/// Returns the number of this start. It is durable when the function returns.
-pub(super) fn begin<D: Disk>(disk: &mut D) -> io::Result<Incarnation> {
-    let files = disk.list()?;
-    let has = |name: &str| files.iter().any(|file| file == name);
-    let before = if has(FILE) {
-        read(disk)?
-    } else {
-        Incarnation::default()
-    };
-    if has(DRAFT) {
-        disk.remove(DRAFT)?;
-    }
-    let incarnation = before.next();
-    disk.create(DRAFT)?;
-    disk.write_at(DRAFT, 0, incarnation.number().to_string().as_bytes())?;
-    disk.sync_now(DRAFT)?;
-    disk.rename(DRAFT, FILE)?;
-    disk.sync_directory()?;
-    Ok(incarnation)
+pub(super) fn record(disk: &mut impl Disk, incarnation: Incarnation) -> io::Result<()> {
+    side_file::replace(disk, FILE, &incarnation.number().to_string())
 }
 
 /// True if a server has been started from this disk. A disk that can't be read counts as used.
@@ -60,10 +47,11 @@ mod tests {
     fn no_two_starts_have_the_same_number() {
         let mut disk = SimulatedDisk::default();
         for number in 1..=3 {
-            assert_eq!(begin(&mut disk).unwrap(), Incarnation::new(number));
+            assert_eq!(next(&disk).unwrap(), Incarnation::new(number));
+            record(&mut disk, Incarnation::new(number)).unwrap();
             disk.power_cut_losing_everything();
         }
         disk.write_at(FILE, 0, b"x").unwrap();
-        assert_eq!(begin(&mut disk).unwrap_err().kind(), io::ErrorKind::InvalidData);
+        assert_eq!(next(&disk).unwrap_err().kind(), io::ErrorKind::InvalidData);
     }
 }

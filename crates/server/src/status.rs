@@ -9,7 +9,7 @@ use crate::consensus::durable::Store;
 use crate::consensus::{Progress, ReplicationState, Role, RoleName};
 use crate::machine::StateMachine;
 use crate::node::Node;
-use crate::types::{Configuration, LocalTime, LogIndex, NodeId, Term};
+use crate::types::{ClusterId, Configuration, LocalTime, LogIndex, NodeId, Term};
 
 /// Status of a server.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -47,6 +47,21 @@ pub struct Status {
     pub last_link_error: Option<LinkError>,
     /// The servers that it can't send to, with the reasons. Not every transport reports this.
     pub unreachable: BTreeMap<NodeId, String>,
+}
+
+/// Facts about a server that change rarely.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Health {
+    /// The number by which the servers of this founding know each other. It can change until the
+    /// first entry is committed.
+    pub cluster: ClusterId,
+    /// Number of open client sessions.
+    pub sessions: usize,
+    /// Number of snapshots that could not be taken, read or written since the start.
+    pub snapshot_failures: u64,
+    /// The reason for the last of them.
+    pub last_snapshot_failure: Option<Arc<str>>,
 }
 
 /// Status of another server, as the leader sees it.

@@ -124,7 +124,11 @@ pub struct TcpTransport<L = PlainTcp> {
 }
 
 impl<L: StreamLayer> Transport for TcpTransport<L> {
-    fn send(&mut self, _: ClusterId, sent: Sent) {
+    fn follows_cluster(&self) -> bool {
+        true
+    }
+
+    fn send(&mut self, cluster: ClusterId, sent: Sent) {
         let Some(address) = sent.address else {
             return;
         };
@@ -143,7 +147,7 @@ impl<L: StreamLayer> Transport for TcpTransport<L> {
             .links
             .entry(hello.to)
             .or_insert_with(|| Outgoing::start(own, hello, address, Arc::clone(layer)));
-        link.push(frame);
+        link.push(cluster, frame);
     }
 
     fn flush(&mut self) {

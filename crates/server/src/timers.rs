@@ -1,7 +1,9 @@
-//! Timers of a server, based on the system's monotonic clock.
+//! Timers of a server. They may expire late, but the local time must be right.
 
 use std::time::{Duration, Instant};
 
+use super::clock::Clock;
+use super::options::ServerOptions;
 use crate::consensus::TimerChange;
 use crate::types::LocalTime;
 
@@ -12,7 +14,8 @@ const TIMEOUT_SPREAD: f64 = 0.4;
 
 /// The clock and the timers of a server.
 pub(super) struct Timers {
-    started: Instant,
+    clock: Clock,
+    started: Duration,
     election_timeout: Duration,
     pub(super) heartbeat_interval: Duration,
     gossip_interval: Duration,
@@ -33,31 +36,30 @@ pub(super) enum ExpiredTimer {
 }
 
 impl Timers {
-    pub(super) fn new(
-        election_timeout: Duration,
-        heartbeat_interval: Duration,
-        gossip_interval: Duration,
-    ) -> Self {
-        let started = Instant::now();
+    pub(super) fn new(options: &ServerOptions) -> Self {
+        let &ServerOptions {
+            clock,
+            election_timeout,
+            heartbeat_interval,
+            gossip_interval,
+            ..
+        } = options;
         Self {
-            started,
+            clock,
+            started: clock(),
             election_timeout,
             heartbeat_interval,
             gossip_interval,
             election: None,
             heartbeat: None,
-            gossip: started + gossip_interval,
+            gossip: Instant::now() + gossip_interval,
             waits: None,
         }
     }
 
     /// Returns the local time: the time since the start of the server.
     pub(super) fn now(&self) -> LocalTime {
-        self.local_time(Instant::now())
-    }
-
-    fn local_time(&self, instant: Instant) -> LocalTime {
-        LocalTime::default().after(instant.saturating_duration_since(self.started))
+        LocalTime::default().after((self.clock)().saturating_sub(self.started))
     }
 
     pub(super) fn change_election(&mut self, change: TimerChange) {
@@ -76,8 +78,8 @@ impl Timers {
 
     /// Sets when the node must check its waiting requests. An earlier time stays set, because the
     /// node names the next one when it expires.
-    pub(super) fn await_end_of_waits(&mut self, due: LocalTime) {
-        let due = self.started + due.since(LocalTime::default());
+    pub(super) fn await_end_of_waits(&mut self, left: Duration) {
+        let due = Instant::now() + left;
         if self.waits.is_none_or(|waits| due < waits) {
             self.waits = Some(due);
         }

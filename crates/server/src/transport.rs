@@ -8,7 +8,7 @@ use bytes::Bytes;
 use super::mailbox::{LinkId, Mailbox};
 use crate::node::Sent;
 use crate::types::{Address, ClusterId, NodeId};
-use crate::wire::{Encoder, Limits};
+use crate::wire::{Encoder, Hello, Limits};
 
 /// Sends the messages of one server.
 ///
@@ -21,6 +21,14 @@ pub trait Transport: Send + 'static {
     /// Must not block: the server does nothing else in the meantime. Drop messages if the
     /// connection is too slow.
     fn send(&mut self, cluster: ClusterId, sent: Sent);
+
+    /// True if each receiver learns the `cluster` that [`send`](Self::send) got. It can change at the
+    /// founding. A link with bytes then sends its hello again, with the new cluster.
+    ///
+    /// Only with such a transport does a new cluster [draw its number](super::ServerOptions::cluster).
+    fn follows_cluster(&self) -> bool {
+        false
+    }
 
     /// Called after a batch of messages. Implementations that buffer messages must send them now.
     fn flush(&mut self) {}
@@ -77,6 +85,9 @@ impl LocalNetwork {
 }
 
 impl Transport for LocalNetwork {
+    fn follows_cluster(&self) -> bool {
+        true
+    }
     fn send(&mut self, cluster: ClusterId, sent: Sent) {
         if let Some(receiver) = sent.address.as_ref().and_then(|address| self.find(address)) {
             receiver.deliver(cluster, sent.message);
@@ -98,7 +109,7 @@ pub struct ByteLinks {
 #[derive(Debug)]
 struct Link {
     id: LinkId,
-    version: u16,
+    hello: Hello,
     to: Mailbox,
     /// Frames for the next flush.
     chunks: Vec<Bytes>,
@@ -118,23 +129,34 @@ impl ByteLinks {
 
     /// Returns the link to a server. If the receiver was restarted or has closed the link, opens a
     /// new one that begins with a hello.
-    fn link(&mut self, node: NodeId, to: Mailbox) -> &mut Link {
-        let hello = self.own.hello(node);
-        let is_usable = |link: &Link| link.version == hello.version && link.reaches(&to);
+    fn link(&mut self, cluster: ClusterId, node: NodeId, to: Mailbox) -> &mut Link {
+        let hello = Hello {
+            cluster,
+            ..self.own.hello(node)
+        };
+        let is_usable = |link: &Link| link.hello.version == hello.version && link.reaches(&to);
         if self.links.get(&node).is_some_and(|link| !is_usable(link)) {
             self.links.remove(&node);
         }
-        self.links.entry(node).or_insert_with(|| Link {
+        let link = self.links.entry(node).or_insert_with(|| Link {
             id: LinkId::unique(),
-            version: hello.version,
+            hello,
             to,
             chunks: vec![hello.encode()],
-        })
+        });
+        if std::mem::replace(&mut link.hello, hello) != hello {
+            link.chunks.push(hello.encode());
+        }
+        link
     }
 }
 
 impl Transport for ByteLinks {
-    fn send(&mut self, _: ClusterId, sent: Sent) {
+    fn follows_cluster(&self) -> bool {
+        true
+    }
+
+    fn send(&mut self, cluster: ClusterId, sent: Sent) {
         let Some(to) = sent
             .address
             .as_ref()
@@ -144,7 +166,7 @@ impl Transport for ByteLinks {
         };
         // Messages that are too large are dropped.
         if let Ok(frame) = self.encoder.encode(&sent.message) {
-            self.link(sent.message.get().to, to).chunks.push(frame);
+            self.link(cluster, sent.message.get().to, to).chunks.push(frame);
         }
     }
 

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use super::error::AskError;
 use super::handle::{Ended, ServerFailure};
-use super::status::Status;
+use super::status::{Health, Status};
 
 /// The latest status of a server. Clones belong to the same server, and do not keep it running.
 ///
@@ -37,6 +37,7 @@ pub struct Watch {
 #[derive(Debug)]
 struct Watched {
     status: Status,
+    health: Health,
     /// `None` while the server runs.
     ended: Option<Ended>,
     /// Woken by every change.
@@ -54,9 +55,10 @@ impl Wake for Unpark {
 
 impl Watch {
     #[expect(clippy::disallowed_types, reason = "see `Watch`")]
-    pub(super) fn new(status: Status) -> Self {
+    pub(super) fn new(status: Status, health: Health) -> Self {
         let watched = Watched {
             status,
+            health,
             ended: None,
             waiting: Vec::new(),
         };
@@ -133,8 +135,12 @@ impl Watch {
         }
     }
 
-    pub(super) fn publish(&self, status: Status) {
-        self.change(|watched| watched.status = status);
+    pub(super) fn health(&self) -> Health {
+        self.lock().health.clone()
+    }
+
+    pub(super) fn publish(&self, status: Status, health: Health) {
+        self.change(|watched| (watched.status, watched.health) = (status, health));
     }
 
     /// Records the end of the server. Later calls change nothing.

@@ -71,5 +71,6 @@ mod writer;
 pub use decoder::Decoder;
 pub use encoder::Encoder;
 pub use error::{EncodeError, Fault, HelloFault, WireError};
+pub(crate) use hello::{DRAWN_CLUSTERS, may_be_one_cluster};
 pub use hello::{Hello, PROTOCOL_VERSION, Versions};
 pub use limits::Limits;

@@ -8,6 +8,7 @@ mod apply_apart;
 mod durability;
 #[cfg(feature = "tls")]
 mod examples;
+mod faults;
 mod model;
 mod proposals;
 mod server;

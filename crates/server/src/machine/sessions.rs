@@ -11,7 +11,7 @@
 //! know whether they executed it before.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::Read;
+use std::io::{self, Read};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -31,6 +31,15 @@ pub struct Sessions<M> {
     table: SessionTable,
     /// Indices of entries that were executed although their serial numbers were already executed.
     again: BTreeSet<LogIndex>,
+    /// After a failure, nothing more is applied.
+    failure: Option<ApplyFailure>,
+}
+
+#[derive(Clone, Debug, thiserror::Error)]
+#[error("the state machine can't apply entry {index}: {reason}")]
+pub(crate) struct ApplyFailure {
+    index: LogIndex,
+    reason: String,
 }
 
 /// All open sessions. They are part of the replicated state: servers that have applied the same
@@ -110,6 +119,7 @@ impl<M: StateMachine> Sessions<M> {
             machine,
             table,
             again,
+            failure: None,
         }
     }
 
@@ -151,11 +161,32 @@ impl<M: StateMachine> Sessions<M> {
         &self.again
     }
 
-    /// Applies the entry at an index.
+    /// Returns an error if the state machine has failed to apply an entry.
+    pub(crate) fn check(&self) -> Result<(), RestoreError> {
+        self.failure
+            .clone()
+            .map_or(Ok(()), |failure| Err(io::Error::other(failure).into()))
+    }
+
+    /// Applies the entry at an index. If the state machine [fails](StateMachine::try_apply), this entry
+    /// and all later ones have no effect.
     pub fn apply(&mut self, index: LogIndex, payload: &Payload, check: SerialCheck) -> Execution {
-        match payload {
+        if self.failure.is_some() {
+            return Execution::Nothing;
+        }
+        self.execute(index, payload, check).unwrap_or_else(|error| {
+            self.failure = Some(ApplyFailure {
+                index,
+                reason: error.to_string(),
+            });
+            Execution::Nothing
+        })
+    }
+
+    fn execute(&mut self, index: LogIndex, payload: &Payload, check: SerialCheck) -> io::Result<Execution> {
+        Ok(match payload {
             Payload::Noop | Payload::Configuration(_) => Execution::Nothing,
-            Payload::Command(command) => Execution::Executed(self.machine.apply_at(index, command)),
+            Payload::Command(command) => Execution::Executed(self.machine.try_apply(index, command)?),
             Payload::OpenSession { timeout } => Execution::Opened(self.table.open(index, *timeout)),
             Payload::CloseSession(session) => self.table.close(*session),
             Payload::ClusterTime(time) => {
@@ -166,27 +197,32 @@ impl<M: StateMachine> Sessions<M> {
                     Execution::Expired(expired)
                 }
             }
-            Payload::SessionCommand(guarded) => self.apply_guarded(index, guarded, check),
-        }
+            Payload::SessionCommand(guarded) => self.apply_guarded(index, guarded, check)?,
+        })
     }
 
-    fn apply_guarded(&mut self, index: LogIndex, guarded: &SessionCommand, check: SerialCheck) -> Execution {
+    fn apply_guarded(
+        &mut self,
+        index: LogIndex,
+        guarded: &SessionCommand,
+        check: SerialCheck,
+    ) -> io::Result<Execution> {
         let session = match self.table.used(guarded) {
             Ok(session) => session,
-            Err(refusal) => return Execution::Refused(refusal),
+            Err(refusal) => return Ok(Execution::Refused(refusal)),
         };
-        match session.answers.get(&guarded.serial) {
+        Ok(match session.answers.get(&guarded.serial) {
             Some(answer) if check == SerialCheck::Kept => Execution::Repeated(answer.clone()),
             None if session.answers.len() >= WINDOW => Execution::Refused(SessionRefusal::WindowFull),
             known => {
                 if known.is_some() {
                     self.again.insert(index);
                 }
-                let answer = self.machine.apply_at(index, &guarded.command);
+                let answer = self.machine.try_apply(index, &guarded.command)?;
                 session.answers.insert(guarded.serial, answer.clone());
                 Execution::Executed(answer)
             }
-        }
+        })
     }
 }
 
@@ -199,6 +235,10 @@ impl SessionTable {
     /// True if no session is open. Leaders then write no cluster time into the log.
     pub fn is_empty(&self) -> bool {
         self.open.is_empty()
+    }
+
+    pub(crate) fn len(&self) -> usize {
+        self.open.len()
     }
 
     /// Iterates over the open sessions.

@@ -150,7 +150,7 @@ impl<M: StateMachine + Default, D: Disk> Node<M, Wal<D>> {
             to_restore: None,
             is_hosted: false,
             is_snapshot_wanted: false,
-            failed_snapshot: None,
+            snapshot_retry: super::Backoff::default(),
             backlog: Backlog::default(),
             proposals,
             queries,

@@ -277,7 +277,18 @@ pub enum NodeError<E: std::error::Error + 'static = WalError> {
     #[error(transparent)]
     Disk(#[from] DriverError<E>),
     /// The state machine refused the snapshot of the leader. Nothing was written, so the node can
-    /// start again with its old state.
-    #[error("the state machine refuses the leader's snapshot and keeps its old state: {0}")]
+    /// start again with its old state. Or it [failed](crate::machine::StateMachine::try_apply) to apply
+    /// a command, which is a [`RestoreError::Io`].
+    #[error("{}", describe(.0))]
     Machine(#[from] RestoreError),
+}
+
+fn describe(error: &RestoreError) -> String {
+    if let RestoreError::Io(error) = error
+        && let Some(cause) = error.get_ref()
+        && cause.is::<crate::machine::ApplyFailure>()
+    {
+        return cause.to_string();
+    }
+    format!("the state machine refuses the leader's snapshot and keeps its old state: {error}")
 }

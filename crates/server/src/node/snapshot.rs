@@ -10,6 +10,7 @@
 
 use std::future::Future;
 use std::io::{self, BufRead, BufReader, ErrorKind, Read};
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -17,7 +18,7 @@ use std::task::{Context, Poll};
 
 use bytes::{BufMut, Bytes, BytesMut};
 
-use super::{ClientAnswer, Effects, Node, NodeError};
+use super::{Backoff, ClientAnswer, Effects, Node, NodeError};
 use crate::consensus::durable::{SnapshotWriter, Store};
 use crate::consensus::{Input, Observer};
 use crate::machine::{
@@ -158,9 +159,8 @@ pub fn restore<M: StateMachine>(machine: &mut Sessions<M>, data: &SnapshotData) 
     machine.restore(sessions, &mut reader)
 }
 
-/// Restores a state machine when a server starts. If it has kept its own state, only the sessions
-/// are restored.
-pub(super) fn restore_at_start<M: StateMachine>(
+/// Restores a state machine. If it has kept a later state of its own, only the sessions are restored.
+pub(crate) fn restore_if_behind<M: StateMachine>(
     machine: &mut Sessions<M>,
     snapshot: &Snapshot,
 ) -> Result<(), RestoreError> {
@@ -192,7 +192,10 @@ impl SnapshotJob {
     /// `is_cancelled` after each part, and stops if it returns true.
     pub fn run(self, is_cancelled: impl FnMut() -> bool) -> SnapshotWritten {
         let index = self.index;
-        let result = self.write(is_cancelled);
+        // The reader is code of the application, and has its own copy of the state.
+        let result = catch_unwind(AssertUnwindSafe(|| self.write(is_cancelled)));
+        let result =
+            result.unwrap_or_else(|_| Err(io::Error::other("the reader of the state machine panicked")));
         SnapshotWritten { index, result }
     }
 
@@ -308,14 +311,23 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         if self.taking.is_none()
             && index > last.unwrap_or_default()
             && let Some(machine) = self.machine.if_here_mut()
+            && index >= machine.machine().applied()
         {
             self.taking = Some(SnapshotInProgress::begin(machine, index));
         }
     }
 
-    /// Starts a snapshot if the log has become too long or too large.
+    /// Starts a snapshot if the log has become too long or too large, or to replace one that has failed.
     pub(super) fn begin_due_snapshot(&mut self, now: LocalTime) {
-        if self.taking.is_none() && self.raft.snapshot_due(now).is_some() {
+        if self.taking.is_some() {
+            return;
+        }
+        if self.snapshot_retry.has_failed() {
+            if self.snapshot_retry.is_over(now) {
+                self.raft.outdate_snapshot();
+                self.begin_snapshot();
+            }
+        } else if self.raft.snapshot_due(now).is_some() {
             self.begin_snapshot();
         }
     }
@@ -373,8 +385,9 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     }
 
     fn abort_snapshot(&mut self, error: &dyn std::error::Error, effects: &mut Effects<S>) {
-        let failed = self.taking.take().map(|taking| taking.index);
-        self.failed_snapshot = self.failed_snapshot.max(failed);
+        self.taking = None;
+        self.is_snapshot_wanted = false;
+        self.snapshot_retry.fail();
         effects.snapshot_failure = Some(error.to_string());
     }
 
@@ -394,6 +407,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         match result {
             Ok(data) => {
                 self.taking = None;
+                self.snapshot_retry = Backoff::default();
                 let input = Input::SnapshotTaken { index, data };
                 self.raft.absorb(now, input, observer);
             }
@@ -414,9 +428,12 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         let state = self.raft.state();
         let (index, snapshot) = (state.volatile.applied, state.persistent.snapshot.as_ref());
         let last = snapshot.map_or(LogIndex::GENESIS, |snapshot| snapshot.last.index);
-        let is_wanted = std::mem::take(&mut self.is_snapshot_wanted);
-        let is_new = index > last && Some(index) > self.failed_snapshot;
-        (is_wanted && self.taking.is_none() && is_new).then_some(index)
+        // After a restart, a state on disk can be ahead. The snapshot waits until the node has caught up.
+        if !self.is_snapshot_wanted || index < self.machine().applied() {
+            return None;
+        }
+        self.is_snapshot_wanted = false;
+        (self.taking.is_none() && index > last).then_some(index)
     }
 
     /// Drops the data of a snapshot piece if too many pieces wait to be written. The rest of the
@@ -445,7 +462,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     }
 
     /// Reads the pieces of the snapshot that go to followers. If a piece can't be read, the message
-    /// is sent without data, as a heartbeat, and the leader tries again later.
+    /// is sent without data, as a heartbeat, and the leader takes a new snapshot.
     pub(super) fn read_pieces(&mut self, effects: &mut Effects<S>) {
         let Some(snapshot) = &self.raft.state().persistent.snapshot else {
             return;
@@ -457,7 +474,11 @@ impl<M: StateMachine, S: Store> Node<M, S> {
                         held.fill_chunk(follower, &data);
                     }
                 }
-                Err(error) => effects.snapshot_failure = Some(error.to_string()),
+                Err(_) if self.snapshot_retry.has_failed() => {}
+                Err(error) => {
+                    self.snapshot_retry.fail();
+                    effects.snapshot_failure = Some(error.to_string());
+                }
             }
         }
     }
@@ -528,6 +549,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
                     SessionTable::default()
                 };
                 let data = encode(&sessions, &machine).into();
+                self.snapshot_retry = Backoff::default();
                 self.raft
                     .absorb(now, Input::SnapshotTaken { index, data }, observer);
             }
@@ -552,7 +574,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         effects: &mut Effects<S>,
     ) -> Result<(), NodeError<S::Error>> {
         self.taking = None;
-        restore(self.machine.here_mut(), &snapshot.data)?;
+        restore_if_behind(self.machine.here_mut(), snapshot)?;
         self.end_proposals_through(snapshot.last, effects);
         Ok(())
     }

@@ -37,7 +37,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         } = persistent;
         let mut machine = Sessions::around(machine);
         if let Some(snapshot) = &snapshot {
-            snapshot::restore_at_start(&mut machine, snapshot)?;
+            snapshot::restore_if_behind(&mut machine, snapshot)?;
         }
         let state = State::recovered(metadata, log, snapshot);
         let raft = Raft::start(settings.raft.clone(), state)?;
@@ -56,7 +56,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             to_restore: None,
             is_hosted: false,
             is_snapshot_wanted: false,
-            failed_snapshot: None,
+            snapshot_retry: super::Backoff::default(),
             backlog: Backlog::default(),
             proposals: Proposals::default(),
             queries: BTreeMap::new(),

@@ -15,6 +15,9 @@ use crate::consensus::{Input, Observer};
 use crate::machine::{Execution, RestoreError, SerialCheck, SessionTable, Sessions, StateMachine};
 use crate::types::{ClusterTime, Entries, LocalTime, LogIndex, Snapshot, Term};
 
+/// Maximum number of runs of entries in a task. A task can end early, so it must be cheap to make.
+const RUNS_MAX: usize = 1024;
+
 /// Where committed entries are applied.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Applying {
@@ -93,7 +96,7 @@ pub struct Worked<M> {
 }
 
 enum TaskResult {
-    /// The entries, and the result of each.
+    /// The entries, and the results of those that were applied.
     Applied(Vec<Entries>, Vec<Execution>),
     Snapshot(SnapshotInProgress),
     Restored(Result<Snapshot, RestoreError>),
@@ -103,6 +106,11 @@ impl<M: StateMachine> Work<M> {
     /// Runs the task. Blocks as long as the state machine needs.
     #[must_use = "the state machine must go back to the node"]
     pub fn run(self) -> Worked<M> {
+        self.run_while(|| true)
+    }
+
+    /// Runs the task, but applies further entries only while `has_time` returns true.
+    pub(crate) fn run_while(self, mut has_time: impl FnMut() -> bool) -> Worked<M> {
         let Self {
             mut machine,
             task,
@@ -110,14 +118,18 @@ impl<M: StateMachine> Work<M> {
         } = self;
         let result = match task {
             Task::Apply(runs) => {
-                let entries = runs.iter().flat_map(Entries::iter);
-                let executions = entries.map(|(index, entry)| machine.apply(index, &entry.payload, check));
-                let executions = executions.collect();
+                let mut executions = Vec::new();
+                for (index, entry) in runs.iter().flat_map(Entries::iter) {
+                    executions.push(machine.apply(index, &entry.payload, check));
+                    if !has_time() {
+                        break;
+                    }
+                }
                 TaskResult::Applied(runs, executions)
             }
             Task::MakeSnapshot(index) => TaskResult::Snapshot(SnapshotInProgress::begin(&mut machine, index)),
             Task::Restore(snapshot) => {
-                let restored = super::snapshot::restore(&mut machine, &snapshot.data);
+                let restored = super::snapshot::restore_if_behind(&mut machine, &snapshot);
                 TaskResult::Restored(restored.map(|()| snapshot))
             }
         };
@@ -158,7 +170,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             return None;
         }
         let mut runs = Vec::new();
-        while next <= commit {
+        while next <= commit && runs.len() < RUNS_MAX {
             let run = self.raft.state().persistent.log.run_from(next);
             assert!(!run.is_empty(), "committed entries are in the log");
             let run = run.ending_before(commit.next());
@@ -177,7 +189,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     ///
     /// # Errors
     ///
-    /// Returns an error if the state machine refused the leader's snapshot.
+    /// Returns an error if the state machine refused the leader's snapshot, or failed to apply an entry.
     pub fn take_back<O: Observer>(
         &mut self,
         now: LocalTime,
@@ -186,6 +198,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         observer: &mut O,
     ) -> Result<(), NodeError<S::Error>> {
         let Worked { machine, result } = worked;
+        machine.check()?;
         self.machine = MachinePlace::Here(machine);
         let (runs, executions) = match result {
             TaskResult::Applied(runs, executions) => (runs, executions),
@@ -198,7 +211,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
                 return Ok(());
             }
         };
-        let Some(through) = runs.last().map(Entries::last_index) else {
+        let Some((through, _)) = runs.iter().flat_map(Entries::iter).take(executions.len()).last() else {
             return Ok(());
         };
         let mut before = self.applied_term();

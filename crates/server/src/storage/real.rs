@@ -212,11 +212,10 @@ impl Disk for RealDisk {
     fn create(&mut self, name: &str) -> io::Result<()> {
         name::check(name)?;
         let path = self.directory.join(name);
-        let file = OpenOptions::new()
-            .read(true)
-            .write(true)
-            .create_new(true)
-            .open(path)?;
+        let mut options = OpenOptions::new();
+        #[cfg(unix)]
+        std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+        let file = options.read(true).write(true).create_new(true).open(path)?;
         self.handles
             .insert(name.to_owned(), Handle::new(file, &self.directory.join(name))?);
         Ok(())
@@ -298,7 +297,11 @@ impl Disk for RealDisk {
 fn create_durably(directory: &Path, syncing: Syncing) -> io::Result<()> {
     let is_missing = |path: &&Path| !path.as_os_str().is_empty() && !path.exists();
     let missing: Vec<&Path> = directory.ancestors().take_while(is_missing).collect();
-    fs::create_dir_all(directory)?;
+    let mut builder = fs::DirBuilder::new();
+    // The log contains all data, so other users of the computer must not read it.
+    #[cfg(unix)]
+    std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
+    builder.recursive(true).create(directory)?;
     for parent in missing.into_iter().filter_map(Path::parent) {
         // The parent of a relative path can be empty.
         syncing.folder(&Path::new(".").join(parent))?;

@@ -74,6 +74,7 @@
 //! failed sync, the operating system can treat pages as clean that never reached the disk. Such
 //! data is readable now, but lost in the next power failure.
 
+mod checked_file;
 mod error;
 mod fixed;
 mod header;

@@ -143,6 +143,20 @@ impl Drop for Acceptor {
     }
 }
 
+/// Each link needs two open files. All links get a quarter of the limit, so that the disk keeps working.
+#[cfg(unix)]
+fn links_max() -> usize {
+    let files = rustix::process::getrlimit(rustix::process::Resource::Nofile).current;
+    files
+        .and_then(|files| usize::try_from(files / 8).ok())
+        .map_or(LINKS_MAX, |most| most.min(LINKS_MAX))
+}
+
+#[cfg(not(unix))]
+fn links_max() -> usize {
+    LINKS_MAX
+}
+
 /// An accepted connection and the thread that reads from it.
 type Reading = (TcpStream, JoinHandle<()>);
 
@@ -157,7 +171,7 @@ fn accept<L: StreamLayer>(
         let accepted = listener.accept();
         links.retain(|(_, thread)| !thread.is_finished());
         match accepted {
-            Ok((socket, from)) if links.len() < LINKS_MAX && !is_over.load(Ordering::Acquire) => {
+            Ok((socket, from)) if links.len() < links_max() && !is_over.load(Ordering::Acquire) => {
                 links.extend(start_reading(socket, from.ip(), layer, mailbox, is_over));
             }
             Ok(_) => {}
@@ -221,12 +235,13 @@ fn start_reading<L: StreamLayer>(
 /// If the server has refused the link: the reason, for its sender.
 fn read(stream: &mut impl Read, link: LinkId, mailbox: &Mailbox, is_over: &AtomicBool) -> Result<(), String> {
     let mut buffer = vec![0; READ_MAX];
-    let mut last = Instant::now();
+    // A server sends its hello at once.
+    let mut deadline = Instant::now() + HANDSHAKE_TIMEOUT;
     while !is_over.load(Ordering::Acquire) {
         match stream.read(&mut buffer) {
             Ok(0) => return Ok(()),
             Ok(count) => {
-                last = Instant::now();
+                deadline = Instant::now() + IDLE_MAX;
                 while mailbox.unread_bytes() > UNREAD_MAX && !is_over.load(Ordering::Acquire) {
                     thread::sleep(Duration::from_millis(1));
                 }
@@ -243,7 +258,7 @@ fn read(stream: &mut impl Read, link: LinkId, mailbox: &Mailbox, is_over: &Atomi
                     if let Some(error) = mailbox.link_error(link) {
                         return Err(error.to_string());
                     }
-                    if last.elapsed() > IDLE_MAX {
+                    if Instant::now() > deadline {
                         return Ok(());
                     }
                 }

@@ -12,7 +12,7 @@ use crossbeam_channel::{Receiver, Sender, unbounded};
 
 use super::stream::StreamLayer;
 use crate::mailbox::Mailbox;
-use crate::types::Address;
+use crate::types::{Address, ClusterId};
 use crate::wire::Hello;
 
 /// The most bytes that wait for one receiver. Further messages are lost; Raft sends them again.
@@ -46,8 +46,10 @@ pub(super) struct Outgoing {
     pub(super) version: u16,
     /// Frames for the next flush.
     frames: Vec<Bytes>,
+    /// The cluster of the sender for these frames.
+    cluster: ClusterId,
     /// `None` if the operating system has no thread for this link.
-    queue: Option<Sender<Vec<Bytes>>>,
+    queue: Option<Sender<(ClusterId, Vec<Bytes>)>>,
     queued: Arc<AtomicUsize>,
 }
 
@@ -85,13 +87,18 @@ impl Outgoing {
             address,
             version: hello.version,
             frames: Vec::new(),
+            cluster: hello.cluster,
             queue: thread.is_ok().then_some(queue),
             queued,
         }
     }
 
     /// Adds a frame to the next flush.
-    pub(super) fn push(&mut self, frame: Bytes) {
+    pub(super) fn push(&mut self, cluster: ClusterId, frame: Bytes) {
+        if cluster != self.cluster {
+            self.flush();
+            self.cluster = cluster;
+        }
         let queued = self.queued.load(Ordering::Relaxed);
         // The longest frame must fit into an empty queue.
         if queued == 0 || queued + frame.len() <= QUEUED_MAX {
@@ -106,7 +113,7 @@ impl Outgoing {
         }
         let frames = std::mem::take(&mut self.frames);
         if let Some(queue) = &self.queue {
-            drop(queue.send(frames));
+            drop(queue.send((self.cluster, frames)));
         }
     }
 }
@@ -129,13 +136,13 @@ struct Writer<L: StreamLayer> {
 }
 
 impl<L: StreamLayer> Writer<L> {
-    fn run(mut self, queue: &Receiver<Vec<Bytes>>, queued: &AtomicUsize) {
-        while let Ok(frames) = queue.recv() {
+    fn run(mut self, queue: &Receiver<(ClusterId, Vec<Bytes>)>, queued: &AtomicUsize) {
+        while let Ok((cluster, frames)) = queue.recv() {
             let length: usize = frames.iter().map(Bytes::len).sum();
-            if let Err(error) = self.write(&frames) {
+            if let Err(error) = self.write(cluster, &frames) {
                 self.fail(error);
                 // These messages have become old while the link failed.
-                for frames in queue.try_iter() {
+                for (_, frames) in queue.try_iter() {
                     queued.fetch_sub(frames.iter().map(Bytes::len).sum(), Ordering::Relaxed);
                 }
             }
@@ -145,9 +152,13 @@ impl<L: StreamLayer> Writer<L> {
 
     /// Writes frames, on a new connection if necessary. During the pause after a failure, they are
     /// discarded.
-    fn write(&mut self, frames: &[Bytes]) -> io::Result<()> {
+    fn write(&mut self, cluster: ClusterId, frames: &[Bytes]) -> io::Result<()> {
+        let before = std::mem::replace(&mut self.hello.cluster, cluster);
         if let Some(connection) = &mut self.connection {
             check::<L>(connection.get_mut())?;
+            if cluster != before {
+                connection.write_all(&self.hello.encode())?;
+            }
             if !self.is_settled && self.connected.elapsed() > SETTLED {
                 (self.is_settled, self.failures) = (true, 0);
                 self.own.report_link(self.hello.to, None);

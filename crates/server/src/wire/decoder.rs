@@ -24,6 +24,8 @@ pub struct Decoder {
     own: NodeId,
     versions: Versions,
     limits: Limits,
+    /// True if the caller checks the cluster of each message.
+    follows_cluster: bool,
     link: Link,
     /// Received chunks that are not decoded yet. None is empty.
     chunks: VecDeque<Bytes>,
@@ -52,6 +54,7 @@ impl Decoder {
             own,
             versions: Versions::SUPPORTED,
             limits,
+            follows_cluster: false,
             link: Link::Opening,
             chunks: VecDeque::new(),
             partial: Vec::new(),
@@ -63,6 +66,13 @@ impl Decoder {
     #[must_use]
     pub fn with_versions(mut self, versions: Versions) -> Self {
         self.versions = versions;
+        self
+    }
+
+    /// Also accepts senders that may still have to agree on the number of their cluster. They announce
+    /// each new number with another hello.
+    pub(crate) fn following_cluster(mut self) -> Self {
+        self.follows_cluster = true;
         self
     }
 
@@ -137,17 +147,34 @@ impl Decoder {
                     let Some(frame) = self.next_frame()? else {
                         return Ok(None);
                     };
-                    self.link = Link::Open(Hello::decode(&frame, self.versions, self.cluster, self.own)?);
+                    self.link = Link::Open(self.accept(&frame)?);
                 }
                 Link::Open(hello) => {
-                    let from = hello.from;
+                    let before = *hello;
                     let Some(frame) = self.next_frame()? else {
                         return Ok(None);
                     };
-                    return self.message(from, &frame).map(Some);
+                    if !self.follows_cluster || frame.kind() != HELLO {
+                        return self.message(before.from, &frame).map(Some);
+                    }
+                    let hello = self.accept(&frame)?;
+                    let cluster = hello.cluster;
+                    if hello == before || hello != (Hello { cluster, ..before }) {
+                        return Err(frame.fault(0, Fault::SecondHello));
+                    }
+                    self.link = Link::Open(hello);
                 }
             }
         }
+    }
+
+    fn accept(&self, frame: &Frame) -> Result<Hello, WireError> {
+        let hello = Hello::decode(frame, self.versions)?;
+        let is_open = self.follows_cluster && hello::may_be_one_cluster(hello.cluster, self.cluster);
+        let checked = hello.check(if is_open { hello.cluster } else { self.cluster }, self.own);
+        checked
+            .map(|()| hello)
+            .map_err(|fault| frame.fault(0, fault.into()))
     }
 
     fn message(&self, from: NodeId, frame: &Frame) -> Result<Inbound<Envelope>, WireError> {

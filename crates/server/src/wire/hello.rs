@@ -59,6 +59,16 @@ impl fmt::Display for Versions {
     }
 }
 
+/// The numbers that leaders draw for new clusters. JavaScript reads them exactly.
+pub(crate) const DRAWN_CLUSTERS: std::ops::Range<u64> = 1 << 52..1 << 53;
+
+/// True if servers of one cluster can have both numbers, before they have agreed on one.
+pub(crate) fn may_be_one_cluster(one: ClusterId, other: ClusterId) -> bool {
+    [one.number(), other.number()]
+        .iter()
+        .all(|number| *number == 0 || DRAWN_CLUSTERS.contains(number))
+}
+
 /// First bytes of the body, in every version. The version follows as two little-endian bytes.
 const MAGIC: &[u8; 8] = b"raftplay";
 
@@ -100,14 +110,9 @@ impl Hello {
         frame.expect("a hello is shorter than the limit")
     }
 
-    /// Reads the first frame of a link to the server `own`. The version is checked first, even
+    /// Reads the first frame of a link. The version is checked first, even
     /// before the checksum, because other versions can have another format.
-    pub(super) fn decode(
-        frame: &Frame,
-        versions: Versions,
-        cluster: ClusterId,
-        own: NodeId,
-    ) -> Result<Self, WireError> {
+    pub(super) fn decode(frame: &Frame, versions: Versions) -> Result<Self, WireError> {
         let refuse = |fault: HelloFault| frame.fault(0, fault.into());
         let mut body = frame.body(Limits::default());
         let has_magic = body.bytes(MAGIC.len() as u64)? == MAGIC.as_slice();
@@ -134,11 +139,10 @@ impl Hello {
             to: body.node()?,
         };
         body.finish()?;
-        hello.check(cluster, own).map_err(refuse)?;
         Ok(hello)
     }
 
-    fn check(&self, cluster: ClusterId, own: NodeId) -> Result<(), HelloFault> {
+    pub(super) fn check(&self, cluster: ClusterId, own: NodeId) -> Result<(), HelloFault> {
         if self.cluster != cluster {
             let (found, expected) = (self.cluster, cluster);
             return Err(HelloFault::Cluster { found, expected });

@@ -24,6 +24,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 
 use super::Identity;
+use super::checked_file::CheckedFile;
 use super::error::{OpenError, SnapshotDamage, WalError};
 use super::fixed::{u32_at, u64_at};
 use super::payload::{read_configuration, whole, write_configuration};
@@ -312,7 +313,15 @@ impl<D: Disk> durable::SnapshotWriter for BackgroundWriter<D> {
     fn finish(mut self: Box<Self>) -> io::Result<SnapshotData> {
         let writer = self.writer.take().ok_or(ErrorKind::BrokenPipe)?;
         let (named, range) = writer.finish(&mut self.disk)?;
-        Opened::open(&self.disk, &named.number.file_name())?.into_data(&named, range)
+        let file = named.number.file_name();
+        let (opened, checksum) = Opened::open(&self.disk, &file)?;
+        if checksum != named.checksum {
+            return Err(io::Error::new(
+                ErrorKind::InvalidData,
+                format!("{file}: damaged while it was written; check the disk"),
+            ));
+        }
+        opened.into_data(&named, range)
     }
 }
 
@@ -390,7 +399,7 @@ pub(super) fn read(
             source,
         },
     };
-    let opened = Opened::open(disk, &file).map_err(failed)?;
+    let (opened, checksum) = Opened::open(disk, &file).map_err(failed)?;
     let damaged = |(offset, damage)| OpenError::SnapshotDamaged {
         file: file.clone(),
         offset,
@@ -403,7 +412,6 @@ pub(super) fn read(
         return Err(damaged((found.min(expected), damage)));
     }
     let front = opened.read(0..FRONT_BYTES as u64).map_err(failed)?;
-    let checksum = opened.checksum(found).map_err(failed)?;
     check_whole(&front, checksum, named).map_err(damaged)?;
     let version = u32_at(&front, 8);
     if version != VERSION {
@@ -443,11 +451,25 @@ enum Opened {
 }
 
 impl Opened {
-    fn open(disk: &impl Disk, name: &str) -> io::Result<Self> {
-        Ok(match disk.open(name)? {
-            Some(file) => Self::Parts(file),
-            None => Self::Whole(disk.read(name)?.into()),
-        })
+    /// Also returns the checksum of all bytes except the checksum itself.
+    fn open(disk: &impl Disk, name: &str) -> io::Result<(Self, u32)> {
+        let mut sum = 0;
+        let mut add = |offset, bytes: &[u8]| {
+            let is_front = offset == 0 && bytes.len() >= NUMBERS;
+            sum = if is_front {
+                checksum(bytes)
+            } else {
+                crc32c::crc32c_append(sum, bytes)
+            };
+        };
+        let opened = if let Some(file) = disk.open(name)? {
+            Self::Parts(Arc::new(CheckedFile::new(name, file, add)?))
+        } else {
+            let bytes = disk.read(name)?;
+            add(0, &bytes);
+            Self::Whole(bytes.into())
+        };
+        Ok((opened, sum))
     }
 
     fn len(&self) -> io::Result<u64> {
@@ -467,18 +489,6 @@ impl Opened {
             }
             Self::Whole(bytes) => Ok(bytes.slice(place(range.start)?..place(range.end)?)),
         }
-    }
-
-    /// Returns the checksum of all bytes except the checksum itself.
-    fn checksum(&self, length: u64) -> io::Result<u32> {
-        let mut sum = crc32c::crc32c(&self.read(0..CHECKSUM as u64)?);
-        let mut start = NUMBERS as u64;
-        while start < length {
-            let end = length.min(start + PART_BYTES as u64);
-            sum = crc32c::crc32c_append(sum, &self.read(start..end)?);
-            start = end;
-        }
-        Ok(sum)
     }
 
     /// Returns the data. `range` is its position in the file.

@@ -1,0 +1,227 @@
+//! A cluster whose servers can be stopped, replaced and damaged.
+
+use std::collections::BTreeMap;
+use std::io::{Seek, SeekFrom, Write};
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
+use std::time::{Duration, Instant};
+use std::{fs, thread};
+
+use raft_server::node::Sent;
+use raft_server::types::{Address, ClusterId, Configuration, JoinToken, NodeId};
+use raft_server::{Begin, Server, ServerError, ServerOptions, Status, TcpLinks, TcpTransport, Transport};
+
+use super::machine::{OnDisk, State, Switches};
+
+pub const PATIENCE: Duration = Duration::from_secs(60);
+
+#[track_caller]
+pub fn eventually<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T {
+    let begun = Instant::now();
+    loop {
+        if let Some(seen) = look() {
+            return seen;
+        }
+        assert!(begun.elapsed() < PATIENCE, "still waiting until {what}");
+        thread::sleep(Duration::from_millis(2));
+    }
+}
+
+pub fn founders(count: u64) -> Begin {
+    Begin::Found(Configuration::of_voters((1..=count).map(NodeId::new)))
+}
+
+/// Systems hand out higher ports by themselves, so other tests can't get that of a stopped server.
+pub fn free_address() -> Address {
+    static NEXT: AtomicU64 = AtomicU64::new(0);
+    eventually("a port is free", || {
+        let port = 20_000 + (u64::from(std::process::id()) * 300 + NEXT.fetch_add(1, SeqCst)) % 9_000;
+        let address = format!("127.0.0.1:{port}");
+        std::net::TcpListener::bind(&address)
+            .ok()
+            .and(Address::new(&address))
+    })
+}
+
+struct Pausing(TcpTransport, u64, Arc<Switches>);
+
+impl Transport for Pausing {
+    fn follows_cluster(&self) -> bool {
+        true
+    }
+
+    fn send(&mut self, cluster: ClusterId, sent: Sent) {
+        self.0.send(cluster, sent);
+    }
+
+    fn flush(&mut self) {
+        self.0.flush();
+        eventually("the pause ends", || {
+            (self.2.paused.load(SeqCst) != self.1).then_some(())
+        });
+    }
+}
+
+pub struct Lab {
+    /// The servers that run.
+    pub servers: BTreeMap<u64, Server>,
+    pub options: BTreeMap<u64, ServerOptions>,
+    pub switches: Arc<Switches>,
+    template: ServerOptions,
+    home: tempfile::TempDir,
+}
+
+impl Lab {
+    pub fn with(change: impl FnOnce(&mut ServerOptions)) -> Self {
+        let mut template = ServerOptions::new(NodeId::new(0), free_address());
+        template.election_timeout = Duration::from_millis(300);
+        template.heartbeat_interval = Duration::from_millis(30);
+        template.gossip_interval = Duration::from_millis(20);
+        template.protections.lease = true;
+        change(&mut template);
+        Self {
+            servers: BTreeMap::new(),
+            options: BTreeMap::new(),
+            switches: Arc::default(),
+            template,
+            home: tempfile::tempdir().unwrap(),
+        }
+    }
+
+    pub fn options_of(&mut self, id: u64) -> &mut ServerOptions {
+        self.options.entry(id).or_insert_with(|| {
+            let mut options = self.template.clone();
+            (options.id, options.address) = (NodeId::new(id), free_address());
+            options
+        })
+    }
+
+    pub fn folder(&self, id: u64) -> PathBuf {
+        self.home.path().join(id.to_string())
+    }
+
+    pub fn machine(&self, id: u64) -> OnDisk {
+        OnDisk::open(
+            self.folder(id).with_extension("state"),
+            Arc::clone(&self.switches),
+        )
+    }
+
+    pub fn try_start(&self, id: u64, begin: Begin) -> Result<Server, ServerError> {
+        let options = &self.options[&id];
+        let links = eventually("the port is free", || TcpLinks::bind(options.address.text()).ok());
+        Server::start(options, begin, &self.folder(id), self.machine(id), |mailbox| {
+            Pausing(links.open(mailbox), id, Arc::clone(&self.switches))
+        })
+    }
+
+    pub fn start(&mut self, id: u64, begin: Begin) {
+        self.servers.insert(id, self.try_start(id, begin).unwrap());
+    }
+
+    pub fn stop(&mut self, id: u64) {
+        self.servers.remove(&id).unwrap().shutdown().unwrap();
+    }
+
+    /// Starts some of `count` founders.
+    pub fn found(&mut self, ids: &[u64], count: u64) {
+        for &id in ids {
+            self.options_of(id).peers = (1..=count)
+                .map(|peer| (NodeId::new(peer), self.options_of(peer).address.clone()))
+                .collect();
+            self.start(id, founders(count));
+        }
+        self.leader();
+    }
+
+    /// Adds a voter that knows only the oldest server.
+    pub fn join(&mut self) -> u64 {
+        let (contact, token) = (self.ids()[0], JoinToken::new(self.options.len() as u64));
+        let id = eventually("it is added", || self.servers[&contact].add_server(token).ok());
+        self.options_of(id.number()).peers =
+            vec![(NodeId::new(contact), self.options[&contact].address.clone())];
+        self.start(id.number(), Begin::Join);
+        eventually("it is a voter", || self.servers[&contact].promote(id).wait().ok());
+        self.common_state();
+        id.number()
+    }
+
+    pub fn ids(&self) -> Vec<u64> {
+        self.servers.keys().copied().collect()
+    }
+
+    pub fn status(&self, id: u64) -> Status {
+        self.servers[&id]
+            .status()
+            .unwrap_or_else(|_| panic!("S{id}: {:?}", self.servers[&id].ended()))
+    }
+
+    pub fn leader(&self) -> u64 {
+        eventually("there is a leader", || {
+            self.ids()
+                .into_iter()
+                .find(|&id| self.status(id).leader == Some(NodeId::new(id)))
+        })
+    }
+
+    /// Commits commands that keep the value.
+    pub fn write(&self, count: u64) {
+        for _ in 0..count {
+            eventually("it is committed", || {
+                self.servers[&self.leader()].propose_command("count").wait().ok()
+            });
+        }
+    }
+
+    /// Makes all servers replace their snapshots.
+    pub fn compact(&self) {
+        self.common_state();
+        self.write(3);
+        let last = self.status(self.leader()).commit;
+        for (&id, server) in &self.servers {
+            eventually("the snapshot is written", || {
+                server.take_snapshot();
+                (self.status(id).snapshot >= last).then_some(())
+            });
+        }
+    }
+
+    /// Flips a bit of the number of commands in the snapshots of all running servers.
+    pub fn damage_snapshots(&self) {
+        for entry in self
+            .ids()
+            .into_iter()
+            .flat_map(|id| fs::read_dir(self.folder(id)).unwrap())
+        {
+            let path = entry.unwrap().path();
+            // The server can delete an old snapshot at any moment.
+            if path.extension().is_some_and(|ending| ending == "snap")
+                && let Ok(mut file) = fs::File::options().write(true).open(path)
+            {
+                file.seek(SeekFrom::End(-5)).unwrap();
+                file.write_all(&[1]).unwrap();
+            }
+        }
+    }
+
+    /// Waits until all servers have applied the same entries, and demands equal states.
+    pub fn common_state(&self) -> State {
+        eventually("all have applied the same", || {
+            self.servers[&self.leader()].read("").wait().ok()?;
+            let reads: Vec<_> = self
+                .servers
+                .values()
+                .map(|server| server.read_local("").wait().unwrap())
+                .collect();
+            reads
+                .iter()
+                .all(|read| read.applied == reads[0].applied)
+                .then(|| {
+                    let states: Vec<_> = reads.iter().map(|read| State::decode(&read.answer)).collect();
+                    assert!(states.iter().all(|state| *state == states[0]), "{states:?}");
+                    states[0]
+                })
+        })
+    }
+}

@@ -1,0 +1,136 @@
+//! A state machine with its state in a file, and with faults on demand.
+
+use std::io::{self, Read};
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::SeqCst};
+use std::time::Duration;
+
+use bytes::{Buf, Bytes};
+use raft_server::machine::{MachineSnapshot, RestoreError, SnapshotTask, StateMachine};
+use raft_server::types::LogIndex;
+
+/// Shared by all servers of a test.
+#[derive(Default)]
+pub struct Switches {
+    pub apply_ms: AtomicU64,
+    pub apply_fails: AtomicBool,
+    pub reader_panics: AtomicBool,
+    /// The server whose main thread stands still.
+    pub paused: AtomicU64,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct State {
+    /// The last command that was a number.
+    pub value: u64,
+    pub commands: u64,
+}
+
+impl State {
+    pub fn decode(mut bytes: &[u8]) -> Self {
+        let _applied = bytes.get_u64();
+        Self {
+            value: bytes.get_u64(),
+            commands: bytes.get_u64(),
+        }
+    }
+
+    fn encode(self, applied: LogIndex) -> Bytes {
+        [applied.number(), self.value, self.commands]
+            .map(u64::to_be_bytes)
+            .concat()
+            .into()
+    }
+}
+
+pub struct OnDisk {
+    path: PathBuf,
+    switches: Arc<Switches>,
+    /// The content of the file.
+    bytes: Bytes,
+    snapshot: Option<(LogIndex, Bytes)>,
+}
+
+impl OnDisk {
+    pub fn open(path: PathBuf, switches: Arc<Switches>) -> Self {
+        let bytes = std::fs::read(&path).map_or(State::default().encode(LogIndex::GENESIS), Bytes::from);
+        Self {
+            path,
+            switches,
+            bytes,
+            snapshot: None,
+        }
+    }
+
+    fn store(&mut self, bytes: Bytes) -> io::Result<()> {
+        self.bytes = bytes;
+        std::fs::write(&self.path, &self.bytes)
+    }
+}
+
+impl StateMachine for OnDisk {
+    fn apply(&mut self, _: &[u8]) -> Bytes {
+        unreachable!("servers call `try_apply`")
+    }
+
+    fn try_apply(&mut self, index: LogIndex, command: &[u8]) -> io::Result<Bytes> {
+        std::thread::sleep(Duration::from_millis(self.switches.apply_ms.load(SeqCst)));
+        if self.switches.apply_fails.load(SeqCst) {
+            return Err(io::Error::other("no room"));
+        }
+        if index > self.applied() {
+            let before = State::decode(&self.bytes);
+            let value = String::from_utf8_lossy(command).parse().unwrap_or(before.value);
+            self.store(
+                State {
+                    value,
+                    commands: before.commands + 1,
+                }
+                .encode(index),
+            )?;
+        }
+        Ok(Bytes::new())
+    }
+
+    fn applied(&self) -> LogIndex {
+        LogIndex::new(self.bytes.clone().get_u64())
+    }
+
+    fn query(&self, _: &[u8]) -> Bytes {
+        self.bytes.clone()
+    }
+
+    fn perform_snapshot(&mut self, index: LogIndex) -> SnapshotTask {
+        assert!(
+            index >= self.applied(),
+            "the receiver of this snapshot would apply commands twice"
+        );
+        self.snapshot = Some((index, State::decode(&self.bytes).encode(index)));
+        SnapshotTask::ready(Ok(()))
+    }
+
+    fn snapshot(&self) -> Option<MachineSnapshot> {
+        let (last_applied, bytes) = self.snapshot.clone()?;
+        Some(MachineSnapshot {
+            last_applied,
+            reader: Box::new(bytes.reader().chain(End(Arc::clone(&self.switches)))),
+        })
+    }
+
+    fn restore(&mut self, reader: &mut dyn Read) -> Result<(), RestoreError> {
+        let mut bytes = Vec::new();
+        reader.read_to_end(&mut bytes)?;
+        Ok(self.store(bytes.into())?)
+    }
+}
+
+/// The end of a snapshot.
+struct End(Arc<Switches>);
+
+impl Read for End {
+    fn read(&mut self, _: &mut [u8]) -> io::Result<usize> {
+        assert!(!self.0.reader_panics.load(SeqCst), "simulated fault");
+        Ok(0)
+    }
+}
