@@ -11,6 +11,8 @@ mod digest;
 #[cfg(feature = "cli")]
 pub mod experiment;
 pub mod homework;
+#[cfg(any(feature = "serve", feature = "web"))]
+mod http_server;
 #[cfg(feature = "screen")]
 pub mod lecture;
 pub mod lesson;

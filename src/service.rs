@@ -4,15 +4,21 @@
 //! others by [`TcpLinks`](crate::server::TcpLinks). Every process accepts every request, and
 //! forwards it to the leader if necessary.
 
+mod access;
+mod backup;
 mod calls;
-mod connections;
+mod conditions;
 mod failure;
 mod http;
 mod journal;
+mod keys;
+mod members;
 mod metrics;
-mod plain;
 mod store;
+mod waiters;
 
+pub(crate) use backup::read_backup;
+pub(crate) use http::Policy;
 pub use http::{Service, ServiceOptions};
 pub use metrics::Metrics;
 pub use store::{Change, Condition, Outcome, Store, Value};

@@ -195,8 +195,20 @@ const CRATES: &[Crate] = &[
                 never: SCREENS,
             },
             Layer {
+                module: "http_server",
+                may_use: &["system"],
+                never: SCREENS,
+            },
+            Layer {
                 module: "service",
-                may_use: &["types", "consensus", "machine", "server", "recording"],
+                may_use: &[
+                    "http_server",
+                    "types",
+                    "consensus",
+                    "machine",
+                    "server",
+                    "recording",
+                ],
                 never: SCREENS,
             },
             Layer {

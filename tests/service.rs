@@ -2,6 +2,9 @@
 
 mod cluster;
 mod crashes;
+mod limits;
+mod protocol;
+mod recipes;
 mod released;
 #[cfg(feature = "tui")]
 mod watch;
@@ -205,10 +208,8 @@ fn exchange(host: &str, head: &str, body: &str) -> Vec<String> {
     lines.collect()
 }
 
-/// Plain requests take a short way through the server. With an unknown header they take the usual
-/// way.
 #[test]
-fn plain_requests_get_the_same_answers_as_all_others() {
+fn requests_may_arrive_in_parts_and_with_unknown_headers() {
     let mut program = Program::start(&["serve", "--demo", "1"]);
     let (address, _) = demo(&mut program, 1).remove(0);
     assert_eq!(patiently("GET", &format!("{address}/kv/x"), &[], "").0, 404);
@@ -445,6 +446,53 @@ fn found(directory: &str, options: &[&str]) -> Program {
     let found = ["serve", "--found", "--id", "1", "--data-dir", directory];
     let free = ["--listen", "127.0.0.1:0", "--http", "127.0.0.1:0"];
     Program::start(&[&found[..], &free, options].concat())
+}
+
+/// A cluster of one server that is ready.
+struct Single {
+    url: String,
+    server: Program,
+    folder: tempfile::TempDir,
+}
+
+impl Single {
+    fn with(options: &[&str]) -> Self {
+        let folder = tempfile::tempdir().unwrap();
+        let mut server = found(folder.path().to_str().unwrap(), options);
+        let url = url_of(&mut server);
+        patiently("GET", &format!("{url}/ready"), &[], "");
+        Self { url, server, folder }
+    }
+
+    fn host(&self) -> &str {
+        self.url.trim_start_matches("http://")
+    }
+
+    fn ask(&self, request: &str, headers: &[(&str, &str)], body: &str) -> Answer {
+        let (method, path) = request.split_once(' ').unwrap();
+        ask(method, &format!("{}{path}", self.url), headers, body).unwrap()
+    }
+
+    fn json(&self, request: &str) -> Value {
+        serde_json::from_str(&self.ask(request, &[], "").2).unwrap()
+    }
+
+    fn restart(self) -> Self {
+        drop(self.server);
+        let mut server = Program::start(&["serve", "--data-dir", self.folder.path().to_str().unwrap()]);
+        let url = url_of(&mut server);
+        patiently("GET", &format!("{url}/ready"), &[], "");
+        Self { url, server, ..self }
+    }
+}
+
+#[track_caller]
+fn eventually(mut is_true: impl FnMut() -> bool) {
+    let begun = Instant::now();
+    while !is_true() {
+        assert!(begun.elapsed() < PATIENCE);
+        std::thread::sleep(Duration::from_millis(20));
+    }
 }
 
 /// Returns the HTTP address that a new server prints.

@@ -220,11 +220,11 @@ fn each_mistake_has_its_own_sentence() {
 /// Correct programs use the freedoms of the paper in different ways. None of them is ever wrong.
 #[test]
 fn freedom_is_never_called_wrong() {
+    // `raft-play fuzz --program` runs more seeds.
+    const SEEDS: u64 = 12;
     if lacks_python() {
         return;
     }
-    // `raft-play fuzz --program` runs more seeds.
-    const SEEDS: u64 = 12;
     for program in ["raft.py", "styles/plain.py", "styles/eager.py"] {
         let path = format!("{}/tests/lab/{program}", env!("CARGO_MANIFEST_DIR"));
         for seed in 1..=SEEDS {

@@ -3,14 +3,32 @@
 use std::io::ErrorKind;
 use std::time::Duration;
 
+use ureq::http::Request;
+use ureq::http::header::AUTHORIZATION;
+
 use crate::recording::CONNECTION_REFUSED;
 
 /// Returns a client whose requests take at most this long. A response with an error status is no
 /// error of the request, because its body says what is wrong.
 pub(super) fn agent(patience: Duration) -> ureq::Agent {
+    agent_with(patience, None)
+}
+
+/// The same client, which sends the secret of the cluster with each request.
+pub(super) fn agent_with(patience: Duration, secret: Option<&str>) -> ureq::Agent {
+    let header = secret.map(|secret| format!("Bearer {secret}"));
+    let authorize = move |mut request: Request<ureq::SendBody>, next: ureq::middleware::MiddlewareNext| {
+        if let Some(header) = &header {
+            request
+                .headers_mut()
+                .insert(AUTHORIZATION, header.parse().map_err(ureq::http::Error::from)?);
+        }
+        next.handle(request)
+    };
     ureq::Agent::config_builder()
         // Servers reach each other directly. A proxy from the environment is for the internet.
         .proxy(None)
+        .middleware(authorize)
         .timeout_global(Some(patience))
         .http_status_as_error(false)
         .build()

@@ -2,12 +2,14 @@
 //! demonstration.
 
 mod demo;
+mod folder;
 mod join;
 mod recovery;
+mod running;
 mod stored;
 
 use std::io::{self, Read as _, Write};
-use std::net::{SocketAddr, TcpListener, TcpStream, ToSocketAddrs};
+use std::net::{SocketAddr, TcpListener, ToSocketAddrs};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -16,18 +18,14 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use tokio::sync::{mpsc, watch};
 
 use self::join::Cluster;
-use self::stored::{Origin, Stored};
+use self::stored::Stored;
 use super::error::CliError;
 use super::http::server_address;
-use crate::server::{
-    AskError, Begin, BeginError, MutualTls, Server, ServerError, ServerOptions, StreamLayer, TcpLinks,
-};
-use crate::service::{Metrics, Service, ServiceOptions, Store};
+use crate::server::MutualTls;
 use crate::system::signals::{self, Signal};
-use crate::types::{Address, ClusterId, Configuration, LogIndex, NodeId};
+use crate::types::{Address, NodeId};
 
 pub(super) const EXAMPLES: &str = "\
 Examples:
@@ -40,7 +38,7 @@ One of three servers, on three computers:
 
 A class: the first computer starts the cluster, and the others join it.
   raft-play serve --found --id 1 --data-dir class --trust-network
-  raft-play serve --join 192.168.1.5:7101     with the address that the first computer prints
+  raft-play serve --join 192.168.1.5:7101 --temporary    with the address that the first one prints
 
 `curl http://127.0.0.1:8101/` lists all requests.";
 
@@ -51,12 +49,6 @@ const HTTP_PORT: u16 = 8100;
 
 /// Folder with the log, in the folder of the service.
 const DATA: &str = "raft";
-
-/// Time without a leader after which the user gets advice.
-const SILENCE: Duration = Duration::from_secs(15);
-
-/// Maximum time for open requests after the server was asked to stop.
-const PATIENCE: Duration = Duration::from_secs(2);
 
 /// Maximum time to leave the cluster.
 pub(super) const LEAVE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -89,7 +81,7 @@ pub struct ServeArgs {
     #[arg(long = "peer", value_name = "ID=HOST:PORT", value_parser = peer)]
     peers: Vec<(u64, String)>,
     /// Number of the new cluster. All founders need the same one, and refuse links from other
-    /// clusters [default: random if there is only one founder, or else 0]
+    /// clusters [default: random]
     #[arg(long, value_name = "NUMBER", requires = "found")]
     cluster: Option<u64>,
     /// Folder for the server's files. Without --found and --join, the server continues from them
@@ -109,6 +101,15 @@ pub struct ServeArgs {
     /// File with a secret. Requests that change something must contain it
     #[arg(long, value_name = "FILE")]
     token_file: Option<PathBuf>,
+    /// Demand the secret for reads, too. Only /health and /ready stay open
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true", conflicts_with = "demo")]
+    private_reads: Option<bool>,
+    /// Refuse writes that make the store larger than this [default: 2048]
+    #[arg(long, value_name = "MIB", conflicts_with = "demo")]
+    store_limit: Option<u64>,
+    /// Found the cluster with the keys of a file from GET /backup. Other servers then join it
+    #[arg(long, value_name = "FILE", requires = "found", conflicts_with_all = ["peers", "cluster"])]
+    restore: Option<PathBuf>,
     /// Folder with authority.pem, server.pem and server.key. Links are then encrypted, and only
     /// servers with a certificate of this authority are accepted
     #[arg(long, value_name = "DIR")]
@@ -130,8 +131,8 @@ pub struct ServeArgs {
     /// Stop when standard input ends
     #[arg(long, hide = true)]
     supervised: bool,
-    /// Before the server stops, remove it from the cluster. Then delete its folder
-    #[arg(long, hide = true, requires = "join")]
+    /// On Ctrl-C, leave the cluster and delete the files of this server
+    #[arg(long, requires = "join")]
     temporary: bool,
 }
 
@@ -184,7 +185,11 @@ pub(super) fn serve(args: &ServeArgs, out: &mut impl Write) -> Result<ExitCode, 
             .name("supervisor".to_owned())
             .spawn(watch)?;
     }
-    let cluster = args.join.as_deref().map(|member| Cluster::of(member, &is_over));
+    let secret = args.token_file.as_deref().map(read_token).transpose()?;
+    let cluster = args
+        .join
+        .as_deref()
+        .map(|member| Cluster::of(member, secret.as_deref(), &is_over));
     let cluster = cluster.transpose();
     let folder = match (&args.data_dir, &args.join, &cluster) {
         (Some(directory), ..) => Some(directory.clone()),
@@ -214,7 +219,7 @@ pub(super) fn serve(args: &ServeArgs, out: &mut impl Write) -> Result<ExitCode, 
             stored.id
         )?;
     }
-    run(&stored, args.temporary, directory, &is_over, out)
+    running::run(&stored, args, directory, &is_over, out)
 }
 
 /// Returns the stored options of the server, updated with those of the command line. `cluster` is the one
@@ -226,6 +231,9 @@ fn options(
     is_over: &AtomicBool,
 ) -> Result<Stored, CliError> {
     let before = Stored::read(directory)?;
+    if let (Some(before), Ok(Some(cluster))) = (&before, &cluster) {
+        cluster.check_folder(before, directory)?;
+    }
     let stored = match (before, args.id) {
         // A server that has joined can use the same command again.
         (Some(before), _)
@@ -252,10 +260,11 @@ fn options(
             }
             before
         }
-        (_, Some(id)) if args.found => {
-            // Founders that start separately must have the same number.
+        (before, Some(id)) if args.found => {
+            // With 0, founders that start separately agree on a random number.
             let random = if args.peers.is_empty() {
-                fastrand::u64(1..)
+                // After a crash in the first start, the log can already have a number.
+                before.map_or_else(|| fastrand::u64(1..), |before| before.cluster)
             } else {
                 0
             };
@@ -274,7 +283,10 @@ fn options(
             let draft = with_options(args, cluster.draft())?;
             let checked = check(&draft)?;
             cluster.check(&draft, &checked)?;
-            join::join(member, checked.token.as_deref(), directory, is_over)?
+            Stored {
+                trust_network: draft.trust_network,
+                ..join::join(member, checked.token.as_deref(), directory, is_over)?
+            }
         }
     };
     with_options(args, stored)
@@ -287,6 +299,8 @@ fn with_options(args: &ServeArgs, mut stored: Stored) -> Result<Stored, CliError
     let (listen, http) = (own(LISTEN_PORT), own(HTTP_PORT));
     let chosen = |given: &Option<String>, before: Option<String>| given.clone().or(before);
     stored.trust_network |= args.trust_network;
+    stored.private_reads = args.private_reads.unwrap_or(stored.private_reads);
+    stored.store_limit = args.store_limit.or(stored.store_limit);
     stored.follows_network &= args.listen.is_none();
     let is_first = args.listen.is_none() && stored.listen.is_none();
     stored.listen = Some(chosen(&args.listen, stored.listen).unwrap_or(listen));
@@ -341,10 +355,22 @@ fn check(stored: &Stored) -> Result<Checked, CliError> {
         stored.http.as_deref().unwrap_or_default(),
     );
     let token = stored.token_file.as_deref().map(read_token).transpose()?;
+    if stored.private_reads && token.is_none() {
+        return Err(CliError::Usage("--private-reads needs --token-file".to_owned()));
+    }
+    let everywhere = listen
+        .parse::<SocketAddr>()
+        .is_ok_and(|listen| listen.ip().is_unspecified());
     if !is_loopback(listen)? && !stored.trust_network && stored.tls.is_none() {
         return Err(CliError::Usage(format!(
             "--listen {listen} accepts links from other computers; add --tls to encrypt them, \
              or --trust-network if you trust everybody in this network"
+        )));
+    }
+    if everywhere && stored.address.is_none() {
+        return Err(CliError::Usage(format!(
+            "--listen {listen} means every address of this computer; add --address with the one that \
+             other servers can reach"
         )));
     }
     if !is_loopback(http)? && token.is_none() {
@@ -365,37 +391,6 @@ fn check(stored: &Stored) -> Result<Checked, CliError> {
     Ok(Checked { token, tls })
 }
 
-fn run(
-    stored: &Stored,
-    is_temporary: bool,
-    directory: &Path,
-    is_over: &AtomicBool,
-    out: &mut impl Write,
-) -> Result<ExitCode, CliError> {
-    let Checked { token, tls } = check(stored)?;
-    let listen = stored.listen.clone().unwrap_or_default();
-    let cannot_listen = |error| unusable("--listen", &listen, &error);
-    let (http_requests, passed_on) = mpsc::unbounded_channel();
-    let start = Start {
-        stored: stored.clone(),
-        token,
-        passed_on,
-        is_temporary,
-    };
-    match tls {
-        None => {
-            let mut links = TcpLinks::bind(&listen).map_err(cannot_listen)?;
-            // Observers and new servers know only this port.
-            links.pass_on_http(move |connection| drop(http_requests.send(connection)));
-            run_with(links, start, directory, is_over, out)
-        }
-        Some(tls) => {
-            let links = TcpLinks::with_layer(&listen, tls).map_err(cannot_listen)?;
-            run_with(links, start, directory, is_over, out)
-        }
-    }
-}
-
 /// The error about an address on which the server can't listen.
 fn unusable(option: &str, address: &str, error: &io::Error) -> CliError {
     let advice = if error.kind() == io::ErrorKind::AddrInUse {
@@ -404,187 +399,6 @@ fn unusable(option: &str, address: &str, error: &io::Error) -> CliError {
         String::new()
     };
     CliError::Serve(format!("can't listen on {address}: {error}{advice}"))
-}
-
-/// Start options of a server.
-struct Start {
-    stored: Stored,
-    token: Option<String>,
-    /// HTTP connections that arrive on the port for links.
-    passed_on: mpsc::UnboundedReceiver<TcpStream>,
-    /// True if the server leaves the cluster before it stops.
-    is_temporary: bool,
-}
-
-/// Runs a server whose options were checked.
-fn run_with<L: StreamLayer>(
-    links: TcpLinks<L>,
-    Start {
-        mut stored,
-        token,
-        passed_on,
-        is_temporary,
-    }: Start,
-    directory: &Path,
-    is_over: &AtomicBool,
-    out: &mut impl Write,
-) -> Result<ExitCode, CliError> {
-    // Store the actual port, so that the server uses it again after a restart.
-    let bound = links.local_address();
-    if bound.ip().is_unspecified() && stored.address.is_none() {
-        return Err(CliError::Usage(format!(
-            "--listen {bound} means every address of this computer; add --address with the one that \
-             other servers can reach"
-        )));
-    }
-    let listen = bound.to_string();
-    let own = checked_address(stored.address.as_ref().unwrap_or(&listen)).map_err(CliError::Usage)?;
-    stored.listen = Some(listen);
-    let mut options = ServerOptions::new(stored.id, own.clone());
-    options.cluster = ClusterId::new(stored.cluster);
-    options.auto_promote = true;
-    options.protections.lease = true;
-    for (id, address) in &stored.peers {
-        let address = checked_address(address).map_err(CliError::Usage)?;
-        options.peers.push((*id, address));
-    }
-    stored.write(directory)?;
-    let (applied, news) = watch::channel(LogIndex::default());
-    let metrics = Metrics::install().map_err(|error| CliError::Serve(error.to_string()))?;
-    let server = start(&stored, &options, directory, links, applied)?;
-    stored.has_run = true;
-    stored.write(directory)?;
-    let id = server.id();
-    let http = stored.http.clone().unwrap_or_default();
-    let service_options = ServiceOptions {
-        address: http.clone(),
-        is_open_to_join: stored.trust_network && token.is_none(),
-        token,
-        server_address: own.clone(),
-        cluster: options.cluster,
-        is_encrypted: stored.tls.is_some(),
-        metrics: Some(metrics),
-    };
-    let service = Service::start(server.client(), news, passed_on, service_options)
-        .map_err(|error| unusable("--http", &http, &error))?;
-    writeln!(out, "{id} is running: http://{}", service.address())?;
-    write!(out, "{}", advice(&stored, &own, service.address(), directory))?;
-    out.flush()?;
-    // Without its files, the server can't know what it has acknowledged.
-    let data = directory.join(DATA);
-    let has_files = || !matches!(data.try_exists(), Ok(false));
-    let begun = Instant::now();
-    let mut has_looked = false;
-    while !is_over.load(Ordering::Acquire) && server.is_running() && has_files() {
-        thread::sleep(Duration::from_millis(50));
-        if begun.elapsed() < SILENCE || std::mem::replace(&mut has_looked, true) {
-            continue;
-        }
-        if server.status().is_ok_and(|status| status.leader.is_none()) {
-            writeln!(
-                out,
-                "{id} hears from no leader. The other servers must reach this computer at {own}. Its \
-                 firewall must allow connections to this port"
-            )?;
-            out.flush()?;
-        }
-    }
-    let left = (is_temporary && server.is_running() && has_files()).then(|| leave(&server));
-    service.stop(PATIENCE);
-    // A leader transfers its leadership before it stops.
-    let ended = server.shutdown();
-    if !has_files() {
-        return Err(CliError::Serve(format!(
-            "{id} has stopped, because its files in {} were deleted. It has lost what it acknowledged, so \
-             remove it from the cluster, and --join a new server",
-            directory.display()
-        )));
-    }
-    ended.map_err(|error| CliError::Serve(format!("{id} has failed: {error}")))?;
-    match left {
-        Some(Ok(())) => std::fs::remove_dir_all(directory)?,
-        Some(Err(reason)) => {
-            return Err(CliError::Serve(format!("{id} can't leave the cluster: {reason}")));
-        }
-        None => {}
-    }
-    writeln!(out, "{id} has stopped")?;
-    Ok(ExitCode::SUCCESS)
-}
-
-/// Removes a running server from its cluster, so that the others do not need it any more.
-fn leave(server: &Server) -> Result<(), String> {
-    let mut remove = || match server.remove(server.id()).wait() {
-        // An earlier attempt can have succeeded without an answer.
-        Ok(_) | Err(AskError::NotAMember) => Ok(()),
-        Err(error) => Err(error.to_string()),
-    };
-    retry(LEAVE_TIMEOUT, &AtomicBool::new(false), &mut remove)
-}
-
-/// Says what the user can do next.
-fn advice(stored: &Stored, own: &Address, http: SocketAddr, directory: &Path) -> String {
-    let mut text = format!(
-        "Ctrl-C stops it. To start it again:\n  raft-play serve --data-dir {}\n",
-        directory.display()
-    );
-    let is_local = is_loopback(own.text()).unwrap_or(false);
-    if stored.tls.is_none() && stored.token_file.is_none() {
-        let who = match (stored.trust_network, is_local) {
-            (true, false) => "Everybody in this network can join the cluster",
-            (true, true) => "This computer is in no network. Another server on it joins",
-            (false, _) => "Another server on this computer joins",
-        };
-        text = format!("{text}{who} with:\n  raft-play serve --join {own}\n");
-    }
-    if stored.tls.is_none() {
-        let place = if is_local {
-            ""
-        } else {
-            ", also from other computers"
-        };
-        return text + &format!("To see the cluster{place}:\n  raft-play watch {own}\n");
-    }
-    // The screen can't find the others through encrypted links. These are their usual addresses.
-    let others = stored.peers.iter().filter_map(|(id, address)| {
-        let (host, _) = address.rsplit_once(':')?;
-        Some(format!(" http://{host}:{}", u64::from(HTTP_PORT) + id.number()))
-    });
-    let others: String = others.collect();
-    text + &format!(
-        "To see the cluster, name the HTTP address of each server. With the usual ports:\n  raft-play watch http://{http}{others}\n"
-    )
-}
-
-fn start<L: StreamLayer>(
-    stored: &Stored,
-    options: &ServerOptions,
-    directory: &Path,
-    links: TcpLinks<L>,
-    applied: watch::Sender<LogIndex>,
-) -> Result<Server, CliError> {
-    let begin = match &stored.origin {
-        _ if stored.has_run => Begin::Continue,
-        Origin::Founded(founders) => Begin::Found(Configuration::of_voters(founders.iter().copied())),
-        Origin::Joined => Begin::Join,
-    };
-    let directory = directory.join(DATA);
-    let store = Store::new(applied.clone());
-    let mut links = Some(links);
-    let mut connect = |mailbox| links.take().expect("a server connects once").open(mailbox);
-    let started = Server::start(options, begin, &directory, store, &mut connect);
-    let started = match started {
-        // The server had started before, but the process ended before this was recorded.
-        Err(ServerError::Begin {
-            source: BeginError::Exists(_),
-            ..
-        }) => {
-            let store = Store::new(applied);
-            Server::start(options, Begin::Continue, &directory, store, &mut connect)
-        }
-        started => started,
-    };
-    started.map_err(|error| CliError::Serve(error.to_string()))
 }
 
 /// Returns true if only programs on this computer can reach the address.
@@ -607,7 +421,7 @@ fn read_tls(folder: &Path) -> Result<MutualTls, CliError> {
 pub(super) fn read_token(path: &Path) -> Result<String, CliError> {
     let text = std::fs::read_to_string(path)
         .map_err(|error| CliError::Usage(format!("{}: {error}", path.display())))?;
-    let token = text.trim();
+    let token = text.trim_start_matches('\u{feff}').trim();
     if token.len() < 16 {
         return Err(CliError::Usage(format!(
             "{}: the secret must have at least 16 characters",

@@ -16,7 +16,7 @@ use clap::Args;
 
 use self::collector::Collector;
 use super::error::CliError;
-use super::http::{agent, server_address, url_of};
+use super::http::{agent_with, server_address, url_of};
 use super::screen::{Look, show_observed};
 use crate::recording::{Observation, Observed, Recorder};
 use crate::types::{NodeId, Payload};
@@ -60,7 +60,12 @@ pub(super) fn watch(args: &WatchArgs) -> Result<ExitCode, CliError> {
         let headless = format!("curl {}/status", url_of(&args.servers[0]));
         return Err(ScreenError::NoTerminal { missing, headless }.into());
     }
-    let agent = agent(PATIENCE);
+    let secret = args
+        .token_file
+        .as_deref()
+        .map(super::serve::read_token)
+        .transpose()?;
+    let agent = agent_with(PATIENCE, secret.as_deref());
     let (mut first, mut silent, mut failure) = (Vec::new(), Vec::new(), None);
     for server in &args.servers {
         let url = url_of(server);

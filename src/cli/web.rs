@@ -3,21 +3,24 @@
 use std::io::{self, Write};
 use std::net::SocketAddr;
 use std::process::ExitCode;
-use std::thread;
 
+use bytes::Bytes;
 use clap::Args;
+use flate2::{Compression, write::GzEncoder};
+use headers::{ETag, HeaderMapExt, IfNoneMatch};
+use http_body_util::Full;
+use hyper::header::{ACCEPT_ENCODING, ALLOW, CACHE_CONTROL, CONTENT_ENCODING, CONTENT_TYPE, VARY};
+use hyper::{HeaderMap, Method, Request, Response, StatusCode};
 use qrcode::QrCode;
 use qrcode::render::unicode::Dense1x2;
-use tiny_http::{Header, Request, Response, Server};
+use tokio::sync::{mpsc, watch};
 
 use super::error::CliError;
 use super::network::own_address;
+use crate::http_server;
 
 /// `web/build` creates this file.
 const PAGE: &[u8] = include_bytes!("../../web/dist/raft-play.html");
-/// Number of threads. A phone with a bad connection occupies one of them, so a lecture hall needs
-/// several.
-const THREADS: usize = 32;
 
 pub(super) const EXAMPLES: &str = "\
 Examples:
@@ -42,26 +45,25 @@ pub struct WebArgs {
 /// Serves the page until the program is stopped.
 pub(super) fn serve(args: &WebArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
     let listen = args.listen;
-    let server = Server::http(listen).map_err(|error| {
+    let listener = http_server::bind(listen).map_err(|error| {
         CliError::Usage(format!(
             "{listen} can't be used: {error}. Choose another port, for example --listen {}",
             SocketAddr::new(listen.ip(), listen.port().saturating_add(1))
         ))
     })?;
-    let address = server.server_addr().to_ip().unwrap_or(listen);
-    write!(out, "{}", invitation(address))?;
+    let page = Page::new()?;
+    write!(out, "{}", invitation(listener.local_addr()?))?;
     out.flush()?;
-    thread::scope(|scope| {
-        for _ in 0..THREADS {
-            scope.spawn(|| {
-                for request in server.incoming_requests() {
-                    // Ignore the error: the browser has closed the connection.
-                    let _ = answer(request);
-                }
-            });
-        }
-    });
-    Ok(ExitCode::SUCCESS)
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()?;
+    runtime.block_on(async {
+        let listener = tokio::net::TcpListener::from_std(listener)?;
+        let (_running, stop) = watch::channel(false);
+        let answer = move |request, _| std::future::ready(Ok(page.answer(&request)));
+        http_server::serve(listener, mpsc::unbounded_channel().1, stop, answer).await;
+        Ok(ExitCode::SUCCESS)
+    })
 }
 
 /// Returns the text that shows where the page is. It contains a QR code for phones.
@@ -91,19 +93,75 @@ fn invitation(address: SocketAddr) -> String {
     )
 }
 
-fn answer(request: Request) -> io::Result<()> {
-    let path = request.url().split(['?', '#']).next().unwrap_or_default();
-    if !matches!(path, "/" | "/index.html" | "/raft-play.html") {
-        return request.respond(Response::from_string("There is only one page: /\n").with_status_code(404));
+/// Both forms of the page. All visitors share their bytes.
+#[derive(Clone)]
+struct Page {
+    plain: (ETag, Bytes),
+    compressed: (ETag, Bytes),
+}
+
+impl Page {
+    fn new() -> io::Result<Self> {
+        let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
+        encoder.write_all(PAGE)?;
+        let tagged = |bytes: Bytes| {
+            let tag = format!("\"{:x}-{:x}\"", bytes.len(), crc32c::crc32c(&bytes));
+            (tag.parse().expect("digits in quotes are a tag"), bytes)
+        };
+        Ok(Self {
+            plain: tagged(PAGE.into()),
+            compressed: tagged(encoder.finish()?.into()),
+        })
     }
-    let kind = Header::from_bytes("Content-Type", "text/html; charset=utf-8").expect("a valid header");
-    request.respond(Response::new(
-        200.into(),
-        vec![kind],
-        PAGE,
-        Some(PAGE.len()),
-        None,
-    ))
+
+    fn answer<B>(&self, request: &Request<B>) -> Response<Full<Bytes>> {
+        let response = Response::builder();
+        let response = if !matches!(request.uri().path(), "/" | "/index.html" | "/raft-play.html") {
+            response
+                .status(StatusCode::NOT_FOUND)
+                .body("There is only one page: /\n".into())
+        } else if matches!(*request.method(), Method::GET | Method::HEAD) {
+            self.get(request.headers())
+        } else {
+            response
+                .status(StatusCode::METHOD_NOT_ALLOWED)
+                .header(ALLOW, "GET, HEAD")
+                .body(Full::default())
+        };
+        response.expect("the headers are constants")
+    }
+
+    fn get(&self, headers: &HeaderMap) -> hyper::http::Result<Response<Full<Bytes>>> {
+        let mut response = Response::builder()
+            .header(CONTENT_TYPE, "text/html; charset=utf-8")
+            .header(VARY, "Accept-Encoding")
+            .header(CACHE_CONTROL, "no-cache");
+        let (tag, bytes) = if accepts_gzip(headers) {
+            response = response.header(CONTENT_ENCODING, "gzip");
+            &self.compressed
+        } else {
+            &self.plain
+        };
+        let mut response = match headers.typed_get::<IfNoneMatch>() {
+            Some(known) if !known.precondition_passes(tag) => {
+                response.status(StatusCode::NOT_MODIFIED).body(Full::default())?
+            }
+            Some(_) | None => response.body(bytes.clone().into())?,
+        };
+        response.headers_mut().typed_insert(tag.clone());
+        Ok(response)
+    }
+}
+
+fn accepts_gzip(headers: &HeaderMap) -> bool {
+    let lines = headers
+        .get_all(ACCEPT_ENCODING)
+        .iter()
+        .filter_map(|line| line.to_str().ok());
+    lines.flat_map(|line| line.split(',')).any(|choice| {
+        let (name, weight) = choice.split_once(';').unwrap_or((choice, "q=1"));
+        name.trim().eq_ignore_ascii_case("gzip") && weight.contains(|digit| ('1'..='9').contains(&digit))
+    })
 }
 
 #[cfg(test)]

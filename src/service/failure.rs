@@ -1,8 +1,9 @@
 //! Errors as HTTP responses.
 
 use axum::Json;
+use axum::extract::rejection::QueryRejection;
 use axum::http::StatusCode;
-use axum::http::header::RETRY_AFTER;
+use axum::http::header::{RETRY_AFTER, WWW_AUTHENTICATE};
 use axum::response::{IntoResponse, Response};
 use serde_json::json;
 
@@ -24,6 +25,11 @@ impl Failure {
             reason: reason.into(),
             has_unknown_effect: false,
         }
+    }
+
+    /// The request can succeed later, or at another server.
+    pub(super) fn unavailable(reason: impl Into<String>) -> Self {
+        Self::new(StatusCode::SERVICE_UNAVAILABLE, reason)
     }
 
     /// The request itself is wrong, so that repeating it is useless.
@@ -48,6 +54,12 @@ impl From<AskError> for Failure {
     }
 }
 
+impl From<QueryRejection> for Failure {
+    fn from(error: QueryRejection) -> Self {
+        Self::bad_request(error.body_text())
+    }
+}
+
 impl IntoResponse for Failure {
     fn into_response(self) -> Response {
         // A client can safely repeat a request that had no effect.
@@ -59,6 +71,12 @@ impl IntoResponse for Failure {
         let body = Json(json!({"error": self.reason, "effect": effect}));
         match self.status {
             StatusCode::SERVICE_UNAVAILABLE => (self.status, [(RETRY_AFTER, "1")], body).into_response(),
+            StatusCode::UNAUTHORIZED => (
+                self.status,
+                [(WWW_AUTHENTICATE, "Bearer realm=\"raft-play\"")],
+                body,
+            )
+                .into_response(),
             status => (status, body).into_response(),
         }
     }

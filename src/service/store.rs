@@ -1,11 +1,17 @@
 //! The state machine: keys and values of any bytes.
 
+mod question;
+mod recent;
+
 use std::collections::{BTreeMap, btree_map};
 use std::io::{self, Cursor, ErrorKind, Read};
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use tokio::sync::watch;
 
+pub(super) use self::question::{Listed, Question};
+use self::recent::Recent;
+pub(super) use self::recent::{BUCKETS, Deletion, News, bucket_of};
 use crate::machine::{MachineSnapshot, RestoreError, SnapshotTask, StateMachine};
 use crate::types::LogIndex;
 
@@ -99,11 +105,10 @@ impl Change {
 }
 
 impl Outcome {
-    /// The answer of the state machine.
-    fn encode(self) -> Bytes {
+    /// The answer of the state machine to the entry at this index.
+    fn encode(self, at: LogIndex) -> Bytes {
         let (kind, index) = match self {
-            Self::Changed { existed: false } => (0, 0),
-            Self::Changed { existed: true } => (1, 0),
+            Self::Changed { existed } => (u8::from(existed), at.number()),
             Self::Refused(written) => (2, written.map_or(0, LogIndex::number)),
             Self::Malformed => (3, 0),
         };
@@ -111,6 +116,13 @@ impl Outcome {
         answer.put_u8(kind);
         answer.put_u64(index);
         answer.freeze()
+    }
+
+    /// Returns the entry that made a change. For a repeated request, that is the first one. Answers in
+    /// the snapshots of earlier releases have none.
+    pub(super) fn index_in(answer: &[u8]) -> Option<LogIndex> {
+        let index = answer.get(1..)?.try_get_u64().ok()?;
+        (index > 0).then(|| LogIndex::new(index))
     }
 
     /// Reads an answer of the state machine.
@@ -127,9 +139,10 @@ impl Outcome {
 }
 
 impl Value {
-    fn encode(&self, onto: &mut Vec<u8>) {
-        onto.put_u64(self.written.number());
-        onto.put_slice(&self.bytes);
+    fn encode(&self) -> Bytes {
+        [&self.written.number().to_be_bytes(), &self.bytes[..]]
+            .concat()
+            .into()
     }
 
     /// Reads the answer to a query, which is the key. Returns `None` if the key has no value.
@@ -142,7 +155,16 @@ impl Value {
     }
 }
 
-type Values = BTreeMap<Bytes, Value>;
+/// Each [`Value`] is encoded, so that all its readers share one copy.
+type Values = BTreeMap<Bytes, Bytes>;
+
+/// Length of the index before the bytes of a value.
+const INDEX_BYTES: usize = 8;
+
+/// Returns what a key and its value count towards the size of the store, with their place in the map.
+pub(super) fn size_of_pair(key: &[u8], value: &[u8]) -> u64 {
+    (128 + key.len() + value.len()) as u64
+}
 
 /// Keys and values of any bytes, in memory.
 ///
@@ -150,6 +172,10 @@ type Values = BTreeMap<Bytes, Value>;
 #[derive(Debug)]
 pub struct Store {
     values: Values,
+    size: u64,
+    recent: Recent,
+    /// The rest of the backup that a client is reading. Queries advance it.
+    backup: watch::Sender<Records>,
     snapshot: Option<(LogIndex, Values)>,
     applied: watch::Sender<LogIndex>,
 }
@@ -160,13 +186,17 @@ impl Store {
     pub fn new(applied: watch::Sender<LogIndex>) -> Self {
         Self {
             values: Values::new(),
+            size: 0,
+            recent: Recent::default(),
+            backup: watch::Sender::default(),
             snapshot: None,
             applied,
         }
     }
 
     fn change(&mut self, index: LogIndex, change: Change) -> Outcome {
-        let written = self.values.get(&change.key).map(|value| value.written);
+        let before = self.values.get(&change.key).cloned().and_then(Value::decode);
+        let written = before.as_ref().map(|value| value.written);
         let is_met = match change.condition {
             Condition::None => true,
             Condition::Missing => written.is_none(),
@@ -176,12 +206,14 @@ impl Store {
         if !is_met {
             return Outcome::Refused(written);
         }
-        match change.value {
-            Some(bytes) => {
-                let written = index;
-                self.values.insert(change.key, Value { written, bytes });
-            }
-            None => drop(self.values.remove(&change.key)),
+        self.recent.note_change(index, &change.key);
+        self.size -= before.map_or(0, |value| size_of_pair(&change.key, &value.bytes));
+        if let Some(bytes) = change.value {
+            self.size += size_of_pair(&change.key, &bytes);
+            let written = index;
+            self.values.insert(change.key, Value { written, bytes }.encode());
+        } else if self.values.remove(&change.key).is_some() {
+            self.recent.note_deletion(index, change.key);
         }
         let existed = written.is_some();
         Outcome::Changed { existed }
@@ -199,30 +231,37 @@ impl StateMachine for Store {
         let change = Change::decode(command);
         let outcome = change.map_or(Outcome::Malformed, |change| self.change(index, change));
         self.applied.send_replace(index);
-        outcome.encode()
+        outcome.encode(index)
     }
 
     fn query(&self, key: &[u8]) -> Bytes {
-        let Some(value) = self.values.get(key) else {
-            return Bytes::new();
-        };
-        let mut answer = Vec::with_capacity(8 + value.bytes.len());
-        value.encode(&mut answer);
-        answer.into()
+        match Question::decode(key) {
+            Some(question) => question.answer(self),
+            None => self.values.get(key).cloned().unwrap_or_default(),
+        }
     }
 
     fn snapshot(&self) -> Option<MachineSnapshot> {
         let (last_applied, values) = self.snapshot.clone()?;
-        let reader = Box::new(Records {
-            values: values.into_iter(),
-            record: Cursor::default(),
-        });
+        let reader = Box::new(Records::of(values));
         Some(MachineSnapshot { last_applied, reader })
     }
 
     fn restore(&mut self, reader: &mut dyn Read) -> Result<(), RestoreError> {
         self.values = read(reader)?;
-        let last = self.values.values().map(|value| value.written).max();
+        self.size = self
+            .values
+            .iter()
+            .map(|(key, value)| size_of_pair(key, &value[INDEX_BYTES..]))
+            .sum();
+        self.recent.note_restore();
+        let last = self
+            .values
+            .values()
+            .cloned()
+            .filter_map(Value::decode)
+            .map(|value| value.written)
+            .max();
         self.applied.send_replace(last.unwrap_or_default());
         Ok(())
     }
@@ -240,9 +279,19 @@ impl StateMachine for Store {
 
 /// Writes the values of a snapshot one after the other. A record consists of the length of the key,
 /// the length of the rest, the key, and the value.
+#[derive(Debug, Default)]
 struct Records {
-    values: btree_map::IntoIter<Bytes, Value>,
+    values: btree_map::IntoIter<Bytes, Bytes>,
     record: Cursor<Vec<u8>>,
+}
+
+impl Records {
+    fn of(values: Values) -> Self {
+        Self {
+            values: values.into_iter(),
+            record: Cursor::default(),
+        }
+    }
 }
 
 impl Read for Records {
@@ -255,11 +304,11 @@ impl Read for Records {
             let Some((key, value)) = self.values.next() else {
                 return Ok(0);
             };
-            let mut record = Vec::with_capacity(20 + key.len() + value.bytes.len());
+            let mut record = Vec::with_capacity(8 + key.len() + value.len());
             record.put_u32(u32::try_from(key.len()).map_err(io::Error::other)?);
-            record.put_u32(u32::try_from(8 + value.bytes.len()).map_err(io::Error::other)?);
+            record.put_u32(u32::try_from(value.len()).map_err(io::Error::other)?);
             record.put_slice(&key);
-            value.encode(&mut record);
+            record.put_slice(&value);
             self.record = Cursor::new(record);
         }
     }
@@ -280,7 +329,9 @@ fn read(reader: &mut dyn Read) -> Result<Values, RestoreError> {
         let mut lengths = &lengths[..];
         let key = read_bytes(reader, lengths.get_u32())?;
         let value = read_bytes(reader, lengths.get_u32())?;
-        let value = Value::decode(value).ok_or(RestoreError::Malformed("a value begins with its index"))?;
+        if value.len() < INDEX_BYTES {
+            return Err(RestoreError::Malformed("a value begins with its index"));
+        }
         let is_next = values.last_key_value().is_none_or(|(last, _)| *last < key);
         if !is_next {
             return Err(RestoreError::Malformed("the keys are in ascending order"));
@@ -381,7 +432,7 @@ mod tests {
             let bytes = store.snapshot().unwrap().into_bytes().unwrap();
             let mut restored = self::store();
             restored.restore(&mut &bytes[..]).unwrap();
-            prop_assert_eq!(&restored.values, &store.values);
+            prop_assert_eq!((&restored.values, restored.size), (&store.values, store.size));
             if let Some(cut) = bytes.len().checked_sub(1) {
                 prop_assert!(restored.restore(&mut &bytes[..cut]).is_err());
             }

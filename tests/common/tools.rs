@@ -8,11 +8,11 @@ use std::sync::LazyLock;
 pub const PYTHON: &str = if cfg!(windows) { "python" } else { "python3" };
 
 /// Says that the current test leaves something out. In CI, that is a failure.
+#[expect(clippy::explicit_write, reason = "`eprintln!` is hidden if the test passes")]
 pub fn skip(reason: &str) {
     let is_ci = std::env::var_os("CI").is_some_and(|value| !value.is_empty());
     assert!(!is_ci, "CI must run all tests, but {reason}");
     let thread = std::thread::current();
-    // Unlike `eprintln!`, this is not hidden if the test passes.
     writeln!(
         std::io::stderr(),
         "SKIPPED {}: {reason}",

@@ -9,15 +9,15 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
 use super::stored::{Origin, Stored, write};
-use super::{Checked, checked_address, retry, unusable};
+use super::{Checked, checked_address, is_loopback, retry, unusable};
 use crate::cli::error::CliError;
-use crate::cli::http::{agent, reason_of, refusal_in, url_of};
+use crate::cli::http::{agent_with, reason_of, refusal_in, url_of};
 use crate::save;
 use crate::server::StreamLayer;
 use crate::types::NodeId;
 
 /// The name of the file with the random number that identifies a server until it has an id.
-const TICKET: &str = "join.ron";
+pub(super) const TICKET: &str = "join.ron";
 
 /// Maximum time to wait for the first answer of a member, and for a connection to it.
 const ANSWER: Duration = Duration::from_secs(3);
@@ -57,8 +57,6 @@ struct Joined {
     id: u64,
     cluster: u64,
     peer: Peer,
-    #[serde(default)]
-    trusts_network: bool,
 }
 
 #[derive(Deserialize)]
@@ -115,9 +113,9 @@ pub(super) fn last_folder(member: &str) -> Option<PathBuf> {
 
 impl Cluster {
     /// Asks a member about its cluster.
-    pub(super) fn of(member: &str, is_over: &AtomicBool) -> Result<Self, CliError> {
+    pub(super) fn of(member: &str, secret: Option<&str>, is_over: &AtomicBool) -> Result<Self, CliError> {
         let url = format!("{}/members", url_of(member));
-        let agent = agent(ANSWER);
+        let agent = agent_with(ANSWER, secret);
         let asked = retry(2 * ANSWER, is_over, || read(agent.get(&url).call()));
         match asked {
             Ok(Ok(cluster)) => Ok(cluster),
@@ -158,11 +156,34 @@ impl Cluster {
         Some((NodeId::new(id), self.address.clone()?))
     }
 
+    /// Refuses the folder of a server that has joined another cluster.
+    pub(super) fn check_folder(&self, stored: &Stored, directory: &Path) -> Result<(), CliError> {
+        if !stored.has_joined() || stored.cluster == self.number {
+            return Ok(());
+        }
+        Err(CliError::Usage(format!(
+            "{} contains {} of another cluster: number {}, not {}. Choose an empty folder, or leave out --join",
+            directory.display(),
+            stored.id,
+            stored.cluster,
+            self.number
+        )))
+    }
+
+    /// True if the member that answered accepts links from other computers.
+    fn is_in_network(&self) -> bool {
+        self.address
+            .as_deref()
+            .is_some_and(|address| matches!(is_loopback(address), Ok(false)))
+    }
+
     /// Returns the options of a new server that has no id yet.
     pub(super) fn draft(&self) -> Stored {
         Stored {
             cluster: self.number,
-            trust_network: self.trusts_network,
+            // A cluster with a token is not open to everybody, but its links can trust the network.
+            trust_network: self.trusts_network || self.is_in_network() && !self.encrypted,
+            peers: self.contact(self.number).into_iter().collect(),
             ..Stored::new(NodeId::new(0), Origin::Joined)
         }
     }
@@ -205,6 +226,13 @@ impl Cluster {
             .ok_or_else(|| failed(std::io::ErrorKind::NotFound.into()))?;
         let socket = TcpStream::connect_timeout(&socket, ANSWER).map_err(failed)?;
         socket.set_read_timeout(Some(ANSWER)).map_err(failed)?;
+        let is_remote = socket.local_addr().map_err(failed)?.ip() != socket.peer_addr().map_err(failed)?.ip();
+        if is_remote && self.is_in_network() && is_loopback(draft.announced())? {
+            return Err(CliError::Usage(format!(
+                "other computers can't reach this server at {}; add --listen with its address in the network",
+                draft.announced()
+            )));
+        }
         if let Some(tls) = &checked.tls {
             let address = checked_address(address).map_err(CliError::Usage)?;
             tls.connect(socket, &address).map_err(|error| {
@@ -230,18 +258,15 @@ pub(super) fn join(
     let known = std::fs::read_to_string(directory.join(TICKET)).ok();
     let known: Option<u64> = known.and_then(|text| ron::from_str(&text).ok());
     let ticket = known.unwrap_or_else(|| fastrand::u64(..));
+    let is_new = !directory.exists();
     if known.is_none() {
         write(directory, TICKET, &ticket)?;
     }
     let url = format!("{}/members?token={ticket}", url_of(member));
-    let agent = agent(PATIENCE);
+    let agent = agent_with(PATIENCE, token);
     let mut told = None;
     let ask = || {
-        let mut request = agent.post(&url);
-        if let Some(token) = token {
-            request = request.header("Authorization", format!("Bearer {token}"));
-        }
-        let asked = read(request.send_empty());
+        let asked = read(agent.post(&url).send_empty());
         if let Err(reason) = &asked
             && told.replace(reason.clone()).as_ref() != Some(reason)
         {
@@ -250,12 +275,17 @@ pub(super) fn join(
         asked
     };
     let refused = |reason| CliError::Serve(format!("can't join the cluster at {member}: {reason}"));
-    let joined: Joined = retry(PATIENCE, is_over, ask)
-        .and_then(|answer| answer)
-        .map_err(refused)?;
+    let answer = retry(PATIENCE, is_over, ask).map_err(refused)?;
+    if answer.is_err() && known.is_none() && told.is_none() {
+        // The only request was refused, so the number stands for no server.
+        std::fs::remove_file(directory.join(TICKET))?;
+        if is_new {
+            std::fs::remove_dir(directory)?;
+        }
+    }
+    let joined: Joined = answer.map_err(refused)?;
     let mut stored = Stored::new(NodeId::new(joined.id), Origin::Joined);
     stored.cluster = joined.cluster;
-    stored.trust_network = joined.trusts_network;
     stored
         .peers
         .insert(NodeId::new(joined.peer.id), joined.peer.address);

@@ -1,24 +1,56 @@
-//! Recovery after the permanent loss of a majority.
+//! Recovery after the permanent loss of a majority, and from a backup.
 
 use std::io::Write;
 use std::path::Path;
 use std::process::ExitCode;
 
-use super::stored::Stored;
-use super::{DATA, checked_address};
+use tokio::sync::watch;
+
+use super::DATA;
+use super::stored::{Origin, Stored};
 use crate::cli::error::CliError;
-use crate::server::{Recovery, ServerOptions};
-use crate::types::Configuration;
+use crate::server::{Begin, Recovery, ServerOptions};
+use crate::service::{Store, read_backup};
+use crate::storage::real::RealDisk;
+use crate::storage::wal::Identity;
+use crate::types::{Configuration, LogIndex};
+
+fn failed(error: impl std::error::Error) -> CliError {
+    CliError::Serve(error.to_string())
+}
+
+/// Writes the data of the only founder of a new cluster. It gets its name only when it is complete.
+pub(super) fn restore(backup: &Path, options: &ServerOptions, directory: &Path) -> Result<(), CliError> {
+    if directory.join(DATA).exists() {
+        return Err(CliError::Usage(format!(
+            "{} contains a server; restore into an empty folder",
+            directory.display()
+        )));
+    }
+    let (store, index) =
+        read_backup(backup).map_err(|error| CliError::Usage(format!("{}: {error}", backup.display())))?;
+    std::fs::create_dir_all(directory)?;
+    let draft = tempfile::tempdir_in(directory)?;
+    let data = draft.path().join(DATA);
+    let identity = Identity {
+        cluster: options.cluster,
+        node: options.id,
+    };
+    Begin::Found(Configuration::of_voters([options.id]))
+        .prepare(RealDisk::open(&data).map_err(failed)?, identity, options.wal)
+        .map_err(failed)?;
+    Recovery::open(options, &data)
+        .and_then(|recovery| recovery.found_new_cluster(store, index))
+        .map_err(failed)?;
+    Ok(std::fs::rename(data, directory.join(DATA))?)
+}
 
 /// Shows what the server has. If the user accepts the loss of data, makes it the only voter.
 pub(super) fn run(directory: &Path, is_accepted: bool, out: &mut impl Write) -> Result<ExitCode, CliError> {
     let stored = Stored::read(directory)?.filter(|stored| stored.has_run);
-    let stored = stored
+    let mut stored = stored
         .ok_or_else(|| CliError::Usage(format!("{} contains no server that has run", directory.display())))?;
-    let address = stored.address.as_ref().or(stored.listen.as_ref());
-    let address = checked_address(address.map_or("", String::as_str)).map_err(CliError::Usage)?;
-    let options = ServerOptions::new(stored.id, address);
-    let failed = |error: crate::server::ServerError| CliError::Serve(error.to_string());
+    let options = stored.server_options()?;
     let recovery = Recovery::open(&options, &directory.join(DATA)).map_err(failed)?;
     let (id, last) = (stored.id, recovery.last());
     writeln!(
@@ -41,8 +73,11 @@ pub(super) fn run(directory: &Path, is_accepted: bool, out: &mut impl Write) -> 
         return Ok(ExitCode::SUCCESS);
     }
     recovery
-        .continue_with(Configuration::of_voters([id]))
+        .found_new_cluster(Store::new(watch::Sender::default()), LogIndex::GENESIS)
         .map_err(failed)?;
+    stored.origin = Origin::Founded(vec![id]);
+    stored.peers.clear();
+    stored.write(directory)?;
     writeln!(
         out,
         "{id} is now the only voter. Start it without --recover, and let new servers --join it."

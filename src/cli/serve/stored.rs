@@ -9,19 +9,21 @@ use std::time::SystemTime;
 
 use serde::{Deserialize, Serialize};
 
-use super::DATA;
+use super::{DATA, checked_address};
 use crate::cli::error::CliError;
 use crate::cli::network::{own_address, own_address_for};
 use crate::save::{self, Overwrite};
+use crate::server::ServerOptions;
 use crate::storage::real::{DirectoryError, RealDisk};
-use crate::types::NodeId;
+use crate::types::{ClusterId, NodeId};
 
 /// The name of the file.
-const FILE: &str = "service.ron";
+pub(super) const FILE: &str = "service.ron";
 
 /// The options of a server.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a field of the file")]
 pub(super) struct Stored {
     pub(super) id: NodeId,
     pub(super) origin: Origin,
@@ -44,6 +46,12 @@ pub(super) struct Stored {
     pub(super) trust_network: bool,
     #[serde(default)]
     pub(super) peers: BTreeMap<NodeId, String>,
+    // Earlier releases refuse fields that they do not know, so these two appear only if they are used.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) private_reads: bool,
+    /// In MiB.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) store_limit: Option<u64>,
 }
 
 /// How the server became a member of its cluster.
@@ -69,6 +77,26 @@ impl Stored {
             peers,
             ..Self::new(NodeId::new(id), Origin::Founded(founders))
         }
+    }
+
+    /// Returns the address that the server tells the others.
+    pub(super) fn announced(&self) -> &str {
+        self.address
+            .as_deref()
+            .or(self.listen.as_deref())
+            .unwrap_or_default()
+    }
+
+    pub(super) fn server_options(&self) -> Result<ServerOptions, CliError> {
+        let address = |text| checked_address(text).map_err(CliError::Usage);
+        let mut options = ServerOptions::new(self.id, address(self.announced())?);
+        options.cluster = ClusterId::new(self.cluster);
+        options.auto_promote = true;
+        options.protections.lease = true;
+        for (id, text) in &self.peers {
+            options.peers.push((*id, address(text)?));
+        }
+        Ok(options)
     }
 
     pub(super) fn has_joined(&self) -> bool {
@@ -103,6 +131,8 @@ impl Stored {
             tls: None,
             trust_network: false,
             peers: BTreeMap::new(),
+            private_reads: false,
+            store_limit: None,
         }
     }
 
@@ -112,7 +142,7 @@ impl Stored {
         let path = directory.join(FILE);
         let unreadable = |reason: String| CliError::Serve(format!("{}: {reason}", path.display()));
         match std::fs::read_to_string(&path) {
-            Ok(text) => ron::from_str(&text)
+            Ok(text) => ron::from_str(text.trim_start_matches('\u{feff}'))
                 .map(Some)
                 .map_err(|error| unreadable(error.to_string())),
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),

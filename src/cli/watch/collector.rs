@@ -14,8 +14,9 @@ use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, unbounded};
 
 use super::requests::Requests;
 use crate::cli::error::CliError;
-use crate::cli::http::{agent, reason_of};
+use crate::cli::http::{agent_with, reason_of, refusal_in};
 use crate::cli::network::own_address_for;
+use crate::cli::serve::read_token;
 use crate::playground::Command;
 use crate::recording::{ClientCall, Observation, Observed, Recorder, Report};
 use crate::server::{JournalPage, unix_time};
@@ -83,16 +84,18 @@ impl Collector {
         let (messages, told) = unbounded();
         let addresses = first.iter().map(|(url, report)| (report.journal.id, url.clone()));
         let addresses: BTreeMap<NodeId, String> = addresses.collect();
+        let secret = token.as_deref().map(read_token).transpose()?;
         let requests = Requests::start(token, news.clone(), messages.clone())?;
         for url in silent {
-            let news = news.clone();
+            let (news, secret) = (news.clone(), secret.clone());
             thread::Builder::new()
                 .name("watch-silent".to_owned())
-                .spawn(move || find(&url, &news))?;
+                .spawn(move || find(&url, secret.as_deref(), &news))?;
         }
         let mut merger = Merger {
             begun: unix_time(),
             given: addresses,
+            secret,
             servers: BTreeMap::new(),
             members: BTreeSet::new(),
             unknown: BTreeMap::new(),
@@ -149,12 +152,13 @@ pub(super) fn ask(agent: &ureq::Agent, url: &str, (after, calls): (u64, u64)) ->
     let mut answer = request.call().map_err(|error| reason_of(&error))?;
     let text = answer.body_mut().with_config().limit(REPORT_MAX).read_to_string();
     let text = text.map_err(|error| reason_of(&error))?;
-    ron::from_str(&text).map_err(|_| "it runs another version of raft-play".to_owned())
+    ron::from_str(&text)
+        .map_err(|_| refusal_in(&text).unwrap_or_else(|| "it runs another version of raft-play".to_owned()))
 }
 
 /// Waits until a server answers for the first time.
-fn find(url: &str, news: &Sender<News>) {
-    let agent = agent(PATIENCE);
+fn find(url: &str, secret: Option<&str>, news: &Sender<News>) {
+    let agent = agent_with(PATIENCE, secret);
     loop {
         thread::sleep(PAUSE);
         if let Ok(report) = ask(&agent, url, (0, 0)) {
@@ -166,8 +170,14 @@ fn find(url: &str, news: &Sender<News>) {
 
 /// Asks one server again and again, until the screen is closed. If it does not answer, its next known
 /// address is tried.
-fn poll(id: NodeId, mut urls: Vec<String>, addresses: &Receiver<Vec<String>>, news: &Sender<News>) {
-    let agent = agent(PATIENCE);
+fn poll(
+    id: NodeId,
+    secret: Option<&str>,
+    mut urls: Vec<String>,
+    addresses: &Receiver<Vec<String>>,
+    news: &Sender<News>,
+) {
+    let agent = agent_with(PATIENCE, secret);
     let (mut url, mut after) = (urls[0].clone(), (0, 0));
     loop {
         urls = addresses.try_iter().last().unwrap_or(urls);
@@ -230,6 +240,7 @@ struct Merger {
     begun: u64,
     /// Addresses that the user gave. They are tried first.
     given: BTreeMap<NodeId, String>,
+    secret: Option<String>,
     servers: BTreeMap<NodeId, Watched>,
     /// Members of the latest known configuration.
     members: BTreeSet<NodeId>,
@@ -301,9 +312,10 @@ impl Merger {
             }
             let (addresses, read) = unbounded();
             let (id, news, first) = (*id, self.news.clone(), urls.clone());
+            let secret = self.secret.clone();
             let polling = thread::Builder::new()
                 .name(format!("watch-{}", id.number()))
-                .spawn(move || poll(id, first, &read, &news));
+                .spawn(move || poll(id, secret.as_deref(), first, &read, &news));
             if polling.is_ok() {
                 let watched = Watched {
                     addresses,

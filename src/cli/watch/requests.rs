@@ -10,7 +10,7 @@ use ureq::http::StatusCode;
 use super::added::Added;
 use super::collector::{News, is_on_this_computer};
 use crate::cli::error::CliError;
-use crate::cli::http::{agent, is_effect_unknown, reason_of, refusal_in};
+use crate::cli::http::{agent, agent_with, is_effect_unknown, reason_of, refusal_in};
 use crate::cli::serve::read_token;
 use crate::playground::Command;
 use crate::recording::Observed;
@@ -341,7 +341,7 @@ impl Clerk {
     }
 
     fn add_server(&mut self) -> std::io::Result<()> {
-        let agent = agent(PATIENCE);
+        let agent = agent_with(PATIENCE, self.secret.as_deref());
         let mut urls = self.servers.iter().map(|(_, url)| url);
         let url = urls.find(|url| super::collector::ask(&agent, url, (0, 0)).is_ok());
         let url = url.ok_or_else(|| std::io::Error::other("no server can be reached"))?;

@@ -1,0 +1,259 @@
+//! A server from its start to its end.
+
+use std::io::Write;
+use std::net::{SocketAddr, TcpListener, TcpStream};
+use std::path::Path;
+use std::process::ExitCode;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use tokio::sync::{mpsc, watch};
+
+use super::stored::{Origin, Stored};
+use super::{
+    Checked, DATA, HTTP_PORT, LEAVE_TIMEOUT, ServeArgs, check, folder, is_loopback, recovery, retry, unusable,
+};
+use crate::cli::error::CliError;
+use crate::http_server;
+use crate::server::{AskError, Begin, BeginError, Server, ServerError, ServerOptions, StreamLayer, TcpLinks};
+use crate::service::{Metrics, Policy, Service, ServiceOptions, Store};
+use crate::types::{Address, Configuration, LogIndex};
+
+/// Time without a leader after which the user gets advice.
+const SILENCE: Duration = Duration::from_secs(15);
+
+/// Maximum time for open requests after the server was asked to stop.
+const PATIENCE: Duration = Duration::from_secs(2);
+
+pub(super) fn run(
+    stored: &Stored,
+    args: &ServeArgs,
+    directory: &Path,
+    is_over: &AtomicBool,
+    out: &mut impl Write,
+) -> Result<ExitCode, CliError> {
+    let Checked { token, tls } = check(stored)?;
+    let listen = stored.listen.clone().unwrap_or_default();
+    let cannot_listen = |error| unusable("--listen", &listen, &error);
+    let (http_requests, passed_on) = mpsc::unbounded_channel();
+    let http = stored.http.as_deref().unwrap_or_default();
+    let listener = http_server::bind(http).map_err(|error| unusable("--http", http, &error));
+    let start = Start {
+        stored: stored.clone(),
+        token,
+        passed_on,
+        listener,
+    };
+    match tls {
+        None => {
+            let mut links = TcpLinks::bind(&listen).map_err(cannot_listen)?;
+            // Observers and new servers know only this port.
+            links.pass_on_http(move |connection| drop(http_requests.send(connection)));
+            run_with(links, start, args, directory, is_over, out)
+        }
+        Some(tls) => {
+            let links = TcpLinks::with_layer(&listen, tls).map_err(cannot_listen)?;
+            run_with(links, start, args, directory, is_over, out)
+        }
+    }
+}
+
+/// Start options of a server.
+struct Start {
+    stored: Stored,
+    token: Option<String>,
+    /// HTTP connections that arrive on the port for links.
+    passed_on: mpsc::UnboundedReceiver<TcpStream>,
+    /// The port for HTTP. An error of the port for links is told first.
+    listener: Result<TcpListener, CliError>,
+}
+
+/// Runs a server whose options were checked.
+fn run_with<L: StreamLayer>(
+    links: TcpLinks<L>,
+    Start {
+        mut stored,
+        token,
+        passed_on,
+        listener,
+    }: Start,
+    args: &ServeArgs,
+    directory: &Path,
+    is_over: &AtomicBool,
+    out: &mut impl Write,
+) -> Result<ExitCode, CliError> {
+    let listener = listener?;
+    // Store the actual port, so that the server uses it again. A name stays, because a certificate has it.
+    if let Some((host, _)) = stored.listen.as_ref().and_then(|listen| listen.rsplit_once(':')) {
+        stored.listen = Some(format!("{host}:{}", links.local_address().port()));
+    }
+    let options = stored.server_options()?;
+    let own = &options.address;
+    if let Some(backup) = &args.restore {
+        recovery::restore(backup, &options, directory)?;
+    }
+    // A first start must be repeatable after a crash. Any other changes nothing until it has succeeded.
+    if !stored.has_run && (args.restore.is_some() || !directory.join(DATA).exists()) {
+        stored.write(directory)?;
+    }
+    let (applied, news) = watch::channel(LogIndex::default());
+    let metrics = Metrics::install().map_err(|error| CliError::Serve(error.to_string()))?;
+    let server = start(&stored, &options, directory, links, applied)?;
+    stored.has_run = true;
+    stored.write(directory)?;
+    folder::make_private(directory);
+    let id = server.id();
+    let service_options = ServiceOptions {
+        address: stored.http.clone().unwrap_or_default(),
+        is_open_to_join: stored.trust_network && token.is_none(),
+        token,
+        server_address: own.clone(),
+        cluster: options.cluster,
+        is_encrypted: stored.tls.is_some(),
+        metrics: Some(metrics),
+    };
+    let policy = Policy {
+        are_reads_private: stored.private_reads,
+        store_mib: stored.store_limit,
+    };
+    let service = Service::start_on(
+        listener,
+        server.client(),
+        news,
+        passed_on,
+        service_options,
+        policy,
+    )?;
+    writeln!(out, "{id} is running: http://{}", service.address())?;
+    write!(
+        out,
+        "{}",
+        advice(
+            &stored,
+            own,
+            service.address(),
+            (!args.temporary).then_some(directory)
+        )
+    )?;
+    out.flush()?;
+    // Without its files, the server can't know what it has acknowledged.
+    let data = directory.join(DATA);
+    let has_files = || !matches!(data.try_exists(), Ok(false));
+    let begun = Instant::now();
+    let mut has_looked = false;
+    while !is_over.load(Ordering::Acquire) && server.is_running() && has_files() {
+        thread::sleep(Duration::from_millis(50));
+        if begun.elapsed() < SILENCE || std::mem::replace(&mut has_looked, true) {
+            continue;
+        }
+        if server.status().is_ok_and(|status| status.leader.is_none()) {
+            writeln!(
+                out,
+                "{id} hears from no leader. The other servers must reach this computer at {own}. Its \
+                 firewall must allow connections to this port"
+            )?;
+            out.flush()?;
+        }
+    }
+    let left = (args.temporary && server.is_running() && has_files()).then(|| leave(&server));
+    service.stop(PATIENCE);
+    // A leader transfers its leadership before it stops.
+    let ended = server.shutdown();
+    if !has_files() {
+        return Err(CliError::Serve(format!(
+            "{id} has stopped, because its files in {} were deleted. It has lost what it acknowledged, so \
+             remove it from the cluster, and --join a new server",
+            directory.display()
+        )));
+    }
+    ended.map_err(|error| CliError::Serve(format!("{id} has failed: {error}")))?;
+    match left {
+        Some(Ok(())) => folder::delete(directory)?,
+        Some(Err(reason)) => {
+            return Err(CliError::Serve(format!("{id} can't leave the cluster: {reason}")));
+        }
+        None => {}
+    }
+    writeln!(out, "{id} has stopped")?;
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Removes a running server from its cluster, so that the others do not need it any more.
+fn leave(server: &Server) -> Result<(), String> {
+    let mut remove = || match server.remove(server.id()).wait() {
+        // An earlier attempt can have succeeded without an answer.
+        Ok(_) | Err(AskError::NotAMember) => Ok(()),
+        Err(error) => Err(error.to_string()),
+    };
+    retry(LEAVE_TIMEOUT, &AtomicBool::new(false), &mut remove)
+}
+
+/// Says what the user can do next. A temporary server has no `directory` to start from again.
+fn advice(stored: &Stored, own: &Address, http: SocketAddr, directory: Option<&Path>) -> String {
+    let mut text = match directory {
+        Some(directory) => format!(
+            "Ctrl-C stops it. To start it again:\n  raft-play serve --data-dir {}\n",
+            directory.display()
+        ),
+        None => "Ctrl-C removes it from the cluster, and deletes its files.\n".to_owned(),
+    };
+    let is_local = is_loopback(own.text()).unwrap_or(false);
+    if stored.tls.is_none() && stored.token_file.is_none() {
+        let who = match (stored.trust_network, is_local) {
+            (true, false) => "Everybody in this network can join the cluster",
+            (true, true) => "This computer is in no network. Another server on it joins",
+            (false, _) => "Another server on this computer joins",
+        };
+        text = format!("{text}{who} with:\n  raft-play serve --join {own}\n");
+        text += "With --temporary, that server leaves the cluster on Ctrl-C.\n";
+    }
+    if stored.tls.is_none() {
+        let place = if is_local {
+            ""
+        } else {
+            ", also from other computers"
+        };
+        return text + &format!("To see the cluster{place}:\n  raft-play watch {own}\n");
+    }
+    // The screen can't find the others through encrypted links. These are their usual addresses.
+    let others = stored.peers.iter().filter_map(|(id, address)| {
+        let (host, _) = address.rsplit_once(':')?;
+        Some(format!(" http://{host}:{}", u64::from(HTTP_PORT) + id.number()))
+    });
+    let others: String = others.collect();
+    text + &format!(
+        "To see the cluster, name the HTTP address of each server. With the usual ports:\n  raft-play watch http://{http}{others}\n"
+    )
+}
+
+fn start<L: StreamLayer>(
+    stored: &Stored,
+    options: &ServerOptions,
+    directory: &Path,
+    links: TcpLinks<L>,
+    applied: watch::Sender<LogIndex>,
+) -> Result<Server, CliError> {
+    let begin = match &stored.origin {
+        _ if stored.has_run => Begin::Continue,
+        Origin::Founded(founders) => Begin::Found(Configuration::of_voters(founders.iter().copied())),
+        Origin::Joined => Begin::Join,
+    };
+    let directory = directory.join(DATA);
+    let store = Store::new(applied.clone());
+    let mut links = Some(links);
+    let mut connect = |mailbox| links.take().expect("a server connects once").open(mailbox);
+    let started = Server::start(options, begin, &directory, store, &mut connect);
+    let started = match started {
+        // The server had started before, but the process ended before this was recorded.
+        Err(ServerError::Begin {
+            source: BeginError::Exists(_),
+            ..
+        }) => {
+            let store = Store::new(applied);
+            Server::start(options, Begin::Continue, &directory, store, &mut connect)
+        }
+        started => started,
+    };
+    started.map_err(|error| CliError::Serve(error.to_string()))
+}

@@ -1,0 +1,139 @@
+//! The HTTP server of the service and of the page: hyper, with limits for connections and their time.
+
+use std::convert::Infallible;
+use std::io::{self, Read, Write};
+use std::net::ToSocketAddrs;
+use std::pin::pin;
+use std::sync::Arc;
+use std::time::Duration;
+
+use hyper::body::{Body, Incoming};
+use hyper::server::conn::http1;
+use hyper::service::service_fn;
+use hyper::{Request, Response};
+use hyper_util::rt::{TokioIo, TokioTimer};
+use tokio::io::AsyncWriteExt;
+use tokio::net::{TcpListener, TcpSocket, TcpStream};
+use tokio::sync::mpsc::UnboundedReceiver;
+use tokio::sync::{Semaphore, watch};
+use tokio_io_timeout::TimeoutWriter;
+
+use crate::system::process::allow_open_files;
+
+const CONNECTIONS_MAX: u16 = 4096;
+/// The longest time to wait for the head of a request, and for a client that reads nothing.
+const IDLE_MAX: Duration = Duration::from_secs(30);
+/// The size of a connection's buffer, and so of the longest head.
+const BUFFER_BYTES: usize = 64 << 10;
+/// Pause after a failed connection, for example because the system has too many open files.
+const PAUSE: Duration = Duration::from_millis(50);
+
+/// Returns the limit for connections. It leaves open files for the disk and for other servers.
+pub(crate) fn connections_max() -> usize {
+    let share = (allow_open_files(2 * u64::from(CONNECTIONS_MAX)) / 8 * 5).saturating_sub(32);
+    u16::try_from(share)
+        .unwrap_or(u16::MAX)
+        .clamp(1, CONNECTIONS_MAX)
+        .into()
+}
+
+/// Opens a port whose queue has room for a whole lecture hall.
+pub(crate) fn bind(address: impl ToSocketAddrs) -> io::Result<std::net::TcpListener> {
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_io()
+        .build()?;
+    let _context = runtime.enter();
+    let mut bound = Err(io::Error::other("the name has no address"));
+    for address in address.to_socket_addrs()? {
+        bound = bound.or_else(|_| {
+            let socket = if address.is_ipv4() {
+                TcpSocket::new_v4()
+            } else {
+                TcpSocket::new_v6()
+            }?;
+            // On Windows, this would let two programs have one port.
+            socket.set_reuseaddr(cfg!(unix))?;
+            socket.bind(address)?;
+            socket.listen(CONNECTIONS_MAX.into())?.into_std()
+        });
+    }
+    bound
+}
+
+/// Answers requests until `stop` changes. Each connection keeps a copy of `stop` until its open request
+/// is complete. `passed_on` brings connections from other ports. `answer` also learns if the client runs
+/// on this computer.
+pub(crate) async fn serve<A, F, B>(
+    listener: TcpListener,
+    mut passed_on: UnboundedReceiver<std::net::TcpStream>,
+    mut stop: watch::Receiver<bool>,
+    answer: A,
+) where
+    A: Fn(Request<Incoming>, bool) -> F + Clone + Send + 'static,
+    F: Future<Output = Result<Response<B>, Infallible>> + Send + 'static,
+    B: Body<Data: Send, Error: std::error::Error + Send + Sync> + Send + 'static,
+{
+    let places = Arc::new(Semaphore::new(connections_max()));
+    let mut builder = http1::Builder::new();
+    builder
+        .timer(TokioTimer::new())
+        .header_read_timeout(IDLE_MAX)
+        .max_buf_size(BUFFER_BYTES);
+    loop {
+        let accepted = tokio::select! {
+            biased;
+            _ = stop.changed() => return,
+            Some(stream) = passed_on.recv() => stream.set_nonblocking(true).and_then(|()| TcpStream::from_std(stream)),
+            accepted = listener.accept() => accepted.map(|(stream, _)| stream),
+        };
+        let Ok(mut stream) = accepted else {
+            tokio::time::sleep(PAUSE).await;
+            continue;
+        };
+        // Errors of a connection are dropped from here on, because its client sees them.
+        let Ok(place) = Arc::clone(&places).try_acquire_owned() else {
+            drop(refuse(stream));
+            continue;
+        };
+        // Otherwise the end of a long answer could wait for an acknowledgement.
+        drop(stream.set_nodelay(true));
+        let is_local = is_local(&stream).unwrap_or(false);
+        let (answer, builder, mut stop) = (answer.clone(), builder.clone(), stop.clone());
+        tokio::spawn(async move {
+            {
+                let mut limited = TimeoutWriter::new(&mut stream);
+                limited.set_timeout(Some(IDLE_MAX));
+                let service = service_fn(move |request| answer(request, is_local));
+                let mut connection = pin!(builder.serve_connection(TokioIo::new(Box::pin(limited)), service));
+                tokio::select! {
+                    biased;
+                    _ = connection.as_mut() => {}
+                    _ = stop.changed() => {
+                        connection.as_mut().graceful_shutdown();
+                        drop(connection.await);
+                    }
+                }
+            }
+            // Whoever has passed the connection on can still have a handle of it.
+            drop(stream.shutdown().await);
+            drop(place);
+        });
+    }
+}
+
+/// A client that uses the address of this computer in its network has the same address.
+fn is_local(stream: &TcpStream) -> io::Result<bool> {
+    let client = stream.peer_addr()?.ip().to_canonical();
+    Ok(client.is_loopback() || client == stream.local_addr()?.ip().to_canonical())
+}
+
+/// Does not wait for the request, because that would take the place that is missing.
+fn refuse(stream: TcpStream) -> io::Result<()> {
+    const ANSWER: &str = "HTTP/1.1 503 Service Unavailable\r\nretry-after: 1\r\nconnection: close\r\n\r\n\
+        {\"effect\":\"none\",\"error\":\"the server has too many connections; try again later\"}";
+    let mut stream = stream.into_std()?;
+    // Unread bytes would reset the connection before the client has the answer.
+    drop(stream.read(&mut [0; 4096]));
+    stream.write_all(ANSWER.as_bytes())?;
+    stream.shutdown(std::net::Shutdown::Write)
+}

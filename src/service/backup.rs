@@ -1,0 +1,120 @@
+//! Backups of a running cluster.
+//!
+//! A file has the line `raft-play backup 1`, the log index of its state in 8 bytes, a snapshot of the
+//! [`Store`], and the CRC-32C of all that in 4 bytes. Numbers are big-endian.
+
+use std::fs::File;
+use std::io::{self, BufRead, BufReader, Read};
+use std::path::Path;
+use std::sync::Arc;
+
+use axum::body::Body;
+use axum::extract::State;
+use axum::http::header::CONTENT_TYPE;
+use axum::response::{IntoResponse, Response};
+use bytes::Bytes;
+use futures_util::{StreamExt, stream};
+use tokio::sync::{OwnedSemaphorePermit, watch};
+
+use super::failure::Failure;
+use super::http::Shared;
+use super::keys::ReadLevel;
+use super::store::{Question, Store};
+use crate::machine::StateMachine;
+use crate::server::{AskError, Client};
+use crate::types::LogIndex;
+
+const NAME: &str = "raft-play backup ";
+const VERSION: u32 = 1;
+
+/// A backup on its way to a client. The store keeps its state until this is dropped.
+struct Download {
+    server: Client,
+    /// The checksum so far, or `None` when it was sent.
+    checksum: Option<u32>,
+    _turn: OwnedSemaphorePermit,
+}
+
+impl Download {
+    async fn next(mut self) -> Result<Option<(Bytes, Self)>, AskError> {
+        let Some(checksum) = self.checksum.take() else {
+            return Ok(None);
+        };
+        let part = self
+            .server
+            .read_local(Question::BackupPart.encode())
+            .await?
+            .answer;
+        if part.is_empty() {
+            return Ok(Some((Bytes::copy_from_slice(&checksum.to_be_bytes()), self)));
+        }
+        self.checksum = Some(crc32c::crc32c_append(checksum, &part));
+        Ok(Some((part, self)))
+    }
+}
+
+impl Drop for Download {
+    fn drop(&mut self) {
+        drop(self.server.read_local(Question::EndBackup.encode()));
+    }
+}
+
+pub(super) async fn backup(State(shared): State<Arc<Shared>>) -> Result<Response, Failure> {
+    // Local reads keep their order, also if a client gives up. So only this one asks the leader.
+    shared.server.read("").await?;
+    let busy = |_| Failure::unavailable("this server is sending another backup; try again later");
+    let mut download = Download {
+        server: shared.server.clone(),
+        checksum: None,
+        _turn: Arc::clone(&shared.backups).try_acquire_owned().map_err(busy)?,
+    };
+    let (index, ()) = shared.ask(Question::BeginBackup, ReadLevel::Local).await?;
+    let front = [
+        format!("{NAME}{VERSION}\n").as_bytes(),
+        &index.number().to_be_bytes(),
+    ]
+    .concat();
+    download.checksum = Some(crc32c::crc32c(&front));
+    let parts = stream::iter([Ok(front.into())]).chain(stream::try_unfold(download, Download::next));
+    Ok((
+        [(CONTENT_TYPE, "application/octet-stream")],
+        Body::from_stream(parts),
+    )
+        .into_response())
+}
+
+/// Returns the store in a backup, and its log index.
+pub(crate) fn read_backup(path: &Path) -> io::Result<(Store, LogIndex)> {
+    let mut file = File::open(path)?;
+    let mut summed = crc32c::Crc32cReader::new((&file).take(file.metadata()?.len().saturating_sub(4)));
+    let mut content = BufReader::new(&mut summed);
+    let mut line = Vec::new();
+    content.by_ref().take(32).read_until(b'\n', &mut line)?;
+    match String::from_utf8_lossy(&line)
+        .trim_end()
+        .strip_prefix(NAME)
+        .map(str::parse)
+    {
+        Some(Ok(VERSION)) => {}
+        Some(Ok(found)) => {
+            return Err(io::Error::other(format!(
+                "backup version {found}, but this program reads up to {VERSION}. Use a newer raft-play"
+            )));
+        }
+        Some(Err(_)) | None => {
+            return Err(io::Error::other(
+                "this is no backup. `curl -f -o FILE http://SERVER/backup` takes one",
+            ));
+        }
+    }
+    let (mut store, mut index, mut stated) = (Store::new(watch::Sender::default()), [0; 8], [0; 4]);
+    let is_read = content.read_exact(&mut index).is_ok() && store.restore(&mut content).is_ok();
+    let checksum = summed.crc32c();
+    file.read_exact(&mut stated)?;
+    if !is_read || checksum != u32::from_be_bytes(stated) {
+        return Err(io::Error::other(
+            "this backup is damaged or incomplete. Use another one",
+        ));
+    }
+    Ok((store, LogIndex::new(u64::from_be_bytes(index))))
+}

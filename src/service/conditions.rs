@@ -1,0 +1,97 @@
+//! `If-Match` and `If-None-Match` (RFC 9110, section 13).
+
+use axum::http::HeaderMap;
+use axum::http::header::IF_MATCH;
+use headers::{ETag, Header, HeaderMapExt, IfMatch, IfNoneMatch};
+
+use super::failure::Failure;
+use super::store::Condition;
+use crate::types::LogIndex;
+
+/// Returns the `ETag` of the value that this entry wrote.
+pub(super) fn tag(written: LogIndex) -> String {
+    format!("\"{written}\"")
+}
+
+fn typed_tag(written: LogIndex) -> ETag {
+    tag(written).parse().expect("digits in quotes are a tag")
+}
+
+/// The conditions of a request.
+pub(super) struct Conditions {
+    required: Option<IfMatch>,
+    excluded: Option<IfNoneMatch>,
+    /// The same as a condition of the store, if there is one.
+    pub(super) direct: Option<Condition>,
+}
+
+impl Conditions {
+    pub(super) fn of(headers: &HeaderMap) -> Result<Self, Failure> {
+        let (required, excluded) = (read::<IfMatch>(headers)?, read::<IfNoneMatch>(headers)?);
+        let direct = match (&required, &excluded) {
+            (None, None) => Some(Condition::None),
+            (None, Some(tags)) if *tags == IfNoneMatch::any() => Some(Condition::Missing),
+            (Some(tags), None) if tags.is_any() => Some(Condition::Exists),
+            (Some(tags), None) => {
+                let first = headers[IF_MATCH]
+                    .to_str()
+                    .ok()
+                    .and_then(|text| text.trim_matches('"').parse().ok());
+                first
+                    .map(LogIndex::new)
+                    .filter(|index| *tags == typed_tag(*index).into())
+                    .map(Condition::Written)
+            }
+            (_, Some(_)) => None,
+        };
+        Ok(Self {
+            required,
+            excluded,
+            direct,
+        })
+    }
+
+    pub(super) fn passes_if_match(&self, written: LogIndex) -> bool {
+        self.required
+            .as_ref()
+            .is_none_or(|tags| tags.precondition_passes(&typed_tag(written)))
+    }
+
+    pub(super) fn passes_if_none_match(&self, written: LogIndex) -> bool {
+        self.excluded
+            .as_ref()
+            .is_none_or(|tags| tags.precondition_passes(&typed_tag(written)))
+    }
+
+    /// True if a key may be changed. `written` is `None` if it has no value.
+    pub(super) fn allow(&self, written: Option<LogIndex>) -> bool {
+        written.map_or(self.required.is_none(), |written| {
+            self.passes_if_match(written) && self.passes_if_none_match(written)
+        })
+    }
+
+    /// Returns a condition that implies these, and that is true of `written` if these are.
+    pub(super) fn assuming(&self, written: Option<LogIndex>) -> Condition {
+        if self.allow(written) {
+            written.map_or(Condition::Missing, Condition::Written)
+        } else {
+            // No value has this index.
+            Condition::Written(LogIndex::GENESIS)
+        }
+    }
+}
+
+/// Refuses tags without quotes, which `headers` would ignore. Shells often remove the quotes.
+fn read<H: Header>(headers: &HeaderMap) -> Result<Option<H>, Failure> {
+    let name = H::name();
+    if headers
+        .get_all(name)
+        .iter()
+        .any(|value| value != "*" && !value.as_bytes().contains(&b'"'))
+    {
+        return Err(Failure::bad_request(format!(
+            "`{name}` must be `*` or an ETag such as `\"17\"`"
+        )));
+    }
+    Ok(headers.contains_key(name).then(|| headers.typed_get()).flatten())
+}

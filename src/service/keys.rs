@@ -1,0 +1,420 @@
+//! Requests for keys: read, list, write and delete.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use axum::Json;
+use axum::extract::rejection::QueryRejection;
+use axum::extract::{Query, State};
+use axum::http::header::{ALLOW, CONTENT_TYPE, ETAG};
+use axum::http::{HeaderMap, Method, StatusCode, request};
+use axum::response::{IntoResponse, Response};
+use bytes::Bytes;
+use http_body_util::BodyExt;
+use hyper::body::{Body, Incoming};
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use serde_json::json;
+use tokio::sync::SemaphorePermit;
+
+use super::conditions::{Conditions, tag};
+use super::failure::Failure;
+use super::http::Shared;
+use super::store::{Change, Listed, Outcome, Question, Value, size_of_pair};
+use super::{calls, waiters};
+use crate::consensus::ReadWay;
+use crate::recording::{CallAction, CallEnd};
+use crate::server::{Done, ReadDone};
+use crate::types::{LogIndex, SerialNumber, SessionCommand, SessionId};
+
+/// The longest value that a client may write.
+const VALUE_MAX: usize = 16 << 20;
+
+/// The longest key, in bytes.
+const KEY_MAX: usize = 4096;
+
+/// The longest time that a client may wait for a change.
+const WAIT_MAX: Duration = Duration::from_secs(300);
+
+/// The longest time that a client may take to send a value.
+const UPLOAD_TIME_MAX: Duration = Duration::from_secs(120);
+
+/// The most keys on a page of a list.
+const PAGE_MAX: usize = 1000;
+
+#[derive(Deserialize)]
+struct ReadOptions {
+    #[serde(default)]
+    read: ReadLevel,
+    after: Option<u64>,
+    wait: Option<u64>,
+}
+
+/// How old the answer to a read can be.
+#[derive(Clone, Copy, Default, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum ReadLevel {
+    /// It contains everything that was acknowledged before the request.
+    #[default]
+    Linearizable,
+    /// The same, if no clock runs much too fast.
+    Lease,
+    /// It can be old.
+    Local,
+}
+
+impl Shared {
+    pub(super) async fn query(&self, query: Bytes, level: ReadLevel) -> Result<ReadDone, Failure> {
+        let ticket = match level {
+            ReadLevel::Linearizable => self.server.read_by(ReadWay::Index, query),
+            ReadLevel::Lease => self.server.read_by(ReadWay::Lease, query),
+            ReadLevel::Local => self.server.read_local(query),
+        };
+        Ok(ticket.await?)
+    }
+
+    pub(super) async fn read(
+        &self,
+        key: &Bytes,
+        level: ReadLevel,
+    ) -> Result<(LogIndex, Option<Value>), Failure> {
+        let done = self.query(key.clone(), level).await?;
+        Ok((done.applied, Value::decode(done.answer)))
+    }
+
+    pub(super) async fn ask<T: DeserializeOwned>(
+        &self,
+        question: Question,
+        level: ReadLevel,
+    ) -> Result<(LogIndex, T), Failure> {
+        let done = self.query(question.encode(), level).await?;
+        let unknown = |_| {
+            Failure::new(
+                StatusCode::NOT_IMPLEMENTED,
+                "the server has another state machine",
+            )
+        };
+        Ok((
+            done.applied,
+            serde_json::from_slice(&done.answer).map_err(unknown)?,
+        ))
+    }
+}
+
+/// Answers a request for one key. `key` is its part of the path.
+pub(super) async fn handle(
+    shared: &Shared,
+    key: &str,
+    head: &request::Parts,
+    body: Incoming,
+) -> Result<Response, Failure> {
+    let key = percent_encoding::percent_decode_str(key).decode_utf8();
+    let key = checked(
+        key.map_err(|_| Failure::bad_request("a key must be UTF-8"))?
+            .into_owned()
+            .into(),
+    )?;
+    match head.method {
+        // The future of each request would otherwise be as large as that of a wait.
+        Method::GET | Method::HEAD => Box::pin(read(shared, key, head)).await,
+        Method::PUT => {
+            let late = |_| {
+                Failure::new(
+                    StatusCode::REQUEST_TIMEOUT,
+                    format!("a value must arrive within {UPLOAD_TIME_MAX:?}"),
+                )
+            };
+            let (value, _memory) = tokio::time::timeout(UPLOAD_TIME_MAX, receive(shared, body))
+                .await
+                .map_err(late)??;
+            check_room(shared, &key, &value).await?;
+            change(shared, key, &head.headers, Some(value)).await
+        }
+        Method::DELETE => change(shared, key, &head.headers, None).await,
+        _ => Ok((StatusCode::METHOD_NOT_ALLOWED, [(ALLOW, "GET,HEAD,PUT,DELETE")]).into_response()),
+    }
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct ListOptions {
+    #[serde(default)]
+    prefix: String,
+    #[serde(default)]
+    start: String,
+    #[serde(default)]
+    read: ReadLevel,
+    limit: Option<usize>,
+}
+
+pub(super) async fn list(
+    State(shared): State<Arc<Shared>>,
+    options: Result<Query<ListOptions>, QueryRejection>,
+) -> Result<Response, Failure> {
+    let Query(ListOptions {
+        prefix,
+        start,
+        read,
+        limit,
+    }) = options?;
+    let limit @ 1..=PAGE_MAX = limit.unwrap_or(PAGE_MAX) else {
+        return Err(Failure::bad_request(format!(
+            "`limit` must be between 1 and {PAGE_MAX}"
+        )));
+    };
+    let (applied, mut keys): (_, Vec<Listed>) = shared
+        .ask(
+            Question::List {
+                prefix,
+                start,
+                count: limit + 1,
+            },
+            read,
+        )
+        .await?;
+    let next = keys.get(limit).map(|next| next.key.clone());
+    keys.truncate(limit);
+    Ok((
+        [(APPLIED, applied.to_string())],
+        Json(json!({"keys": keys, "next": next})),
+    )
+        .into_response())
+}
+
+async fn read(shared: &Shared, key: Bytes, head: &request::Parts) -> Result<Response, Failure> {
+    let Query(options) = Query::<ReadOptions>::try_from_uri(&head.uri)?;
+    let conditions = Conditions::of(&head.headers)?;
+    let wait = Duration::from_secs(options.wait.unwrap_or(60)).min(WAIT_MAX);
+    let found = match options.after {
+        None => Some(read_now(shared, key, options.read).await?),
+        Some(after) => waiters::next_change(shared, &key, LogIndex::new(after), wait).await?,
+    };
+    Ok(match found {
+        Some((applied, value)) => answer(applied, value, &conditions),
+        None => StatusCode::NOT_MODIFIED.into_response(),
+    })
+}
+
+/// Reads a key without waiting for a change.
+async fn read_now(
+    shared: &Shared,
+    key: Bytes,
+    level: ReadLevel,
+) -> Result<(LogIndex, Option<Value>), Failure> {
+    let open = shared.calls.begin(&key, || match level {
+        ReadLevel::Linearizable | ReadLevel::Lease => CallAction::Read,
+        ReadLevel::Local => CallAction::ReadLocal,
+    });
+    let read = shared.read(&key, level).await;
+    if let Some(open) = open {
+        open.end(match &read {
+            Ok((_, value)) => CallEnd::Value(value.as_ref().map(|value| calls::text(&value.bytes))),
+            // A read has no effect in any case.
+            Err(_) => CallEnd::Refused,
+        });
+    }
+    read
+}
+
+/// The index up to which the state that was read contains the log.
+const APPLIED: &str = "raft-applied";
+
+fn answer(applied: LogIndex, value: Option<Value>, conditions: &Conditions) -> Response {
+    let applied = (APPLIED, applied.to_string());
+    let Some(value) = value else {
+        let failure = Failure::new(StatusCode::NOT_FOUND, "the key has no value");
+        return ([applied], failure).into_response();
+    };
+    let tag = (ETAG, tag(value.written));
+    if !conditions.passes_if_match(value.written) {
+        return ([applied], [tag], unmet(Some(value.written))).into_response();
+    }
+    if !conditions.passes_if_none_match(value.written) {
+        return (StatusCode::NOT_MODIFIED, [applied], [tag]).into_response();
+    }
+    let content = (CONTENT_TYPE, "application/octet-stream");
+    ([applied], [tag], [content], value.bytes).into_response()
+}
+
+fn checked(key: Bytes) -> Result<Bytes, Failure> {
+    match key.len() {
+        ..=KEY_MAX => Ok(key),
+        length => Err(Failure::bad_request(format!(
+            "a key has at most {KEY_MAX} bytes, and this one has {length}"
+        ))),
+    }
+}
+
+fn unmet(written: Option<LogIndex>) -> Failure {
+    let reason = match written {
+        Some(index) => format!("the value was written at index {index}"),
+        None => "the key has no value".to_owned(),
+    };
+    Failure::new(StatusCode::PRECONDITION_FAILED, reason)
+}
+
+/// Returns a value, and its share of the memory for uploads.
+async fn receive(shared: &Shared, mut body: Incoming) -> Result<(Bytes, SemaphorePermit<'_>), Failure> {
+    let reserve = |bytes: usize| {
+        let permit = shared
+            .uploads
+            .try_acquire_many(u32::try_from(bytes).unwrap_or(u32::MAX));
+        permit.map_err(|_| Failure::unavailable("too many large values arrive at once; try again later"))
+    };
+    let (mut value, mut memory) = (Vec::new(), reserve(0)?);
+    // Many clients see an answer only after they have sent everything. So a value that is a little too
+    // long is read, and one that is far too long is not.
+    while value.len() <= VALUE_MAX && body.size_hint().lower() <= 2 * VALUE_MAX as u64 {
+        let Some(frame) = body.frame().await else {
+            return Ok((value.into(), memory));
+        };
+        let part = frame
+            .map_err(|error| Failure::bad_request(error.to_string()))?
+            .into_data()
+            .unwrap_or_default();
+        memory.merge(reserve(part.len())?);
+        value.extend_from_slice(&part);
+    }
+    Err(Failure::new(
+        StatusCode::PAYLOAD_TOO_LARGE,
+        format!("a value has at most {VALUE_MAX} bytes"),
+    ))
+}
+
+/// Refuses a value that makes a full store grow. The state machine must not decide this, because servers
+/// can have different limits.
+async fn check_room(shared: &Shared, key: &Bytes, value: &Bytes) -> Result<(), Failure> {
+    let (size, most) = (size_of_pair(key, value), shared.store_mib_max);
+    let fits = |total: u64| total.div_ceil(1 << 20) <= most;
+    if fits(shared.store_bytes.fetch_add(size, Ordering::Relaxed) + size) {
+        return Ok(());
+    }
+    let (_, total): (_, u64) = shared.ask(Question::Size, ReadLevel::Linearizable).await?;
+    let before = shared
+        .read(key, ReadLevel::Local)
+        .await?
+        .1
+        .map_or(0, |before| size_of_pair(key, &before.bytes));
+    if size <= before || fits(total + size - before) {
+        return Ok(());
+    }
+    let reason = format!("the store is limited to {most} MiB; delete keys, or raise --store-limit");
+    Err(Failure::new(StatusCode::INSUFFICIENT_STORAGE, reason))
+}
+
+/// Changes a key. `value` is `None` to delete it.
+async fn change(
+    shared: &Shared,
+    key: Bytes,
+    headers: &HeaderMap,
+    value: Option<Bytes>,
+) -> Result<Response, Failure> {
+    let is_write = value.is_some();
+    let conditions = Conditions::of(headers)?;
+    let condition = match conditions.direct {
+        Some(condition) => condition,
+        None => conditions.assuming(
+            shared
+                .read(&key, ReadLevel::Linearizable)
+                .await?
+                .1
+                .map(|value| value.written),
+        ),
+    };
+    let mut change = Change {
+        key,
+        condition,
+        value,
+    };
+    let session = in_session(headers)?;
+    let open = shared.calls.begin(&change.key, || match &change.value {
+        Some(value) => CallAction::Write(calls::text(value)),
+        None => CallAction::Delete,
+    });
+    let done = loop {
+        let done = propose(shared, change.encode(), session).await;
+        match done.as_ref().map(|done| Outcome::decode(&done.answer)) {
+            // Another write came after the read. A session has stored this answer, so there it is final.
+            Ok(Outcome::Refused(written)) if session.is_none() && conditions.allow(written) => {
+                change.condition = conditions.assuming(written);
+            }
+            Ok(_) | Err(_) => break done,
+        }
+    };
+    if let Some(open) = open {
+        open.end(match &done {
+            Ok(done) if matches!(Outcome::decode(&done.answer), Outcome::Changed { .. }) => CallEnd::Done,
+            Err(failure) if failure.has_unknown_effect => CallEnd::Unknown,
+            Ok(_) | Err(_) => CallEnd::Refused,
+        });
+    }
+    let done = done?;
+    let written = Outcome::index_in(&done.answer)
+        .filter(|_| is_write)
+        .map(|index| (ETAG, tag(index)));
+    match Outcome::decode(&done.answer) {
+        Outcome::Changed { existed } if is_write || existed => {
+            let status = if existed {
+                StatusCode::NO_CONTENT
+            } else {
+                StatusCode::CREATED
+            };
+            Ok((status, axum::response::AppendHeaders(written)).into_response())
+        }
+        Outcome::Changed { .. } => Err(Failure::new(StatusCode::NOT_FOUND, "the key has no value")),
+        Outcome::Refused(written) => Err(unmet(written)),
+        Outcome::Malformed => {
+            let reason = "the servers of this cluster have different versions";
+            Err(Failure::new(StatusCode::INTERNAL_SERVER_ERROR, reason))
+        }
+    }
+}
+
+async fn propose(shared: &Shared, command: Bytes, session: Option<InSession>) -> Result<Done, Failure> {
+    let Some((session, serial, acknowledged)) = session else {
+        return Ok(shared.server.propose_command(command).await?);
+    };
+    let command = SessionCommand {
+        session,
+        serial,
+        acknowledged,
+        command,
+    };
+    Ok(shared.server.propose_in(command).await?)
+}
+
+const SESSION: &str = "raft-session";
+const SERIAL: &str = "raft-serial";
+const ACKNOWLEDGED: &str = "raft-acknowledged";
+
+/// The session, the serial number, and the serial number up to which the client has all answers.
+type InSession = (SessionId, SerialNumber, SerialNumber);
+
+fn in_session(headers: &HeaderMap) -> Result<Option<InSession>, Failure> {
+    let number = |name: &str| {
+        let Some(value) = headers.get(name) else {
+            return Ok(None);
+        };
+        let number = value
+            .to_str()
+            .ok()
+            .and_then(|value| value.trim().parse::<u64>().ok());
+        let wrong = || Failure::bad_request(format!("the header `{name}` must be a number"));
+        number.ok_or_else(wrong).map(Some)
+    };
+    match (number(SESSION)?, number(SERIAL)?) {
+        (None, None) => Ok(None),
+        (Some(session), Some(serial @ 1..)) => {
+            let acknowledged = number(ACKNOWLEDGED)?.unwrap_or(1);
+            Ok(Some((
+                SessionId::new(session),
+                SerialNumber::new(serial),
+                SerialNumber::new(acknowledged),
+            )))
+        }
+        _ => Err(Failure::bad_request(format!(
+            "a request in a session has the headers `{SESSION}` and `{SERIAL}`; serial numbers begin with 1"
+        ))),
+    }
+}

@@ -1,0 +1,101 @@
+//! Queries that are not a key. They never leave the process.
+
+use std::io::Read;
+
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+
+use super::{Records, Store, Value};
+use crate::service::conditions::tag;
+
+/// No key from HTTP begins like this, because it is not UTF-8.
+const PREFIX: &[u8] = b"\xffraft-play question\xff";
+const BACKUP_PART_BYTES: u64 = 1 << 20;
+
+/// All answers are JSON, except for the parts of a backup.
+#[derive(Serialize, Deserialize)]
+pub(in crate::service) enum Question {
+    /// The size of the store in bytes.
+    Size,
+    /// The size, and the [`News`](super::News) after this number of changes.
+    News {
+        seen: u64,
+    },
+    /// The last [`Deletion`](super::Deletion) of a key.
+    Deletion(Vec<u8>),
+    /// [`Listed`] keys in ascending order, from `start` on.
+    List {
+        prefix: String,
+        start: String,
+        count: usize,
+    },
+    /// Keeps the current state for a backup.
+    BeginBackup,
+    /// The next bytes of that state, or none at its end.
+    BackupPart,
+    EndBackup,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(in crate::service) struct Listed {
+    pub(in crate::service) key: String,
+    etag: String,
+    bytes: usize,
+}
+
+impl Question {
+    pub(in crate::service) fn encode(&self) -> Bytes {
+        [PREFIX, &json(self)].concat().into()
+    }
+
+    pub(super) fn decode(query: &[u8]) -> Option<Self> {
+        serde_json::from_slice(query.strip_prefix(PREFIX)?).ok()
+    }
+
+    pub(super) fn answer(self, store: &Store) -> Bytes {
+        match self {
+            Self::Size => json(&store.size),
+            Self::News { seen } => json(&(store.size, store.recent.news(seen))),
+            Self::Deletion(key) => json(&store.recent.deletion(&key)),
+            Self::List { prefix, start, count } => {
+                let pairs = store.values.range(Bytes::from(start.max(prefix.clone()))..);
+                let pairs = pairs
+                    .take_while(|(key, _)| key.starts_with(prefix.as_bytes()))
+                    .take(count);
+                let listed = pairs.filter_map(|(key, value)| {
+                    let value = Value::decode(value.clone())?;
+                    Some(Listed {
+                        key: String::from_utf8_lossy(key).into_owned(),
+                        etag: tag(value.written),
+                        bytes: value.bytes.len(),
+                    })
+                });
+                json(&listed.collect::<Vec<_>>())
+            }
+            Self::BeginBackup => {
+                store.backup.send_replace(Records::of(store.values.clone()));
+                json(&())
+            }
+            Self::BackupPart => {
+                let mut part = Vec::new();
+                store.backup.send_modify(|records| {
+                    records
+                        .take(BACKUP_PART_BYTES)
+                        .read_to_end(&mut part)
+                        .expect("keys and values are shorter than 4 GiB");
+                });
+                part.into()
+            }
+            Self::EndBackup => {
+                store.backup.send_replace(Records::default());
+                json(&())
+            }
+        }
+    }
+}
+
+fn json(value: &impl Serialize) -> Bytes {
+    serde_json::to_vec(value)
+        .expect("these types have no maps")
+        .into()
+}

@@ -1,0 +1,100 @@
+//! Requests that wait for a change of a key. A write wakes only those in the bucket of its key.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use bytes::Bytes;
+use tokio::sync::{Notify, Semaphore, watch};
+use tokio::time::{Instant, sleep, timeout_at};
+
+use super::failure::Failure;
+use super::http::Shared;
+use super::keys::ReadLevel;
+use super::store::{BUCKETS, Deletion, News, Question, Value, bucket_of};
+use crate::types::LogIndex;
+
+/// The changes of this time share one look at the store.
+const INTERVAL: Duration = Duration::from_millis(10);
+
+pub(super) struct Waiters {
+    places: Semaphore,
+    buckets: Vec<Notify>,
+}
+
+impl Waiters {
+    pub(super) fn new(most: usize) -> Self {
+        Self {
+            places: Semaphore::new(most),
+            buckets: (0..BUCKETS).map(|_| Notify::new()).collect(),
+        }
+    }
+
+    fn wake_all(&self) {
+        self.buckets.iter().for_each(Notify::notify_waiters);
+    }
+}
+
+/// Wakes waiters and notes the size of the store, until the server stops.
+pub(super) async fn follow_store(shared: Arc<Shared>, mut applied: watch::Receiver<LogIndex>) {
+    let mut seen = 0;
+    while let Ok((_, (size, News { count, buckets }))) =
+        shared.ask(Question::News { seen }, ReadLevel::Local).await
+    {
+        seen = count;
+        shared.store_bytes.store(size, Ordering::Relaxed);
+        match buckets {
+            Some(buckets) => buckets
+                .into_iter()
+                .for_each(|bucket| shared.waiters.buckets[bucket].notify_waiters()),
+            None => shared.waiters.wake_all(),
+        }
+        sleep(INTERVAL).await;
+        // If the store is gone, the next question fails.
+        drop(applied.changed().await);
+    }
+    shared.waiters.wake_all();
+}
+
+/// Waits until a key is written or deleted after this index. Returns `None` after `wait`.
+pub(super) async fn next_change(
+    shared: &Shared,
+    key: &Bytes,
+    after: LogIndex,
+    wait: Duration,
+) -> Result<Option<(LogIndex, Option<Value>)>, Failure> {
+    let _place = shared
+        .waiters
+        .places
+        .try_acquire()
+        .map_err(|_| Failure::unavailable("too many requests wait; try again later"))?;
+    let (end, mut existed) = (Instant::now() + wait, false);
+    loop {
+        let changed = shared.waiters.buckets[bucket_of(key)].notified();
+        match shared.read(key, ReadLevel::Local).await? {
+            (_, Some(value)) if value.written <= after => existed = true,
+            (_, None) if !existed && !may_be_deleted(shared, key, after).await? => {}
+            found => return Ok(Some(found)),
+        }
+        if timeout_at(end, changed).await.is_err() {
+            return Ok(None);
+        }
+    }
+}
+
+/// If the server does not know, the client must look again. After index 0, it has seen no value.
+async fn may_be_deleted(shared: &Shared, key: &Bytes, after: LogIndex) -> Result<bool, Failure> {
+    Ok(
+        match shared
+            .ask(Question::Deletion(key.to_vec()), ReadLevel::Local)
+            .await?
+            .1
+        {
+            Deletion::At(index) => index > after,
+            Deletion::NotAfter { forgotten, restored } => {
+                let unknown = forgotten.max(restored.min(shared.server.status()?.snapshot));
+                LogIndex::GENESIS < after && after < unknown
+            }
+        },
+    )
+}

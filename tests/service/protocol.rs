@@ -1,0 +1,127 @@
+//! Conditions, waiting, lists and access.
+
+use super::*;
+
+#[test]
+fn conditions_follow_rfc_9110() {
+    let server = Single::with(&[]);
+    // `T` is the current tag. The statuses are those of GET and of PUT.
+    for (required, excluded, statuses) in [
+        ("T", "", [200, 204]),
+        ("\"0\", T", "", [200, 204]),
+        ("W/T", "", [412, 412]),
+        ("\"other\"", "", [412, 412]),
+        ("", "T", [304, 412]),
+        ("", "\"0\", W/T", [304, 412]),
+        ("", "*", [304, 412]),
+        ("", "\"0\"", [200, 204]),
+        ("*", "T", [304, 412]),
+        ("\"0\"", "T", [412, 412]),
+        ("T", "\"0\"", [200, 204]),
+        ("17", "", [400, 400]),
+    ] {
+        let tag = server.ask("PUT /kv/x", &[], "1").1.unwrap();
+        let values = [required, excluded].map(|text| text.replace('T', &tag));
+        let mut headers = vec![("If-Match", &*values[0]), ("If-None-Match", &values[1])];
+        headers.retain(|(_, value)| !value.is_empty());
+        assert_eq!(
+            ["GET /kv/x", "PUT /kv/x"].map(|request| server.ask(request, &headers, "").0),
+            statuses,
+            "{headers:?}"
+        );
+    }
+}
+
+#[test]
+fn deletions_and_first_answers_outlast_a_snapshot_and_a_restart() {
+    let mut server = Single::with(&[]);
+    let session = server.json("POST /sessions")["session"].to_string();
+    let headers = [("Raft-Session", &*session), ("Raft-Serial", "1")];
+    let first = server.ask("PUT /kv/x", &headers, "1");
+    server.ask("DELETE /kv/x", &[], "");
+    server.ask("POST /snapshot", &[], "");
+    eventually(|| server.json("GET /status")["snapshot_index"] != 0);
+    for _day in 0..2 {
+        assert_eq!(server.ask("PUT /kv/x", &headers, "1"), first);
+        let wait = |key, after: &str| {
+            server
+                .ask(&format!("GET /kv/{key}?after={after}&wait=0"), &[], "")
+                .0
+        };
+        assert_eq!(wait("x", first.1.as_ref().unwrap().trim_matches('"')), 404);
+        assert_eq!(
+            wait("x", &server.json("GET /status")["applied_index"].to_string()),
+            304
+        );
+        assert_eq!(wait("never", "0"), 304);
+        server = server.restart();
+    }
+}
+
+#[test]
+fn pages_list_each_key_with_the_prefix_once() {
+    let server = Single::with(&[]);
+    for key in ["a", "b/3", "b/1", "b/", "b/2", "b0"] {
+        server.ask(&format!("PUT /kv/{key}"), &[], key);
+    }
+    for limit in [1, 3, 4, 1000] {
+        let (mut keys, mut next) = (Vec::new(), Value::from(""));
+        while let Some(start) = next.as_str() {
+            let page = server.json(&format!("GET /kv?prefix=b/&limit={limit}&start={start}"));
+            let listed = page["keys"].as_array().unwrap();
+            assert!((1..=limit).contains(&listed.len()));
+            keys.extend(listed.iter().map(|listed| listed["key"].clone()));
+            next = page["next"].clone();
+        }
+        assert_eq!(keys, ["b/", "b/1", "b/2", "b/3"]);
+    }
+    for wrong in ["limit=0", "limit=1001", "prefx=b"] {
+        assert_eq!(server.ask(&format!("GET /kv?{wrong}"), &[], "").0, 400);
+    }
+}
+
+#[test]
+fn pages_and_proxies_need_a_token() {
+    let server = Single::with(&["--trust-network"]);
+    for header in [
+        ("Origin", "http://other.example"),
+        ("Origin", "null"),
+        ("Host", "other.example"),
+        ("X-Forwarded-For", "192.0.2.1"),
+        ("Forwarded", "for=192.0.2.1"),
+        ("X-Real-IP", "192.0.2.1"),
+    ] {
+        for request in ["PUT /kv/x", "POST /members?token=1"] {
+            assert_eq!(server.ask(request, &[header], "").0, 403, "{header:?}");
+        }
+    }
+    assert_eq!(server.ask("PUT /kv/x", &[("Host", "localhost:1")], "").0, 201);
+}
+
+#[test]
+fn reads_and_the_folder_are_private() {
+    use std::os::unix::fs::PermissionsExt;
+
+    let secret = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&secret, "\u{feff}0123456789abcdef\r\n").unwrap();
+    let server =
+        Single::with(&["--private-reads", "--token-file", secret.path().to_str().unwrap()]).restart();
+    let proxied = [
+        ("Authorization", "bearer  0123456789abcdef"),
+        ("Host", "kv.example"),
+        ("X-Forwarded-For", "192.0.2.1"),
+    ];
+    assert_eq!(server.ask("PUT /kv/x", &proxied, "").0, 201);
+    for path in ["/kv/x", "/kv", "/journal", "/backup", "/status"] {
+        let refused = exchange(server.host(), &format!("GET {path} HTTP/1.1"), "").concat();
+        assert!(
+            refused.starts_with("HTTP/1.1 401") && refused.contains("www-authenticate: Bearer"),
+            "{refused}"
+        );
+        assert_eq!(server.ask(&format!("HEAD {path}"), &proxied, "").0, 200);
+    }
+    assert_eq!(
+        server.folder.path().metadata().unwrap().permissions().mode() & 0o77,
+        0
+    );
+}
