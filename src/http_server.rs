@@ -114,7 +114,7 @@ pub(crate) async fn serve<A, F, B>(
                     }
                 }
             }
-            // Whoever has passed the connection on can still have a handle of it.
+            // The port for links can still have a handle of this connection.
             drop(stream.shutdown().await);
             drop(place);
         });

@@ -1,4 +1,4 @@
-//! What differs between Linux, macOS and Windows, with one module for each concern.
+//! Differences between Linux, macOS and Windows, with one module for each concern.
 //!
 //! Syncing is in [`Syncing`](crate::storage::Syncing), because the libraries need it, too.
 

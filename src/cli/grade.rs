@@ -143,7 +143,7 @@ struct Graded {
     commands: Vec<TimedCommand>,
     /// Other files that could be copies, in one sentence each.
     alike: Vec<String>,
-    /// What the teacher must know about the version of the task or the program.
+    /// Remarks for the teacher about the version of the task or the program.
     remarks: Vec<String>,
 }
 

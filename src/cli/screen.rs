@@ -349,7 +349,7 @@ fn now(world: &mut start::Lab) -> Result<save::share::Begun, CliError> {
     })))
 }
 
-/// What the command line has chosen to open.
+/// The start that the command line has chosen.
 struct Chosen {
     source: Source,
     task: Option<Homework>,

@@ -77,6 +77,7 @@ impl DocumentKind {
     }
 
     /// Returns the text of the file with this name that is part of the program.
+    #[cfg(any(feature = "cli", feature = "screen"))]
     pub(crate) fn shipped_text(&self, name: &str) -> Option<&'static str> {
         let found = self.shipped.iter().find(|(shipped, _)| *shipped == name);
         found.map(|(_, text)| *text)

@@ -7,7 +7,7 @@ use super::script::Script;
 use super::{Fingerprint, Save, shipped};
 use crate::playground::{Moment, TimedCommand};
 
-/// What saves, share codes and unfinished homework store: a state, and the way to it.
+/// The content of saves, share codes and unfinished homework: a state, and the way to it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct SavedRun {

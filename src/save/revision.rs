@@ -1,7 +1,7 @@
 //! Revisions of the included scenes and tasks.
 //!
 //! Links and solutions name a scene or a task, and do not contain it. So an edit makes a new revision,
-//! and the earlier text moves to `assets/revisions`. The name `figure-8@1` stands for one revision.
+//! and the earlier text moves to `assets/revisions`. The name `figure-8@1` means one revision.
 
 /// The revision of the first release, whose files name none.
 pub(crate) const FIRST: u32 = 1;
@@ -29,14 +29,15 @@ macro_rules! earlier {
 pub(crate) use earlier;
 
 impl Included {
-    /// Returns the name without a revision, and the revision that it stands for.
+    /// Returns the name without a revision, and the revision that it means.
     pub(crate) fn split<'a>(&self, name: &'a str) -> (&'a str, u32) {
         let pinned = name.split_once('@');
         let pinned = pinned.and_then(|(name, revision)| Some((name, revision.parse().ok()?)));
         pinned.unwrap_or_else(|| (name, self.latest(name)))
     }
 
-    /// Returns the name that stands for the same revision in all later versions.
+    /// Returns the name that means the same revision in all later versions.
+    #[cfg(any(test, feature = "cli", feature = "screen"))]
     pub(crate) fn pinned(&self, name: &str) -> String {
         let (name, revision) = self.split(name);
         format!("{name}@{revision}")

@@ -352,7 +352,7 @@ impl Script {
     }
 }
 
-/// What a recorded script tells about the program that recorded it.
+/// Facts about the program that recorded a script.
 impl Script {
     /// Returns the revision of its included task or scene, or `None` if a person wrote it.
     pub(crate) fn recorded_revision(&self) -> Option<u32> {

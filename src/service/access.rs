@@ -1,4 +1,4 @@
-//! Who may send which request.
+//! Access control for requests.
 
 use std::net::IpAddr;
 

@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Shell {
     Posix,
-    /// What `cmd` and PowerShell have in common. A backslash is an ordinary character.
+    /// The common rules of `cmd` and PowerShell. A backslash is an ordinary character.
     Windows,
 }
 

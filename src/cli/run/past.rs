@@ -1,4 +1,4 @@
-//! Where a run begins, and the past that `--save` writes.
+//! The start of a run, and the past that `--save` writes.
 
 use super::super::RunArgs;
 use super::super::error::CliError;

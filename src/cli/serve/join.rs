@@ -277,7 +277,7 @@ pub(super) fn join(
     let refused = |reason| CliError::Serve(format!("can't join the cluster at {member}: {reason}"));
     let answer = retry(PATIENCE, is_over, ask).map_err(refused)?;
     if answer.is_err() && known.is_none() && told.is_none() {
-        // The only request was refused, so the number stands for no server.
+        // The only request was refused, so no server has this number.
         std::fs::remove_file(directory.join(TICKET))?;
         if is_new {
             std::fs::remove_dir(directory)?;

@@ -36,7 +36,7 @@ pub(super) struct Keeping {
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Navigation {
-    /// What is open now, as parameters of the page's address.
+    /// The open scene, as parameters of the page's address.
     pub address: Vec<(&'static str, String)>,
     /// The run that was open before, unless it was a lecture.
     pub left: Option<SavedRun>,

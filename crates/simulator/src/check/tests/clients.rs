@@ -145,3 +145,16 @@ fn an_answer_equals_that_of_a_replay() {
          the state",
     );
 }
+
+#[test]
+fn read_needs_both_majorities_and_no_learner_counts() {
+    let joint = Configuration {
+        outgoing: Some([S1].into()),
+        learners: [S3].into(),
+        ..Configuration::of_voters([S2])
+    };
+    for (by, is_enough) in [([S1, S2], true), ([S1, S3], false), ([S2, S3], false)] {
+        let violation = Checker::new(joint.clone()).check_confirmation(S1, &by.into(), Some(&joint));
+        assert_eq!(violation.is_none(), is_enough, "{by:?}");
+    }
+}
