@@ -8,8 +8,6 @@ mod check_history;
 mod config;
 mod error;
 mod experiment;
-#[cfg(feature = "tui")]
-mod files;
 mod fuzz;
 mod grade;
 #[cfg(feature = "serve")]

@@ -29,8 +29,11 @@
 //! number of threads.
 
 mod file;
+pub(crate) mod plot;
 mod results;
+pub(crate) mod scale;
 mod shipped;
+pub(crate) mod svg;
 mod trial;
 
 pub use results::{CaseResult, Options, Results, RunError};

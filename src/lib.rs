@@ -1,33 +1,23 @@
-//! The program `raft-play`: its screen, its command line, saves, lessons and a key-value service.
+//! The program `raft-play`: its command line, programs of users, experiments and a key-value service.
 //!
-//! The algorithm, the servers, the simulator and the check of client histories are crates of their
-//! own. This crate re-exports their modules.
+//! The algorithm, the servers, the simulator, the check of client histories, the files and the screen
+//! are crates of their own. This crate re-exports their modules.
 
 #[cfg(feature = "cli")]
 pub mod bench;
 #[cfg(feature = "cli")]
 pub mod cli;
-mod digest;
 #[cfg(feature = "cli")]
 pub mod experiment;
-pub mod homework;
 #[cfg(any(feature = "serve", feature = "web"))]
 mod http_server;
-#[cfg(feature = "screen")]
-pub mod lecture;
-pub mod lesson;
 #[cfg(feature = "cli")]
 pub mod programs;
-#[cfg(feature = "cli")]
-pub mod recording;
 mod renamed;
 #[cfg(feature = "cli")]
 pub mod replay;
-pub mod save;
 #[cfg(feature = "serve")]
 pub mod service;
-#[cfg(feature = "cli")]
-mod system;
 #[cfg(all(test, feature = "cli"))]
 #[path = "../tests/common/tools.rs"]
 mod tools;
@@ -37,6 +27,13 @@ pub mod ui;
 pub use linearizability as linear;
 pub use linearizability::{nearest, syntax};
 pub use raft_consensus::types;
+#[cfg(feature = "cli")]
+use raft_play_files::digest;
+#[cfg(feature = "cli")]
+pub use raft_play_files::recording;
+pub use raft_play_files::{homework, lecture, lesson, save};
+#[cfg(feature = "cli")]
+use raft_play_system as system;
 pub use raft_server as server;
 pub use raft_server::{machine, node, storage, wire};
 pub use raft_simulator::{check, fuzz, playground};

@@ -1,80 +1,61 @@
-//! The integration tests of the program and of the crates together, in one program, which is linked
-//! only once and runs its tests in parallel. The crates in `crates/` have their own.
+//! The integration tests of the program, in one program, which is linked only once and runs its tests
+//! in parallel. The crates in `crates/` have their own.
 //!
-//! `cargo test --test suite membership::` runs the tests of one module.
+//! `cargo test --test suite cli::` runs the tests of one module.
 
 /// Helpers for several modules.
+#[cfg(feature = "cli")]
 mod common {
-    #[path = "../../crates/simulator/tests/common/choices.rs"]
-    pub mod choices;
+    #[expect(dead_code, reason = "the tests of the simulator use the rest")]
+    #[path = "../../crates/simulator/tests/common/lab.rs"]
     pub mod lab;
+    #[cfg(feature = "tui")]
     #[expect(dead_code, reason = "the tests of the simulator use the rest")]
     #[path = "../../crates/simulator/tests/common/random.rs"]
     pub mod random;
     #[cfg(feature = "tui")]
     pub mod screen;
-    #[expect(dead_code, reason = "the tests of the servers use the rest")]
-    #[path = "../../crates/server/tests/common/storage.rs"]
-    pub mod storage;
     #[cfg(feature = "tui")]
     pub mod stored;
-    #[cfg(feature = "cli")]
     pub mod tools;
 }
 
-mod architecture;
-mod broken_rules;
+/// Commands without a screen.
 #[cfg(feature = "cli")]
-mod check_history;
-mod crash_points;
-mod examples;
+mod cli {
+    mod check_history;
+    mod experiment;
+    mod replay;
+    mod run;
+    #[cfg(feature = "tui")]
+    mod saved_runs;
+}
+
+/// Programs of students as servers.
 #[cfg(feature = "cli")]
-mod experiment;
-#[cfg(feature = "tui")]
-mod fuzz_bodies;
-mod gossip;
-mod hand;
-mod homework;
-#[cfg(feature = "tui")]
-mod lecture;
-mod load;
-mod manual;
-mod membership;
-#[cfg(feature = "cli")]
-mod mistakes;
-#[cfg(feature = "tui")]
-mod picture;
-#[cfg(feature = "cli")]
-mod programs;
-#[cfg(feature = "tui")]
-mod readme;
-mod reads;
-#[cfg(feature = "tui")]
-mod released;
-#[cfg(feature = "cli")]
-mod replay;
-mod reroute;
-#[cfg(feature = "cli")]
-mod run;
-mod save_exact;
-mod save_files;
-mod save_hostile;
-mod save_shipped;
-#[cfg(feature = "tui")]
-mod saved_runs;
-mod scenarios;
-mod scenes;
-mod script;
+mod lab {
+    mod mistakes;
+    mod programs;
+    #[cfg(unix)]
+    mod starters;
+    mod systems;
+    mod tutor;
+}
+
+/// The structure, the manual and the promises of the project.
+mod project {
+    mod architecture;
+    mod examples;
+    #[cfg(feature = "tui")]
+    mod fuzz_bodies;
+    mod public_paths;
+    #[cfg(feature = "tui")]
+    mod readme;
+    #[cfg(feature = "tui")]
+    mod released;
+}
+
 #[cfg(all(unix, feature = "serve"))]
 mod service;
-mod sessions;
-mod snapshots;
-#[cfg(all(unix, feature = "cli"))]
-mod starters;
-#[cfg(feature = "cli")]
-mod systems;
 #[cfg(all(unix, feature = "tui"))]
 mod terminal;
-#[cfg(feature = "cli")]
-mod tutor;
-mod world;

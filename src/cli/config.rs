@@ -24,8 +24,8 @@ use crate::save;
 use crate::save::scalar::brief;
 use crate::save::text::read_text;
 use crate::syntax::Problem;
-use crate::ui::keymap::{self, Key, UserKeys, UserLine};
-use crate::ui::pace::parse_speed;
+use raft_play_screen::cluster::speed::parse_speed;
+use raft_play_screen::input::keymap::{self, Key, UserKeys, UserLine};
 
 /// Maximum size of the file, in bytes.
 const BYTES_MAX: u64 = 1 << 20;
@@ -154,7 +154,7 @@ impl Config {
 }
 
 fn quoted(text: &str) -> String {
-    format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\""))
+    ron::to_string(text).expect("a text can be written")
 }
 
 fn theme<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Theme>, D::Error> {

@@ -23,7 +23,7 @@ pub enum CliError {
     /// There is no terminal, or it failed.
     #[cfg(feature = "tui")]
     #[error(transparent)]
-    Screen(#[from] crate::ui::event_loop::ScreenError),
+    Screen(#[from] raft_play_screen::hosts::event_loop::ScreenError),
     /// The temporary folder for the servers' files can't be created.
     #[cfg(feature = "tui")]
     #[error("can't create a temporary folder for the servers' files: {0}. --data-dir names another folder")]

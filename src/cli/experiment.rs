@@ -1,9 +1,5 @@
 //! `raft-play experiment`: runs many trials of a cluster, and plots what they measured.
 
-mod plot;
-mod scale;
-mod svg;
-
 use std::io::{self, IsTerminal, Write};
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
@@ -16,12 +12,13 @@ use clap::Args;
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 
-use self::scale::short;
 use super::Format;
 use super::error::CliError;
 use super::progress::ProgressLine;
 use super::values;
+use crate::experiment::scale::short;
 use crate::experiment::{self, Case, CaseResult, Experiment, Options, Results, RunError};
+use crate::experiment::{plot, svg};
 use crate::programs::interrupt_on_signals;
 use crate::save::{self, Overwrite, Save};
 

@@ -3,7 +3,7 @@
 pub(in crate::cli) mod failure;
 mod mutants;
 
-use std::io::{self, IsTerminal, Write};
+use std::io::{self, Write};
 use std::num::NonZeroUsize;
 use std::ops::ControlFlow;
 use std::process::ExitCode;
@@ -14,6 +14,7 @@ use std::time::{Duration, Instant};
 
 use super::FuzzArgs;
 use super::error::CliError;
+use super::progress::ProgressLine;
 use super::values::Seeds;
 use crate::consensus::RuleSet;
 use crate::fuzz::{Campaign, Counter, Coverage, Options, Run};
@@ -28,9 +29,6 @@ const USUAL_TIME: Duration = Duration::from_secs(60);
 const SHRUNK: usize = 3;
 /// Default number of servers, if they are programs of the user.
 const NODES: u64 = 3;
-/// Time between two updates of the progress.
-const PROGRESS: Duration = Duration::from_millis(200);
-
 /// Exit code after Ctrl-C: 128 plus the number of the signal, as in shells.
 const INTERRUPTED: u8 = 130;
 
@@ -47,14 +45,14 @@ pub(super) fn fuzz(args: &FuzzArgs, out: &mut impl Write) -> Result<ExitCode, Cl
     let has_programs = campaign.options.programs.is_some();
     watch_signals((&interrupted, &abandoned), has_programs)?;
     let mut tally = Tally::new();
-    let mut progress = Progress::new(&campaign, time);
+    let mut progress = ProgressLine::new(true);
     campaign.run::<KeyValue>(|run| {
         if abandoned.load(Ordering::Relaxed) || programs.check_starts().is_err() {
             // Its programs were ended or could not start, which is no mistake of theirs.
             return ControlFlow::Break(());
         }
         tally.take(run);
-        progress.show(&tally);
+        progress.show(|| progress_of(&tally, &campaign, time));
         let is_found = !tally.failed.is_empty() && !args.keep_going;
         if is_found
             || interrupted.load(Ordering::Relaxed)
@@ -65,7 +63,7 @@ pub(super) fn fuzz(args: &FuzzArgs, out: &mut impl Write) -> Result<ExitCode, Cl
             ControlFlow::Continue(())
         }
     });
-    progress.clear();
+    drop(progress);
     programs.check_starts().map_err(CliError::Usage)?;
     if abandoned.load(Ordering::Relaxed) {
         return Ok(ExitCode::from(INTERRUPTED));
@@ -241,57 +239,18 @@ impl Tally {
     }
 }
 
-/// The progress line on the terminal.
-struct Progress {
-    is_shown: bool,
-    last: Option<Instant>,
-    seeds: Option<u64>,
-    time: Option<Duration>,
-}
-
-impl Progress {
-    fn new(campaign: &Campaign, time: Option<Duration>) -> Self {
-        Self {
-            is_shown: io::stderr().is_terminal(),
-            last: None,
-            seeds: campaign.end.map(|end| end.saturating_sub(campaign.first)),
-            time,
-        }
-    }
-
-    fn show(&mut self, tally: &Tally) {
-        let is_due = self.last.is_none_or(|last| last.elapsed() >= PROGRESS);
-        if !self.is_shown || !is_due {
-            return;
-        }
-        self.last = Some(Instant::now());
-        let share = self.share(tally);
-        let line = format!(
-            "\r\x1b[K{} {} seeds, {:.0} per minute, {} elections",
-            bar(share),
-            tally.seeds,
-            tally.seeds_a_minute(),
-            tally.coverage.of(Counter::Elections),
-        );
-        // If the line can't be written, stop showing it.
-        self.is_shown = write!(io::stderr(), "{line}").is_ok();
-    }
-
-    #[expect(clippy::cast_precision_loss, reason = "a bar for people")]
-    fn share(&self, tally: &Tally) -> f64 {
-        let of_seeds = self.seeds.map(|seeds| tally.seeds as f64 / seeds.max(1) as f64);
-        let of_time = self
-            .time
-            .map(|time| tally.begun.elapsed().as_secs_f64() / time.as_secs_f64().max(1e-9));
-        let shares = of_seeds.into_iter().chain(of_time);
-        shares.fold(0.0, f64::max).min(1.0)
-    }
-
-    fn clear(&self) {
-        if self.is_shown && self.last.is_some() {
-            drop(write!(io::stderr(), "\r\x1b[K"));
-        }
-    }
+#[expect(clippy::cast_precision_loss, reason = "a bar for people")]
+fn progress_of(tally: &Tally, campaign: &Campaign, time: Option<Duration>) -> String {
+    let seeds = campaign.end.map(|end| end.saturating_sub(campaign.first));
+    let of_seeds = seeds.map(|seeds| tally.seeds as f64 / seeds.max(1) as f64);
+    let of_time = time.map(|time| tally.begun.elapsed().as_secs_f64() / time.as_secs_f64().max(1e-9));
+    format!(
+        "{} {} seeds, {:.0} per minute, {} elections",
+        bar(of_seeds.into_iter().chain(of_time).fold(0.0, f64::max).min(1.0)),
+        tally.seeds,
+        tally.seeds_a_minute(),
+        tally.coverage.of(Counter::Elections),
+    )
 }
 
 fn bar(share: f64) -> String {

@@ -388,7 +388,7 @@ fn written(args: &LabArgs, stage: usize, mistake: &Mistake) -> Result<PathBuf, C
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::tools::{PYTHON, lacks_python};
+    use crate::tools::{lacks_python, python};
 
     /// A correct program, and a change that is still correct.
     type Style = (&'static str, &'static str, &'static str);
@@ -435,7 +435,7 @@ mod tests {
             for situation in stages.iter().flat_map(|stage| stage.situations) {
                 let named = NamedProgram {
                     server: situation.server.map(NodeId::new),
-                    words: vec![PYTHON.to_owned(), program.display().to_string()],
+                    words: vec![python().to_owned(), program.display().to_string()],
                 };
                 let programs = Programs::new(vec![named], TimeTravel::Impossible, Arc::default());
                 let mistake = situation.mistake(&programs, SEED, &mut Vec::new());

@@ -3,128 +3,28 @@
 //! The lecture writes its notes to a small file next to the save `last`, and this command reads it a
 //! few times per second. So the two programs can start and end in any order.
 
-use std::fs;
 use std::io::{IsTerminal, Write, stdout};
-use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 use crossterm::event::{self, Event, KeyCode, KeyEventKind, KeyModifiers};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use serde::{Deserialize, Serialize};
 
 use super::NotesArgs;
 use super::error::CliError;
 use super::screen::theme;
-use crate::lecture::SpeakerNotes;
-use crate::save;
-use crate::save::text::read_text;
-use crate::system::process::memory_of;
 use crate::system::signals::{self, Signal};
-use crate::ui::draw::text::{Pen, width, wrap};
-use crate::ui::event_loop::ScreenError;
-use crate::ui::terminal::{self, Mouse, Screen};
-use crate::ui::theme::Theme;
+use raft_play_screen::draw::text::{Pen, width, wrap};
+use raft_play_screen::draw::theme::Theme;
+use raft_play_screen::hosts::event_loop::ScreenError;
+use raft_play_screen::hosts::speaker::{Found, Shared, find, now_ms};
+use raft_play_screen::hosts::terminal::{self, Mouse, Screen};
 
-/// Version of the file. Both programs must have the same.
-const VERSION: u32 = 1;
-/// Maximum size of the file, in bytes.
-const BYTES_MAX: u64 = 1 << 20;
 /// Time between two looks at the file.
 const FRAME: Duration = Duration::from_millis(200);
-
-/// The content of the file.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct Shared {
-    version: u32,
-    /// ID of the process that runs the lecture.
-    process: u32,
-    /// Time of writing, in milliseconds since 1970.
-    written_ms: u64,
-    notes: SpeakerNotes,
-}
-
-/// State of the lecture, as this command knows it.
-#[derive(Clone, Debug, PartialEq, Eq)]
-enum Found {
-    /// No lecture is running.
-    Nothing,
-    /// The file can't be read.
-    Problem(String),
-    /// A lecture is running.
-    Lecture(Box<Shared>),
-}
-
-fn path() -> Option<PathBuf> {
-    Some(save::last_path()?.with_file_name("lecture.json"))
-}
-
-#[expect(
-    clippy::disallowed_methods,
-    reason = "two processes share only the time of the system"
-)]
-fn now_ms() -> u64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
-}
-
-/// Passes the notes on to `raft-play notes`.
-///
-/// # Errors
-///
-/// Returns a message for the user if the file can't be written.
-pub(super) fn publish(notes: &SpeakerNotes) -> Result<(), String> {
-    let failed = |reason: String| format!("`raft-play notes` can't follow this lecture: {reason}");
-    let path = path().ok_or_else(|| failed("set XDG_STATE_HOME or HOME".to_owned()))?;
-    let shared = Shared {
-        version: VERSION,
-        process: std::process::id(),
-        written_ms: now_ms(),
-        notes: notes.clone(),
-    };
-    let text = serde_json::to_string(&shared).map_err(|error| failed(error.to_string()))?;
-    save::place::put_unsynced(&path, &text).map_err(|error| failed(format!("{}: {error}", path.display())))
-}
-
-/// Ends the lecture for `raft-play notes`. Leaves the file if another lecture has replaced it.
-pub(super) fn withdraw() {
-    if let Some(path) = path()
-        && matches!(find(), Found::Lecture(shared) if shared.process == std::process::id())
-    {
-        // If the file stays, the process ID in it shows that the lecture is over.
-        let _ = fs::remove_file(path);
-    }
-}
-
-fn find() -> Found {
-    let Some(path) = path().filter(|path| path.exists()) else {
-        return Found::Nothing;
-    };
-    let shared = match read_text(&path, BYTES_MAX) {
-        Ok(text) => serde_json::from_str::<Shared>(&text).map_err(|error| error.to_string()),
-        // The lecture may have ended since the last line.
-        Err(_) if !path.exists() => return Found::Nothing,
-        Err(error) => Err(error.to_string()),
-    };
-    match shared {
-        Ok(shared) if shared.version != VERSION => Found::Problem(
-            "The lecture runs with another version of raft-play. Use the same for both.".to_owned(),
-        ),
-        Ok(shared) if is_running(shared.process) => Found::Lecture(Box::new(shared)),
-        Ok(_) => Found::Nothing,
-        Err(reason) => Found::Problem(format!(
-            "{}: {reason}. Press PgDn in the lecture to write it again.",
-            path.display()
-        )),
-    }
-}
-
-fn is_running(process: u32) -> bool {
-    memory_of(process).is_some()
-}
 
 /// Importance of a line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -283,10 +183,11 @@ fn draw(found: &Found, hint: &str, theme: &Theme, area: Rect, buffer: &mut ratat
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::lecture::SpeakerNotes;
 
     fn shared(elapsed_ms: Option<u64>) -> Shared {
         Shared {
-            version: VERSION,
+            version: 1,
             process: std::process::id(),
             written_ms: 1_000_000,
             notes: SpeakerNotes {

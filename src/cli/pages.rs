@@ -113,25 +113,18 @@ fn of_command(cli: &Command, name: &str) -> Result<Command, CliError> {
 /// Returns the section about the keys, generated from the key table.
 #[cfg(feature = "tui")]
 fn keys() -> String {
-    let rows = crate::ui::keymap::help();
-    let rows = rows
-        .iter()
-        .map(|hint| format!(".TP\n\\fB{}\\fR\n{}\n", escaped(&hint.keys), escaped(&hint.what)));
-    format!(".SH KEYS\n{}", rows.collect::<String>())
+    use clap_mangen::roff::{Roff, bold, roman};
+    let mut page = Roff::new();
+    page.control("SH", ["KEYS"]);
+    for hint in raft_play_screen::input::keymap::help() {
+        page.control("TP", [])
+            .text([bold(hint.keys)])
+            .text([roman(hint.what)]);
+    }
+    page.to_roff()
 }
 
 #[cfg(not(feature = "tui"))]
 fn keys() -> String {
     String::new()
-}
-
-/// Escapes characters that have a meaning in roff.
-#[cfg(feature = "tui")]
-fn escaped(text: &str) -> String {
-    let text = text.replace('\\', "\\e").replace('-', "\\-");
-    if text.starts_with(['.', '\'']) {
-        format!("\\&{text}")
-    } else {
-        text
-    }
 }

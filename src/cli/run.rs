@@ -186,12 +186,12 @@ fn record(
     (args, end): (&RunArgs, VirtualTime),
 ) -> Result<(), CliError> {
     use crate::playground::HostKind;
-    use crate::ui::action::Size;
-    use crate::ui::film::{self, Shot};
-    use crate::ui::narrated::NarratedWorld;
-    use crate::ui::session::Session;
-    use crate::ui::view::View;
-    let format = film::Format::of(path).map_err(CliError::Usage)?;
+    use raft_play_screen::cluster::session::Session;
+    use raft_play_screen::cluster::simulated::NarratedWorld;
+    use raft_play_screen::export::animation::{self, Shot};
+    use raft_play_screen::state::action::Size;
+    use raft_play_screen::state::view::View;
+    let format = animation::Format::of(path).map_err(CliError::Usage)?;
     let begun = start::begin(source, None, HostKind::Inline, None)?;
     let (from, to) = args.stretch.unwrap_or((begun.world.now(), end));
     let world = NarratedWorld::new(begun.world, begun.narrator).followed_by(commands.to_vec());
@@ -208,7 +208,7 @@ fn record(
             ..View::default()
         },
     };
-    let film = film::record(Session::new(world), &shot, format).map_err(CliError::Usage)?;
+    let film = animation::record(Session::new(world), &shot, format).map_err(CliError::Usage)?;
     save::write_text(path, &film, Overwrite::Replace)?;
     Ok(())
 }
@@ -449,7 +449,7 @@ fn wrapped(text: &str, columns: u16) -> Vec<String> {
     if columns < LEAST {
         return vec![text.to_owned()];
     }
-    crate::ui::draw::text::wrap(text, columns)
+    raft_play_screen::draw::text::wrap(text, columns)
 }
 
 #[cfg(not(feature = "tui"))]
@@ -460,7 +460,7 @@ fn wrapped(text: &str, _: u16) -> Vec<String> {
 /// Returns the width of the terminal, or `None` if standard output is not a terminal.
 pub(super) fn terminal_columns() -> Option<u16> {
     #[cfg(feature = "tui")]
-    return crate::ui::terminal::columns();
+    return raft_play_screen::hosts::terminal::columns();
     #[cfg(not(feature = "tui"))]
     None
 }

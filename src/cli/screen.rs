@@ -1,6 +1,5 @@
 //! `raft-play` without a subcommand: opens the screen.
 
-use std::hash::{BuildHasher, Hasher, RandomState};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -11,7 +10,7 @@ use super::config::{self, Config};
 use super::error::CliError;
 use super::replay::first_violation;
 use super::start::{self, Begun, Source};
-use super::{Motion, ScreenArgs, Theme, notes};
+use super::{Motion, ScreenArgs, Theme};
 use crate::lecture::{Lecture, shipped_names};
 use crate::machine::KeyValue;
 use crate::nearest::nearest;
@@ -21,21 +20,21 @@ use crate::recording;
 use crate::save::script::Script;
 use crate::save::share::{Code, Shared};
 use crate::save::{self, BYTES_MAX, Past, Save, SaveError, Shelf};
-use crate::ui::app::{App, Repeat, Start};
-use crate::ui::desk::runs::continued;
-use crate::ui::desk::{Desk, Homework};
-use crate::ui::event_loop::{ScreenError, ScreenOptions, play};
-use crate::ui::keymap;
-use crate::ui::narrated::NarratedWorld;
-use crate::ui::observed::{ObservedDesk, ObservedWorld};
-use crate::ui::pace::parse_speed;
-use crate::ui::session::Playable as _;
-use crate::ui::terminal::{self, Mouse};
-use crate::ui::view::{self, Speed, ThemeName};
-use crate::ui::work::Watcher;
-
-/// Upper limit of random seeds, so that they are easy to read out and to type.
-const SEEDS: u64 = 1_000_000;
+use raft_play_screen::app::{App, Repeat, Start};
+use raft_play_screen::cluster::observed::ObservedWorld;
+use raft_play_screen::cluster::progress::Watcher;
+use raft_play_screen::cluster::session::Playable as _;
+use raft_play_screen::cluster::simulated::NarratedWorld;
+use raft_play_screen::cluster::speed::Speed;
+use raft_play_screen::cluster::speed::parse_speed;
+use raft_play_screen::hosts::disk::drawn_seed;
+use raft_play_screen::hosts::event_loop::{ScreenError, ScreenOptions, play};
+use raft_play_screen::hosts::terminal::{self, Mouse};
+use raft_play_screen::input::keymap;
+use raft_play_screen::state::view::{self, ThemeName};
+use raft_play_screen::store::observed::ObservedDesk;
+use raft_play_screen::store::simulated::runs::continued;
+use raft_play_screen::store::simulated::{Desk, Homework};
 
 /// How the screen looks, for commands with few options.
 #[derive(Clone, Debug, Args)]
@@ -246,7 +245,7 @@ fn play_from(
     }
     let exit = play(app, options);
     if args.lecture.is_some() {
-        notes::withdraw();
+        raft_play_screen::hosts::speaker::withdraw();
     }
     Ok(ExitCode::from(exit?.code()))
 }
@@ -389,6 +388,11 @@ fn chosen(args: &ScreenArgs, save: Option<Save>, shelf: &Shelf, fresh: Source) -
                 ..start
             });
         }
+        (None, Some(_), _) => {
+            return Err(CliError::Share(
+                "the terminal can't open this kind of code".to_owned(),
+            ));
+        }
         (None, None, Some(name)) => shelf
             .load_run(name)
             .map_err(|error| with_lectures(error.into(), args.lecture.as_deref()))?,
@@ -401,11 +405,6 @@ fn chosen(args: &ScreenArgs, save: Option<Save>, shelf: &Shelf, fresh: Source) -
         past: run.past,
         shared: None,
     })
-}
-
-/// Returns a random seed.
-pub(super) fn drawn_seed() -> u64 {
-    RandomState::new().build_hasher().finish() % SEEDS
 }
 
 /// Returns the command that runs the same cluster without a screen.

@@ -140,6 +140,6 @@ pub(super) fn save(
         then,
         solution: None,
     };
-    shelf.write_run(path, &SavedRun { save, past }, Overwrite::Replace)?;
+    shelf.write_run(path, &SavedRun::new(save, past), Overwrite::Replace)?;
     Ok(())
 }

@@ -20,9 +20,9 @@ use super::http::{agent_with, server_address, url_of};
 use super::screen::{Look, show_observed};
 use crate::recording::{Observation, Observed, Recorder};
 use crate::types::{NodeId, Payload};
-use crate::ui::event_loop::ScreenError;
-use crate::ui::observed::{LiveCluster as _, ObservedWorld};
-use crate::ui::terminal;
+use raft_play_screen::cluster::observed::{LiveCluster as _, ObservedWorld};
+use raft_play_screen::hosts::event_loop::ScreenError;
+use raft_play_screen::hosts::terminal;
 
 pub(super) const EXAMPLES: &str = "\
 Examples:

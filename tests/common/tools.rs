@@ -4,8 +4,20 @@ use std::io::Write as _;
 use std::process::Command;
 use std::sync::LazyLock;
 
-/// The command that starts Python 3.
-pub const PYTHON: &str = if cfg!(windows) { "python" } else { "python3" };
+/// Returns the command that starts Python 3. With pyenv, `python3` is a script that takes longer to
+/// start than most tests run. So this is the interpreter itself, if its path needs no quotes.
+pub fn python() -> &'static str {
+    static COMMAND: LazyLock<String> = LazyLock::new(|| {
+        let name = if cfg!(windows) { "python" } else { "python3" };
+        let asked = Command::new(name)
+            .args(["-c", "import sys; print(sys.executable)"])
+            .output();
+        let path = asked.map(|output| String::from_utf8_lossy(&output.stdout).trim().to_owned());
+        let is_plain = |path: &String| path.starts_with('/') && !path.contains([' ', '\'', '"', '\\']);
+        path.ok().filter(is_plain).unwrap_or_else(|| name.to_owned())
+    });
+    &COMMAND
+}
 
 /// Says that the current test leaves something out. In CI, that is a failure.
 #[expect(clippy::explicit_write, reason = "`eprintln!` is hidden if the test passes")]
@@ -32,9 +44,9 @@ pub fn works(program: &str) -> bool {
 
 /// True if the current test must be [skipped](skip), because Python is missing.
 pub fn lacks_python() -> bool {
-    static WORKS: LazyLock<bool> = LazyLock::new(|| works(PYTHON));
+    static WORKS: LazyLock<bool> = LazyLock::new(|| works(python()));
     if !*WORKS {
-        skip(&format!("`{PYTHON}` is not installed"));
+        skip(&format!("`{}` is not installed", python()));
     }
     !*WORKS
 }

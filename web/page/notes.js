@@ -39,30 +39,8 @@ const LABELS_OF = {
     n: (server) => `Write to ${server}`,
 };
 
-/** Messages of the program that name keys, in the words of this page. "" hides what the picture shows anyway. */
-const MESSAGES = [
-    [/^Opened\. (Follow the notes|Space starts it)(\. )?/, ""],
-    [/^New branch .*/, "You changed the past, so a new run begins. “Actions”, “Compare runs” shows both."],
-    [/^Next note\. Space continues$/, "Read the next note. ▶ continues."],
-    [/Press n to send a value/, "Write a value"],
-    [/ · U returns$/, ""],
-    [/ r restarts one$/, " Restart one."],
-    [/ Esc shows all$/, ""],
-    [/ o opens another scene\.$/, ""],
-    [/PgDn shows the answer/, "“Answer” shows it"],
-    [/PgDn goes on/, "“Next” goes on"],
-    [/PgUp (goes back|returns)/, "‹ $1"],
-    [/`previous`/, "“previous” in the list of scenes"],
-    [/Run time until there is one.*/, "Press ▶ until there is one."],
-    [/Space/, "▶"],
-];
-
 /** A message of the program for this page. The name of a file stays as it is. */
-export const wordsOfPage = (message) =>
-    MESSAGES.reduce((words, [from, to]) => words.replace(from, to), message).replace(
-        /^[a-z](?!\S*\.\w+:)/,
-        (first) => first.toUpperCase(),
-    );
+export const wordsOfPage = (message) => message.replace(/^[a-z](?!\S*\.\w+:)/, (first) => first.toUpperCase());
 
 /** The label of a button for these keys: `5 g` is "Time out S5", and `:lease on` is "lease on". */
 export function labelOf(words) {
@@ -92,7 +70,7 @@ export function partsOf(text) {
     });
 }
 
-/** The button of a lecture. It does what `PgDn` does next: `NextTurn` in src/ui/app/lecture.rs. */
+/** The button of a lecture. It does what `PgDn` does next: `NextTurn` in crates/screen/src/app/lecture.rs. */
 const NEXT_TURNS = { skip: "Skip ›", answer: "Answer", note: "Next ›", scene: "Next scene ›" };
 
 /** The label of the button that goes on, or `undefined` if there is none. */

@@ -9,7 +9,7 @@ pub use web::{CLOCK, report_panics, saved, saved_names, seed, store};
 mod web {
     use std::time::Duration;
 
-    use raft_play::ui::clock::Clock;
+    use raft_play_screen::cluster::clock::Clock;
     use wasm_bindgen::prelude::*;
 
     /// New seeds are below this number, so that a lecturer can read them out.
@@ -67,7 +67,7 @@ mod stand_in {
     use std::cell::RefCell;
     use std::collections::BTreeMap;
 
-    use raft_play::ui::clock::Clock;
+    use raft_play_screen::cluster::clock::Clock;
 
     pub const CLOCK: Clock = Clock::STOPPED;
 

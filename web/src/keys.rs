@@ -1,6 +1,6 @@
 //! Keys as browsers name them (`KeyboardEvent.key`).
 
-use raft_play::ui::key::{KeyCode, KeyPress, Modifiers};
+use raft_play_screen::input::key::{KeyCode, KeyPress, Modifiers};
 
 /// The key with this name, or `None` if the screen has no use for it.
 pub fn press(name: &str, modifiers: Modifiers, shift: bool) -> Option<KeyPress> {

@@ -7,7 +7,7 @@
 //! new Lab(options)           options: JSON, see `Options`. Throws a sentence if `open` can't be opened.
 //! lab.tick(nowMs)            lets the cluster run. Returns the milliseconds until the next frame, or -1
 //!                            to sleep until the next input.
-//! lab.view(first)            the moment as JSON, for the graphical view (`raft_play::ui::stage`).
+//! lab.view(first)            the moment as JSON, for the graphical view (`raft_play_screen::hosts::page`).
 //!                            `first` is the first log column. Without it, the newest are included
 //! lab.rows()                 the changed rows of the text screen as JSON, see `paint::Changes`
 //! lab.repaint()              makes the next `rows()` return all rows
@@ -42,25 +42,26 @@ mod store;
 use std::rc::Rc;
 use std::time::Duration;
 
-use raft_play::lecture::{Lecture, SpeakerNotes};
-use raft_play::machine::KeyValue;
-use raft_play::playground::HostKind;
-use raft_play::save::script::Script;
-use raft_play::save::share::{Begun, Code, Shared};
-use raft_play::save::{BYTES_MAX, SavedRun};
-use raft_play::types::{NodeId, VirtualTime};
-use raft_play::ui::action::{Action, Place, Size, Step};
-use raft_play::ui::app::{App, AppRequest, Start};
-use raft_play::ui::desk::{self, Desk, Store as _};
-use raft_play::ui::draw::KeyHint;
-use raft_play::ui::key::{KeyCode, Modifiers};
-use raft_play::ui::keymap::{self, Mode, UserKeys, UserLine};
-use raft_play::ui::library::{Library, Opened};
-use raft_play::ui::narrated::NarratedWorld;
-use raft_play::ui::picture::Ink;
-use raft_play::ui::session::Session;
-use raft_play::ui::view::{Host, ThemeName};
-use raft_play::ui::work::Watcher;
+use raft_consensus::types::{NodeId, VirtualTime};
+use raft_play_files::lecture::{Lecture, SpeakerNotes};
+use raft_play_files::save::script::Script;
+use raft_play_files::save::share::{Begun, Code, Shared};
+use raft_play_files::save::{BYTES_MAX, SavedRun};
+use raft_play_screen::app::{App, AppRequest, Start};
+use raft_play_screen::cluster::progress::Watcher;
+use raft_play_screen::cluster::session::Session;
+use raft_play_screen::cluster::simulated::NarratedWorld;
+use raft_play_screen::cluster::story::Step;
+use raft_play_screen::export::picture::Ink;
+use raft_play_screen::input::key::{KeyCode, Modifiers};
+use raft_play_screen::input::keymap::KeyHint;
+use raft_play_screen::input::keymap::{self, Mode, UserKeys, UserLine};
+use raft_play_screen::state::action::{Action, Place, Size};
+use raft_play_screen::state::view::{Host, ThemeName};
+use raft_play_screen::store::library::{Library, Opened};
+use raft_play_screen::store::simulated::{self, Desk, Store as _};
+use raft_server::machine::KeyValue;
+use raft_simulator::playground::HostKind;
 use ratatui::Terminal;
 use ratatui::backend::{Backend as _, TestBackend};
 use serde::{Deserialize, Serialize};
@@ -179,7 +180,7 @@ impl Lab {
             host: HostKind::Inline,
             title: None,
             notes: Vec::new(),
-            headless: desk::headless(&begun),
+            headless: simulated::headless(&begun),
             task: None,
             student: None,
             begun,
@@ -466,7 +467,7 @@ type Begins = (Opened<NarratedWorld<KeyValue>>, Option<Script>);
 fn open(what: Option<&str>, desk: &mut Desk<BrowserStore>) -> Result<Begins, String> {
     // A lecture opens its scenes itself.
     let (kind, name) = match what.filter(|what| lecture_in(what).is_none()) {
-        None => return Ok((desk::begin(&desk.begun, HostKind::Inline)?, None)),
+        None => return Ok((simulated::begin(&desk.begun, HostKind::Inline)?, None)),
         Some(what) => what.split_once('=').unwrap_or((what, "")),
     };
     match kind {
@@ -477,9 +478,9 @@ fn open(what: Option<&str>, desk: &mut Desk<BrowserStore>) -> Result<Begins, Str
                 Code::Commands(shared) => *shared,
                 _ => return Err("This page can't open such a link".to_owned()),
             };
-            let opened = desk::begin(&begun, HostKind::Inline)?;
+            let opened = simulated::begin(&begun, HostKind::Inline)?;
             (desk.title, desk.notes) = (opened.title.clone(), opened.notes.clone());
-            (desk.headless, desk.begun) = (desk::headless(&begun), begun);
+            (desk.headless, desk.begun) = (simulated::headless(&begun), begun);
             Ok((opened, Some(script)))
         }
         other => Err(format!(
@@ -518,7 +519,9 @@ pub fn scene_names() -> Vec<String> {
 /// The names of the lectures that come with the program.
 #[wasm_bindgen(js_name = lectureNames)]
 pub fn lecture_names() -> Vec<String> {
-    raft_play::lecture::shipped_names().map(str::to_owned).collect()
+    raft_play_files::lecture::shipped_names()
+        .map(str::to_owned)
+        .collect()
 }
 
 /// Runs a scene or a new cluster for some seconds, and returns the hash of its trace. The terminal
@@ -532,7 +535,7 @@ pub fn run_hash(scene: Option<String>, seed: u32, seconds: u32) -> Result<String
         },
         Begun::Shipped,
     );
-    let Opened { world, .. } = desk::begin(&begun, HostKind::Inline)?;
+    let Opened { world, .. } = simulated::begin(&begun, HostKind::Inline)?;
     let mut session = Session::new(world);
     let end = session
         .snapshot()

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use raft_play::ui::picture::{self, Ink};
+use raft_play_screen::export::picture::{self, Ink};
 use ratatui::buffer::Buffer;
 use serde::Serialize;
 

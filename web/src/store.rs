@@ -5,13 +5,13 @@ use std::collections::{BTreeMap, VecDeque};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
-use raft_play::homework::{self, TaskText};
-use raft_play::lecture::{Lecture, SpeakerNotes};
-use raft_play::save::{self, DocumentError, Save, SaveError, SavedRun, Shelf, UNFINISHED};
-use raft_play::ui::desk::Store;
-use raft_play::ui::library::{Overwrite, Refusal};
-use raft_play::ui::view::OpenRow;
-use raft_play::ui::work::Watcher;
+use raft_play_files::homework::{self, TaskText};
+use raft_play_files::lecture::{Lecture, SpeakerNotes};
+use raft_play_files::save::{self, DocumentError, Save, SaveError, SavedRun, Shelf, UNFINISHED};
+use raft_play_screen::cluster::progress::Watcher;
+use raft_play_screen::state::view::OpenRow;
+use raft_play_screen::store::library::{Overwrite, Refusal};
+use raft_play_screen::store::simulated::Store;
 
 use crate::Request;
 use crate::browser;

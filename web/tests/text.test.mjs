@@ -26,7 +26,7 @@ test("a paused page does nothing", async () => {
     await person.sees("S5");
     await person.press("Space");
     await person.sees("PAUSED");
-    const ticks = await person.lab((lab) => {
+    await person.lab((lab) => {
         globalThis.ticks = 0;
         const tick = lab.tick;
         lab.tick = function (now) {
@@ -34,12 +34,14 @@ test("a paused page does nothing", async () => {
             return tick.call(lab, now);
         };
     });
-    assert.equal(ticks, undefined);
     // Messages of the screen disappear after some seconds.
     await person.page.waitForTimeout(5_000);
     const before = await person.page.evaluate(() => globalThis.ticks);
     await person.page.waitForTimeout(2_000);
     assert.equal(await person.page.evaluate(() => globalThis.ticks), before);
+    // The counter works: a running page ticks.
+    await person.press("Space");
+    await person.page.waitForFunction((before) => globalThis.ticks > before, before);
     await person.leaves();
 });
 

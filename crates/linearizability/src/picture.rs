@@ -4,6 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
+use html_escape::encode_text;
+
 use super::history::{Action, History, Moment, Operation};
 use super::replay::Value;
 use super::shrink::Stretch;
@@ -351,7 +353,7 @@ fn text(svg: &mut String, (x, y): (f64, f64), style: &str, text: &str) {
     writeln!(
         svg,
         "<text x=\"{x:.1}\" y=\"{y:.1}\" {style}>{}</text>",
-        escape(text)
+        encode_text(text)
     )
     .expect("writing to a string can't fail");
 }
@@ -371,12 +373,6 @@ fn circle(svg: &mut String, (x, y): (f64, f64), colour: &str) {
         "<circle cx=\"{x:.1}\" cy=\"{y:.1}\" r=\"8\" fill=\"{colour}\"/>"
     )
     .expect("writing to a string can't fail");
-}
-
-fn escape(text: &str) -> String {
-    text.replace('&', "&amp;")
-        .replace('<', "&lt;")
-        .replace('>', "&gt;")
 }
 
 fn count(number: usize) -> f64 {

@@ -5,6 +5,7 @@ mod common {
 }
 
 mod apply_apart;
+mod crash_points;
 mod durability;
 #[cfg(feature = "tls")]
 mod examples;

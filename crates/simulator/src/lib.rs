@@ -6,6 +6,8 @@
 //! - [`fuzz`] searches for runs that break a guarantee, and shortens them.
 
 pub mod check;
+#[doc(hidden)]
+pub mod compiled;
 pub mod fuzz;
 pub mod playground;
 mod renamed;

@@ -1,10 +1,8 @@
 //! All integration tests of this crate, in one program.
 
 mod common {
-    #[expect(dead_code, reason = "the tests of the program use the rest")]
     pub mod choices;
     pub mod cluster;
-    #[expect(dead_code, reason = "the tests of the program use the rest")]
     pub mod lab;
     pub mod random;
     #[expect(dead_code, reason = "the tests of the algorithm use the rest")]
@@ -18,13 +16,23 @@ mod core_properties;
 mod data_directory;
 mod frozen_nodes;
 mod fuzz;
+mod gossip;
+mod hand;
 mod histories;
 mod hostile_images;
 mod late_messages;
+mod load;
+mod manual;
+mod membership;
 mod mirrors;
 mod oracles;
+mod reads;
+mod reroute;
 mod rules;
+mod sessions;
+mod snapshots;
 mod spacetime;
 mod state_machines;
 mod timeline;
 mod witness;
+mod world;

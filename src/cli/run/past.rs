@@ -24,7 +24,7 @@ pub(super) fn source(
             args.data_dir.is_none().then(|| Past::new(Some(start))),
         ));
     };
-    let SavedRun { mut save, past } = shelf.load_run(name)?;
+    let SavedRun { mut save, past, .. } = shelf.load_run(name)?;
     let mut start = Begun::of(name, &save);
     // A script belongs to the revision of the scene with which it was recorded.
     if let (Begun::Shipped(name), Some(revision)) = (&mut start, script.and_then(Script::recorded_revision))

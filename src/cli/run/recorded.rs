@@ -10,8 +10,8 @@ use crate::cli::values::Expectation;
 use crate::cli::{Format, RunArgs};
 use crate::playground::{Rewind as _, Weight};
 use crate::recording;
-use crate::ui::observed::ObservedWorld;
-use crate::ui::session::Playable as _;
+use raft_play_screen::cluster::observed::ObservedWorld;
+use raft_play_screen::cluster::session::Playable as _;
 
 pub(super) fn run(path: &Path, args: &RunArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
     if args.format == Format::Json || args.lamport.is_some() || args.save.is_some() || args.commands.is_some()

@@ -21,7 +21,7 @@ use crate::playground::Command;
 use crate::recording::{ClientCall, Observation, Observed, Recorder, Report};
 use crate::server::{JournalPage, unix_time};
 use crate::types::{Incarnation, NodeId, Payload, VirtualTime};
-use crate::ui::observed::LiveCluster;
+use raft_play_screen::cluster::observed::LiveCluster;
 
 /// Time between two questions to a server.
 const INTERVAL: Duration = Duration::from_millis(80);

@@ -5,6 +5,7 @@ use std::thread;
 use std::time::Duration;
 
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, unbounded};
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use ureq::http::StatusCode;
 
 use super::added::Added;
@@ -16,7 +17,7 @@ use crate::playground::Command;
 use crate::recording::Observed;
 use crate::server::unix_time;
 use crate::types::NodeId;
-use crate::ui::servers::Servers;
+use raft_play_screen::state::servers::Servers;
 
 /// Maximum time for a request. Without a majority, a write waits.
 const PATIENCE: Duration = Duration::from_secs(5);
@@ -134,11 +135,12 @@ impl UserRequest {
 
 /// Escapes the characters that have a meaning in an address.
 fn escaped(key: &str) -> String {
-    let escape = |byte: u8| match byte {
-        b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'-' | b'_' | b'.' | b'~' => char::from(byte).to_string(),
-        other => format!("%{other:02X}"),
-    };
-    key.bytes().map(escape).collect()
+    const RESERVED: &AsciiSet = &NON_ALPHANUMERIC
+        .remove(b'-')
+        .remove(b'_')
+        .remove(b'.')
+        .remove(b'~');
+    utf8_percent_encode(key, RESERVED).to_string()
 }
 
 /// An errand for the thread that sends the requests.

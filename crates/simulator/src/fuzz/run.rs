@@ -157,6 +157,7 @@ pub struct Run {
 }
 
 /// Runs a seed and checks the result.
+#[inline(never)]
 pub fn run<M: Workload>(seed: u64, options: &Options) -> Run {
     let profile = profile_of(seed, options);
     let mut run = Run {

@@ -50,6 +50,7 @@ pub struct Small {
 
 /// Shrinks a failing run as far as possible, or until `go_on` returns false. Returns `None` if
 /// repeating the commands does not reproduce the failure.
+#[inline(never)]
 pub fn shrink<M: Workload>(run: &Run, options: &Options, go_on: &dyn Fn() -> bool) -> Option<Small> {
     let failure = run.failure.as_ref()?;
     let profile = profile_of(run.plan.seed, options);

@@ -35,6 +35,7 @@ impl fmt::Display for RepeatMethod {
 
 /// Repeats a run and returns the hash of its trace. Returns `None` if this is impossible: a save
 /// does not contain the memory of the checks, so a run with a violation can't be repeated from it.
+#[inline(never)]
 pub fn twin<M: Workload>(run: &Run, way: RepeatMethod) -> Option<u128> {
     match way {
         RepeatMethod::Again => Some(replayed::<M>(run, HostKind::Inline)),

@@ -202,6 +202,7 @@ impl<M: Inspect + Default> World<M> {
 
     /// Executes the next event and moves time to it. Returns false if no event is scheduled, in
     /// manual mode, or if a violation has stopped time.
+    #[inline(never)]
     pub fn step(&mut self) -> bool {
         if self.is_halted || self.is_manual() {
             return false;
@@ -217,6 +218,7 @@ impl<M: Inspect + Default> World<M> {
 
     /// Executes all events up to and including `time`, and moves time there. Stops early at a
     /// violation.
+    #[inline(never)]
     pub fn run_until(&mut self, time: VirtualTime) {
         while self.next_event_at().is_some_and(|at| at <= time) {
             if !self.step() {
@@ -231,6 +233,7 @@ impl<M: Inspect + Default> World<M> {
     /// Executes all events before `time` and the first `events` at `time`, and moves time there.
     /// Stops early at a violation. A replay then repeats the command that was given after
     /// [that number of events](Self::carried_out).
+    #[inline(never)]
     pub fn run_into(&mut self, time: VirtualTime, events: u32) {
         while self.is_due_before(time, events) {
             if !self.step() {
@@ -312,6 +315,7 @@ impl<M: Inspect + Default> World<M> {
     }
 
     /// Makes the files that mirror the nodes' disks durable.
+    #[inline(never)]
     pub fn sync_mirrors(&mut self) {
         let running: Vec<NodeId> = self.running().collect();
         for id in running {
@@ -335,6 +339,7 @@ impl<M: Inspect + Default> World<M> {
     }
 
     /// Moves all nodes to another host. The events and their hash stay the same.
+    #[inline(never)]
     pub fn run_on(&mut self, host: HostKind) {
         if host == self.runs_on {
             return;

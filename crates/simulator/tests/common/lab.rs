@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use raft_consensus::ReadWay;
 use raft_consensus::types::NodeId;
+use raft_play_files::save::{self, Save};
 use raft_server::machine::KeyValue;
 use raft_simulator::playground::{
     ClientAnswer, Command, HostKind, LinkSettings, Settings, Span, TraceEvent, World, WorldOptions,
@@ -130,4 +131,19 @@ pub fn told(world: &mut Lab) -> Vec<(NodeId, ClientAnswer)> {
         _ => None,
     });
     answers.collect()
+}
+
+/// Saves the cluster and loads it again, with each server on its own thread.
+#[track_caller]
+pub fn loaded(world: &mut Lab) -> Lab {
+    let save = Save {
+        title: None,
+        notes: Vec::new(),
+        image: world.image().expect("every disk works"),
+        then: Vec::new(),
+        solution: None,
+    };
+    let read = save::parse(&save::render(&save), "the save").expect("what was written can be read");
+    assert!(read == save, "what was read is not what was written");
+    Lab::restore(read.image, HostKind::Threads, None).expect("a save goes on")
 }

@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
+use html_escape::encode_text;
+
 use super::label::Kind;
 use super::{Arrow, End, Spacetime, Span, Standing};
 use crate::playground::story::{Mark, StoryLine};
@@ -107,7 +109,7 @@ impl<'a> Sheet<'a> {
     }
 
     fn text(&mut self, (x, y): (f64, f64), text: &str, style: &str) {
-        let text = escaped(text);
+        let text = encode_text(text);
         let _ = writeln!(self.out, "<text x=\"{x:.1}\" y=\"{y:.1}\" {style}>{text}</text>");
     }
 
@@ -396,12 +398,6 @@ fn ink(kind: Kind) -> (&'static str, f64) {
         Kind::Append => ("#000000", 1.4),
         Kind::Other => ("#7a3a68", 1.4),
     }
-}
-
-fn escaped(text: &str) -> String {
-    text.replace('&', "&amp;")
-        .replace('<', "&lt;")
-        .replace('>', "&gt;")
 }
 
 #[expect(

@@ -28,6 +28,7 @@ impl<M: Inspect + Default> World<M> {
     /// # Errors
     ///
     /// Returns the reason if the command is rejected. The world is then unchanged.
+    #[inline(never)]
     pub fn command(&mut self, command: Command) -> Result<(), CommandError> {
         let leader = self.leader();
         let mut command = command.resolved(leader)?;

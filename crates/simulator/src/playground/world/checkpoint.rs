@@ -51,6 +51,7 @@ impl<M: Inspect + Default> World<M> {
     /// # Errors
     ///
     /// If a node's disk has failed, and the node was not stopped yet.
+    #[inline(never)]
     pub fn checkpoint(&mut self) -> Result<Checkpoint, ImageError> {
         Ok(Checkpoint {
             image: self.copy()?,
@@ -67,6 +68,7 @@ impl<M: Inspect + Default> World<M> {
     /// # Errors
     ///
     /// If the checkpoint is invalid. The world is then unchanged.
+    #[inline(never)]
     pub fn return_to(&mut self, checkpoint: &Checkpoint) -> Result<(), ImageError> {
         let image = checkpoint.image.clone();
         let mut there = match checkpoint.programs {

@@ -324,6 +324,7 @@ impl<M: Inspect + Default> World<M> {
     /// # Errors
     ///
     /// If a node's disk has failed, and the node was not stopped yet.
+    #[inline(never)]
     pub fn image(&mut self) -> Result<WorldImage, ImageError> {
         if !self.host.programs.is_empty() {
             return Err(ImageError::World(

@@ -84,11 +84,13 @@ pub enum WorldError {
 
 impl<M: Inspect + Default> World<M> {
     /// Creates a world and starts all nodes, with empty disks or from the data directory.
+    #[inline(never)]
     pub fn new(options: WorldOptions) -> Result<Self, WorldError> {
         Self::with_programs(options, BTreeMap::new())
     }
 
     /// Like [`new`](Self::new), with programs in the place of some nodes.
+    #[inline(never)]
     pub fn with_programs(
         options: WorldOptions,
         programs: BTreeMap<NodeId, Box<dyn Program>>,

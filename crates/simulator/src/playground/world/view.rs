@@ -15,6 +15,7 @@ use crate::types::{LocalTime, LogIndex, NodeId};
 
 impl<M: Inspect + Default> World<M> {
     /// Returns the visible state of the world.
+    #[inline(never)]
     pub fn snapshot(&mut self) -> Snapshot {
         let ids: Vec<NodeId> = self.nodes.keys().copied().collect();
         let nodes: Vec<NodeView> = ids.iter().map(|&id| self.node_view(id)).collect();
@@ -116,6 +117,7 @@ impl<M: Inspect + Default> World<M> {
     }
 
     /// Returns the writes on a node's disk, or `None` if the node does not exist.
+    #[inline(never)]
     pub fn disk_records(&mut self, id: NodeId) -> Option<DiskRecords> {
         let server = self.nodes.get(&id)?;
         if server.condition == Condition::Down && !self.host.is_program(id) {

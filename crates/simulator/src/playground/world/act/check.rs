@@ -196,6 +196,7 @@ impl<M: Inspect + Default> World<M> {
 
     /// Returns the reason why a command can't be executed at any time: it names a server that does not
     /// exist, or a value is out of range. Everything else depends on the moment.
+    #[inline(never)]
     pub fn never_possible(&self, command: &Command) -> Option<CommandError> {
         let names_leader = command.clone().resolved(None).is_err();
         let command = command.clone().resolved(Some(NodeId::new(1))).ok()?;

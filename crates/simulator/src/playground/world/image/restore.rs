@@ -26,6 +26,7 @@ impl<M: Inspect + Default> World<M> {
     /// # Errors
     ///
     /// Describes the problem if the image is invalid. The data directory is then unchanged.
+    #[inline(never)]
     pub fn restore(image: WorldImage, host: HostKind, data_dir: Option<PathBuf>) -> Result<Self, ImageError> {
         let mut world = Self::restored(image, host)?;
         if let Some(folder) = data_dir {
@@ -77,6 +78,7 @@ impl<M: Inspect + Default> World<M> {
     /// # Errors
     ///
     /// If the files can't be written. The world can continue without them.
+    #[inline(never)]
     pub fn mirror_to_temporary(&mut self, path: PathBuf) -> Result<(), WorldError> {
         data_dir::check_vacant(&path)?;
         self.write_disks(&DataDir {
@@ -87,6 +89,7 @@ impl<M: Inspect + Default> World<M> {
 
     /// Takes over the data directory of another world, and mirrors this world's disks there. If
     /// that fails, it is [reported](Self::drain_complaints), and the world continues without files.
+    #[inline(never)]
     pub fn take_files_from(&mut self, mut before: Self) {
         let folder = before.data_dir.take();
         drop(before);

@@ -1,0 +1,64 @@
+//! Homework: tasks that a teacher writes, and the grading of solutions.
+//!
+//! A [`Task`] is a file with a starting state, goals, the permitted actions, and questions. Goals
+//! are [`Condition`](crate::lesson::Condition)s:
+//!
+//! ```
+//! # raft_play_files::homework::Task::parse(r#"
+//! (
+//!     title: "A lost entry",
+//!     notes: ["A leader appends x=lost, but in the end no server has it. How is that possible?"],
+//!     start: (nodes: 5, seed: 7),
+//!     permit: ["propose", "partition", "heal"],
+//!     most: 8,
+//!     time: 20,
+//!     goals: [
+//!         (text: "S1 has x=lost in its log", reach: "entry x=lost at S1"),
+//!         (text: "In the end no server has it", end: "entry x=lost nowhere and a leader"),
+//!         (text: "No guarantee is violated", keep: "no violation"),
+//!     ],
+//!     questions: [
+//!         "Why is it safe to lose x=lost?",
+//!         (text: "How many of five servers must have an entry before it is committed?", right: "3"),
+//!     ],
+//! )
+//! # "#, "doc")?;
+//! # Ok::<(), raft_play_files::save::DocumentError>(())
+//! ```
+//!
+//! - `start` is a save, or the name of one that is part of the program.
+//! - A goal must be met at some moment (`reach`), at every moment (`keep`) or at the end (`end`). A
+//!   goal that is only a text has the aim `reach`.
+//! - `permit` lists the allowed [kinds of commands](crate::lesson::CommandKind). Without it, all are
+//!   allowed. `rules` lists the [rules](crate::consensus::Rule) of Raft that may be broken.
+//! - `most` limits the number of commands, and `time` the virtual seconds.
+//! - `variants` contains values for placeholders: with `variants: {"n": ["1", "2"]}`, the text `S{n}`
+//!   becomes `S1` for some students, and `S2` for the others. Each student also has another seed.
+//!
+//! A solution is a [`Script`](crate::save::script::Script). It can come from anyone, so [`grade`]
+//! starts from the *task's* state, ignores commands that the task does not permit, and checks the
+//! goals after every event. Apart from its commands and answers, nothing in the script can improve
+//! the grade.
+
+mod answer;
+mod grade;
+mod shipped;
+mod solution;
+mod task;
+mod variant;
+mod words;
+
+pub use grade::{EVENTS_MOST, GoalGrade, Grade, QuestionGrade, grade, grade_while};
+#[cfg(test)]
+pub(crate) use shipped::TASKS;
+pub use shipped::{TaskText, named, shipped_names};
+pub use solution::read_solution;
+pub use task::{Aim, Goal, Question, Task, file_name, is_task};
+pub use variant::Variant;
+pub use words::{COMBINED, COMMANDS, CONDITIONS, words};
+
+#[expect(deprecated, reason = "released names stay")]
+pub use crate::renamed::TaskError;
+
+/// Maximum size of a solution, in bytes. People write it by hand or record it on the screen.
+pub const SUBMISSION_BYTES_MAX: u64 = 1 << 20;

@@ -1,0 +1,625 @@
+//! Tasks, and reading them from files.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::path::Path;
+use std::time::Duration;
+
+use ron::value::RawValue;
+use serde::de::{Error as _, IgnoredAny};
+use serde::{Deserialize, Deserializer};
+
+use super::answer;
+use super::shipped::KIND;
+use super::shipped::TASKS;
+use super::variant::{Variant, placeholder_in};
+use crate::consensus::Rule;
+use crate::digest::digest;
+use crate::lesson::{CommandKind, Condition, Step, text_or_fields};
+use crate::playground::{Command, NODES_MAX, TRACE_VERSION};
+use crate::save::scalar::{List, Seconds, neutralised};
+use crate::save::script::Script;
+use crate::save::{self, DocumentError, SCENES, Save, SyntaxError, Template, revision};
+
+/// The shortest valid task.
+const EXAMPLE: &str = "(title: \"…\", start: (nodes: 3), goals: [\"a leader\"])";
+/// Default of the maximum number of commands.
+const DEFAULT_COMMANDS: u32 = 100;
+/// Upper bound for the maximum number of commands.
+const COMMANDS_MAX: u32 = 1_000;
+/// Default time limit, in virtual time.
+const DEFAULT_TIME: Duration = Duration::from_secs(60);
+/// Upper bound for the time limit, in virtual time.
+const TIME_MAX: Duration = Duration::from_secs(600);
+/// Maximum length of a proposed file name, in characters.
+const NAME_MAX: usize = 80;
+/// Maximum number of goals, questions or notes.
+const ITEMS_MAX: usize = 50;
+
+/// A task for students.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Task {
+    /// Name: that of the file without `.ron`, or the one with which the program includes it.
+    pub name: String,
+    /// Individual parts of this task.
+    pub variant: Variant,
+    /// Title of the task.
+    pub title: String,
+    /// Notes, which the screen shows step by step.
+    pub notes: Vec<Step>,
+    /// Starting state.
+    pub start: Save,
+    /// Permitted kinds of commands.
+    pub permit: Vec<CommandKind>,
+    /// Rules that may be broken and restored.
+    pub rules: Vec<Rule>,
+    /// Maximum number of commands.
+    pub most: usize,
+    /// Time limit after the start, in virtual time.
+    pub time: Duration,
+    /// Goals that a solution must meet.
+    pub goals: Vec<Goal>,
+    /// Questions that the student answers.
+    pub questions: Vec<Question>,
+    /// The revision, if the task is part of the program.
+    pub revision: Option<u32>,
+    /// The included scene that is the start, if it is one.
+    pub scene: Option<String>,
+}
+
+/// A goal of a task.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Goal {
+    /// Description by the author. Can be empty.
+    pub text: String,
+    /// Condition, and when it must be met.
+    pub aim: Aim,
+}
+
+/// A condition, and when it must be met.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Aim {
+    /// At some moment.
+    Reach(Condition),
+    /// At every moment.
+    Keep(Condition),
+    /// At the end.
+    End(Condition),
+}
+
+/// A question of a task.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Question {
+    /// Text of the question.
+    pub text: String,
+    /// The correct answer, if the program can check it. A student's answer must begin with it. Its
+    /// form does not matter: `3 servers` and `Three.` are equal to `3`.
+    pub right: Option<String>,
+}
+
+/// The fields that are read before the placeholders are replaced.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Head {
+    version: Option<u64>,
+    title: String,
+    variants: BTreeMap<String, Vec<String>>,
+}
+
+/// Structure of the file.
+#[derive(Deserialize)]
+#[serde(rename = "Task", deny_unknown_fields)]
+struct TaskFile<'a> {
+    #[serde(default, rename = "version")]
+    _version: Option<u64>,
+    title: String,
+    #[serde(default, rename = "variants")]
+    _variants: IgnoredAny,
+    #[serde(default)]
+    notes: List<Step, ITEMS_MAX>,
+    #[serde(borrow)]
+    start: &'a RawValue,
+    #[serde(default)]
+    permit: Option<List<Permit, ITEMS_MAX>>,
+    #[serde(default)]
+    rules: List<Rule, ITEMS_MAX>,
+    #[serde(default)]
+    most: Option<u32>,
+    #[serde(default)]
+    time: Option<Seconds>,
+    goals: List<Goal, ITEMS_MAX>,
+    #[serde(default)]
+    questions: List<Question, ITEMS_MAX>,
+}
+
+struct Permit(CommandKind);
+
+impl<'de> Deserialize<'de> for Permit {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let word = String::deserialize(deserializer)?;
+        word.parse().map(Self).map_err(D::Error::custom)
+    }
+}
+
+impl Task {
+    /// Reads a task from a text, as the author wrote it. Errors use `name` for the file.
+    ///
+    /// # Errors
+    ///
+    /// If the text is not a valid task, or if its starting state is impossible.
+    pub fn parse(text: &str, name: &str) -> Result<Self, DocumentError> {
+        Self::parse_for(text, name, None)
+    }
+
+    /// Reads the individual variant of a student. It depends only on the task's title and
+    /// `variants`, and on the student's name.
+    ///
+    /// # Errors
+    ///
+    /// Those of [`parse`](Self::parse).
+    pub fn parse_for(text: &str, name: &str, student: Option<&str>) -> Result<Self, DocumentError> {
+        Self::parse_with(text, name, student, None)
+    }
+
+    /// Like [`parse_for`](Self::parse_for). `key` selects the variant in place of the title.
+    pub(super) fn parse_with(
+        text: &str,
+        name: &str,
+        student: Option<&str>,
+        key: Option<&str>,
+    ) -> Result<Self, DocumentError> {
+        let head = Head::of(text, name)?;
+        // A comment contains the title as the screen shows it.
+        let key = key.filter(|key| *key != neutralised(&head.title));
+        let variant = Variant::of(key.unwrap_or(&head.title), &head.variants, student);
+        let variant = variant.map_err(|problem| problem_in(text, name, "variants", problem))?;
+        let included = (TASKS.text(name) == Some(text)).then(|| TASKS.split(name));
+        Ok(Self {
+            revision: included.map(|(_, revision)| revision),
+            ..Self::filled(text, included.map_or(name, |(name, _)| name), variant)?
+        })
+    }
+
+    /// Reads the task with every value of its placeholders, because a mistake can concern only some
+    /// students.
+    ///
+    /// # Errors
+    ///
+    /// Those of [`parse`](Self::parse).
+    pub fn check(text: &str, name: &str) -> Result<(), DocumentError> {
+        let head = Head::of(text, name)?;
+        let variants = Variant::all(&head.variants);
+        let variants = variants.map_err(|problem| problem_in(text, name, "variants", problem))?;
+        let mut variants = variants.into_iter();
+        variants.try_for_each(|variant| Self::filled(text, name, variant).map(drop))
+    }
+
+    /// Reads a variant.
+    fn filled(text: &str, name: &str, variant: Variant) -> Result<Self, DocumentError> {
+        if let Some(unused) = variant.unused(text) {
+            let problem = format!("the text does not contain `{unused}`");
+            return Err(problem_in(text, name, "variants", problem));
+        }
+        let filled = variant.fill(text);
+        let text = filled.as_str();
+        if let Some(placeholder) = placeholder_in(text) {
+            let before = &text[..text.find(placeholder).unwrap_or_default()];
+            let line = before.lines().count().max(1);
+            return Err(DocumentError::Part {
+                name: name.to_owned(),
+                place: format!("line {line}: "),
+                problem: format!("`variants` contains no values for `{placeholder}`"),
+            });
+        }
+        let file: TaskFile<'_> = task_part(text, name)?;
+        let start = Template::parse_start(file.start, text, name)?;
+        let start = match variant.seed {
+            Some(seed) => start.with_seed(seed)?,
+            None => start.save()?,
+        };
+        let stem = Path::new(name).file_stem().unwrap_or_default();
+        file.with(start, variant, neutralised(&stem.to_string_lossy()))
+            .map_err(|(field, problem)| problem_in(text, name, field, problem))
+    }
+
+    /// Checks if the task permits a command.
+    ///
+    /// # Errors
+    ///
+    /// A sentence that says what is permitted.
+    pub fn permits(&self, command: &Command) -> Result<(), String> {
+        match rule_of(command) {
+            Some(rule) if self.rules.contains(&rule) => Ok(()),
+            Some(rule) => Err(match self.rules.as_slice() {
+                [] => format!("This task does not allow you to break rules or to restore {rule}"),
+                rules => format!(
+                    "This task does not allow you to change {rule}, only {}",
+                    list(rules)
+                ),
+            }),
+            None if self.permit.contains(&CommandKind::of(command)) => Ok(()),
+            None => Err(format!(
+                "This task does not allow `{}`. It allows {}",
+                CommandKind::of(command),
+                self.permitted()
+            )),
+        }
+    }
+
+    /// Lists the permitted actions as text.
+    pub fn permitted(&self) -> String {
+        let is_all = self.permit.len() == every_action().count();
+        let deeds = self.permit.iter().map(ToString::to_string);
+        let deeds = deeds
+            .filter(|_| !is_all)
+            .chain(is_all.then(|| "all actions".to_owned()));
+        let rules = self.rules.iter().map(|rule| format!("break {rule}"));
+        let all: Vec<String> = deeds.chain(rules).collect();
+        if all.is_empty() {
+            "only waiting".to_owned()
+        } else {
+            all.join(", ")
+        }
+    }
+
+    /// Returns a hash of the starting state, to detect solutions that began from another one.
+    pub fn start_hash(&self) -> u128 {
+        let bare = Save {
+            title: None,
+            notes: Vec::new(),
+            ..self.start.clone()
+        };
+        // The starting state was read from a text, so writing it can't fail.
+        let text = save::text_of(&bare, u64::MAX).unwrap_or_default();
+        // Solutions contain this hash, so it must not follow the version of the trace.
+        digest(&text.replacen(&format!("trace: {TRACE_VERSION},"), "trace: 18,", 1))
+    }
+
+    /// If the task starts from a scene, takes the revision from which a solution started.
+    pub(super) fn with_start_of(self, solution: &Script) -> Self {
+        let Some(scene) = self.scene.as_deref().filter(|scene| !scene.contains('@')) else {
+            return self;
+        };
+        let earlier = (revision::FIRST..SCENES.split(scene).1).filter_map(|revision| {
+            let start = Template::parse(SCENES.text(&SCENES.name_of(scene, revision))?, scene).ok()?;
+            let start = self
+                .variant
+                .seed
+                .map_or_else(|| start.save(), |seed| start.with_seed(seed))
+                .ok()?;
+            Some(Self {
+                start,
+                ..self.clone()
+            })
+        });
+        let found = { earlier }
+            .find(|task| solution.is_of_first_release() || solution.start == Some(task.start_hash()));
+        found.unwrap_or(self)
+    }
+
+    /// Returns whether a solution started from this task's state, or `None` if it does not tell. The first
+    /// release hashed another text.
+    #[doc(hidden)]
+    pub fn is_start_of(&self, solution: &Script) -> Option<bool> {
+        solution
+            .start
+            .filter(|_| !solution.is_of_first_release())
+            .map(|start| start == self.start_hash())
+    }
+
+    /// Returns the proposed name for the file with the solution. It contains the task and the student.
+    pub fn solution_file(&self) -> String {
+        let student = self.variant.student.as_deref().unwrap_or("solution");
+        format!("{}.ron", file_name(&[&self.name, student]))
+    }
+
+    /// Returns the notes that a student reads: the author's notes, the permitted actions, and then
+    /// each goal and question as a step. A step with a `reach` goal waits until the goal is met.
+    pub fn steps(&self) -> Vec<Step> {
+        let limits = format!(
+            "Allowed: {}. Up to {} commands, within {} s. `:grade` checks your goals.",
+            self.permitted(),
+            self.most,
+            self.time.as_secs_f32()
+        );
+        let goals = self.goals.iter().enumerate().map(|(place, goal)| Step {
+            text: format!("Goal {} of {}: {goal}.", place + 1, self.goals.len()),
+            answer: None,
+            until: match &goal.aim {
+                Aim::Reach(condition) => Some(condition.clone()),
+                Aim::Keep(_) | Aim::End(_) => None,
+            },
+            lecture: None,
+            is_current: false,
+            shows_commits: false,
+        });
+        let questions = self.questions.iter().enumerate().map(|(place, question)| {
+            let number = place + 1;
+            Step::from(format!(
+                "Question {number}: {} {}: `:answer {number} …`",
+                question.text,
+                question.expects()
+            ))
+        });
+        let end = format!("Done? `:script {}` saves your solution.", self.solution_file());
+        self.notes
+            .iter()
+            .cloned()
+            .chain([limits.into()])
+            .chain(goals)
+            .chain(questions)
+            .chain([end.into()])
+            .collect()
+    }
+}
+
+/// Returns a name for a file that contains these parts. Letters that are inconvenient in a file name
+/// are replaced.
+pub fn file_name(parts: &[&str]) -> String {
+    let plain = |letter: char| {
+        if letter.is_alphanumeric() || "-_".contains(letter) {
+            letter
+        } else {
+            '-'
+        }
+    };
+    let name: String = parts.join("-").chars().map(plain).take(NAME_MAX).collect();
+    name.trim_matches('-').to_owned()
+}
+
+/// All actions that `permit` can list. Breaking a rule is not among them, because `rules` permits it.
+fn every_action() -> impl Iterator<Item = CommandKind> {
+    let all = CommandKind::ALL.iter().copied();
+    all.filter(|kind| !matches!(kind, CommandKind::Break | CommandKind::Keep))
+}
+
+/// Returns an error about a field.
+fn problem_in(text: &str, name: &str, field: &'static str, problem: String) -> DocumentError {
+    DocumentError::Part {
+        name: name.to_owned(),
+        place: save::place_of(text, field),
+        problem,
+    }
+}
+
+/// Returns true if a text looks like a task, also if it contains mistakes. Only tasks have goals.
+pub fn is_task(text: &str) -> bool {
+    !save::place_of(text, "goals").is_empty()
+}
+
+/// Reads the fields of `T` from a task.
+fn task_part<'a, T: Deserialize<'a>>(text: &'a str, name: &str) -> Result<T, DocumentError> {
+    save::ron_options().from_str(text).map_err(|error| {
+        not_a_task(text, name).unwrap_or_else(|| SyntaxError::of(&error, text, name, EXAMPLE).into())
+    })
+}
+
+/// Returns an error if the text is a file of another kind.
+fn not_a_task(text: &str, name: &str) -> Option<DocumentError> {
+    let kinds = [
+        (
+            "commands",
+            "this is a solution, not a task. Name the task first: raft-play grade TASK SOLUTION",
+        ),
+        ("nodes", "this is a save, not a task. raft-play --load opens it"),
+    ];
+    let mut kinds = kinds.into_iter();
+    let (field, problem) = kinds.find(|(field, _)| !save::place_of(text, field).is_empty())?;
+    Some(problem_in(text, name, field, problem.to_owned()))
+}
+
+impl Head {
+    /// Reads the head, and checks the version. Fails for every text that is not valid RON.
+    fn of(text: &str, name: &str) -> Result<Self, DocumentError> {
+        let head: Self = task_part(text, name)?;
+        KIND.check_version(head.version, name)?;
+        Ok(head)
+    }
+}
+
+impl Question {
+    /// Says what the answer must begin with.
+    fn expects(&self) -> &'static str {
+        match &self.right {
+            Some(right) if answer::is_number(right) => "A number",
+            Some(_) => "A name or a word",
+            None => "In your own words",
+        }
+    }
+}
+
+impl TaskFile<'_> {
+    /// Creates the task, or returns the invalid field and the reason.
+    fn with(self, start: Save, variant: Variant, name: String) -> Result<Task, (&'static str, String)> {
+        let permit = self
+            .permit
+            .map(|permit| permit.into_iter().map(|Permit(kind)| kind));
+        let permit: Option<Vec<CommandKind>> = permit.map(Iterator::collect);
+        // Only an author who lists `join` expects more servers than those at the start.
+        let founders = start.image.nodes.len() as u64;
+        let nodes = match &permit {
+            Some(permit) if permit.contains(&CommandKind::Join) => founders..=NODES_MAX,
+            Some(_) | None => founders..=founders,
+        };
+        let impossible = |condition: &Condition| condition.impossible_with(&nodes);
+        let goal = self
+            .goals
+            .iter()
+            .find_map(|goal| impossible(goal.aim.condition()));
+        let note = self
+            .notes
+            .iter()
+            .find_map(|note| note.until.as_ref().and_then(impossible));
+        if let Some(problem) = goal
+            .map(|problem| ("goals", problem))
+            .or(note.map(|problem| ("notes", problem)))
+        {
+            return Err(problem);
+        }
+        let most = self.most.unwrap_or(DEFAULT_COMMANDS);
+        let time = self.time.map_or(DEFAULT_TIME, Seconds::duration);
+        let problems = [
+            (
+                self.goals.is_empty(),
+                "goals",
+                "a task needs at least one goal".to_owned(),
+            ),
+            (
+                most > COMMANDS_MAX,
+                "most",
+                format!("`most` is {most}, but the limit is {COMMANDS_MAX}"),
+            ),
+            (
+                time.is_zero() || time > TIME_MAX,
+                "time",
+                format!("`time` must be 0.001 to {} seconds", TIME_MAX.as_secs()),
+            ),
+            (
+                !start.then.is_empty(),
+                "start",
+                "the start contains scheduled commands (`then`), which a task can't have. Let the save run past them, \
+                 and save it again"
+                    .to_owned(),
+            ),
+        ];
+        if let Some((_, field, problem)) = problems.into_iter().find(|(is_wrong, ..)| *is_wrong) {
+            return Err((field, problem));
+        }
+        Ok(Task {
+            name,
+            variant,
+            title: neutralised(&self.title),
+            notes: self.notes.iter().map(|note| note.reworded(neutralised)).collect(),
+            start,
+            permit: permit.unwrap_or_else(|| every_action().collect()),
+            rules: self.rules.into_iter().collect(),
+            most: usize::try_from(most).unwrap_or(usize::MAX),
+            time,
+            goals: self.goals.into_iter().collect(),
+            questions: self.questions.into_iter().collect(),
+            revision: None,
+            scene: self.start.into_rust().ok(),
+        })
+    }
+}
+
+/// Returns the rule that a command breaks or restores.
+fn rule_of(command: &Command) -> Option<Rule> {
+    if let Command::Break(rule) | Command::Keep(rule) = command {
+        Some(*rule)
+    } else if let Command::Via { command, .. } = command {
+        rule_of(command)
+    } else {
+        None
+    }
+}
+
+fn list(rules: &[Rule]) -> String {
+    let words: Vec<&str> = rules.iter().map(|rule| rule.word()).collect();
+    words.join(", ")
+}
+
+impl Aim {
+    /// Returns the condition.
+    pub fn condition(&self) -> &Condition {
+        match self {
+            Self::Reach(condition) | Self::Keep(condition) | Self::End(condition) => condition,
+        }
+    }
+
+    /// Returns the name of the time: `reach`, `keep` or `end`.
+    pub fn word(&self) -> &'static str {
+        match self {
+            Self::Reach(_) => "reach",
+            Self::Keep(_) => "keep",
+            Self::End(_) => "end",
+        }
+    }
+}
+
+/// Shows the author's description, or the condition if the description is empty.
+impl fmt::Display for Goal {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if !self.text.is_empty() {
+            return formatter.write_str(&self.text);
+        }
+        match &self.aim {
+            Aim::Reach(condition) => write!(formatter, "{condition}"),
+            Aim::Keep(condition) => write!(formatter, "{condition}, all the time"),
+            Aim::End(condition) => write!(formatter, "{condition}, in the end"),
+        }
+    }
+}
+
+/// Structure of a goal with fields.
+#[derive(Deserialize)]
+#[serde(rename = "Goal", deny_unknown_fields)]
+struct GoalFile {
+    #[serde(default)]
+    text: String,
+    #[serde(default)]
+    reach: Option<Condition>,
+    #[serde(default)]
+    keep: Option<Condition>,
+    #[serde(default)]
+    end: Option<Condition>,
+}
+
+impl<'de> Deserialize<'de> for Goal {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        text_or_fields(
+            deserializer,
+            "a goal: a condition, or (text: \"…\", reach: \"…\"), with keep or end for reach",
+            |text| {
+                Ok(Self {
+                    text: String::new(),
+                    aim: Aim::Reach(text.parse::<Condition>().map_err(|error| error.to_string())?),
+                })
+            },
+            |GoalFile {
+                 text,
+                 reach,
+                 keep,
+                 end,
+             }| {
+                let aim = match (reach, keep, end) {
+                    (Some(condition), None, None) => Aim::Reach(condition),
+                    (None, Some(condition), None) => Aim::Keep(condition),
+                    (None, None, Some(condition)) => Aim::End(condition),
+                    _ => return Err("a goal has one of reach, keep and end"),
+                };
+                let text = neutralised(&text);
+                Ok(Self { text, aim })
+            },
+        )
+    }
+}
+
+/// Structure of a question with a correct answer.
+#[derive(Deserialize)]
+#[serde(rename = "Question", deny_unknown_fields)]
+struct QuestionFile {
+    text: String,
+    right: String,
+}
+
+impl<'de> Deserialize<'de> for Question {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        text_or_fields(
+            deserializer,
+            "a question: a text, or (text: \"…\", right: \"…\")",
+            |text| {
+                Ok(Self {
+                    text: neutralised(text),
+                    right: None,
+                })
+            },
+            |QuestionFile { text, right }| {
+                Ok(Self {
+                    text: neutralised(&text),
+                    right: Some(right),
+                })
+            },
+        )
+    }
+}

@@ -1,0 +1,102 @@
+//! How a lecture shows a note of a scene. The lecturer only presses `PgDn`.
+
+use serde::{Deserialize, Serialize};
+
+use super::condition::{Condition, Fact};
+use super::step::Step;
+use crate::playground::Command;
+
+/// Presentation of a note in a lecture: the text for the audience, points for the lecturer, and the
+/// commands that `PgDn` executes. In a save:
+///
+/// ```text
+/// lecture: (
+///     show: "The leader crashes. Is x=1 lost?",
+///     say: ["Let the class vote first."],
+///     do: [Crash(leader)],
+///     until: "a leader",
+///     then: "No. The new leader has it.",
+/// )
+/// ```
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct LectureNote {
+    /// Text for the audience. Up to 50 letters fit into one line of large letters.
+    pub show: String,
+    /// Text for the lecturer, in short points.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub say: Vec<String>,
+    /// True if the scene starts again before the commands are executed.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub again: bool,
+    /// Commands that are executed when the lecturer goes on.
+    #[serde(default, rename = "do", skip_serializing_if = "Vec::is_empty")]
+    pub commands: Vec<Command>,
+    /// After the commands, time runs until this condition is met.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub until: Option<Condition>,
+    /// After the commands, time runs for this number of virtual milliseconds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub for_ms: Option<u32>,
+    /// Text for the audience afterwards. Without it, the next note follows at once.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub then: Option<String>,
+}
+
+#[expect(
+    clippy::trivially_copy_pass_by_ref,
+    reason = "serde calls it with a reference"
+)]
+fn is_false(value: &bool) -> bool {
+    !value
+}
+
+impl LectureNote {
+    /// Returns what a lecture shows for a step that says nothing about lectures: its text, its
+    /// answer, and what it waits for. Conditions about the user's actions can't be met by waiting, so
+    /// they are left out.
+    pub fn of(step: &Step) -> Self {
+        let needs_user = |fact: &Fact| matches!(fact, Fact::You(_));
+        let until = step.until.clone().filter(|until| !until.facts().any(needs_user));
+        Self {
+            show: step.text.replace('`', ""),
+            until,
+            then: step.answer.as_deref().map(|answer| answer.replace('`', "")),
+            ..Self::default()
+        }
+    }
+
+    /// Returns true if the cluster changes when the lecturer goes on.
+    pub fn plays(&self) -> bool {
+        self.again || !self.commands.is_empty() || self.until.is_some() || self.for_ms.is_some()
+    }
+
+    /// Returns true if the cluster or the text changes when the lecturer goes on.
+    pub fn has_end(&self) -> bool {
+        self.plays() || self.then.is_some()
+    }
+
+    /// Returns the note as the audience sees it. If time runs until a condition, the step waits for
+    /// it.
+    pub fn step(&self) -> Step {
+        Step {
+            text: self.show.clone(),
+            answer: self.then.clone(),
+            until: self.until.clone(),
+            lecture: None,
+            is_current: false,
+            shows_commits: false,
+        }
+    }
+
+    /// Returns the note with changed texts.
+    #[must_use]
+    pub fn reworded(&self, change: impl Fn(&str) -> String + Copy) -> Self {
+        Self {
+            show: change(&self.show),
+            say: self.say.iter().map(|point| change(point)).collect(),
+            then: self.then.as_deref().map(change),
+            ..self.clone()
+        }
+    }
+}

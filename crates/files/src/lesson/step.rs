@@ -1,0 +1,152 @@
+//! Steps of guided notes. In a save they are `"a sentence"`,
+//! `(text: "who wins?", answer: "S3 does")`, or `(text: "crash the leader", until: "you crash")`.
+
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+use super::command_kind::CommandKind;
+use super::condition::Condition;
+use super::lecture_note::LectureNote;
+use super::short_form::text_or_fields;
+
+/// A step of guided notes. It can have an answer or wait for a condition, but not both.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Step {
+    /// The text, which can be a question.
+    pub text: String,
+    /// Answer to the question. It is hidden until the user continues.
+    pub answer: Option<String>,
+    /// Condition for which the step waits.
+    pub until: Option<Condition>,
+    /// How a lecture shows this step.
+    pub lecture: Option<Box<LectureNote>>,
+    /// True for the step that the screen showed when the cluster was saved.
+    pub is_current: bool,
+    /// True if the question builds on what is committed. Other hidden answers also hide that.
+    pub shows_commits: bool,
+}
+
+impl Step {
+    /// Returns the visible text: the answer if it was revealed, otherwise the text.
+    pub fn shown(&self, is_answered: bool) -> &str {
+        match &self.answer {
+            Some(answer) if is_answered => answer,
+            Some(_) | None => &self.text,
+        }
+    }
+
+    /// True if the step has a hidden answer.
+    pub fn asks(&self) -> bool {
+        self.answer.is_some()
+    }
+
+    /// True if the step asks a question that is answered later: by its hidden answer, or by the cluster
+    /// for which it waits.
+    pub fn is_question(&self) -> bool {
+        self.asks() || self.until.is_some() && self.text.contains(['?', '？', '؟'])
+    }
+
+    /// Returns true if the step adds servers to the cluster, or tells the user how to.
+    pub fn adds_servers(&self) -> bool {
+        let commands = self.lecture.iter().flat_map(|note| &note.commands);
+        let mut kinds = commands.map(CommandKind::of);
+        self.text.contains("join") || kinds.any(|kind| kind == CommandKind::Join)
+    }
+
+    /// Returns the conditions that the step waits for, on the screen and in a lecture.
+    pub fn conditions(&self) -> impl Iterator<Item = &Condition> {
+        let in_lecture = self.lecture.iter().filter_map(|note| note.until.as_ref());
+        self.until.iter().chain(in_lecture)
+    }
+
+    /// Returns the step with changed texts.
+    #[must_use]
+    pub fn reworded(&self, change: impl Fn(&str) -> String + Copy) -> Self {
+        Self {
+            text: change(&self.text),
+            answer: self.answer.as_deref().map(change),
+            until: self.until.clone(),
+            lecture: self.lecture.as_ref().map(|note| Box::new(note.reworded(change))),
+            is_current: self.is_current,
+            shows_commits: self.shows_commits,
+        }
+    }
+}
+
+impl<T: Into<String>> From<T> for Step {
+    fn from(text: T) -> Self {
+        Self {
+            text: text.into(),
+            answer: None,
+            until: None,
+            lecture: None,
+            is_current: false,
+            shows_commits: false,
+        }
+    }
+}
+
+/// Structure of a step with fields.
+#[derive(Serialize, Deserialize)]
+#[serde(rename = "Step", deny_unknown_fields)]
+struct Named {
+    text: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    answer: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    until: Option<Condition>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    lecture: Option<Box<LectureNote>>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    current: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    shows_commits: bool,
+}
+
+impl Serialize for Step {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let Self {
+            text,
+            answer,
+            until,
+            lecture,
+            is_current: current,
+            shows_commits,
+        } = self.clone();
+        if answer.is_none() && until.is_none() && lecture.is_none() && !current {
+            return text.serialize(serializer);
+        }
+        Named {
+            text,
+            answer,
+            until,
+            lecture,
+            current,
+            shows_commits,
+        }
+        .serialize(serializer)
+    }
+}
+
+impl<'de> Deserialize<'de> for Step {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let expected = "a note: a text, or (text: \"…\", answer: \"…\"), or (text: \"…\", until: \"…\")";
+        text_or_fields(
+            deserializer,
+            expected,
+            |text| Ok(text.into()),
+            |named: Named| {
+                if named.answer.is_some() && named.until.is_some() {
+                    return Err("a note can have an answer or an `until`, not both");
+                }
+                Ok(Self {
+                    text: named.text,
+                    answer: named.answer,
+                    until: named.until,
+                    lecture: named.lecture,
+                    is_current: named.current,
+                    shows_commits: named.shows_commits,
+                })
+            },
+        )
+    }
+}

@@ -1,0 +1,29 @@
+//! The files of raft-play: saves, scripts, share codes, notes, lectures, homework and recordings.
+//!
+//! Other programs should use these modules through `raft_play`. Hidden items are only for its crates.
+
+#[doc(hidden)]
+pub mod digest;
+pub mod homework;
+pub mod lecture;
+pub mod lesson;
+#[cfg(feature = "system")]
+pub mod recording;
+mod renamed;
+pub mod save;
+
+use linearizability::{nearest, syntax};
+use raft_consensus as consensus;
+use raft_consensus::types;
+#[cfg(feature = "system")]
+use raft_server as server;
+use raft_server::{machine, node, storage};
+use raft_simulator::{check, playground};
+
+/// Includes a text file from `saves` or `assets`. The build script finds these folders.
+macro_rules! included {
+    ($($part:expr),+) => {
+        include_str!(concat!(env!("RAFT_PLAY_INCLUDED"), "/", $($part),+))
+    };
+}
+use included;

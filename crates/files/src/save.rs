@@ -1,0 +1,539 @@
+//! Saves: versioned RON files that people can read and edit.
+//!
+//! # A save
+//!
+//! A save contains a whole cluster between two events. Only `nodes` is required, and everything
+//! else has a default. Five nodes that have just started:
+//!
+//! ```
+//! # raft_play_files::save::parse(r#"
+//! (nodes: 5)
+//! # "#, "doc")?;
+//! # Ok::<(), raft_play_files::save::SaveError>(())
+//! ```
+//!
+//! A leader of term 2 that is disconnected from the others. Its last entry is not replicated:
+//!
+//! ```
+//! # let save = raft_play_files::save::parse(r#"
+//! (
+//!     title: "A leader without followers",
+//!     notes: ["S1 leads, but is disconnected. Will x=2 survive?", "No. S2 or S3 wins term 3 without it."],
+//!     partition: [[1], [2, 3]],
+//!     nodes: [
+//!         (role: Leader, log: [1, (1, "x=1"), (2, "x=2")], commit: 2),
+//!         (term: 2, log: [1, (1, "x=1")], commit: 2, timer: 0.15),
+//!         (term: 2, log: [1, (1, "x=1")], commit: 2, timer: 0.25),
+//!     ],
+//! )
+//! # "#, "doc")?;
+//! # assert_eq!(save.notes.len(), 2);
+//! # Ok::<(), raft_play_files::save::SaveError>(())
+//! ```
+//!
+//! The program writes the same format with the complete state, so a loaded cluster continues
+//! exactly like the original. The term, vote and log of each node are readable. The bytes of its
+//! disk follow at the end, and must contain the same.
+//!
+//! A [`SavedRun`] also has the [`Past`] that led to this state.
+//!
+//! A save is written to a temporary file and then renamed, so there is always a complete file. A
+//! save can come from anyone. So the reader limits its size, lists, numbers and texts, and creates
+//! a [`World`] from it to check that it is possible.
+
+#[doc(hidden)]
+pub mod document;
+mod error;
+mod fingerprint;
+mod format;
+mod from_file;
+mod locate;
+mod migration;
+mod outline;
+#[doc(hidden)]
+pub mod past;
+pub mod place;
+mod recent;
+mod render;
+#[doc(hidden)]
+pub mod revision;
+#[doc(hidden)]
+pub mod scalar;
+pub mod script;
+#[doc(hidden)]
+pub mod seconds;
+pub mod share;
+#[doc(hidden)]
+pub mod shelf;
+#[doc(hidden)]
+pub mod text;
+mod to_file;
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use ron::Options;
+use ron::error::SpannedError;
+use ron::extensions::Extensions;
+use ron::value::RawValue;
+use serde::de::DeserializeOwned;
+
+pub use self::document::DocumentError;
+pub use self::error::{SaveError, SyntaxError};
+pub use self::fingerprint::Fingerprint;
+use self::format::{Head, PastFile, SaveFile};
+use self::from_file::Located;
+use self::locate::{Place, locate};
+pub use self::past::{Past, SavedRun};
+use self::scalar::neutralised;
+use self::script::Script;
+pub use self::shelf::{
+    Listed, Origin, Overwrite, Shelf, UNFINISHED, last_path, list, load, resolve_target, write, write_last,
+    write_text,
+};
+#[doc(hidden)]
+pub use self::shelf::{SCENES, shipped, shipped_names, shipped_text};
+pub use self::text::TextError;
+use crate::lesson::Step;
+use crate::machine::KeyValue;
+use crate::playground::{COUNT_MAX, CommandError, HostKind, NODES_MAX, TimedCommand, World, WorldImage};
+use crate::syntax::{past, position};
+
+/// The latest version of the format. This build also reads all earlier ones.
+pub const SAVE_VERSION: u64 = 3;
+/// Version of a save without a past, which earlier programs can read.
+const STATE_VERSION: u64 = 2;
+/// The shortest valid save.
+const EXAMPLE: &str = "(nodes: 5)";
+/// Maximum size of a save in bytes, for writing and reading. `--save-limit` changes it.
+pub const BYTES_MAX: u64 = 128 << 20;
+
+/// A cluster with a title and notes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Save {
+    /// Title, if it has one.
+    pub title: Option<String>,
+    /// Notes, which the screen shows step by step.
+    pub notes: Vec<Step>,
+    /// State of the cluster.
+    pub image: WorldImage,
+    /// Commands to execute later, with their times. Usually empty.
+    pub then: Vec<TimedCommand>,
+    /// The user's solution of a task up to this moment, if this is a task. The screen repeats it from
+    /// the start of the task, so that the user can go back in time.
+    pub solution: Option<Box<Script>>,
+}
+
+/// Reads a save. Errors use `name` for the file.
+///
+/// # Errors
+///
+/// If the text is not a valid save, or describes an impossible cluster.
+pub fn parse(text: &str, name: &str) -> Result<Save, SaveError> {
+    SavedRun::parse(text, name).map(|run| run.save)
+}
+
+impl SavedRun {
+    /// Reads a save with its past. Errors use `name` for the file.
+    ///
+    /// # Errors
+    ///
+    /// Those of [`parse`].
+    pub fn parse(text: &str, name: &str) -> Result<Self, SaveError> {
+        check_length(text.len() as u64, name, BYTES_MAX)?;
+        Self::parse_any(text, name)
+    }
+
+    /// Like [`parse`](Self::parse), without a limit for the length.
+    fn parse_any(text: &str, name: &str) -> Result<Self, SaveError> {
+        let mut file = file_of(text, name)?;
+        let past = file.past.take().map(PastFile::into_past).transpose();
+        let past = past.map_err(|problem| SaveError::Scene {
+            name: name.to_owned(),
+            place: place_of(text, "past"),
+            problem: format!("{problem}. Delete `past` to open only the cluster"),
+        })?;
+        let save = save_of(file, text, name)?;
+        Ok(if past.is_some() {
+            Self { save, past }
+        } else {
+            save.into()
+        })
+    }
+
+    /// Returns the text. Checks that a reader with a limit of `most` bytes can read it.
+    ///
+    /// # Errors
+    ///
+    /// Those of [`text_of`].
+    pub fn text(&self, most: u64) -> Result<String, SaveError> {
+        checked_text(&self.file()?, most)
+    }
+
+    fn file(&self) -> Result<SaveFile, SaveError> {
+        let mut file = to_file::file_of(&self.save);
+        if let Some(past) = &self.past {
+            (file.version, file.past) = (Some(SAVE_VERSION), Some(PastFile::of(past)?));
+        }
+        Ok(file)
+    }
+}
+
+/// Reads the structure of a save.
+fn file_of(text: &str, name: &str) -> Result<SaveFile, SaveError> {
+    let head = head_of(text, name)?;
+    let without_nodes = |problem: &str| SaveError::Scene {
+        name: name.to_owned(),
+        place: String::new(),
+        problem: problem.to_owned(),
+    };
+    let has_nodes = head.nodes.is_some();
+    if let Some(other) = other_kind(text).filter(|_| !has_nodes) {
+        return Err(without_nodes(other));
+    }
+    let file = match from_ron(text) {
+        Ok(file) => file,
+        Err(error) => {
+            migrated(&head, text, name)?.ok_or_else(|| SyntaxError::of(&error, text, name, EXAMPLE))?
+        }
+    };
+    check_numbers(text).map_err(|(at, problem)| {
+        let (line, column) = position(text, at);
+        SaveError::Scene {
+            name: name.to_owned(),
+            place: format!("line {line}, column {column}: "),
+            problem,
+        }
+    })?;
+    if !has_nodes {
+        return Err(without_nodes(
+            "it has no `nodes`. The shortest save is (nodes: 5)",
+        ));
+    }
+    Ok(file)
+}
+
+/// Reads a text as version 1. Returns `None` if it has another version. Scenes of both releases state
+/// version 1 or none, so only their form tells.
+fn migrated(head: &Head, text: &str, name: &str) -> Result<Option<SaveFile>, SaveError> {
+    if head.version.is_some_and(|version| version > 1) {
+        return Ok(None);
+    }
+    let read = |text: String| {
+        check_numbers(&text).map_err(|(_, problem)| problem)?;
+        from_ron(&text).map_err(|error| SyntaxError::of(&error, &text, name, EXAMPLE).problem)
+    };
+    let text = migration::save_1::migrate(text).ok_or_else(|| "a part has the wrong form".to_owned());
+    match text.and_then(read) {
+        // The reader of today's version would blame the first line that differs between the versions.
+        Err(problem) if head.version.is_some() && head.trace.is_some() => Err(SaveError::Scene {
+            name: name.to_owned(),
+            place: String::new(),
+            problem: format!("this save of version 1 is damaged: {problem}"),
+        }),
+        file => Ok(file.ok()),
+    }
+}
+
+/// Refuses numbers above [`COUNT_MAX`], so that counting on from them can't overflow. Only a seed and
+/// the numbers in commands can be larger. The number of `nodes` has its own limit. Errors contain the
+/// position in bytes.
+fn check_numbers(text: &str) -> Result<(), (usize, String)> {
+    let is_word = |letter: char| letter.is_ascii_alphanumeric() || letter == '_';
+    let (mut rest, mut field) = (text, "");
+    // The depth of brackets, and that of the field with commands around this place.
+    let (mut depth, mut commands) = (0_usize, None);
+    while let Some(letter) = rest.chars().next() {
+        let after = past(rest, letter);
+        let is_text = after.len() + letter.len_utf8() < rest.len();
+        if is_text || !is_word(letter) {
+            match letter {
+                '(' | '[' | '{' => depth += 1,
+                ')' | ']' | '}' => depth = depth.saturating_sub(1),
+                _ => {}
+            }
+            commands = commands.filter(|begin| depth > *begin || depth == *begin && letter != ',');
+            rest = after;
+            continue;
+        }
+        let (word, after) = rest.split_at(rest.find(|letter| !is_word(letter)).unwrap_or(rest.len()));
+        if ["then", "do"].contains(&word) {
+            commands = commands.or(Some(depth));
+        }
+        let is_free = commands.is_some() || ["seed", "nodes"].contains(&field);
+        if !is_free && number_of(word).is_some_and(|number| number > COUNT_MAX) {
+            let problem = format!("{word} is too large. The maximum is {COUNT_MAX}");
+            return Err((text.len() - rest.len(), problem));
+        }
+        (rest, field) = (after, word);
+    }
+    Ok(())
+}
+
+/// Returns the value of a number in RON, such as `12`, `0x1f` or `1_000u64`.
+fn number_of(word: &str) -> Option<u64> {
+    let prefixes = [("0x", 16), ("0o", 8), ("0b", 2), ("", 10)];
+    let mut prefixes = prefixes.into_iter();
+    let (digits, radix) = prefixes.find_map(|(prefix, radix)| Some((word.strip_prefix(prefix)?, radix)))?;
+    let digits = digits.chars().filter(|digit| *digit != '_');
+    let digits: String = digits.take_while(|digit| digit.is_digit(radix)).collect();
+    u64::from_str_radix(&digits, radix).ok()
+}
+
+/// Creates a save from its structure. Errors contain the position in the text.
+fn save_of(file: SaveFile, text: &str, name: &str) -> Result<Save, SaveError> {
+    let title = file.title.as_deref().map(neutralised);
+    let notes: Vec<Step> = file.notes.iter().map(|note| note.reworded(neutralised)).collect();
+    let mut then: Vec<TimedCommand> = file.then.iter().cloned().map(TimedCommand::from).collect();
+    // The sort is stable, so commands of the same moment keep their order.
+    then.sort_by_key(|timed| (timed.at, timed.after));
+    let solution = file.solution.clone();
+    let is_continued = file.trace.is_some();
+    let image = from_file::image_of(file).map_err(|Located { place, problem }| SaveError::Scene {
+        name: name.to_owned(),
+        place: place_in(text, place),
+        problem: problem.0,
+    })?;
+    let trial = World::<KeyValue>::restore(image.clone(), HostKind::Inline, None);
+    let trial = trial.map_err(|source| SaveError::Image {
+        name: name.to_owned(),
+        place: place_in(text, source.node().map(Place::Node)),
+        source: Box::new(source),
+    })?;
+    // The notes of a running cluster can be about servers that joined or will join.
+    if !is_continued && let Some((place, problem)) = impossible_note(&notes, &trial, image.nodes.len() as u64)
+    {
+        return Err(SaveError::Scene {
+            name: name.to_owned(),
+            place: place_in(text, Some(Place::Element("notes", place))),
+            problem,
+        });
+    }
+    if let Some(first) = then.first().filter(|first| first.at < image.now) {
+        return Err(SaveError::Scene {
+            name: name.to_owned(),
+            place: place_in(text, Some(Place::Field("then"))),
+            problem: format!(
+                "the save is at {} s, but `then` contains a command for {} s. Delete it",
+                image.now, first.at
+            ),
+        });
+    }
+    Ok(Save {
+        title,
+        notes,
+        image,
+        then,
+        solution,
+    })
+}
+
+/// Describes the first note that waits for a server that does not exist, or that has a command that
+/// can never be executed. Also returns its position in the list, from 0.
+fn impossible_note(notes: &[Step], world: &World<KeyValue>, size: u64) -> Option<(usize, String)> {
+    let can_grow = notes.iter().any(Step::adds_servers);
+    let sizes = size..=if can_grow { NODES_MAX } else { size };
+    notes.iter().enumerate().find_map(|(place, note)| {
+        let condition = note.conditions().find_map(|until| until.impossible_with(&sizes));
+        let commands = || note.lecture.iter().flat_map(|lecture| &lecture.commands);
+        let command = || {
+            let error = commands().find_map(|command| world.never_possible(command))?;
+            let is_known = !can_grow || !matches!(error, CommandError::NoSuchNode(..));
+            is_known.then(|| format!("a command of this note can't be executed: {error}"))
+        };
+        Some((place, condition.or_else(command)?))
+    })
+}
+
+/// A save that can start with any seed.
+#[derive(Clone, Debug)]
+pub struct Template {
+    file: Arc<SaveFile>,
+    name: String,
+}
+
+impl Template {
+    /// Reads a save. Errors use `name` for the file.
+    ///
+    /// # Errors
+    ///
+    /// Those of [`parse`].
+    pub fn parse(text: &str, name: &str) -> Result<Self, SaveError> {
+        check_length(text.len() as u64, name, BYTES_MAX)?;
+        let file = file_of(text, name)?;
+        save_of(file.clone(), text, name)?;
+        Ok(Self {
+            file: Arc::new(file),
+            name: name.to_owned(),
+        })
+    }
+
+    /// Reads the starting state in a larger file: a save, or the name of one that is part of the
+    /// program. `start` must be a part of `text`, so that errors contain its position.
+    ///
+    /// # Errors
+    ///
+    /// If the save is invalid or does not exist.
+    #[doc(hidden)]
+    pub fn parse_start(start: &RawValue, text: &str, name: &str) -> Result<Self, SaveError> {
+        let start = start.trim().get_ron();
+        if let Ok(shipped) = ron::from_str::<String>(start) {
+            return match shipped_text(&shipped) {
+                Some(save) => Self::parse(save, &shipped),
+                None => Err(SaveError::Scene {
+                    name: name.to_owned(),
+                    place: place_of(text, "start"),
+                    problem: format!(
+                        "`{}` is not an included save. The included saves are {}",
+                        scalar::brief(&shipped),
+                        shipped_names().collect::<Vec<_>>().join(", ")
+                    ),
+                }),
+            };
+        }
+        match part_of(text, start) {
+            Some(part) => Self::parse(&only_part(text, part), name),
+            None => Self::parse(start, name),
+        }
+    }
+
+    /// Returns the save with its own seed.
+    ///
+    /// # Errors
+    ///
+    /// None in practice, because reading the template has created the same save.
+    pub fn save(&self) -> Result<Save, SaveError> {
+        self.with_seed(self.file.seed)
+    }
+
+    /// Returns the save with another seed. Everything random depends on it, also the timers of new
+    /// nodes.
+    ///
+    /// # Errors
+    ///
+    /// If the cluster is impossible with this seed.
+    pub fn with_seed(&self, seed: u64) -> Result<Save, SaveError> {
+        let file = SaveFile {
+            seed,
+            ..(*self.file).clone()
+        };
+        save_of(file, "", &self.name)
+    }
+}
+
+/// Returns the range of a part within a text.
+fn part_of(text: &str, part: &str) -> Option<Range<usize>> {
+    let start = part.as_ptr().addr().checked_sub(text.as_ptr().addr())?;
+    let range = start..start.checked_add(part.len())?;
+    (text.get(range.clone()) == Some(part)).then_some(range)
+}
+
+/// Returns a part of a text. Blanks replace the text before it, so that lines and columns are
+/// counted correctly.
+fn only_part(whole: &str, part: Range<usize>) -> String {
+    let (before, part) = match (whole.get(..part.start), whole.get(part)) {
+        (Some(before), Some(part)) => (before, part),
+        (Some(_) | None, _) => ("", whole),
+    };
+    let blank = |letter| if letter == '\n' { letter } else { ' ' };
+    before.chars().map(blank).chain(part.chars()).collect()
+}
+
+/// Returns the text of a save. Equal saves produce equal texts.
+///
+/// # Panics
+///
+/// If the save exceeds the limits of the format; see [`text_of`].
+pub fn render(save: &Save) -> String {
+    text_of(save, u64::MAX).expect("the save is within the limits of the format")
+}
+
+/// Returns the text of a save. Checks that a reader with a limit of `most` bytes can read it.
+///
+/// # Errors
+///
+/// Describes the part that exceeds the limits of the format.
+pub fn text_of(save: &Save, most: u64) -> Result<String, SaveError> {
+    checked_text(&to_file::file_of(save), most)
+}
+
+fn checked_text(file: &SaveFile, most: u64) -> Result<String, SaveError> {
+    from_file::check_size(file).map_err(SaveError::Unsavable)?;
+    let text = render::text_of(file).map_err(SaveError::Unsavable)?;
+    check_numbers(&text).map_err(|(_, problem)| SaveError::Unsavable(problem))?;
+    let name = file.title.as_deref().unwrap_or("the cluster");
+    check_length(text.len() as u64, name, most)?;
+    Ok(text)
+}
+
+/// If the file is of another kind, returns an explanation with the right command for it.
+fn other_kind(text: &str) -> Option<&'static str> {
+    let kinds = [
+        (
+            "commands",
+            "this is a script, not a save. `raft-play run --commands` runs it",
+        ),
+        (
+            "operations",
+            "this is a history, not a save. `raft-play check-history` checks it",
+        ),
+        (
+            "goals",
+            "this is a task, not a save. `raft-play --task` starts it",
+        ),
+    ];
+    let mut kinds = kinds.into_iter();
+    let (_, kind) = kinds.find(|(field, _)| locate(text, Place::Field(field)).is_some())?;
+    Some(kind)
+}
+
+/// Reads and checks the version, before the rest is read.
+fn head_of(text: &str, name: &str) -> Result<Head, SaveError> {
+    let head: Head = from_ron(text).map_err(|error| SyntaxError::of(&error, text, name, EXAMPLE))?;
+    match head.version {
+        Some(found) if found > SAVE_VERSION => Err(SaveError::Version {
+            name: name.to_owned(),
+            found,
+        }),
+        Some(_) | None => Ok(head),
+    }
+}
+
+fn check_length(bytes: u64, name: &str, most: u64) -> Result<(), SaveError> {
+    if bytes <= most {
+        Ok(())
+    } else {
+        Err(SaveError::TooLarge {
+            name: name.to_owned(),
+            most,
+        })
+    }
+}
+
+/// Returns the position of a field for an error message, `line 3, column 5: `, or an empty text if
+/// it is not found.
+#[doc(hidden)]
+pub fn place_of(text: &str, field: &'static str) -> String {
+    place_in(text, Some(Place::Field(field)))
+}
+
+/// Returns the position of a part for an error message, `line 3, column 5: `, or an empty text if
+/// it is not found.
+fn place_in(text: &str, place: Option<Place>) -> String {
+    let found = place.and_then(|place| locate(text, place));
+    found.map_or_else(String::new, |(line, column)| {
+        format!("line {line}, column {column}: ")
+    })
+}
+
+fn from_ron<T: DeserializeOwned>(text: &str) -> Result<T, SpannedError> {
+    ron_options().from_str(text)
+}
+
+/// Returns RON options that make files easier to write by hand.
+#[doc(hidden)]
+pub fn ron_options() -> Options {
+    let extensions =
+        Extensions::IMPLICIT_SOME | Extensions::UNWRAP_NEWTYPES | Extensions::UNWRAP_VARIANT_NEWTYPES;
+    Options::default().with_default_extension(extensions)
+}

@@ -1,0 +1,178 @@
+//! Writes a file atomically: completely, or not at all.
+//!
+//! The text is written to a temporary file and synced. Then the file is renamed, and the folder is
+//! synced. So there is always a complete file, either the previous or the new one. The steps work
+//! with any [`Folder`]. The program uses the file system's. `tests/crash_points.rs` uses one that
+//! loses what a disk can lose in a power failure.
+
+use std::ffi::OsStr;
+use std::fs;
+use std::io::{self, ErrorKind, Write as _};
+use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
+
+use tempfile::NamedTempFile;
+
+use super::Overwrite;
+use crate::storage::Syncing;
+
+/// The first folder whose file system can't sync. The command line warns of it once, when it ends.
+#[doc(hidden)]
+pub static UNSYNCED: OnceLock<PathBuf> = OnceLock::new();
+
+/// The operations that writing a file atomically needs.
+pub trait Folder {
+    /// A temporary file.
+    type Temporary;
+
+    /// True if a file, link or folder with this name exists.
+    fn has(&self, name: &OsStr) -> bool;
+
+    /// Creates a temporary file with a name that can't be confused with a save.
+    fn create(&mut self) -> io::Result<Self::Temporary>;
+
+    /// Writes all bytes.
+    fn write(&mut self, file: &mut Self::Temporary, bytes: &[u8]) -> io::Result<()>;
+
+    /// Makes the contents durable.
+    fn sync(&mut self, file: &mut Self::Temporary) -> io::Result<()>;
+
+    /// Renames the file, and replaces an existing one if that is allowed. Returns the file if
+    /// renaming fails.
+    fn rename(
+        &mut self,
+        file: Self::Temporary,
+        name: &OsStr,
+        overwrite: Overwrite,
+    ) -> Result<(), (io::Error, Self::Temporary)>;
+
+    /// Makes the names in the folder durable.
+    fn sync_names(&mut self) -> io::Result<()>;
+
+    /// Deletes a temporary file.
+    fn discard(&mut self, file: Self::Temporary);
+}
+
+/// Writes a file atomically.
+///
+/// # Errors
+///
+/// `AlreadyExists` if a file with this name exists and must not be replaced. Otherwise the reason
+/// why the file can't be written. The previous file is then unchanged. The exception is a failure
+/// to sync the folder: after a power failure either file can be there.
+pub fn put<F: Folder>(folder: &mut F, name: &OsStr, text: &str, overwrite: Overwrite) -> io::Result<()> {
+    if overwrite == Overwrite::Ask && folder.has(name) {
+        return Err(ErrorKind::AlreadyExists.into());
+    }
+    let mut file = folder.create()?;
+    let written = folder
+        .write(&mut file, text.as_bytes())
+        .and_then(|()| folder.sync(&mut file));
+    let named = match written {
+        Ok(()) => folder.rename(file, name, overwrite),
+        Err(error) => Err((error, file)),
+    };
+    if let Err((error, file)) = named {
+        folder.discard(file);
+        return Err(error);
+    }
+    folder.sync_names()
+}
+
+/// A folder of the file system. A symbolic link in it is replaced, not followed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RealFolder {
+    path: PathBuf,
+    syncing: Syncing,
+}
+
+impl RealFolder {
+    /// Opens the folder at a path.
+    pub fn at(path: &Path) -> Self {
+        Self {
+            path: path.into(),
+            syncing: Syncing::IfPossible,
+        }
+    }
+}
+
+/// Replaces a file that need not survive a power failure, and creates its folder.
+#[doc(hidden)]
+pub fn put_unsynced(path: &Path, text: &str) -> io::Result<()> {
+    let (folder, name) = path
+        .parent()
+        .zip(path.file_name())
+        .ok_or(ErrorKind::InvalidInput)?;
+    fs::create_dir_all(folder)?;
+    let mut folder = RealFolder {
+        path: folder.into(),
+        syncing: Syncing::Never,
+    };
+    put(&mut folder, name, text, Overwrite::Replace)
+}
+
+/// Removes the name of the temporary file from an error, because the user has named another file.
+fn without_path(error: io::Error) -> io::Error {
+    match error.to_string().split_once(" at path ") {
+        Some((reason, _)) => io::Error::new(error.kind(), reason),
+        None => error,
+    }
+}
+
+impl Folder for RealFolder {
+    type Temporary = NamedTempFile;
+
+    fn has(&self, name: &OsStr) -> bool {
+        fs::symlink_metadata(self.path.join(name)).is_ok()
+    }
+
+    fn create(&mut self) -> io::Result<NamedTempFile> {
+        let mut builder = tempfile::Builder::new();
+        builder.prefix(".raft-play-").suffix(".tmp");
+        #[cfg(unix)]
+        builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o666));
+        builder.tempfile_in(&self.path).map_err(without_path)
+    }
+
+    fn write(&mut self, file: &mut NamedTempFile, bytes: &[u8]) -> io::Result<()> {
+        file.write_all(bytes)
+    }
+
+    fn sync(&mut self, file: &mut NamedTempFile) -> io::Result<()> {
+        if !self.syncing.file(file.as_file())? && self.syncing != Syncing::Never {
+            UNSYNCED.get_or_init(|| self.path.clone());
+        }
+        Ok(())
+    }
+
+    fn rename(
+        &mut self,
+        file: NamedTempFile,
+        name: &OsStr,
+        overwrite: Overwrite,
+    ) -> Result<(), (io::Error, NamedTempFile)> {
+        let path = self.path.join(name);
+        if let Some(replaced) = fs::symlink_metadata(&path).ok().filter(fs::Metadata::is_file) {
+            // Some file systems have no modes.
+            let _ = file.as_file().set_permissions(replaced.permissions());
+        }
+        let named = match overwrite {
+            Overwrite::Ask => match file.persist_noclobber(&path) {
+                // Some network shares and USB sticks can only rename without this check.
+                Err(refused) if !self.has(name) => refused.file.persist(path),
+                named => named,
+            },
+            Overwrite::Replace => file.persist(path),
+        };
+        named.map(drop).map_err(|refused| (refused.error, refused.file))
+    }
+
+    fn sync_names(&mut self) -> io::Result<()> {
+        self.syncing.folder(&self.path).map(drop)
+    }
+
+    /// Dropping the handle deletes the file.
+    fn discard(&mut self, file: NamedTempFile) {
+        drop(file);
+    }
+}

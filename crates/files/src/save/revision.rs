@@ -1,0 +1,103 @@
+//! Revisions of the included scenes and tasks.
+//!
+//! Links and solutions name a scene or a task, and do not contain it. So an edit makes a new revision,
+//! and the earlier text moves to `assets/revisions`. The name `figure-8@1` means one revision.
+
+/// The revision of the first release, whose files name none.
+pub(crate) const FIRST: u32 = 1;
+/// The revision of the second release, whose files name none either. New scenes begin with it.
+pub const SECOND: u32 = 2;
+
+/// The included files of one kind.
+pub struct Included {
+    /// Names and today's texts.
+    pub(crate) current: &'static [(&'static str, &'static str)],
+    /// Names, revisions and texts, see [`earlier`].
+    pub(crate) earlier: &'static [(&'static str, u32, &'static str)],
+}
+
+/// Includes files of a folder in `assets/revisions`.
+macro_rules! earlier {
+    ($folder:literal: $($revision:literal => [$($name:literal),+]),+) => {
+        &[$($((
+            $name,
+            $revision,
+            crate::included!("assets/revisions/", $folder, "/", $name, "@", $revision, ".ron"),
+        )),+),+]
+    };
+}
+pub(crate) use earlier;
+
+impl Included {
+    /// Returns the name without a revision, and the revision that it means.
+    pub fn split<'a>(&self, name: &'a str) -> (&'a str, u32) {
+        let pinned = name.split_once('@');
+        let pinned = pinned.and_then(|(name, revision)| Some((name, revision.parse().ok()?)));
+        pinned.unwrap_or_else(|| (name, self.latest(name)))
+    }
+
+    /// Returns the name that means the same revision in all later versions.
+    pub(crate) fn pinned(&self, name: &str) -> String {
+        let (name, revision) = self.split(name);
+        format!("{name}@{revision}")
+    }
+
+    /// Returns the shortest name of a revision.
+    pub fn name_of(&self, name: &str, revision: u32) -> String {
+        if revision == self.latest(name) {
+            name.to_owned()
+        } else {
+            format!("{name}@{revision}")
+        }
+    }
+
+    /// Returns the text for a name with or without a revision.
+    pub(crate) fn text(&self, name: &str) -> Option<&'static str> {
+        let (name, revision) = self.split(name);
+        let current = self
+            .current
+            .iter()
+            .map(|&(name, text)| (name, self.latest(name), text));
+        let mut all = current.chain(self.earlier.iter().copied());
+        all.find(|file| (file.0, file.1) == (name, revision))
+            .map(|file| file.2)
+    }
+
+    fn latest(&self, name: &str) -> u32 {
+        let earlier = self.earlier.iter().filter(|file| file.0 == name);
+        earlier.map(|file| file.1 + 1).fold(SECOND, u32::max)
+    }
+
+    /// Returns a line with the digest of each revision.
+    #[cfg(test)]
+    fn digests(&self) -> Vec<String> {
+        let current = self.current.iter().map(|file| self.pinned(file.0));
+        let names = current.chain(self.earlier.iter().map(|file| self.name_of(file.0, file.1)));
+        names
+            .map(|name| format!("{name} {:032x}", crate::digest::digest(self.text(&name).unwrap())))
+            .collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    #[test]
+    fn revisions_never_change() {
+        let found = [crate::save::SCENES.digests(), crate::homework::TASKS.digests()].concat();
+        let found: BTreeSet<&str> = found.iter().map(String::as_str).collect();
+        let stored: BTreeSet<&str> = crate::included!("assets/revisions/digests.txt").lines().collect();
+        let changed: Vec<_> = stored.difference(&found).collect();
+        assert!(
+            changed.is_empty(),
+            "make a new revision, see docs/COMPATIBILITY.md: {changed:?}"
+        );
+        let new: Vec<_> = found.difference(&stored).copied().collect();
+        assert!(
+            new.is_empty(),
+            "add to assets/revisions/digests.txt:\n{}",
+            new.join("\n")
+        );
+    }
+}

@@ -1,0 +1,668 @@
+//! Scripts: timed commands that a person wrote, or that the screen recorded.
+//!
+//! ```text
+//! (
+//!     version: 1,
+//!     answer: "S3 wins because its log is longer",
+//!     commands: [
+//!         (at: 1.5, do: Propose(command: "x=1")),
+//!         (at: 2.0, do: Partition([[1, 2], [3, 4, 5]])),
+//!     ],
+//! )
+//! ```
+//!
+//! Only `commands` is required. Times are virtual seconds, exact to the nanosecond. Commands can be
+//! in any order. Those of the same time are executed in the order of the file, before all other
+//! events of that time. `after` states that a command comes after a number of these events:
+//! `(at: 1.5, after: 1, do: Heal)`.
+//!
+//! A recorded script contains the version of the trace, because another version can lead to another
+//! run. A solution of [`homework`](crate::homework) also contains its starting state, its end, the
+//! state that it reached, and the student's answers.
+
+use std::path::{Path, PathBuf};
+
+use ron::Options;
+use ron::extensions::Extensions;
+use serde::{Deserialize, Serialize};
+
+use super::scalar::{Hash, Seconds, is_unsafe, is_variation};
+use super::text::{TextError, read_text, size};
+use super::{Fingerprint, revision, seconds};
+use crate::playground::{Command, TRACE_VERSION, TimedCommand};
+use crate::syntax::Problem;
+use crate::types::VirtualTime;
+
+/// The latest version of the format. A script without `revision`, `variant` and `result` has version 1.
+pub const SCRIPT_VERSION: u32 = 2;
+/// Version of the trace in the first release.
+const FIRST_TRACE: u32 = 15;
+/// Maximum size of a file, in bytes.
+pub const SCRIPT_BYTES_MAX: u64 = 16 << 20;
+/// Maximum number of commands.
+pub const SCRIPT_COMMANDS_MAX: usize = 100_000;
+/// Maximum number of answers.
+pub const SCRIPT_ANSWERS_MAX: usize = 100;
+/// Maximum length of a student's name, in characters.
+pub const SCRIPT_STUDENT_MAX: usize = 100;
+/// Maximum length of an answer, in bytes.
+pub const SCRIPT_ANSWER_MAX: usize = 64 << 10;
+
+/// Timed commands, and answers to questions.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(try_from = "ScriptFile")]
+pub struct Script {
+    /// Answer to an exercise, as free text.
+    pub answer: String,
+    /// Answers to the questions of a task, in order.
+    pub answers: Vec<String>,
+    /// Name of the task that this is a solution of.
+    pub task: Option<String>,
+    /// Text of the task, if it is not part of the program. Only saves contain it.
+    pub task_text: Option<String>,
+    /// The student who solved the task, if it has individual variants.
+    pub student: Option<String>,
+    /// Version of the trace, if the script was recorded.
+    pub trace: Option<u32>,
+    /// Hash of the starting state, if the script is a solution of a task.
+    pub start: Option<u128>,
+    /// Time at which the recording ended.
+    pub until: Option<VirtualTime>,
+    /// Number of events executed at `until` before the end. `None` means all of them.
+    pub after: Option<u32>,
+    /// The commands, in the order of execution.
+    pub commands: Vec<TimedCommand>,
+    /// Revision of the included task or scene.
+    pub revision: Option<u32>,
+    /// The text that selects the student's variant: the task's title when the student began.
+    pub variant: Option<String>,
+    /// Fingerprints of the commands, and of the state that they led to.
+    pub result: Option<(Fingerprint, Fingerprint)>,
+}
+
+/// Reason why a script can't be read from a file.
+#[derive(Debug, thiserror::Error)]
+pub enum ScriptError {
+    /// The file can't be read as text.
+    #[error("{path}: {source}", path = path.display())]
+    Read {
+        /// The file.
+        path: PathBuf,
+        /// Reason.
+        source: TextError,
+    },
+    /// The text is not a valid script.
+    #[error("{path}: {source}", path = path.display())]
+    Format {
+        /// The file.
+        path: PathBuf,
+        /// Reason, with the position.
+        source: FormatError,
+    },
+}
+
+/// A mistake in the text of a script.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum FormatError {
+    /// The text is not valid RON, or has another structure.
+    #[error("line {line}, column {column}: {reason}")]
+    Syntax {
+        /// Line, from 1.
+        line: usize,
+        /// Column, from 1.
+        column: usize,
+        /// Description of the mistake.
+        reason: String,
+    },
+    /// The script has another version.
+    #[error("script version {found}, but this program reads up to {SCRIPT_VERSION}. Use a newer raft-play")]
+    Version {
+        /// Its version.
+        found: u32,
+    },
+    /// Never returned: scripts of all trace versions are read.
+    #[error(
+        "recorded with trace version {found}, but this program has {TRACE_VERSION}, so the same commands can have other \
+         effects. Record it again, or delete its `trace:` to run it anyway"
+    )]
+    Trace {
+        /// Version of its trace.
+        found: u32,
+    },
+    /// There are more than [`SCRIPT_ANSWERS_MAX`] answers.
+    #[error("{0} answers, but the limit is {SCRIPT_ANSWERS_MAX}")]
+    Answers(usize),
+    /// The script exceeds the limit for its size, in bytes.
+    #[error("larger than {}, the limit for a script", size(*.0))]
+    Large(u64),
+    /// The end of the recording is out of range.
+    #[error("it lasts longer than a hundred years")]
+    Until,
+    /// There are more than [`SCRIPT_COMMANDS_MAX`] commands.
+    #[error("{0} commands, but the limit is {SCRIPT_COMMANDS_MAX}")]
+    Commands(usize),
+    /// An answer is longer than [`SCRIPT_ANSWER_MAX`] bytes.
+    #[error("an answer of {0} bytes, but the limit is {SCRIPT_ANSWER_MAX}")]
+    Answer(usize),
+    /// A student's name is empty or longer than [`SCRIPT_STUDENT_MAX`].
+    #[error("a student's name has 1 to {SCRIPT_STUDENT_MAX} characters, but this one has {0}")]
+    Student(usize),
+    /// A text contains control characters, or characters that are invisible or change the direction
+    /// of text.
+    #[error("{0} contains an invisible or control character. Delete it")]
+    Control(&'static str),
+}
+
+/// Structure of the file.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields, rename = "Script")]
+struct ScriptFile {
+    #[serde(default, rename = "version")]
+    _version: Option<u32>,
+    #[serde(default)]
+    task: Option<String>,
+    #[serde(default)]
+    task_text: Option<String>,
+    #[serde(default)]
+    student: Option<String>,
+    #[serde(default)]
+    trace: Option<u32>,
+    #[serde(default)]
+    start: Option<Hash>,
+    #[serde(default)]
+    until: Option<Seconds>,
+    #[serde(default)]
+    after: Option<u32>,
+    #[serde(default)]
+    answer: String,
+    #[serde(default)]
+    answers: Vec<String>,
+    commands: Vec<LineFile>,
+    #[serde(default)]
+    revision: Option<u32>,
+    #[serde(default)]
+    variant: Option<String>,
+    #[serde(default)]
+    result: Option<(Fingerprint, Fingerprint)>,
+}
+
+/// Structure of a command in the file.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, rename = "TimedCommand")]
+pub(super) struct LineFile {
+    #[serde(with = "seconds")]
+    at: VirtualTime,
+    #[serde(default, skip_serializing_if = "super::scalar::is_default")]
+    after: u32,
+    #[serde(rename = "do")]
+    command: Command,
+}
+
+/// The version, which is checked before the rest.
+#[derive(Deserialize)]
+struct VersionFile {
+    #[serde(default)]
+    version: Option<u32>,
+}
+
+/// Returns RON options that make scripts easier to write by hand: `to: 3` instead of `to: Some(3)`.
+#[doc(hidden)]
+pub fn options() -> Options {
+    Options::default().with_default_extension(Extensions::IMPLICIT_SOME | Extensions::UNWRAP_NEWTYPES)
+}
+
+impl Script {
+    /// Reads a script from a file.
+    pub fn read(path: &Path) -> Result<Self, ScriptError> {
+        Self::read_up_to(path, SCRIPT_BYTES_MAX)
+    }
+
+    /// Like [`read`](Self::read), with another limit for the size in bytes.
+    pub fn read_up_to(path: &Path, most: u64) -> Result<Self, ScriptError> {
+        let text = read_text(path, most).map_err(|source| ScriptError::Read {
+            path: path.to_owned(),
+            source,
+        })?;
+        Self::parse(&text).map_err(|source| ScriptError::Format {
+            path: path.to_owned(),
+            source,
+        })
+    }
+
+    /// Reads a script from a text.
+    pub fn parse(text: &str) -> Result<Self, FormatError> {
+        if text.len() as u64 > SCRIPT_BYTES_MAX {
+            return Err(FormatError::Large(SCRIPT_BYTES_MAX));
+        }
+        // A later version can contain unknown fields, so the version is checked first.
+        if let Ok(VersionFile { version: Some(found) }) = options().from_str(text)
+            && !(1..=SCRIPT_VERSION).contains(&found)
+        {
+            return Err(FormatError::Version { found });
+        }
+        let file: ScriptFile = options().from_str(text).map_err(|error| {
+            let Problem { line, column, what } = Problem::in_ron(&error, text, "(commands: [])");
+            FormatError::Syntax {
+                line,
+                column,
+                reason: what,
+            }
+        })?;
+        Self::try_from(file)
+    }
+
+    /// Returns the [`text`](Self::text) if a reader with a limit of `most` bytes can read it.
+    ///
+    /// # Errors
+    ///
+    /// Those of [`parse`](Self::parse).
+    pub fn text_up_to(&self, comment: &str, most: u64) -> Result<String, FormatError> {
+        self.check()?;
+        let text = self.text(comment);
+        if text.len() as u64 > most {
+            return Err(FormatError::Large(most));
+        }
+        Ok(text)
+    }
+
+    /// Checks the limits of a script. Both readers and writers call this.
+    ///
+    /// # Errors
+    ///
+    /// Describes the first part that exceeds a limit.
+    pub fn check(&self) -> Result<(), FormatError> {
+        if self.commands.len() > SCRIPT_COMMANDS_MAX {
+            return Err(FormatError::Commands(self.commands.len()));
+        }
+        if self.answers.len() > SCRIPT_ANSWERS_MAX {
+            return Err(FormatError::Answers(self.answers.len()));
+        }
+        let is_odd = |letter| letter != '\t' && !is_variation(letter) && is_unsafe(letter);
+        for answer in self.answers.iter().chain([&self.answer]) {
+            if answer.len() > SCRIPT_ANSWER_MAX {
+                return Err(FormatError::Answer(answer.len()));
+            }
+            if answer.contains(is_odd) {
+                return Err(FormatError::Control("an answer"));
+            }
+        }
+        if self.task.iter().any(|task| task.contains(is_unsafe)) {
+            return Err(FormatError::Control("the task's name"));
+        }
+        if let Some(student) = &self.student {
+            check_student(student)?;
+        }
+        if self.until.is_some_and(|until| Seconds::try_from(until).is_err()) {
+            return Err(FormatError::Until);
+        }
+        Ok(())
+    }
+
+    /// Returns the text, with one command per line. `comment` is at the beginning, for example how
+    /// to run the script.
+    pub fn text(&self, comment: &str) -> String {
+        let comment: Vec<String> = comment.lines().map(|line| format!("// {line}\n")).collect();
+        comment.concat() + &self.ron(&options())
+    }
+
+    /// Returns the text without a comment, for a reader with these options.
+    pub(super) fn ron(&self, options: &Options) -> String {
+        let ron_of = |text: &String| ron_with(options, text);
+        let commands = self.commands.iter().cloned();
+        let commands: String = commands.map(|timed| line_of(&timed.into(), options)).collect();
+        let answer = ron_of(&self.answer);
+        let answers: Vec<String> = self
+            .answers
+            .iter()
+            .map(|answer| format!("        {},\n", ron_of(answer)))
+            .collect();
+        let field = |name: &str, value: String| format!("    {name}: {value},\n");
+        let task = self.task.as_ref().map(|task| field("task", ron_of(task)));
+        let task_text = self.task_text.as_ref();
+        let task_text = task_text.map(|text| field("task_text", ron_of(text)));
+        let student = self.student.as_ref();
+        let student = student.map(|student| field("student", ron_of(student)));
+        let trace = self.trace.map(|trace| field("trace", trace.to_string()));
+        let start = self
+            .start
+            .map(|start| field("start", format!("\"{start:032x}\"")));
+        let until = self.until.map(|until| field("until", seconds::text(until)));
+        let after = self.after.map(|after| field("after", after.to_string()));
+        let answers = (!answers.is_empty()).then(|| format!("    answers: [\n{}    ],\n", answers.concat()));
+        let revision = self
+            .revision
+            .map(|revision| field("revision", revision.to_string()));
+        let variant = self
+            .variant
+            .as_ref()
+            .map(|variant| field("variant", ron_of(variant)));
+        let result = self
+            .result
+            .map(|result| field("result", ron_with(options, &result)));
+        let is_new = revision.is_some() || variant.is_some() || result.is_some();
+        let version = if is_new { SCRIPT_VERSION } else { 1 };
+        let optional: String = [
+            task, revision, task_text, student, variant, trace, start, until, after, result, answers,
+        ]
+        .into_iter()
+        .flatten()
+        .collect();
+        format!(
+            "(\n    version: {version},\n{optional}    answer: {answer},\n    commands: [\n{commands}    ],\n)\n"
+        )
+    }
+}
+
+/// Facts about the program that recorded a script.
+impl Script {
+    /// Returns the revision of its included task or scene, or `None` if a person wrote it.
+    #[doc(hidden)]
+    pub fn recorded_revision(&self) -> Option<u32> {
+        let implied = if self.is_of_first_release() {
+            revision::FIRST
+        } else {
+            revision::SECOND
+        };
+        self.revision.or(self.trace.map(|_| implied))
+    }
+
+    pub(crate) fn is_of_first_release(&self) -> bool {
+        self.trace.is_some_and(|trace| trace <= FIRST_TRACE)
+    }
+
+    /// True if another simulator recorded it, so that the commands can have other effects.
+    #[doc(hidden)]
+    pub fn is_of_other_simulator(&self) -> bool {
+        self.trace.is_some_and(|trace| trace != TRACE_VERSION)
+    }
+
+    /// Records the state at the end of the script.
+    #[must_use]
+    pub fn reaching(self, state: Fingerprint) -> Self {
+        Self {
+            result: Some((self.fingerprint(), state)),
+            ..self
+        }
+    }
+
+    /// Returns the recorded state at the end, or `None` if the commands were edited since.
+    #[doc(hidden)]
+    pub fn expected(&self) -> Option<Fingerprint> {
+        self.result
+            .filter(|(commands, _)| *commands == self.fingerprint())
+            .map(|(_, state)| state)
+    }
+
+    fn fingerprint(&self) -> Fingerprint {
+        let commands: Vec<LineFile> = self.commands.iter().cloned().map(LineFile::from).collect();
+        let until = self.until.map(VirtualTime::nanos);
+        Fingerprint::of_text(&ron_with(
+            &options(),
+            &(&self.student, until, self.after, commands),
+        ))
+    }
+}
+
+/// Checks the name of a student.
+///
+/// # Errors
+///
+/// If it is empty, too long, or contains control characters.
+pub fn check_student(name: &str) -> Result<(), FormatError> {
+    let length = name.trim().chars().count();
+    if !(1..=SCRIPT_STUDENT_MAX).contains(&length) {
+        return Err(FormatError::Student(length));
+    }
+    if name.contains(is_unsafe) {
+        return Err(FormatError::Control("the student's name"));
+    }
+    Ok(())
+}
+
+impl From<LineFile> for TimedCommand {
+    fn from(LineFile { at, after, command }: LineFile) -> Self {
+        Self { at, after, command }
+    }
+}
+
+impl From<TimedCommand> for LineFile {
+    fn from(TimedCommand { at, after, command }: TimedCommand) -> Self {
+        Self { at, after, command }
+    }
+}
+
+/// Returns the line of a command, for a reader with these options.
+pub(super) fn line_of(line: &LineFile, options: &Options) -> String {
+    let LineFile { at, after, command } = line;
+    let after = if *after == 0 {
+        String::new()
+    } else {
+        format!(" after: {after},")
+    };
+    format!(
+        "        (at: {},{after} do: {}),\n",
+        seconds::text(*at),
+        ron_with(options, command)
+    )
+}
+
+fn ron_with(options: &Options, value: &impl Serialize) -> String {
+    let text = options.to_string(value);
+    text.expect("strings, numbers, lists and enums can be serialized")
+}
+
+impl TryFrom<ScriptFile> for Script {
+    type Error = FormatError;
+
+    fn try_from(file: ScriptFile) -> Result<Self, FormatError> {
+        let mut commands: Vec<TimedCommand> = file.commands.into_iter().map(TimedCommand::from).collect();
+        // The sort is stable, so commands of the same moment keep their order.
+        commands.sort_by_key(|timed| (timed.at, timed.after));
+        let script = Self {
+            answer: file.answer,
+            answers: file.answers,
+            task: file.task,
+            task_text: file.task_text,
+            student: file.student,
+            trace: file.trace,
+            start: file.start.map(|Hash(hash)| hash),
+            until: file.until.map(Seconds::instant),
+            after: file.after,
+            revision: file.revision,
+            variant: file.variant,
+            result: file.result,
+            commands,
+        };
+        script.check()?;
+        Ok(script)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+    use crate::playground::any::any_command;
+    use crate::types::NodeId;
+
+    fn at(millis: u64, command: Command) -> TimedCommand {
+        TimedCommand {
+            at: VirtualTime::from_nanos(millis * 1_000_000),
+            after: 0,
+            command,
+        }
+    }
+
+    #[test]
+    fn a_handwritten_script_is_parsed() {
+        let script = Script::parse(
+            r#"
+            // What happens to x=2?
+            (commands: [
+                (at: 3, do: CutPower(2)),
+                (at: 1.5, do: Propose(to: 3, command: "x=1")),
+                (at: 1.5, do: Partition([[1, 2], [3, 4, 5]])),
+                (at: 2.25, do: Propose(command: "x=2")),
+                (at: 2.25, do: Link(from: 1, to: 4, settings: (loss_ppm: 300000))),
+            ])"#,
+        )
+        .unwrap();
+        let nodes = |ids: &[u64]| ids.iter().copied().map(NodeId::new).collect();
+        let propose = |to, command: &str| Command::Propose {
+            to,
+            command: command.to_owned(),
+        };
+        let expected = [
+            at(1500, propose(Some(NodeId::new(3)), "x=1")),
+            at(1500, Command::Partition(vec![nodes(&[1, 2]), nodes(&[3, 4, 5])])),
+            at(2250, propose(None, "x=2")),
+        ];
+        assert_eq!(script.commands[..3], expected);
+        assert_eq!(script.commands[4], at(3000, Command::CutPower(NodeId::new(2))));
+        assert_eq!(script.answer, "");
+    }
+
+    /// Removes the list of commands, which changes often.
+    fn without_the_list(error: &str) -> String {
+        let marker = "possible are ";
+        let end = error.find(marker).expect("the commands are listed") + marker.len();
+        format!("{}…", &error[..end])
+    }
+
+    #[test]
+    fn errors_say_where_and_what() {
+        let error = |text: &str| Script::parse(text).unwrap_err().to_string();
+        insta::assert_snapshot!(
+            [
+                error("("),
+                error("(commands: [\n  (at: -1.0, do: Heal),\n])"),
+                without_the_list(&error("(commands: [\n  (at: 1.0, do: Explode(3)),\n])")),
+                error("(commands: [\n  (at: 1.0, do: Heal, when: 3),\n])"),
+                error("(commands: [\n  (at: 1.0, do: Crash(three)),\n])"),
+                error("(commands: [(do: Heal)])"),
+                error("(version: 3, lessons: [])"),
+                error("(commands: [], answer: \"\\u{1b}[2J\")"),
+                error("()"),
+            ]
+            .join("\n"),
+            @r"
+        line 1, column 2: the text ends here, but the `(` of line 1, column 1 is not closed; add `)`
+        line 2, column 12: `-1.0` is not a time in seconds. Write digits, with up to nine decimals
+        line 2, column 17: `Explode` is unknown here; possible are …
+        line 2, column 23: there is no field `when` here; the fields are `at`, `after`, `do`
+        line 2, column 28: expected a server: its number, or `leader`
+        line 1, column 22: the field `at` is missing
+        script version 3, but this program reads up to 2. Use a newer raft-play
+        an answer contains an invisible or control character. Delete it
+        line 1, column 2: the field `commands` is missing
+        "
+        );
+    }
+
+    #[test]
+    fn limits_are_enforced() {
+        let many = "(at: 1, do: Heal),".repeat(SCRIPT_COMMANDS_MAX + 1);
+        assert_eq!(
+            Script::parse(&format!("(commands: [{many}])")),
+            Err(FormatError::Commands(SCRIPT_COMMANDS_MAX + 1))
+        );
+        let long = "a".repeat(SCRIPT_ANSWER_MAX + 1);
+        assert_eq!(
+            Script::parse(&format!("(answer: \"{long}\", commands: [])")),
+            Err(FormatError::Answer(SCRIPT_ANSWER_MAX + 1))
+        );
+        assert!(
+            Script::parse(&"[".repeat(1_000_000)).is_err(),
+            "no depth overflows the stack"
+        );
+        let huge = usize::try_from(SCRIPT_BYTES_MAX).unwrap() + 1;
+        assert_eq!(
+            Script::parse(&" ".repeat(huge)),
+            Err(FormatError::Large(SCRIPT_BYTES_MAX))
+        );
+    }
+
+    /// A script at a limit can be written and read. One beyond it can't.
+    #[test]
+    fn writing_enforces_the_limits_of_reading() {
+        let commands = |count| Script {
+            commands: vec![at(1, Command::Heal); count],
+            ..Script::default()
+        };
+        let answers = |count| Script {
+            answers: vec![String::new(); count],
+            ..Script::default()
+        };
+        let answer = |answer: String| Script {
+            answer,
+            ..Script::default()
+        };
+        let until = |nanos| Script {
+            until: Some(VirtualTime::from_nanos(nanos)),
+            ..Script::default()
+        };
+        for (script, is_allowed) in [
+            (commands(SCRIPT_COMMANDS_MAX), true),
+            (commands(SCRIPT_COMMANDS_MAX + 1), false),
+            (answers(SCRIPT_ANSWERS_MAX), true),
+            (answers(SCRIPT_ANSWERS_MAX + 1), false),
+            (answer("a".repeat(SCRIPT_ANSWER_MAX)), true),
+            (answer("a".repeat(SCRIPT_ANSWER_MAX + 1)), false),
+            (answer("right to left: \u{202e}".to_owned()), false),
+            (until(crate::playground::COUNT_MAX), true),
+            (until(crate::playground::COUNT_MAX + 1), false),
+        ] {
+            let written = script.text_up_to("", SCRIPT_BYTES_MAX);
+            assert_eq!(written.is_ok(), is_allowed, "{:?}", written.err());
+            assert_eq!(Script::parse(&script.text("")).is_ok(), is_allowed);
+        }
+        let length = commands(1).text("").len() as u64;
+        assert!(commands(1).text_up_to("", length).is_ok());
+        assert!(commands(1).text_up_to("", length - 1).is_err());
+    }
+
+    #[test]
+    fn a_missing_file_is_named() {
+        let error = Script::read(Path::new("no/such.ron")).unwrap_err();
+        assert!(error.to_string().starts_with("no/such.ron: "), "{error}");
+    }
+
+    proptest! {
+        #[test]
+        fn scheduled_commands_survive_saving(command in any_command()) {
+            let new = crate::save::parse("(nodes: 5)", "new").expect("a valid save");
+            let save = crate::save::Save { then: vec![at(1, command)], ..new };
+            let again = crate::save::parse(&crate::save::render(&save), "again");
+            prop_assert_eq!(again.expect("what was written can be read").then, save.then);
+        }
+
+        #[test]
+        fn scripts_survive_writing_and_reading(
+            times in proptest::collection::vec((any::<u64>(), 0..3u32, any_command()), 0..20),
+            answer in "[^\\p{C}\\p{Zl}\\p{Zp}]{0,40}\n?",
+            answers in proptest::collection::vec("[^\\p{C}\\p{Zl}\\p{Zp}]{0,10}", 0..3),
+            (trace, start, until) in any::<(bool, Option<u128>, Option<u64>)>(),
+            after in any::<Option<u32>>(),
+            (task, student) in (
+                proptest::option::of("[a-z /.\"-]{0,20}"),
+                proptest::option::of("[a-zé\"][a-z \"]{0,20}"),
+            ),
+            comment in "[^\\p{C}]{0,40}\n?[^\\p{C}]{0,40}",
+        ) {
+            let timed = |(nanos, after, command)| {
+                let at = VirtualTime::from_nanos(nanos);
+                TimedCommand { at, after, command }
+            };
+            let mut commands: Vec<TimedCommand> = times.into_iter().map(timed).collect();
+            commands.sort_by_key(|timed| (timed.at, timed.after));
+            let trace = trace.then_some(TRACE_VERSION);
+            let until = until.map(|nanos| VirtualTime::from_nanos(nanos >> 2));
+            let task_text = task.clone();
+            let script = Script { revision: Some(3), variant: Some("A \"title\"".to_owned()), result: None,
+                answer, answers, task, task_text, student, trace, start, until, after, commands,
+            };
+            prop_assert_eq!(Script::parse(&script.text(&comment)), Ok(script));
+        }
+    }
+}

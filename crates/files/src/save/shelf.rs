@@ -1,0 +1,597 @@
+//! Finds, lists and writes saves: files, the ones that are part of the program, and the automatic
+//! one.
+
+use std::fs;
+use std::io::{self, ErrorKind};
+use std::path::{Path, PathBuf};
+
+use super::migration::last_task;
+use super::place::{RealFolder, put};
+use super::revision::{Included, earlier};
+use super::text::{STDIN, TextError, read_text};
+use super::{BYTES_MAX, Save, SaveError, SavedRun, head_of, neutralised, parse, text_of};
+use crate::included;
+use crate::nearest::nearest;
+
+/// Saves that are part of the program, easier ones first.
+const SHIPPED: &[(&str, &str)] = &[
+    ("five-nodes", included!("saves/five-nodes.ron")),
+    ("election", included!("saves/election.ron")),
+    ("one-node", included!("saves/one-node.ron")),
+    ("split-vote", included!("saves/split-vote.ron")),
+    ("minority-leader", included!("saves/minority-leader.ron")),
+    ("disruptive-server", included!("saves/disruptive-server.ron")),
+    ("one-way-link", included!("saves/one-way-link.ron")),
+    ("three-groups", included!("saves/three-groups.ron")),
+    ("slow-network", included!("saves/slow-network.ron")),
+    (
+        "partial-connectivity",
+        included!("saves/partial-connectivity.ron"),
+    ),
+    ("figure-7", included!("saves/figure-7.ron")),
+    ("figure-8", included!("saves/figure-8.ron")),
+    ("lost-vote", included!("saves/lost-vote.ron")),
+    ("lost-entry", included!("saves/lost-entry.ron")),
+    ("stale-read", included!("saves/stale-read.ron")),
+    ("duplicate-command", included!("saves/duplicate-command.ron")),
+    ("naive-swap", included!("saves/naive-swap.ron")),
+    ("single-server-bug", included!("saves/single-server-bug.ron")),
+    ("behind-compaction", included!("saves/behind-compaction.ron")),
+];
+/// The same saves, with their earlier revisions.
+#[doc(hidden)]
+pub const SCENES: Included = Included {
+    current: SHIPPED,
+    earlier: earlier!("scenes": 1 => [
+        "behind-compaction", "disruptive-server", "duplicate-command", "figure-7", "figure-8", "five-nodes",
+        "lost-entry", "lost-vote", "minority-leader", "naive-swap", "one-node", "one-way-link",
+        "partial-connectivity", "single-server-bug", "slow-network", "split-vote", "stale-read", "three-groups"
+    ]),
+};
+/// Name of the automatic save.
+#[doc(hidden)]
+pub const LAST: &str = "last";
+/// Name of the automatic save while `last` can't be read, and so must not be replaced.
+#[doc(hidden)]
+pub const SPARE: &str = "last-spare";
+/// Names of the automatic saves of clusters that the user left by opening another one. The latest
+/// is the first.
+#[doc(hidden)]
+pub const PREVIOUS: [&str; 3] = ["previous", "previous-2", "previous-3"];
+/// Beginning of the names under which unfinished tasks are saved automatically.
+pub const UNFINISHED: &str = "unfinished-";
+/// Folder for new saves, if it exists.
+const FOLDER: &str = "saves";
+const EXTENSION: &str = "ron";
+/// Maximum length of a save's name.
+const NAME_MAX: usize = 64;
+/// Maximum number of files that are listed per folder.
+const LISTED_MAX: usize = 200;
+/// Maximum size of a file that is read for its title, in bytes.
+const TITLED_MAX: u64 = 256 << 10;
+/// Maximum size of all files that are read for the titles in a list, in bytes.
+const TITLES_MAX: u64 = 8 << 20;
+
+/// Whether to replace an existing file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Overwrite {
+    /// Don't replace it, and return [`SaveError::Exists`].
+    Ask,
+    /// Replace it.
+    Replace,
+}
+
+/// Location of a listed save.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Origin {
+    /// The save is part of the program.
+    Shipped,
+    /// A file in the folder for saves.
+    File(PathBuf),
+    /// A file in another folder that was used recently.
+    Recent(PathBuf),
+    /// The automatic save `last`.
+    Last(PathBuf),
+    /// The automatic save `previous`.
+    Previous(PathBuf),
+    /// The automatic save of an unfinished task.
+    Unfinished(PathBuf),
+}
+
+/// A save in a list.
+#[derive(Debug)]
+pub struct Listed {
+    /// Name for loading it.
+    pub name: String,
+    /// Title, if it has one. Contains an error if the save can't be read.
+    pub title: Result<Option<String>, SaveError>,
+    /// Location of the save.
+    pub origin: Origin,
+}
+
+/// Locations of the user's saves.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Shelf {
+    folder: PathBuf,
+    last: Option<PathBuf>,
+    bytes_max: u64,
+}
+
+impl Shelf {
+    /// Uses a folder and the folder `saves` in it. `last` is the path of the automatic save.
+    pub fn new(folder: impl Into<PathBuf>, last: Option<PathBuf>) -> Self {
+        Self {
+            folder: folder.into(),
+            last,
+            bytes_max: BYTES_MAX,
+        }
+    }
+
+    /// Sets another limit for the size of a save, in bytes. The default is [`BYTES_MAX`].
+    #[must_use]
+    pub fn reading_up_to(self, bytes_max: u64) -> Self {
+        Self { bytes_max, ..self }
+    }
+
+    /// Returns the path of the automatic save, whether it exists or not.
+    pub(super) fn last(&self) -> Option<&Path> {
+        self.last.as_deref()
+    }
+
+    /// Uses the current directory and the automatic save of this user.
+    pub fn here() -> Self {
+        Self::new(std::env::current_dir().unwrap_or_default(), last_path())
+    }
+
+    /// Loads a save: `last`, a path, `-` for standard input, the name of a file, or the name of a
+    /// save that is part of the program. A file has priority over a shipped save with the same
+    /// name.
+    ///
+    /// # Errors
+    ///
+    /// If the save does not exist or is invalid.
+    pub fn load(&self, name: &str) -> Result<Save, SaveError> {
+        self.load_run(name).map(|run| run.save)
+    }
+
+    /// Like [`load`](Self::load), with the past of the save.
+    pub fn load_run(&self, name: &str) -> Result<SavedRun, SaveError> {
+        if is_automatic(name) {
+            return match self.automatic(name).filter(|path| path.exists()) {
+                Some(path) => self.read(&path),
+                None if name == LAST => Err(SaveError::NoLast),
+                None if PREVIOUS.contains(&name) => Err(SaveError::NoPrevious),
+                None => Err(self.unknown(name)),
+            };
+        }
+        if name == STDIN {
+            return self.read(Path::new(name));
+        }
+        if is_path(name) {
+            return self.read(&self.folder.join(name));
+        }
+        let file = self.candidates(name).into_iter().find(|path| path.is_file());
+        match (file, shipped_text(name)) {
+            (Some(path), _) => self.read(&path),
+            (None, Some(text)) => SavedRun::parse(text, name),
+            (None, None) => Err(self.unknown(name)),
+        }
+    }
+
+    /// Returns the file that [`load`](Self::load) reads for this name, or `None` if it reads none.
+    pub fn file_of(&self, name: &str) -> Option<PathBuf> {
+        if is_automatic(name) {
+            return None;
+        }
+        if is_path(name) {
+            return Some(self.folder.join(name)).filter(|path| path.is_file());
+        }
+        self.candidates(name).into_iter().find(|path| path.is_file())
+    }
+
+    /// Returns the file to which a save with this name is written. A path is used as it is.
+    /// Otherwise the file is in `saves`, or in the folder itself if `saves` does not exist.
+    ///
+    /// # Errors
+    ///
+    /// If the name is not allowed.
+    pub fn target(&self, name: &str) -> Result<PathBuf, SaveError> {
+        if is_path(name) {
+            let path = self.folder.join(name);
+            let has_extension = path.extension().is_some();
+            return match path.file_name() {
+                Some(_) if has_extension => Ok(path),
+                Some(_) => Ok(path.with_extension(EXTENSION)),
+                None => Err(bad_name(name)),
+            };
+        }
+        if is_automatic(name) {
+            return Err(SaveError::Reserved);
+        }
+        if !is_slug(name) {
+            return Err(bad_name(name));
+        }
+        let saves = self.folder.join(FOLDER);
+        let folder = if saves.is_dir() { &saves } else { &self.folder };
+        Ok(folder.join(format!("{name}.{EXTENSION}")))
+    }
+
+    /// Lists all saves: the automatic one, recent files, the ones that are part of the program, and
+    /// files. A file replaces the shipped save with the same name.
+    pub fn list(&self) -> Vec<Listed> {
+        let (mut listed, mut room) = (Vec::new(), TITLES_MAX);
+        if let Some(path) = self.last.as_ref().filter(|path| path.is_file()) {
+            let origin = Origin::Last(path.clone());
+            listed.extend(list_file(LAST, path, origin, &mut room));
+        }
+        for name in [SPARE].into_iter().chain(PREVIOUS) {
+            if let Some(path) = self.automatic(name).filter(|path| path.is_file()) {
+                let origin = Origin::Previous(path.clone());
+                listed.extend(list_file(name, &path, origin, &mut room));
+            }
+        }
+        for (name, path) in self.unfinished() {
+            listed.extend(list_file(
+                &name,
+                &path,
+                Origin::Unfinished(path.clone()),
+                &mut room,
+            ));
+        }
+        let mut files = files_in(&self.folder.join(FOLDER));
+        files.extend(files_in(&self.folder));
+        let is_here = |path: &PathBuf| {
+            let same =
+                |(_, file): &(String, PathBuf)| std::path::absolute(file).is_ok_and(|file| file == *path);
+            files.iter().any(same) || self.last.as_ref() == Some(path)
+        };
+        let recent = self.recent().into_iter().filter(|path| !is_here(path));
+        listed.extend(recent.filter_map(|path| {
+            let name = path.to_str()?.to_owned();
+            list_file(&name, &path, Origin::Recent(path.clone()), &mut room)
+        }));
+        for (name, text) in SHIPPED {
+            match files.iter().position(|(file, _)| file == name) {
+                Some(place) => {
+                    let (name, path) = files.remove(place);
+                    listed.extend(list_file(&name, &path, Origin::File(path.clone()), &mut room));
+                }
+                None => listed.push(Listed {
+                    name: (*name).to_owned(),
+                    title: head_of(text, name).map(|head| head.title),
+                    origin: Origin::Shipped,
+                }),
+            }
+        }
+        for (name, path) in files {
+            if !listed.iter().any(|other| other.name == name) {
+                listed.extend(list_file(&name, &path, Origin::File(path.clone()), &mut room));
+            }
+        }
+        listed
+    }
+
+    /// Writes the automatic save, and replaces the previous one.
+    ///
+    /// # Errors
+    ///
+    /// If there is no folder for it, or if the file can't be written.
+    pub fn write_last(&self, save: &Save) -> Result<PathBuf, SaveError> {
+        self.write_automatic(LAST, &save.clone().into())
+    }
+
+    /// Writes the save of the cluster that the user left by opening another one. Keeps the two
+    /// earlier ones under other names.
+    ///
+    /// # Errors
+    ///
+    /// If there is no folder for it, or if the file can't be written.
+    pub fn write_previous(&self, save: &Save) -> Result<PathBuf, SaveError> {
+        for names in PREVIOUS.windows(2).rev() {
+            if let [later, earlier] = names
+                && let (Some(from), Some(to)) = (self.automatic(later), self.automatic(earlier))
+            {
+                // Without a file there is nothing to keep.
+                let _ = fs::rename(from, to);
+            }
+        }
+        self.write_automatic(PREVIOUS[0], &save.clone().into())
+    }
+
+    /// Writes the automatic save of an unfinished task, and replaces the previous one. The name begins
+    /// with [`UNFINISHED`].
+    ///
+    /// # Errors
+    ///
+    /// If there is no folder for it, or if the file can't be written.
+    pub fn write_unfinished(&self, name: &str, save: &Save) -> Result<PathBuf, SaveError> {
+        if is_unfinished(name) {
+            self.write_automatic(name, &save.clone().into())
+        } else {
+            Err(bad_name(name))
+        }
+    }
+
+    /// Returns the automatic saves of unfinished tasks, ordered by name.
+    fn unfinished(&self) -> Vec<(String, PathBuf)> {
+        let folder = self.last.as_deref().and_then(Path::parent);
+        let files = folder.map_or_else(Vec::new, ron_files_in);
+        let unfinished = files.into_iter().filter(|(name, _)| is_unfinished(name));
+        unfinished.take(LISTED_MAX).collect()
+    }
+
+    /// Returns the path of an automatic save, whether it exists or not.
+    #[doc(hidden)]
+    pub fn automatic(&self, name: &str) -> Option<PathBuf> {
+        let last = self.last.as_ref()?;
+        Some(last.with_file_name(format!("{name}.{EXTENSION}")))
+    }
+
+    #[doc(hidden)]
+    pub fn write_automatic(&self, name: &str, run: &SavedRun) -> Result<PathBuf, SaveError> {
+        let path = self.automatic(name).ok_or(SaveError::NoPlace)?;
+        if let Some(folder) = path.parent() {
+            fs::create_dir_all(folder).map_err(|source| SaveError::Write {
+                path: path.clone(),
+                source,
+            })?;
+        }
+        write_text(&path, &run.text(self.bytes_max)?, Overwrite::Replace)
+    }
+
+    /// Writes a save with its past. Replaces only a file that is empty, or a save that can be read.
+    ///
+    /// # Errors
+    ///
+    /// Those of [`write()`].
+    pub fn write_run(&self, path: &Path, run: &SavedRun, overwrite: Overwrite) -> Result<PathBuf, SaveError> {
+        if overwrite == Overwrite::Replace
+            && fs::symlink_metadata(path).is_ok_and(|file| file.is_file() && file.len() > 0)
+            && let Err(error) = self.read(path)
+        {
+            let reason = format!(
+                "it would replace a file that can't be read as a save. Choose another name ({error})"
+            );
+            return Err(SaveError::Write {
+                path: path.to_owned(),
+                source: io::Error::other(reason),
+            });
+        }
+        write_text(path, &run.text(self.bytes_max)?, overwrite)
+    }
+
+    /// Like [`write()`], with the size limit of this shelf.
+    ///
+    /// # Errors
+    ///
+    /// Those of [`write()`].
+    pub fn write(&self, path: &Path, save: &Save, overwrite: Overwrite) -> Result<PathBuf, SaveError> {
+        write_text(path, &text_of(save, self.bytes_max)?, overwrite)
+    }
+
+    fn read(&self, path: &Path) -> Result<SavedRun, SaveError> {
+        let text = text_in(path, self.bytes_max)?;
+        let run = SavedRun::parse_any(&text, &path.display().to_string())?;
+        if self.last() == Some(path)
+            && let Some(solution) = last_task::solution_beside(path, &text)?
+        {
+            let solution = Some(Box::new(solution));
+            return Ok(Save { solution, ..run.save }.into());
+        }
+        Ok(run)
+    }
+
+    fn candidates(&self, name: &str) -> Vec<PathBuf> {
+        let file = format!("{name}.{EXTENSION}");
+        vec![
+            self.folder.join(FOLDER).join(&file),
+            self.folder.join(&file),
+            self.folder.join(name),
+        ]
+    }
+
+    fn unknown(&self, name: &str) -> SaveError {
+        let shipped: Vec<&str> = SHIPPED.iter().map(|(name, _)| *name).collect();
+        // Only the names are needed, so no file is opened.
+        let mut files = files_in(&self.folder.join(FOLDER));
+        files.extend(files_in(&self.folder));
+        let files = files.iter().map(|(name, _)| name.as_str());
+        let near = nearest(name, files.chain(shipped.iter().copied()));
+        let hint = near.map_or_else(String::new, |near| format!(" Did you mean `{near}`?"));
+        SaveError::Unknown {
+            name: neutralised(name),
+            hint,
+            shipped: shipped.join(", "),
+        }
+    }
+}
+
+/// Returns the save with this name that is part of the program. Ignores all files.
+#[doc(hidden)]
+pub fn shipped(name: &str) -> Option<Result<Save, SaveError>> {
+    shipped_text(name).map(|text| parse(text, name))
+}
+
+/// Returns the text of the save with this name that is part of the program.
+#[doc(hidden)]
+pub fn shipped_text(name: &str) -> Option<&'static str> {
+    SCENES.text(name)
+}
+
+/// Returns the names of the saves that are part of the program.
+#[doc(hidden)]
+pub fn shipped_names() -> impl Iterator<Item = &'static str> {
+    SHIPPED.iter().map(|(name, _)| *name)
+}
+
+/// Calls [`Shelf::load`] for the current directory.
+///
+/// # Errors
+///
+/// Those of [`Shelf::load`].
+pub fn load(name: &str) -> Result<Save, SaveError> {
+    Shelf::here().load(name)
+}
+
+/// Calls [`Shelf::target`] for the current directory.
+///
+/// # Errors
+///
+/// Those of [`Shelf::target`].
+pub fn resolve_target(name: &str) -> Result<PathBuf, SaveError> {
+    Shelf::here().target(name)
+}
+
+/// Calls [`Shelf::list`] for the current directory.
+pub fn list() -> Vec<Listed> {
+    Shelf::here().list()
+}
+
+/// Calls [`Shelf::write_last`] for this user.
+///
+/// # Errors
+///
+/// Those of [`Shelf::write_last`].
+pub fn write_last(save: &Save) -> Result<PathBuf, SaveError> {
+    Shelf::here().write_last(save)
+}
+
+/// Returns the path of this user's automatic save, whether it exists or not. Returns `None` if the
+/// environment defines no folder for it, or without the feature `cli`.
+pub fn last_path() -> Option<PathBuf> {
+    state_folder().map(|folder| folder.join("raft-play").join(format!("{LAST}.{EXTENSION}")))
+}
+
+#[cfg(feature = "system")]
+fn state_folder() -> Option<PathBuf> {
+    use etcetera::BaseStrategy;
+    let strategy = etcetera::choose_base_strategy().ok()?;
+    Some(strategy.state_dir().unwrap_or_else(|| strategy.data_dir()))
+}
+
+#[cfg(not(feature = "system"))]
+fn state_folder() -> Option<PathBuf> {
+    None
+}
+
+/// Writes a save atomically, and returns its absolute path. A symbolic link with this name is
+/// replaced, not followed.
+///
+/// # Errors
+///
+/// [`SaveError::Exists`] if the file exists and must not be replaced. Otherwise the reason why it
+/// can't be written. The previous file is then unchanged.
+pub fn write(path: &Path, save: &Save, overwrite: Overwrite) -> Result<PathBuf, SaveError> {
+    write_text(path, &text_of(save, BYTES_MAX)?, overwrite)
+}
+
+/// Writes any text atomically, like [`write()`].
+///
+/// # Errors
+///
+/// Those of [`write()`].
+pub fn write_text(path: &Path, text: &str, overwrite: Overwrite) -> Result<PathBuf, SaveError> {
+    let failed = |source| SaveError::Write {
+        path: path.to_owned(),
+        source,
+    };
+    let path = std::path::absolute(path).map_err(failed)?;
+    match place(&path, text, overwrite) {
+        Ok(()) => Ok(path),
+        Err(error) if error.kind() == ErrorKind::AlreadyExists && overwrite == Overwrite::Ask => {
+            Err(SaveError::Exists { path })
+        }
+        Err(source) => Err(SaveError::Write { path, source }),
+    }
+}
+
+fn place(path: &Path, text: &str, overwrite: Overwrite) -> io::Result<()> {
+    let folder = path.parent().ok_or(ErrorKind::InvalidInput)?;
+    let name = path.file_name().ok_or(ErrorKind::InvalidInput)?;
+    put(&mut RealFolder::at(folder), name, text, overwrite)
+}
+
+/// Returns the text of a save, if it is within the limit.
+fn text_in(path: &Path, bytes_max: u64) -> Result<String, SaveError> {
+    read_text(path, bytes_max).map_err(|source| match source {
+        TextError::TooLarge { most } => SaveError::TooLarge {
+            name: path.display().to_string(),
+            most,
+        },
+        source => SaveError::Text {
+            path: path.to_owned(),
+            source,
+        },
+    })
+}
+
+/// Returns the list entry of a file, or `None` if it is RON of another kind. A file has no title in
+/// the list if it is large, or if there is no `room` left for reading it.
+fn list_file(name: &str, path: &Path, origin: Origin, room: &mut u64) -> Option<Listed> {
+    let length = fs::metadata(path).map_or(0, |file| file.len());
+    if length > (*room).min(TITLED_MAX) {
+        return Some(Listed {
+            name: name.to_owned(),
+            title: Ok(None),
+            origin,
+        });
+    }
+    *room -= length;
+    let head = text_in(path, BYTES_MAX).and_then(|text| head_of(&text, &path.display().to_string()));
+    let is_other = head.as_ref().is_ok_and(|head| head.nodes.is_none());
+    (!is_other).then(|| Listed {
+        name: name.to_owned(),
+        title: head.map(|head| head.title.as_deref().map(neutralised)),
+        origin,
+    })
+}
+
+/// Returns the saves in a folder, ordered by name. Files with a name that `load` does not accept
+/// are left out.
+fn files_in(folder: &Path) -> Vec<(String, PathBuf)> {
+    let files = ron_files_in(folder).into_iter();
+    let files = files.filter(|(name, path)| is_slug(name) && !is_automatic(name) && path.is_file());
+    files.take(LISTED_MAX).collect()
+}
+
+/// Returns all entries of a folder that end with `.ron`, ordered by name.
+fn ron_files_in(folder: &Path) -> Vec<(String, PathBuf)> {
+    let entries = fs::read_dir(folder).into_iter().flatten().filter_map(Result::ok);
+    let named = entries.filter_map(|entry| {
+        let path = entry.path();
+        let is_ron = path.extension().is_some_and(|extension| extension == EXTENSION);
+        let name = path.file_stem()?.to_str()?.to_owned();
+        is_ron.then_some((name, path))
+    });
+    let mut files: Vec<_> = named.collect();
+    files.sort();
+    files
+}
+
+/// True for the names of the saves that the program writes on its own.
+fn is_automatic(name: &str) -> bool {
+    [LAST, SPARE].contains(&name) || PREVIOUS.contains(&name) || is_unfinished(name)
+}
+
+fn is_unfinished(name: &str) -> bool {
+    name.starts_with(UNFINISHED) && !is_path(name)
+}
+
+/// True if the text is a path, not a plain name.
+fn is_path(name: &str) -> bool {
+    let has_extension = Path::new(name)
+        .extension()
+        .is_some_and(|extension| extension == EXTENSION);
+    name.contains('/') || name.contains(std::path::MAIN_SEPARATOR) || has_extension
+}
+
+fn is_slug(name: &str) -> bool {
+    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
+    !name.is_empty() && name.len() <= NAME_MAX && !name.starts_with('.') && name.bytes().all(is_plain)
+}
+
+fn bad_name(name: &str) -> SaveError {
+    SaveError::Name {
+        name: neutralised(name),
+    }
+}

@@ -1,0 +1,230 @@
+//! Measures the screen after an hour of simulated time: `cargo bench --bench screen`.
+//!
+//! Five nodes run at speed 1×, once without clients and once with clients. The benchmark then
+//! measures the memory, jumps to random moments, and frames of 200×50 cells, also with about 200
+//! messages on their way. It takes some minutes. Memory is measured only on Linux, and each case
+//! runs in its own process for this.
+
+use std::fmt::Display;
+use std::path::PathBuf;
+use std::process::Command as Process;
+use std::time::{Duration, Instant};
+
+use raft_consensus::types::VirtualTime;
+use raft_play_screen::app::{App, Start};
+use raft_play_screen::cluster::session::Recording;
+use raft_play_screen::cluster::simulated::NarratedWorld;
+use raft_play_screen::cluster::speed::Speed;
+use raft_play_screen::input::keymap;
+use raft_play_screen::state::action::{Action, Size};
+use raft_play_screen::state::view::{OpenRow, Scene};
+use raft_play_screen::store::library::{Library, Opened, Overwrite, Refusal};
+use raft_server::machine::KeyValue;
+use raft_simulator::playground::{HostKind, Settings, World, WorldOptions};
+use ratatui::Terminal;
+use ratatui::backend::TestBackend;
+
+type Playground = NarratedWorld<KeyValue>;
+
+const SIZE: Size = Size {
+    width: 200,
+    height: 50,
+};
+/// Length of a tick in simulated time.
+const TICK: Duration = Duration::from_millis(100);
+/// Number of ticks in an hour.
+const TICKS: u32 = 36_000;
+/// Number of measured jumps.
+const JUMPS: u64 = 100;
+/// Number of frames per measurement.
+const FRAMES: u32 = 1_000;
+/// Name of each case, and the command that starts its clients.
+const CASES: [(&str, Option<&str>); 2] = [
+    ("no clients", None),
+    ("5 requests per second", Some("workload 5")),
+];
+
+fn main() {
+    let case_name = std::env::args().find_map(|argument| argument.strip_prefix("--case=").map(str::to_owned));
+    if let Some(case) = case_name.and_then(|case| CASES.iter().find(|(name, _)| *name == case)) {
+        return measure(case.1);
+    }
+    let program = std::env::current_exe().expect("the path of this program is known");
+    for (name, _) in CASES {
+        println!("\nAn hour of 5 nodes at 1×, {name}");
+        let status = Process::new(&program).arg(format!("--case={name}")).status();
+        assert!(status.expect("this program can start").success(), "{name}");
+    }
+}
+
+fn measure(workload: Option<&str>) {
+    let mut app = start_app();
+    let before = memory();
+    if let Some(command) = workload {
+        app.update(Action::Words(command.to_owned()));
+    }
+    let started = Instant::now();
+    for _ in 0..TICKS {
+        app.tick(TICK);
+    }
+    let elapsed = started.elapsed();
+    let end = app.scene().snapshot.now;
+    let lines = app.scene().story.len();
+    report(
+        "simulated",
+        format!("{end} s in {:.1} s, {lines} lines", elapsed.as_secs_f64()),
+    );
+    report_memory("memory", before);
+    measure_frames("frames at the end", &mut app);
+    app.update(Action::Filter("commits".to_owned()));
+    measure_frames("frames, story filtered", &mut app);
+    app.update(Action::Filter(String::new()));
+    measure_jumps(&mut app, end);
+    report_memory("memory after the jumps", before);
+    app.update(Action::End);
+    app.update(Action::ToggleRun);
+    app.update(Action::SetSpeed(NORMAL_SPEED));
+    let stop = workload.map(|_| "workload off");
+    for command in stop.into_iter().chain(MANY_MESSAGES) {
+        app.update(Action::Words(command.to_owned()));
+        // The longer timeouts must be in use before the latency grows. Otherwise the cluster loses
+        // its leader.
+        for _ in 0..20 {
+            app.tick(TICK);
+        }
+    }
+    let messages = app.scene().snapshot.messages.len();
+    measure_frames(&format!("frames, {messages} messages"), &mut app);
+}
+
+const NORMAL_SPEED: Speed = Speed::Times {
+    numerator: 1,
+    denominator: 1,
+};
+
+/// Commands that lead to many messages on their way.
+const MANY_MESSAGES: [&str; 3] = ["timeout 4000..6000", "latency 800..900", "workload 15"];
+
+fn measure_jumps(app: &mut App<Playground>, end: VirtualTime) {
+    let mut durations = Vec::new();
+    for jump in 1..=JUMPS {
+        // 61 and 100 have no common factor, so the jumps reach every hundredth of the hour once.
+        let nanos = end.nanos() / JUMPS * (jump * 61 % JUMPS) + jump;
+        let started = Instant::now();
+        app.update(Action::GoTo(VirtualTime::from_nanos(nanos)));
+        durations.push(started.elapsed());
+        assert_eq!(
+            app.scene().snapshot.now.nanos(),
+            nanos,
+            "the jump must reach its target"
+        );
+    }
+    report_durations("jumps", durations);
+}
+
+/// Measures drawing, and simulating 1 ms before each frame.
+fn measure_frames(name: &str, app: &mut App<Playground>) {
+    let help = keymap::help();
+    let backend = TestBackend::new(SIZE.width, SIZE.height);
+    let mut terminal = Terminal::new(backend).expect("a terminal in memory does not fail");
+    let (mut drawing, mut simulating) = (Vec::new(), Vec::new());
+    for _ in 0..FRAMES {
+        let started = Instant::now();
+        app.tick(Duration::from_millis(1));
+        simulating.push(started.elapsed());
+        let started = Instant::now();
+        terminal
+            .draw(|frame| app.draw(&help, frame))
+            .expect("a terminal in memory does not fail");
+        drawing.push(started.elapsed());
+    }
+    report_durations(name, drawing);
+    report_durations("  simulating 1 ms before", simulating);
+}
+
+fn report_durations(name: &str, mut durations: Vec<Duration>) {
+    durations.sort_unstable();
+    let millis = |percent: usize| durations[(durations.len() - 1) * percent / 100].as_secs_f64() * 1e3;
+    let result = format!(
+        "median {:.2} ms, p99 {:.2} ms, longest {:.2} ms",
+        millis(50),
+        millis(99),
+        millis(100)
+    );
+    report(name, result);
+}
+
+fn report(name: &str, result: impl Display) {
+    println!("  {name:<28}{result}");
+}
+
+fn report_memory(name: &str, before: Option<u64>) {
+    if let (Some(before), Some(now)) = (before, memory()) {
+        let result = format!(
+            "{} MB more than at the start",
+            now.saturating_sub(before) / 1_000_000
+        );
+        report(name, result);
+    }
+}
+
+/// Returns the resident memory of this process in bytes. `None` on systems other than Linux.
+fn memory() -> Option<u64> {
+    let status = std::fs::read_to_string("/proc/self/status").ok()?;
+    let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"))?;
+    let kilobytes: u64 = line.split_whitespace().next()?.parse().ok()?;
+    Some(kilobytes * 1024)
+}
+
+fn start_app() -> App<Playground> {
+    let options = WorldOptions {
+        nodes: 5,
+        seed: 42,
+        settings: Settings::default(),
+        host: HostKind::Threads,
+        data_dir: None,
+    };
+    let world = World::<KeyValue>::new(options).expect("a world without files can start");
+    let start = Start {
+        speed: Some(NORMAL_SPEED),
+        ..Start::default()
+    };
+    let mut app = App::new(NarratedWorld::from_the_start(world), Box::new(NoLibrary), start);
+    app.update(Action::Resize(SIZE));
+    app
+}
+
+/// A library without saves.
+struct NoLibrary;
+
+impl NoLibrary {
+    fn refuse<T>() -> Result<T, Refusal> {
+        Err(Refusal::Failed("the benchmark has no library".to_owned()))
+    }
+}
+
+impl Library<Playground> for NoLibrary {
+    fn list(&self) -> Vec<OpenRow> {
+        Vec::new()
+    }
+
+    fn open(&mut self, name: &str) -> Result<Opened<Playground>, String> {
+        Err(name.to_owned())
+    }
+
+    fn save(&mut self, _: &mut Playground, _: &str, _: Overwrite) -> Result<PathBuf, Refusal> {
+        Self::refuse()
+    }
+
+    fn save_last(&mut self, _: &mut Playground) -> Result<PathBuf, String> {
+        Ok(PathBuf::new())
+    }
+
+    fn script(&mut self, _: &str, _: Recording<'_>) -> Result<PathBuf, Refusal> {
+        Self::refuse()
+    }
+
+    fn export(&mut self, _: &str, _: &Scene<'_>, _: Size) -> Result<PathBuf, Refusal> {
+        Self::refuse()
+    }
+}

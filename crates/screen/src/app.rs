@@ -1,0 +1,578 @@
+//! The application state and its update function.
+//!
+//! [`App`] combines a session (the cluster) with a view (what the user has chosen to see). It
+//! changes only in [`App::update`] and [`App::tick`]. The same world, actions and ticks always
+//! produce the same scenes. Files are accessed only through the [`Library`]. `App` never accesses
+//! the terminal.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+mod act;
+mod hand;
+mod keeping;
+mod lecture;
+mod links;
+mod notes;
+mod overlay;
+mod panes;
+mod point;
+mod pointer;
+mod recovery;
+mod time;
+mod travel;
+
+use ratatui::Frame;
+use ratatui::layout::Rect;
+
+pub use keeping::Navigation;
+pub use lecture::NextTurn;
+use overlay::{Touch, Typed};
+use pointer::Press;
+
+use crate::cluster::filter::Filter;
+use crate::cluster::progress::Watcher;
+use crate::cluster::session::Recording;
+use crate::cluster::session::{Playable, Recovery, Session};
+use crate::cluster::simulated::LostMessage;
+use crate::cluster::speed;
+use crate::cluster::speed::Speed;
+use crate::input::key::{KeyCode, KeyPress};
+use crate::input::keymap;
+use crate::input::keymap::KeyHint;
+use crate::input::palette::Context;
+use crate::lesson::{Guide, Step as Note};
+use crate::state::action::{Action, Exit, Size};
+use crate::state::first_steps::FirstSteps;
+use crate::state::overlay::Mode;
+use crate::state::prompt::History;
+use crate::state::servers::Servers;
+use crate::state::view::{Host, Motion, OpenRow, Pace, Scene, Tab, Toast, View};
+use crate::store::library::Library;
+pub use crate::store::library::Repeat;
+
+/// The application: a cluster, the user's view of it, and the saves.
+pub struct App<W: Playable> {
+    session: Session<W>,
+    view: View,
+    library: Box<dyn Library<W>>,
+    first_steps: Option<FirstSteps>,
+    /// The lecture that `PgDn` goes through.
+    lecture: Option<Box<lecture::Running>>,
+    /// Turns the notes of a save when their conditions are met.
+    guide: Guide,
+    /// All saves, unfiltered. The open dialog shows those that match its filter.
+    shelf: Vec<OpenRow>,
+    /// Cached previews of saves, by name. Valid while the open dialog is open.
+    previews: BTreeMap<String, Vec<String>>,
+    /// The number in the last proposal of [`Action::ProposeNext`].
+    proposed: u64,
+    toast_left: Duration,
+    /// Lines for the log file. `None` if logging is off.
+    journal: Option<Vec<String>>,
+    size: Size,
+    pressed: Option<Press>,
+    request: Option<AppRequest>,
+    /// The most recent share code.
+    shared: Option<String>,
+    /// The input history of each prompt.
+    typed: BTreeMap<Mode, History>,
+    /// A recorded run that must be repeated before the user can act.
+    to_repeat: Option<Repeat>,
+    /// The script of that run, which knows what the run must reach.
+    repeated: Option<Box<crate::save::script::Script>>,
+    /// Time stands still until the past of an opened save is recovered.
+    recovery: Option<Box<Recovery<W>>>,
+    keeping: keeping::Keeping,
+}
+
+/// A request to the host of the screen.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum AppRequest {
+    /// Exit the program.
+    Leave(Exit),
+    /// Suspend the program until the shell resumes it.
+    Suspend,
+    /// Repaint the whole screen.
+    Repaint,
+    /// Copy this text to the clipboard.
+    Copy(String),
+}
+
+/// Start options.
+#[derive(Clone, Debug, Default)]
+pub struct Start {
+    /// True if time is paused at the start.
+    pub is_paused: bool,
+    /// The speed. `None` selects it automatically.
+    pub speed: Option<Speed>,
+    /// The program that shows the screen.
+    pub host: Host,
+    /// The title of the save that was opened.
+    pub title: Option<String>,
+    /// The notes of the save.
+    pub notes: Vec<Note>,
+    /// True if the user gets hints for a first cluster. The notes of a save replace them.
+    pub first_steps: bool,
+    /// The colour theme.
+    pub theme: crate::state::view::ThemeName,
+    /// True if only ASCII characters can be drawn.
+    pub ascii: bool,
+    /// How messages are animated.
+    pub motion: Motion,
+}
+
+/// How long a toast is visible.
+const TOAST: Duration = Duration::from_secs(4);
+
+impl<W: Playable> App<W> {
+    /// Creates an application that shows this world.
+    pub fn new(world: W, mut library: Box<dyn Library<W>>, start: Start) -> Self {
+        let mut session = Session::new(world);
+        session.end_at(library.ends_at());
+        let to_repeat = library.take_run();
+        let servers = match (session.is_live(), session.snapshot().is_observed) {
+            (true, _) => Servers::Live,
+            (false, true) => Servers::Recorded,
+            (false, false) => Servers::Simulated,
+        };
+        let (first_steps, notes) = if start.first_steps && start.notes.is_empty() {
+            let (first_steps, notes) = FirstSteps::new(session.snapshot());
+            (Some(first_steps), notes)
+        } else {
+            (None, notes::with_steps(start.notes))
+        };
+        let view = View {
+            pace: if start.is_paused {
+                Pace::Paused
+            } else {
+                Pace::Running
+            },
+            speed: start.speed.unwrap_or(Speed::Auto),
+            notes,
+            host: start.host,
+            title: start.title,
+            theme: start.theme,
+            ascii: start.ascii,
+            motion: start.motion,
+            violation: session.violation(),
+            servers,
+            permitted: library.permitted(),
+            ..View::default()
+        };
+        let mut app = Self {
+            session,
+            view,
+            library,
+            first_steps,
+            lecture: None,
+            guide: Guide::default(),
+            shelf: Vec::new(),
+            previews: BTreeMap::new(),
+            proposed: 0,
+            toast_left: Duration::ZERO,
+            journal: None,
+            size: Size {
+                width: 80,
+                height: 24,
+            },
+            pressed: None,
+            request: None,
+            shared: None,
+            typed: BTreeMap::new(),
+            to_repeat,
+            repeated: None,
+            recovery: None,
+            keeping: keeping::Keeping::default(),
+        };
+        app.begin_recovery();
+        app.follow_servers();
+        app
+    }
+
+    /// Updates the servers that keys act on: the followed leader, and the server that `r` restarts.
+    fn follow_servers(&mut self) {
+        self.view.last_leader = self.view.followed_leader(self.session.snapshot());
+        self.view.stopped_last = self.stopped_last();
+        self.guide.look(self.session.snapshot());
+    }
+
+    /// Returns everything that is needed to draw a frame.
+    pub fn scene(&self) -> Scene<'_> {
+        Scene {
+            snapshot: self.session.snapshot(),
+            story: self.session.story(),
+            journey: self.session.journey(),
+            view: &self.view,
+            clients: (self.view.tab == Tab::Clients).then(|| self.session.clients()),
+            disk: self.session.disk(),
+        }
+    }
+
+    /// Returns the most recently lost messages, oldest first.
+    pub fn lost(&self) -> &[LostMessage] {
+        self.session.lost()
+    }
+
+    /// Returns true if the notes are the hints for a user's first cluster.
+    pub fn has_first_steps(&self) -> bool {
+        self.first_steps.is_some()
+    }
+
+    /// Returns the saves that can be opened.
+    pub fn saves(&self) -> Vec<OpenRow> {
+        self.library.list()
+    }
+
+    /// Returns the current key mode.
+    pub fn mode(&self) -> Mode {
+        Mode::of(self.view.overlay.as_ref())
+    }
+
+    /// Returns true if there is a request to the host.
+    pub fn has_request(&self) -> bool {
+        self.request.is_some()
+    }
+
+    /// Takes the pending request to the host.
+    pub fn take_request(&mut self) -> Option<AppRequest> {
+        self.request.take()
+    }
+
+    /// Returns the most recent share code. Terminals without a clipboard print it on exit.
+    pub fn shared(&self) -> Option<&str> {
+        self.shared.as_deref()
+    }
+
+    /// Repeats a recorded run up to its last moment, and pauses there.
+    ///
+    /// # Errors
+    ///
+    /// Returns a message for the user if the run can't be repeated. Time is then paused where the
+    /// run stopped.
+    pub fn replay(&mut self, recording: Recording<'_>) -> Result<(), String> {
+        let Recording {
+            commands,
+            until,
+            events,
+        } = recording;
+        let replayed = self.session.replay(commands, until, events);
+        self.view.pace = Pace::Paused;
+        self.view.violation = self.session.violation();
+        replayed
+    }
+
+    /// Schedules a recorded run for [`catch_up`](Self::catch_up), which can show its progress. It
+    /// continues a run that is scheduled already.
+    pub fn repeat_later(&mut self, run: Repeat) {
+        let mut commands = self.to_repeat.take().unwrap_or_default().commands;
+        commands.extend(run.commands);
+        self.to_repeat = Some(Repeat { commands, ..run });
+    }
+
+    /// Repeats the run that was scheduled by [`repeat_later`](Self::repeat_later). If this fails,
+    /// the screen shows why. Also continues to recover the past of an opened save.
+    pub fn catch_up(&mut self) {
+        self.recover_for_a_frame();
+        let script = self.repeated.take();
+        let Some(Repeat {
+            commands,
+            until,
+            events,
+            back_to,
+        }) = self.to_repeat.take()
+        else {
+            return;
+        };
+        let recording = Recording {
+            commands: &commands,
+            until,
+            events,
+        };
+        if let Err(sentence) = self.replay(recording) {
+            self.complain(sentence);
+        } else if let Some(at) = back_to {
+            self.go_to_time(at);
+        } else if let Some(script) = script {
+            self.check_repeated(&script);
+        }
+    }
+
+    /// Returns the sentence for the user who has left the screen.
+    pub fn farewell(&self) -> String {
+        match self.continuation() {
+            Some(command) => format!("To continue: {command}"),
+            None => self.library.farewell(),
+        }
+    }
+
+    /// Reports the progress of long work to this watcher, which can stop the work.
+    pub fn watch(&mut self, watcher: Watcher) {
+        self.library.watch(&watcher);
+        self.session.watch(watcher);
+    }
+
+    /// Executes the action of a key, or tells the user that the key has no function.
+    pub fn press_key(&mut self, key: KeyPress) {
+        self.view.last_key = Some(key.to_string());
+        let turns = matches!(key.code, KeyCode::PageDown | KeyCode::PageUp);
+        // A clicker has no `Esc`, so it can turn to the next note from any window.
+        if turns && self.lecture.is_some() {
+            self.view.overlay = None;
+        }
+        let action = keymap::action(self.mode(), key);
+        self.update(action.unwrap_or_else(|| Action::Unbound(key.to_string())));
+    }
+
+    /// Executes an action.
+    pub fn update(&mut self, action: Action) {
+        match action {
+            // These actions are not a response to the toast, so it stays.
+            Action::Resize(_) | Action::Leave(_) | Action::Suspend | Action::Repaint => {
+                self.carry_out(action);
+            }
+            action => {
+                let toast = self.view.toast.take();
+                // If an error is shown, `Esc` only closes it.
+                let is_read = action == Action::Back
+                    && self.view.overlay.is_none()
+                    && toast.is_some_and(|toast| toast.is_error);
+                if !is_read {
+                    self.carry_out(action);
+                }
+                self.follow_servers();
+                self.follow_first_steps(false);
+            }
+        }
+        self.read_disk();
+    }
+
+    /// Reads the disk of the selected server if the inspector shows it.
+    fn read_disk(&mut self) {
+        let is_seen = self.view.tab == Tab::Disk && self.has_inspector();
+        let node = is_seen
+            .then(|| self.view.selected(self.session.snapshot()))
+            .flatten();
+        self.session.read_disk(node);
+    }
+
+    fn carry_out(&mut self, action: Action) {
+        if !self.view.servers.allow(&action) {
+            return self.complain(self.view.servers.refusal());
+        }
+        if self.recover_before(&action) {
+            self.note_action(&action);
+            self.execute(action);
+        }
+    }
+
+    fn execute(&mut self, action: Action) {
+        match action {
+            Action::ToggleRun => self.toggle_run(),
+            Action::Run => self.go(Pace::Running),
+            Action::Pause => self.pause(),
+            Action::NextLine => self.next_line(),
+            Action::PreviousLine => self.previous_line(),
+            Action::ToMark(step) => self.go_to_mark(step),
+            Action::Home => self.go_home(),
+            Action::End => self.go_to_end(),
+            Action::GoTo(at) => self.go_to_time(at),
+            Action::GoToBookmark(name) => self.go_to_bookmark(&name),
+            Action::Bookmark(name) => self.bookmark(&name),
+            Action::Undo => self.undo(),
+            Action::Redo => self.redo(),
+            Action::Branch(name) => self.show_branch(&name),
+            Action::Compare(name) => self.compare(&name, self.session.snapshot().now),
+            Action::Slower => {
+                let slower = speed::slower(self.speed_now(), self.session.snapshot());
+                self.change_speed(slower, "This is the slowest speed.");
+            }
+            Action::Faster => {
+                let faster = speed::faster(self.speed_now(), self.session.snapshot());
+                self.change_speed(faster, "This is the fastest speed.");
+            }
+            Action::SetSpeed(speed) => self.set_speed(speed),
+            Action::Pick(id) => self.pick(id),
+            Action::PickNeighbour(step) => self.pick_neighbour(step),
+            Action::PickLeader => self.pick_leader(),
+            Action::FollowLeader => self.select_leader(),
+            Action::Back => self.back(),
+            Action::OnSelected(verb) => self.on_selected(verb),
+            Action::Do(command) => self.command(command),
+            Action::ProposeNext => self.propose_next(),
+            Action::ToggleWorkload => self.toggle_workload(),
+            Action::Propose { to, command } => {
+                self.propose(to, &command);
+            }
+            Action::Words(line) => self.run_words(&line),
+            Action::Ask(question) => self.ask(question),
+            Action::Why => self.why(),
+            Action::WhyLine(line) => self.why_line(line),
+            Action::WhyOf(thing) => self.why_of(thing, None),
+            Action::WhyChosen => self.why_chosen(),
+            Action::Help => self.view.overlay = Some(crate::state::view::Overlay::Help(0)),
+            Action::TurnNotes(step) => self.turn_notes(step),
+            Action::Lecture(name) => self.open_lecture(&name),
+            Action::ShowNotes(shown) => self.show_notes(shown),
+            Action::Scroll(step) => self.scroll(step),
+            Action::CycleZoom => self.cycle_zoom(),
+            Action::TogglePresenter => self.view.presents = !self.view.presents,
+            Action::ToggleFields => self.view.shows_fields = !self.view.shows_fields,
+            Action::Zoom(pane) => self.view.zoom = pane,
+            Action::Filter(text) => self.session.show_only(Filter::new(&text)),
+            Action::OnMessage(verb) => self.on_message(verb),
+            Action::ListOnly(id) => self.list_only(id),
+            Action::FoldMessages => self.fold_messages(),
+            Action::ToggleManual => self.toggle_manual(),
+            Action::NextTab if !self.has_inspector() => self.show_tab(self.view.tab),
+            Action::NextTab => self.show_tab(self.view.tab.next(self.view.servers)),
+            Action::ShowTab(tab) => self.show_tab(tab),
+            Action::MoveLink(way) => self.move_link(way),
+            Action::MoveSlider(step) => self.move_slider(step),
+            Action::MoveFinger(reach) => self.move_finger(reach),
+            Action::OnLink(verb) => self.on_link(verb),
+            Action::SetTheme(theme) => self.view.theme = theme,
+            Action::SetMotion(motion) => self.view.motion = motion,
+            Action::Save(name) => self.save(&name),
+            Action::Open(name) => self.open(&name),
+            Action::NewCluster(nodes) => self.new_cluster(nodes),
+            Action::Script(name) => self.script(&name),
+            Action::Share(file) => self.share(file.as_deref()),
+            Action::Lamport { file, stretch } => self.lamport(&file, stretch),
+            Action::Record { file, stretch, steps } => self.record(&file, stretch, steps),
+            Action::Grade => self.grade(),
+            Action::Answer(question, text) => self.answer(question, &text),
+            Action::Export(name) => self.export(&name),
+            Action::Confirm => self.touch(Touch::Confirm),
+            Action::Choose(step) => self.touch(Touch::Choose(step)),
+            Action::Complete => self.complete(),
+            Action::Edit(request) => self.touch(Touch::Type(Typed::Key(request))),
+            Action::Paste(text) => self.touch(Touch::Type(Typed::Text(&text))),
+            Action::MoveIntoGroup(id) => self.move_into_group(id),
+            Action::NewGroup => self.new_group(),
+            Action::LinkTo(id) => self.link_to(id),
+            Action::Press(place) => self.press(place),
+            Action::Drag(place) => self.drag(place),
+            Action::Release(place) => self.release(place),
+            Action::Wheel(place, step) => self.wheel(place, step),
+            Action::Unbound(key) => self.explain_unbound(&key),
+            Action::Resize(size) => self.size = size,
+            Action::Leave(_) | Action::Suspend if self.view.host == Host::Page => {
+                self.complain("Close the page to leave.");
+            }
+            Action::Leave(exit) => self.request = Some(AppRequest::Leave(exit)),
+            Action::Suspend => self.request = Some(AppRequest::Suspend),
+            Action::Repaint => self.request = Some(AppRequest::Repaint),
+        }
+    }
+
+    fn area(&self) -> Rect {
+        Rect::new(0, 0, self.size.width, self.size.height)
+    }
+
+    /// Returns the context in which palette commands are parsed.
+    pub(crate) fn context(&self) -> Context<'_> {
+        let snapshot = self.session.snapshot();
+        Context {
+            snapshot,
+            selected: self.view.selected(snapshot),
+            journey: self.session.journey(),
+            host: self.view.host,
+            servers: self.view.servers,
+        }
+    }
+
+    /// Returns all keys of the main screen.
+    pub fn keys(&self) -> Vec<KeyHint> {
+        keymap::help_for(self.view.servers)
+    }
+
+    /// Starts the journal of events and messages to the user, see
+    /// [`drain_journal`](Self::drain_journal).
+    pub fn keep_journal(&mut self) {
+        self.journal = Some(Vec::new());
+        self.session.keep_journal();
+    }
+
+    /// Returns the journal lines since the last call. Empty if no journal is kept.
+    pub fn drain_journal(&mut self) -> Vec<String> {
+        self.note_story();
+        self.journal.as_mut().map_or_else(Vec::new, std::mem::take)
+    }
+
+    /// Shows a problem outside of the cluster, and ends the journal.
+    pub fn warn(&mut self, sentence: &str) {
+        self.journal = None;
+        self.complain(sentence);
+    }
+
+    fn note_story(&mut self) {
+        let lines = self.session.drain_journal();
+        if let Some(journal) = &mut self.journal {
+            let lines = lines.iter().map(|line| format!("{:>9}  {}", line.at, line.long));
+            journal.extend(lines);
+        }
+    }
+
+    /// Runs the palette command that a key is bound to.
+    fn run_words(&mut self, line: &str) {
+        match crate::input::palette::parse(line, &self.context()) {
+            Ok(action) => self.carry_out(action),
+            Err(sentence) => self.complain(sentence),
+        }
+    }
+
+    fn explain_unbound(&mut self, key: &str) {
+        if self.view.overlay.is_some() {
+            self.complain(format!("{key} has no function here. Esc closes this."));
+        } else {
+            self.complain(format!(
+                "{key} has no function. ? lists all keys, : all commands."
+            ));
+        }
+    }
+
+    fn tell(&mut self, text: impl Into<String>) {
+        self.toast(text.into(), false);
+    }
+
+    /// Shows a message that names keys. Hosts with buttons show `for_buttons`.
+    fn tell_keys(&mut self, text: impl Into<String>, for_buttons: impl Into<String>) {
+        self.tell(text);
+        self.reword_for_buttons(for_buttons.into());
+    }
+
+    fn reword_for_buttons(&mut self, text: String) {
+        if let Some(toast) = &mut self.view.toast {
+            toast.for_buttons = Some(text);
+        }
+    }
+
+    fn complain(&mut self, text: impl Into<String>) {
+        self.toast(text.into(), true);
+    }
+
+    fn toast(&mut self, text: String, is_error: bool) {
+        self.note_story();
+        if let Some(journal) = &mut self.journal {
+            let now = self.session.snapshot().now;
+            let sign = if is_error { '!' } else { '-' };
+            journal.push(format!("{now:>9}  {sign} {text}"));
+        }
+        self.view.toast = Some(Toast {
+            text,
+            for_buttons: None,
+            is_error,
+        });
+        self.toast_left = TOAST;
+    }
+
+    /// Draws a frame. `help` lists all keys. The keys for the key bar are computed here.
+    pub fn draw(&self, help: &[KeyHint], frame: &mut Frame<'_>) {
+        let bar = keymap::bar(&self.scene(), frame.area().width);
+        crate::draw::draw(&self.scene(), help, &bar, frame);
+    }
+}
+
+#[cfg(test)]
+mod tests;

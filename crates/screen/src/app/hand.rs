@@ -1,0 +1,99 @@
+//! Actions in the message list, and manual mode.
+
+use super::App;
+use crate::cluster::session::Playable;
+use crate::playground::{Choice, Command, Switch};
+use crate::state::action::MessageVerb;
+use crate::state::explanation::{self, AskedIn};
+use crate::state::message_list::MessageList;
+use crate::state::view::Overlay;
+use crate::types::NodeId;
+
+impl<W: Playable> App<W> {
+    /// Opens the message list.
+    pub(super) fn message_list(&self) -> Overlay {
+        Overlay::Messages(MessageList::new(self.session.snapshot()))
+    }
+
+    /// Acts on the selected row. The selection stays in its row.
+    pub(super) fn on_message(&mut self, verb: MessageVerb) {
+        let snapshot = self.session.snapshot();
+        let Some(Overlay::Messages(hand)) = &mut self.view.overlay else {
+            return;
+        };
+        hand.settle(snapshot);
+        let Some((_, choice)) = hand.chosen(&hand.rows(snapshot)) else {
+            return self.tell("There is nothing to select");
+        };
+        if verb == MessageVerb::Deliver {
+            hand.let_go();
+        }
+        match (choice, verb) {
+            (Choice::Message(id), verb) => self.command(verb.command(id)),
+            (_, MessageVerb::Deliver) => self.command(choice.command()),
+            (_, MessageVerb::Drop | MessageVerb::Hold | MessageVerb::Release | MessageVerb::Duplicate) => {
+                self.complain("This is not a message. g executes it now");
+            }
+        }
+    }
+
+    /// Explains the selected row. The list is open again after the explanation is closed.
+    pub(super) fn why_chosen(&mut self) {
+        let snapshot = self.session.snapshot();
+        if let Some(Overlay::Point(entry)) = self.view.overlay {
+            return self.why_pointed_at(entry);
+        }
+        let Some(Overlay::Messages(hand)) = &mut self.view.overlay else {
+            return;
+        };
+        hand.settle(snapshot);
+        match hand.chosen(&hand.rows(snapshot)) {
+            Some((_, choice)) => {
+                let (thing, list) = (explanation::thing_of(snapshot, choice), *hand);
+                self.why_of(thing, Some(AskedIn::Messages(list)));
+            }
+            None => self.tell("There is nothing to select"),
+        }
+    }
+
+    /// Limits the list to one server. If it is limited to that server already, removes the limit.
+    pub(super) fn list_only(&mut self, id: NodeId) {
+        if self.session.snapshot().node(id).is_none() {
+            self.complain(crate::state::prompt::no_such_node(self.session.snapshot(), id));
+        } else if let Some(Overlay::Messages(hand)) = &mut self.view.overlay {
+            hand.only(id);
+        }
+    }
+
+    /// Hides or shows routine messages.
+    pub(super) fn fold_messages(&mut self) {
+        if let Some(Overlay::Messages(hand)) = &mut self.view.overlay {
+            hand.fold();
+        }
+    }
+
+    /// Selects a row at the first click, and executes its event at the second.
+    pub(super) fn press_message(&mut self, place: usize) {
+        let snapshot = self.session.snapshot();
+        if let Some(Overlay::Messages(hand)) = &mut self.view.overlay
+            && hand.choose(snapshot, place)
+        {
+            self.on_message(MessageVerb::Deliver);
+        }
+    }
+
+    /// Switches manual mode on or off. Manual mode opens the list of events.
+    pub(super) fn toggle_manual(&mut self) {
+        if self.session.is_manual() {
+            self.command(Command::Manual(Switch::Off));
+            if matches!(self.view.overlay, Some(Overlay::Messages(_))) {
+                self.view.overlay = None;
+            }
+            self.tell("Events happen by themselves again. M returns to manual mode");
+        } else {
+            self.command(Command::Manual(Switch::On));
+            self.view.overlay = Some(self.message_list());
+            self.tell("Manual mode: you choose the next event. M ends it");
+        }
+    }
+}

@@ -1,0 +1,422 @@
+//! Reactions of the overlays to input.
+
+use ratatui::layout::Rect;
+use tui_input::{Input, InputRequest};
+
+use super::App;
+use crate::cluster::filter::Filter;
+use crate::cluster::session::Playable;
+use crate::cluster::story::Step;
+use crate::draw;
+use crate::input::palette::{self, Entered};
+use crate::playground::{Command, Weight};
+use crate::state::action::Question;
+use crate::state::explanation::{self, AskedIn, Because, Explainable};
+use crate::state::prompt;
+use crate::state::sliders::Slider;
+use crate::state::view::{OpenDialog, Overlay, SaveDialog};
+use crate::store::library::Overwrite;
+use crate::types::NodeId;
+
+/// Input for an overlay.
+pub(super) enum Touch<'a> {
+    /// Moves the selection.
+    Choose(Step),
+    /// Changes the typed line.
+    Type(Typed<'a>),
+    /// A click on a server.
+    Node(NodeId),
+    /// A click on a row.
+    Row(usize),
+    /// Confirms the overlay.
+    Confirm,
+}
+
+/// A change of the typed line.
+pub(super) enum Typed<'a> {
+    /// A key press.
+    Key(InputRequest),
+    /// Pasted text.
+    Text(&'a str),
+}
+
+impl Typed<'_> {
+    fn into_line(self, line: &mut Input) {
+        match self {
+            Self::Key(request) => {
+                line.handle(request);
+            }
+            Self::Text(text) => prompt::paste(line, text),
+        }
+    }
+}
+
+impl<W: Playable> App<W> {
+    pub(super) fn ask(&mut self, question: Question) {
+        let needs_links = matches!(
+            question,
+            Question::Partition | Question::Link { .. } | Question::Links
+        );
+        if needs_links && self.session.snapshot().nodes.len() < 2 {
+            return self.complain("There is only one server, so there is no link.");
+        }
+        let selected = self.view.selected(self.session.snapshot());
+        let overlay = match question {
+            Question::Palette(prefix) => Some(Overlay::Palette(palette::open(prefix, &self.context()))),
+            Question::Propose => Some(Overlay::Propose(Input::default())),
+            Question::Filter => {
+                let text = self.session.story().filter().map_or("", Filter::text);
+                Some(Overlay::Filter(text.into()))
+            }
+            Question::Partition => selected
+                .map(|id| prompt::partition_draft(self.session.snapshot(), id))
+                .map(Overlay::Partition),
+            Question::Link { one_way } => selected.map(|from| Overlay::Link { from, one_way }),
+            Question::Messages => Some(self.message_list()),
+            Question::Links => self.link_table(),
+            Question::Sliders => Some(Overlay::Sliders(Slider::default())),
+            Question::Point => self.finger(),
+            Question::Save => Some(Overlay::Save(SaveDialog::default())),
+            Question::Open => Some(Overlay::Open(self.open_dialog())),
+        };
+        self.view.overlay = overlay;
+        if let Some(typed) = self.typed.get_mut(&self.mode()) {
+            typed.restart();
+        }
+    }
+
+    fn open_dialog(&mut self) -> OpenDialog {
+        self.shelf = self.library.list();
+        self.previews.clear();
+        let mut dialog = OpenDialog {
+            rows: self.shelf.clone(),
+            ..OpenDialog::default()
+        };
+        self.preview(&mut dialog);
+        dialog
+    }
+
+    /// Updates the preview of the selected save. Previews are cached while the dialog is open.
+    fn preview(&mut self, dialog: &mut OpenDialog) {
+        dialog.preview = match dialog.rows.get(dialog.chosen) {
+            Some(row) => {
+                let library = &self.library;
+                let known = self.previews.entry(row.name.clone());
+                known.or_insert_with(|| library.preview(&row.name)).clone()
+            }
+            None => Vec::new(),
+        };
+    }
+
+    /// Updates the preview if the open dialog is open.
+    fn refresh_preview(&mut self) {
+        match self.view.overlay.take() {
+            Some(Overlay::Open(mut dialog)) => {
+                self.preview(&mut dialog);
+                self.view.overlay = Some(Overlay::Open(dialog));
+            }
+            other => self.view.overlay = other,
+        }
+    }
+
+    /// Explains the current line of the story. While time runs, the user can't choose a line, so
+    /// the last important event since the last command is explained instead, if there is one.
+    pub(super) fn why(&mut self) {
+        let mut here = self.session.here();
+        if let Some(newest) = here.filter(|_| self.runs()) {
+            let story = &self.session.story()[..=newest];
+            let last = story.iter().rposition(|line| line.weight >= Weight::Act);
+            here = last.filter(|last| story[*last].weight == Weight::Turn).or(here);
+        }
+        match here.and_then(|here| self.session.story().shown_next(here + 1, Step::Back)) {
+            Some(line) => self.view.overlay = Some(Overlay::Why(line)),
+            None if here.is_some() => self.tell_keys(
+                "The filter shows no events yet. Esc shows all",
+                "The filter shows no events yet.",
+            ),
+            None => self.tell("Nothing has happened yet"),
+        }
+    }
+
+    pub(super) fn why_line(&mut self, line: usize) {
+        if line < self.session.story().len() {
+            self.view.overlay = Some(Overlay::Why(line));
+        }
+    }
+
+    /// Opens the explanation of a thing. `asked_in` is the view to return to.
+    pub(super) fn why_of(&mut self, thing: Explainable, asked_in: Option<AskedIn>) {
+        let story = self.session.story();
+        let passed = &story[..self.session.journey().passed(story.len())];
+        match explanation::find(thing, self.session.snapshot(), passed) {
+            Ok(because) => {
+                self.view.overlay = Some(Overlay::Because(Box::new(Because { asked_in, ..because })));
+            }
+            Err(sentence) => self.complain(sentence),
+        }
+    }
+
+    /// Explains the next or the previous line that the filter shows.
+    fn explain_next(&mut self, line: usize, step: Step) {
+        let place = match step {
+            Step::Back => line,
+            Step::Forward => line + 1,
+        };
+        if let Some(line) = self.session.story().shown_next(place, step) {
+            self.view.overlay = Some(Overlay::Why(line));
+        }
+    }
+
+    /// Closes the overlay. Returns to the view in which the user asked for an explanation, if there
+    /// is one. Returns false if no overlay was open.
+    pub(super) fn leave_overlay(&mut self) -> bool {
+        match self.view.overlay.take() {
+            Some(Overlay::Filter(_)) => {
+                self.session.show_only(None);
+                true
+            }
+            Some(Overlay::Because(because)) => {
+                self.view.overlay = because.asked_in.map(|asked_in| match asked_in {
+                    AskedIn::Messages(hand) => Overlay::Messages(hand),
+                    AskedIn::Logs(entry) => Overlay::Point(entry),
+                });
+                true
+            }
+            left => left.is_some(),
+        }
+    }
+
+    /// Executes the command of the partition prompt, or explains what is wrong.
+    fn enter_partition(&mut self, command: Result<Command, String>) {
+        match command {
+            Ok(command) => {
+                if self.try_command(command) {
+                    self.view.overlay = None;
+                }
+            }
+            Err(sentence) => self.complain(sentence),
+        }
+    }
+
+    /// Handles input for the open overlay. Overlays ignore input that they don't need.
+    pub(super) fn touch(&mut self, touch: Touch<'_>) {
+        if let (Some(line), Touch::Choose(step)) = (self.view.explained(), &touch) {
+            return self.explain_next(line, *step);
+        }
+        let keys = self.keys();
+        let typed_before = self.typed.entry(self.mode()).or_default();
+        let snapshot = self.session.snapshot();
+        let Some(overlay) = &mut self.view.overlay else {
+            return;
+        };
+        match (&touch, overlay.input()) {
+            (Touch::Type(_), _) => typed_before.restart(),
+            (Touch::Confirm, Some(input)) => typed_before.remember(input.value()),
+            (Touch::Choose(_) | Touch::Node(_) | Touch::Row(_) | Touch::Confirm, _) => {}
+        }
+        match (overlay, touch) {
+            (Overlay::Help(page), Touch::Choose(step)) => {
+                let area = Rect::new(0, 0, self.size.width, self.size.height);
+                prompt::choose(page, draw::help_pages(&keys, area), step);
+            }
+
+            (Overlay::Palette(palette), Touch::Choose(step)) => {
+                // The input history is above the list. While it is shown, the arrow keys walk
+                // through it.
+                let is_selecting = palette.selected.is_some();
+                if (is_selecting || !typed_before.walk(step, &mut palette.input))
+                    && palette::select(palette, step)
+                {
+                    return;
+                }
+                self.with_palette(palette::refresh);
+            }
+            (Overlay::Palette(palette), Touch::Type(typed)) => {
+                typed.into_line(&mut palette.input);
+                self.with_palette(palette::refresh);
+            }
+            (Overlay::Palette(palette), Touch::Row(row)) if row < palette.candidates.len() => {
+                let before = palette.selected.replace(row);
+                self.confirm_second(before == Some(row));
+            }
+            (Overlay::Palette(_), Touch::Confirm) => self.enter_palette(),
+
+            (Overlay::Open(dialog), Touch::Choose(step)) => {
+                prompt::choose(&mut dialog.chosen, dialog.rows.len(), step);
+                self.refresh_preview();
+            }
+            (Overlay::Open(dialog), Touch::Type(typed)) => {
+                typed.into_line(&mut dialog.filter);
+                prompt::filter(dialog, &self.shelf);
+                self.refresh_preview();
+            }
+            (Overlay::Open(dialog), Touch::Row(row)) if row < dialog.rows.len() => {
+                let before = std::mem::replace(&mut dialog.chosen, row);
+                self.confirm_second(before == row);
+            }
+            (Overlay::Open(dialog), Touch::Confirm) => {
+                let dialog = dialog.clone();
+                self.open_chosen(&dialog);
+            }
+
+            (Overlay::Save(dialog), Touch::Choose(step)) => {
+                typed_before.walk(step, &mut dialog.name);
+                dialog.overwrite = None;
+            }
+            (Overlay::Save(dialog), Touch::Type(typed)) => {
+                typed.into_line(&mut dialog.name);
+                dialog.overwrite = None;
+            }
+            (Overlay::Save(dialog), Touch::Confirm) => {
+                let dialog = dialog.clone();
+                self.save_as(&dialog);
+            }
+
+            (Overlay::Propose(input), Touch::Type(typed)) => typed.into_line(input),
+            (Overlay::Propose(input) | Overlay::Filter(input), Touch::Choose(step)) => {
+                if typed_before.walk(step, input) {
+                    self.filter_as_typed();
+                }
+            }
+            (Overlay::Propose(input), Touch::Confirm) => {
+                let command = input.value().to_owned();
+                if self.propose(None, &command) {
+                    self.view.overlay = None;
+                }
+            }
+
+            (Overlay::Filter(input), Touch::Type(typed)) => {
+                typed.into_line(input);
+                self.filter_as_typed();
+            }
+            (Overlay::Filter(_), Touch::Confirm) => self.view.overlay = None,
+
+            (Overlay::Partition(draft), Touch::Confirm) => {
+                let command = prompt::partition(draft);
+                self.enter_partition(command);
+            }
+            (Overlay::Partition(_), Touch::Node(id)) => self.move_into_group(id),
+
+            (Overlay::Link { .. }, Touch::Node(id)) => self.link_to(id),
+
+            (Overlay::Messages(hand), Touch::Choose(step)) => hand.step(snapshot, step),
+            (Overlay::Messages(_), Touch::Node(id)) => self.list_only(id),
+            (Overlay::Messages(_), Touch::Row(row)) => self.press_message(row),
+
+            (Overlay::Sliders(slider), Touch::Choose(step)) => {
+                *slider = slider.neighbour(step);
+            }
+
+            (Overlay::Compare(_), Touch::Choose(step)) => self.compare_at(step),
+            (Overlay::Compare(_), Touch::Confirm) => self.show_compared(),
+
+            (_, Touch::Choose(_) | Touch::Type(_) | Touch::Node(_) | Touch::Row(_) | Touch::Confirm) => {}
+        }
+    }
+
+    /// Applies the typed story filter.
+    fn filter_as_typed(&mut self) {
+        if let Some(Overlay::Filter(input)) = &self.view.overlay {
+            self.session.show_only(Filter::new(input.value()));
+            self.view.story_scroll = None;
+        }
+    }
+
+    /// Confirms the overlay if the clicked row was selected already.
+    fn confirm_second(&mut self, was_chosen: bool) {
+        if was_chosen {
+            self.touch(Touch::Confirm);
+        }
+    }
+
+    pub(super) fn complete(&mut self) {
+        self.with_palette(palette::complete);
+    }
+
+    /// Changes the palette. It is taken out of the view meanwhile, because `work` needs the context
+    /// of the view.
+    fn with_palette<T>(
+        &mut self,
+        work: impl FnOnce(&mut crate::state::view::Palette, &palette::Context<'_>) -> T,
+    ) -> Option<T> {
+        match self.view.overlay.take() {
+            Some(Overlay::Palette(mut palette)) => {
+                let done = work(&mut palette, &self.context());
+                self.view.overlay = Some(Overlay::Palette(palette));
+                Some(done)
+            }
+            other => {
+                self.view.overlay = other;
+                None
+            }
+        }
+    }
+
+    fn enter_palette(&mut self) {
+        let Some(Entered::Run(action)) = self.with_palette(palette::enter) else {
+            return;
+        };
+        let palette = self.view.overlay.take();
+        self.carry_out(action);
+        // If a command was refused, the palette stays open and shows the reason, so that the user
+        // can correct the command.
+        if self.view.overlay.is_none()
+            && let Some(Overlay::Palette(mut palette)) = palette
+            && let Some(refusal) = self.view.toast.take_if(|toast| toast.is_error)
+        {
+            palette.error = Some(refusal.text);
+            self.view.overlay = Some(Overlay::Palette(palette));
+        }
+    }
+
+    fn open_chosen(&mut self, dialog: &OpenDialog) {
+        let typed = dialog.filter.value().trim();
+        match dialog.rows.get(dialog.chosen) {
+            Some(row) => self.open(&row.name),
+            // If no row matches, the typed text can be a path.
+            None if !typed.is_empty() => self.open(typed),
+            None => self.complain("No saves found. Type the path of one."),
+        }
+    }
+
+    fn save_as(&mut self, dialog: &SaveDialog) {
+        let name = dialog.name.value().trim();
+        if name.is_empty() {
+            self.complain("Type a name for the save.");
+        } else if dialog.overwrite.is_some() {
+            self.write_save(name, Overwrite::Yes);
+        } else {
+            self.write_save(name, Overwrite::No);
+        }
+    }
+
+    pub(super) fn move_into_group(&mut self, id: NodeId) {
+        if self.session.snapshot().node(id).is_none() {
+            self.complain(prompt::no_such_node(self.session.snapshot(), id));
+        } else if let Some(Overlay::Partition(draft)) = &mut self.view.overlay {
+            prompt::move_node(draft, id);
+        }
+    }
+
+    pub(super) fn new_group(&mut self) {
+        if let Some(Overlay::Partition(draft)) = &mut self.view.overlay {
+            prompt::new_group(draft);
+        }
+    }
+
+    pub(super) fn link_to(&mut self, to: NodeId) {
+        let Some(Overlay::Link { from, one_way }) = self.view.overlay else {
+            return;
+        };
+        match prompt::link(self.session.snapshot(), from, to, one_way) {
+            Ok(command) => {
+                self.view.overlay = None;
+                self.command(command);
+            }
+            Err(sentence) => {
+                self.view.overlay = None;
+                self.complain(sentence);
+            }
+        }
+    }
+}

@@ -1,0 +1,97 @@
+//! The selected server and the panes of the screen.
+
+use super::App;
+use crate::cluster::session::Playable;
+use crate::cluster::story::Step;
+use crate::draw::layout::Layout;
+use crate::state::prompt::no_such_node;
+use crate::state::view::{Pane, Selection, Tab};
+use crate::types::NodeId;
+
+impl<W: Playable> App<W> {
+    pub(super) fn pick(&mut self, id: NodeId) {
+        if self.session.snapshot().node(id).is_some() {
+            self.view.selection = Selection::Node(id);
+        } else {
+            self.complain(no_such_node(self.session.snapshot(), id));
+        }
+    }
+
+    pub(super) fn pick_neighbour(&mut self, step: Step) {
+        let snapshot = self.session.snapshot();
+        let count = snapshot.nodes.len();
+        let selected = self.view.selected(snapshot);
+        let Some(at) = snapshot.nodes.iter().position(|node| Some(node.id) == selected) else {
+            return;
+        };
+        let goal = match step {
+            Step::Back => (at + count - 1) % count,
+            Step::Forward => (at + 1) % count,
+        };
+        self.view.selection = Selection::Node(snapshot.nodes[goal].id);
+    }
+
+    /// Selects the leader with the highest term, and follows it.
+    pub(super) fn select_leader(&mut self) {
+        (self.view.selection, self.view.last_leader) = (Selection::Leader, None);
+    }
+
+    pub(super) fn pick_leader(&mut self) {
+        let snapshot = self.session.snapshot();
+        let leaders = snapshot.leaders();
+        let selected = self.view.selected(snapshot);
+        let at = leaders.iter().position(|leader| Some(leader.id) == selected);
+        let next = at.map_or(0, |at| (at + 1) % leaders.len());
+        match leaders.get(next).map(|leader| leader.id) {
+            Some(id) => self.view.selection = Selection::Node(id),
+            None => self.complain("There is no leader now. Wait for an election."),
+        }
+    }
+
+    /// Does the first of these that applies: closes the overlay, clears the story filter, ends the
+    /// zoom, hides the notes, follows the leader again.
+    pub(super) fn back(&mut self) {
+        if self.leave_overlay() {
+            return;
+        }
+        if self.session.story().filter().is_some() {
+            return self.session.show_only(None);
+        }
+        if self.view.zoom.take().is_some() {
+            return;
+        }
+        if !self.view.notes.hidden && !self.view.notes.steps.is_empty() {
+            self.view.notes.hidden = true;
+        } else {
+            self.select_leader();
+            self.view.log_scroll = None;
+            self.view.story_scroll = None;
+            self.view.disk_scroll = None;
+        }
+    }
+
+    pub(super) fn cycle_zoom(&mut self) {
+        self.view.zoom = match self.view.zoom {
+            None => Some(Pane::Cluster),
+            Some(Pane::Cluster) => Some(Pane::Story),
+            Some(Pane::Story) => Some(Pane::Logs),
+            Some(Pane::Logs) => Some(Pane::Inspector),
+            Some(Pane::Inspector) => None,
+        };
+    }
+
+    /// Shows a tab of the inspector. If the screen has no room for the inspector, zooms it.
+    pub(super) fn show_tab(&mut self, tab: Tab) {
+        self.view.tab = tab;
+        self.view.disk_scroll = None;
+        if !self.has_inspector() {
+            self.view.zoom = Some(Pane::Inspector);
+        }
+    }
+
+    /// Returns true if the inspector is visible.
+    pub(super) fn has_inspector(&self) -> bool {
+        let layout = Layout::of(self.area(), &self.scene());
+        layout.is_some_and(|layout| layout.inspector.is_some())
+    }
+}

@@ -1,0 +1,145 @@
+//! Recovery of the past of an opened save, while the screen already shows its state.
+
+use std::time::Duration;
+
+use super::{App, Repeat};
+use crate::cluster::session::{Playable, Recovery};
+use crate::save::script::Script;
+use crate::save::{Fingerprint, Past};
+use crate::state::action::Action;
+use crate::state::view::{Pace, Toast};
+
+/// Wall time for the recovery between two frames.
+const PER_FRAME: Duration = Duration::from_millis(80);
+/// Wall time for which an action waits for the recovery.
+const PER_ACTION: Duration = Duration::from_secs(1);
+/// How long the screen says that a run differs, unless the user acts.
+const LONG_TOAST: Duration = Duration::from_secs(60);
+
+impl<W: Playable> App<W> {
+    /// Begins to recover the past that the library has attached to the cluster, if there is one.
+    pub(super) fn begin_recovery(&mut self) {
+        self.recovery = None;
+        let Some(past) = self.session.world_mut().replace_past(None) else {
+            return;
+        };
+        if past.note < self.view.notes.steps.len() {
+            (self.view.notes.current, self.view.notes.is_answered) = (past.note, past.is_answered);
+        }
+        match self.library.begin_past(&past) {
+            Ok(start) => self.recovery = Some(Box::new(Recovery::new(start, past))),
+            Err(reason) => self.end_recovery(Err(reason)),
+        }
+    }
+
+    pub(super) fn recover_for_a_frame(&mut self) {
+        self.recover(PER_FRAME);
+    }
+
+    /// Returns true if the action can be executed now. `Esc` gives the recovery up.
+    pub(super) fn recover_before(&mut self, action: &Action) -> bool {
+        match action {
+            _ if self.recovery.is_none() => true,
+            Action::Resize(_)
+            | Action::Leave(_)
+            | Action::Suspend
+            | Action::Repaint
+            | Action::Pause
+            | Action::Words(_)
+            | Action::TurnNotes(_)
+            | Action::ShowNotes(_)
+            | Action::Pick(_)
+            | Action::NextTab => true,
+            Action::Back => {
+                self.recovery = None;
+                self.end_recovery(Err("you skipped it".to_owned()));
+                false
+            }
+            _ => {
+                self.recover(PER_ACTION);
+                self.recovery.is_none()
+            }
+        }
+    }
+
+    fn recover(&mut self, longest: Duration) {
+        let Some(mut recovery) = self.recovery.take() else {
+            return;
+        };
+        match recovery.advance(self.session.time_limit(longest)) {
+            Ok(true) => {
+                let past = recovery.finish(&mut self.session);
+                self.end_recovery(past);
+            }
+            Ok(false) => {
+                let (now, end) = recovery.progress();
+                let text = format!("Recovering the past: {now} of {end} s. Esc continues without it");
+                // It lasts until the next frame, and is not written to the journal.
+                (self.view.toast, self.toast_left) = (
+                    Some(Toast {
+                        for_buttons: None,
+                        text,
+                        is_error: false,
+                    }),
+                    Duration::ZERO,
+                );
+                self.recovery = Some(recovery);
+            }
+            Err(reason) => self.end_recovery(Err(reason)),
+        }
+    }
+
+    fn end_recovery(&mut self, past: Result<Past, String>) {
+        let task = self.library.ends_at().map_or("", |_| " or task");
+        self.library.adopt_past(past.as_ref().ok());
+        self.view.permitted = self.library.permitted();
+        self.session.end_at(self.library.ends_at());
+        self.view.violation = self.session.violation();
+        self.follow_servers();
+        if past.is_err() || self.session.journey().past.is_some() {
+            self.view.pace = Pace::Paused;
+        }
+        if let Err(reason) = past {
+            self.doubt(format!(
+                "This is the stored state without its past{task}, because {reason}"
+            ));
+        }
+    }
+
+    /// Schedules a script for [`catch_up`](Self::catch_up). Afterwards the screen says if the run can
+    /// differ from the recorded one.
+    pub fn repeat_script(&mut self, script: Script) {
+        // A share code can contain only a state.
+        if let Some(until) = script.until.or(script.commands.last().map(|last| last.at)) {
+            self.repeat_later(Repeat {
+                commands: script.commands.clone(),
+                until,
+                events: script.after.unwrap_or(u32::MAX),
+                back_to: None,
+            });
+            self.repeated = Some(Box::new(script));
+        }
+    }
+
+    pub(super) fn check_repeated(&mut self, script: &Script) {
+        match script.expected() {
+            Some(state) if state != Fingerprint::of(self.session.snapshot()) => {
+                self.doubt(
+                    "This is not the recorded run: here its commands lead to another state".to_owned(),
+                );
+            }
+            None if script.is_of_other_simulator() => {
+                self.doubt(
+                    "Another version recorded these commands, so this run can differ from that one"
+                        .to_owned(),
+                );
+            }
+            Some(_) | None => {}
+        }
+    }
+
+    fn doubt(&mut self, sentence: String) {
+        self.complain(sentence);
+        self.toast_left = LONG_TOAST;
+    }
+}

@@ -1,0 +1,48 @@
+mod because;
+mod clients;
+mod disk;
+mod files;
+mod filter;
+mod hand;
+mod keys;
+mod links;
+mod nodes;
+mod notes;
+mod point;
+mod presenter;
+mod prompts;
+mod proposing;
+mod scenes;
+mod sharing;
+mod time;
+mod travel;
+
+use super::time::FRAME;
+use super::*;
+use crate::cluster::story::Step;
+use crate::playground::{Command, Condition};
+use crate::state::view::Overlay;
+use crate::testing::{Keyboard, key};
+use crate::types::NodeId;
+
+fn leader(keyboard: &Keyboard) -> NodeId {
+    keyboard.app.scene().snapshot.leaders()[0].id
+}
+
+fn commands(keyboard: &Keyboard) -> Vec<Command> {
+    let commands = keyboard.app.session.commands().iter();
+    commands.map(|timed| timed.command.clone()).collect()
+}
+
+/// Draws the screen at this size.
+fn screen(keyboard: &mut Keyboard, width: u16, height: u16) -> String {
+    use ratatui::Terminal;
+    use ratatui::backend::TestBackend;
+    keyboard
+        .app
+        .update(Action::Resize(crate::state::action::Size { width, height }));
+    let mut terminal = Terminal::new(TestBackend::new(width, height)).unwrap();
+    let help = crate::input::keymap::help();
+    terminal.draw(|frame| keyboard.app.draw(&help, frame)).unwrap();
+    terminal.backend().to_string()
+}

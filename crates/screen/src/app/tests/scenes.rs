@@ -1,0 +1,112 @@
+//! Plays each built-in scene to its last note, using only the keys and commands that the notes
+//! mention.
+
+use super::*;
+use crate::cluster::simulated::NarratedWorld;
+use crate::playground::{HostKind, World};
+use crate::save::{shipped, shipped_names};
+use crate::state::view::Pace;
+
+/// Maximum time that a note may wait, in wall time. Users give up after this.
+const PATIENCE_MS: u64 = 30_000;
+/// How long the player runs the cluster if a note only says "run", in wall time.
+const RUN_MS: u64 = 20_000;
+
+/// A simulated user who follows the notes literally.
+struct Player {
+    keyboard: Keyboard,
+    scene: String,
+}
+
+impl Player {
+    fn opens(scene: &str) -> Self {
+        let save = shipped(scene).unwrap().unwrap();
+        let world = World::restore(save.image, HostKind::Inline, None).unwrap();
+        let start = Start {
+            is_paused: true,
+            title: save.title,
+            notes: save.notes,
+            ..Start::default()
+        };
+        Self {
+            keyboard: Keyboard::at(NarratedWorld::from_here(world), start),
+            scene: scene.to_owned(),
+        }
+    }
+
+    fn note(&self) -> usize {
+        self.keyboard.app.scene().view.notes.current
+    }
+
+    /// Follows a note: presses its keys, types its commands, and lets time run at the word "run".
+    fn follows(&mut self, text: &str) {
+        let note = self.note();
+        for (number, part) in text.split('`').enumerate() {
+            if number % 2 == 1 {
+                self.presses(part);
+                if part == "Space" {
+                    self.runs(RUN_MS, note);
+                }
+                continue;
+            }
+            let runs = part
+                .split(|letter: char| !letter.is_alphanumeric())
+                .filter(|word| word.eq_ignore_ascii_case("run"));
+            for _ in runs {
+                self.runs(RUN_MS, note);
+            }
+        }
+    }
+
+    fn presses(&mut self, keys: &str) {
+        if keys.starts_with(':') {
+            self.keyboard.type_in(keys).press("Enter");
+        } else {
+            self.keyboard.press(keys);
+        }
+        let view = self.keyboard.app.scene().view;
+        let refusal = view.toast.as_ref().filter(|toast| toast.is_error);
+        assert!(
+            refusal.is_none(),
+            "{}: `{keys}` is refused: {refusal:?}",
+            self.scene
+        );
+        let is_prompt = keys == "p" || !matches!(view.overlay, Some(Overlay::Palette(_)));
+        assert!(is_prompt, "{}: `{keys}` is not understood", self.scene);
+    }
+
+    /// Lets time run until the next note is shown. Continues after a violation.
+    fn runs(&mut self, millis: u64, note: usize) {
+        for _ in 0..millis / 33 {
+            if self.note() != note {
+                return;
+            }
+            if self.keyboard.app.scene().view.pace == Pace::Paused {
+                self.keyboard.press("Space");
+            }
+            self.keyboard.wait(33);
+        }
+    }
+}
+
+#[test]
+fn each_scene_can_be_played_by_its_notes_alone() {
+    for name in shipped_names() {
+        let mut player = Player::opens(name);
+        let steps = player.keyboard.app.scene().view.notes.steps.clone();
+        for (number, step) in steps.iter().enumerate() {
+            assert_eq!(player.note(), number, "{name}: the notes are not in step");
+            player.follows(&step.text);
+            if step.until.is_some() {
+                player.runs(PATIENCE_MS, number);
+                assert_eq!(player.note(), number + 1, "{name}: waits for ever at {step:?}");
+                continue;
+            }
+            player.keyboard.press("PgDn");
+            if step.answer.is_some() {
+                player.keyboard.press("PgDn");
+            }
+        }
+        assert_eq!(player.note(), steps.len() - 1, "{name}");
+    }
+}

@@ -1,0 +1,449 @@
+//! Moving through time, with the keyboard.
+
+use std::time::Duration;
+
+use super::{leader, screen};
+use crate::cluster::progress::Watcher;
+use crate::cluster::session::Session;
+use crate::cluster::speed::Speed;
+use crate::playground::{Command, StoryLine};
+use crate::state::action::Action;
+use crate::state::view::{Overlay, Pace};
+use crate::testing::Keyboard;
+
+fn hash(keyboard: &Keyboard) -> u128 {
+    keyboard.app.scene().snapshot.trace_hash
+}
+
+fn story(keyboard: &Keyboard) -> Vec<StoryLine> {
+    keyboard.app.scene().story.to_vec()
+}
+
+fn here(keyboard: &Keyboard) -> Option<usize> {
+    let scene = keyboard.app.scene();
+    scene.journey.here(scene.story.len())
+}
+
+fn say(keyboard: &mut Keyboard, words: &str) {
+    keyboard.press(":").type_in(words).press("Enter");
+}
+
+/// Presses a key until the current line is `line`, then compares the state. This can take several
+/// presses, because one event can produce several lines.
+fn walk(keyboard: &mut Keyboard, key: &str, (line, expected): (Option<usize>, u128)) {
+    for _ in 0..4 {
+        keyboard.press(key);
+        if here(keyboard) == line {
+            break;
+        }
+    }
+    assert_eq!((here(keyboard), hash(keyboard)), (line, expected));
+}
+
+#[test]
+fn lines_are_walked_back_and_forth() {
+    let mut keyboard = Keyboard::new(3, 1);
+    let mut passed = Vec::new();
+    // After 8 lines only heartbeats follow.
+    for _ in 0..8 {
+        keyboard.press("↓").wait(5_000);
+        passed.push((here(&keyboard), hash(&keyboard)));
+    }
+    let whole = story(&keyboard);
+    for &expected in passed.iter().rev().skip(1) {
+        walk(&mut keyboard, "k", expected);
+        assert!(keyboard.app.scene().journey.past.is_some());
+        assert_eq!(story(&keyboard), whole);
+    }
+    for &expected in &passed[1..] {
+        walk(&mut keyboard, "j", expected);
+    }
+    assert_eq!(keyboard.app.scene().journey.past, None);
+    keyboard.press("↓").wait(5_000);
+    assert_eq!(
+        story(&keyboard).len(),
+        whole.len() + 1,
+        "beyond the end it is searched for"
+    );
+}
+
+#[test]
+fn what_is_known_runs_again_and_beyond() {
+    let mut keyboard = Keyboard::with_leader(3, 1);
+    keyboard
+        .press("n")
+        .press("Space")
+        .wait(2_000)
+        .press("Space 0 c Space")
+        .wait(3_000)
+        .press("Space");
+    let (whole, end) = (story(&keyboard), keyboard.app.scene().snapshot.now);
+    keyboard.press("Home");
+    assert_eq!(here(&keyboard).map_or(0, |line| whole[line].at.nanos()), 0);
+    assert!(keyboard.app.session.commands().is_empty());
+    keyboard.press("Space").wait(200);
+    assert!(keyboard.app.scene().journey.past.is_some());
+    say(&mut keyboard, "speed 10");
+    keyboard.wait(3_000).press("Space");
+    assert!(keyboard.app.scene().snapshot.now > end);
+    assert_eq!(keyboard.app.session.commands().len(), 2);
+    assert_eq!(story(&keyboard)[..whole.len()], whole);
+}
+
+#[test]
+fn a_deed_in_the_past_begins_a_branch_and_the_other_can_be_returned_to() {
+    let mut keyboard = Keyboard::with_leader(5, 1);
+    let lead = leader(&keyboard);
+    keyboard.press("n Space").wait(2_000).press("Space");
+    let (whole, end) = (story(&keyboard), hash(&keyboard));
+    keyboard.press("< <");
+    let (before, line) = (hash(&keyboard), here(&keyboard).unwrap());
+    keyboard.press("c");
+    let toast = "New branch b1. :branch main returns, :compare main shows both";
+    assert_eq!(keyboard.toast(), toast);
+    assert_eq!(keyboard.app.scene().journey.past, None);
+    assert_eq!(story(&keyboard)[..=line], whole[..=line]);
+    assert_eq!(keyboard.last_line(), format!("you crash {lead}"));
+    keyboard.press("Space").wait(8_000).press("Space");
+    let (other, other_end) = (story(&keyboard), hash(&keyboard));
+    say(&mut keyboard, "branch main");
+    assert_eq!((story(&keyboard), hash(&keyboard)), (whole.clone(), end));
+    say(&mut keyboard, "branch b1");
+    assert_eq!((story(&keyboard), hash(&keyboard)), (other, other_end));
+    keyboard.press("u");
+    assert_eq!(hash(&keyboard), before);
+    say(&mut keyboard, "branch nowhere");
+    assert!(
+        keyboard.toast().contains("There is no branch"),
+        "{}",
+        keyboard.toast()
+    );
+    // The second branch starts from the first one. Its story contains the lines of both.
+    keyboard.press("Esc n");
+    assert_eq!(keyboard.app.scene().journey.branch.to_string(), "b2");
+    let third = story(&keyboard);
+    say(&mut keyboard, "branch main");
+    say(&mut keyboard, "branch b2");
+    assert_eq!(story(&keyboard), third);
+}
+
+#[test]
+fn an_action_is_taken_back_and_returned_to() {
+    let mut keyboard = Keyboard::with_leader(3, 1);
+    keyboard.press("u");
+    assert_eq!(keyboard.toast(), "There is nothing to undo");
+    let before = hash(&keyboard);
+    keyboard.press("c Space").wait(3_000).press("Space");
+    let after = hash(&keyboard);
+    keyboard.press("u");
+    assert_eq!(hash(&keyboard), before);
+    assert!(keyboard.toast().starts_with("back to "), "{}", keyboard.toast());
+    assert!(keyboard.toast().ends_with(" · U returns"), "{}", keyboard.toast());
+    assert!(
+        keyboard.toast().contains("before: you crash S"),
+        "{}",
+        keyboard.toast()
+    );
+    keyboard.press("U");
+    assert_eq!(hash(&keyboard), after);
+    assert_eq!(keyboard.app.scene().journey.past, None);
+    keyboard.press("U");
+    assert_eq!(keyboard.toast(), "There is nothing to redo");
+}
+
+/// After an undo, time continues without the command. The old run is kept as a branch.
+#[test]
+fn what_was_taken_back_has_not_happened() {
+    let mut keyboard = Keyboard::with_leader(3, 1);
+    keyboard.press("c Space").wait(3_000).press("Space");
+    let crashed = hash(&keyboard);
+    keyboard.press("u Space").wait(100);
+    assert!(
+        keyboard.toast().starts_with("New branch b1"),
+        "{}",
+        keyboard.toast()
+    );
+    keyboard.wait(3_000).press("Space");
+    assert!(keyboard.app.session.commands().is_empty());
+    assert!(
+        keyboard
+            .app
+            .scene()
+            .snapshot
+            .nodes
+            .iter()
+            .all(crate::playground::NodeView::is_up)
+    );
+    assert_eq!(keyboard.app.scene().journey.branches.len(), 2);
+    say(&mut keyboard, "branch main");
+    assert_eq!(hash(&keyboard), crashed);
+    // If the user goes to another moment after the undo, running replays the known future instead.
+    keyboard.press("u Home Space").wait(100).press("Space");
+    assert_eq!(keyboard.app.scene().journey.branch.to_string(), "main");
+    assert!(keyboard.app.scene().journey.past.is_some());
+}
+
+#[test]
+fn marks_and_both_ends_are_gone_to() {
+    let mut keyboard = Keyboard::with_leader(3, 1);
+    let end = hash(&keyboard);
+    keyboard.press("<");
+    let marked = here(&keyboard).unwrap();
+    assert!(keyboard.app.scene().story[marked].mark.is_some());
+    keyboard.press("< < < < < < <");
+    assert_eq!(keyboard.app.scene().snapshot.now.nanos(), 0);
+    let mut marks = 0;
+    while keyboard.app.scene().journey.past.is_some() {
+        keyboard.press(">");
+        marks += 1;
+        assert!(marks < 20);
+    }
+    assert_eq!(hash(&keyboard), end);
+    keyboard.press("Home End");
+    assert_eq!(hash(&keyboard), end);
+}
+
+#[test]
+fn a_named_moment_and_a_time_are_gone_to() {
+    let mut keyboard = Keyboard::with_leader(3, 1);
+    let end = (hash(&keyboard), keyboard.app.scene().snapshot.now);
+    say(&mut keyboard, "go 0.5");
+    assert_eq!(keyboard.app.scene().snapshot.now.nanos(), 500_000_000);
+    let half = hash(&keyboard);
+    say(&mut keyboard, "bookmark half");
+    keyboard.press("n End");
+    say(&mut keyboard, "go half");
+    assert_eq!(hash(&keyboard), half);
+    say(&mut keyboard, "go 1000");
+    assert_eq!((hash(&keyboard), keyboard.app.scene().snapshot.now), end);
+    say(&mut keyboard, "go nowhere");
+    assert!(keyboard.toast().contains("neither"), "{}", keyboard.toast());
+}
+
+#[test]
+fn who_asks_why_in_the_past_is_told_of_the_past() {
+    let mut keyboard = Keyboard::with_leader(3, 1);
+    keyboard.press("↑ ↑");
+    let line = here(&keyboard).unwrap();
+    keyboard.press("Enter");
+    assert!(matches!(keyboard.app.scene().view.overlay, Some(Overlay::Why(shown)) if shown == line));
+}
+
+#[test]
+fn going_back_holds_time() {
+    let mut keyboard = Keyboard::with_leader(3, 1);
+    keyboard.press("Space").wait(200).press("↑");
+    assert_eq!(keyboard.app.scene().view.pace, Pace::Paused);
+}
+
+#[test]
+fn a_broken_promise_is_broken_again() {
+    let mut keyboard = Keyboard::with_leader(3, 1);
+    let rule = crate::consensus::Rule::OneVotePerTerm;
+    keyboard.app.update(Action::Do(Command::Break(rule)));
+    keyboard.press("c");
+    keyboard.app.update(Action::Do(Command::TieTimers(Vec::new())));
+    say(&mut keyboard, "speed 10");
+    keyboard.press("Space").wait(4_000);
+    assert!(
+        keyboard.app.scene().view.violation.is_some(),
+        "both that are left vote for each other"
+    );
+    let (broken, banner) = (hash(&keyboard), keyboard.app.scene().view.violation.clone());
+    keyboard.press("↑ ↑ ↑ ↑");
+    assert_eq!(keyboard.app.scene().view.violation, None);
+    keyboard.press("Space").wait(4_000);
+    assert_eq!(hash(&keyboard), broken);
+    assert_eq!(keyboard.app.scene().view.violation, banner);
+}
+
+#[test]
+fn the_past_is_seen_to_be_past() {
+    let mut keyboard = Keyboard::with_leader(5, 42);
+    keyboard
+        .press("Esc Esc n Space")
+        .wait(2_000)
+        .press("Space < < ↑ Esc");
+    insta::assert_snapshot!("the_past_80x24", screen(&mut keyboard, 80, 24));
+    insta::assert_snapshot!("the_past_120x34", screen(&mut keyboard, 120, 34));
+    keyboard.press("f");
+    insta::assert_snapshot!("a_branch_begins_80x24", screen(&mut keyboard, 80, 24));
+    keyboard.press("u :").type_in("branches").press("Enter");
+    insta::assert_snapshot!("the_branches_80x24", screen(&mut keyboard, 80, 24));
+}
+
+fn compared(keyboard: &Keyboard) -> &crate::cluster::compare::Comparison {
+    match &keyboard.app.scene().view.overlay {
+        Some(Overlay::Compare(comparison)) => comparison,
+        _ => panic!("two branches are compared: {}", keyboard.toast()),
+    }
+}
+
+/// Compares two branches that differ in one crash. The session itself must not change.
+#[test]
+fn two_branches_are_compared_side_by_side() {
+    let mut keyboard = Keyboard::with_leader(5, 42);
+    keyboard.press("Esc Esc n Space").wait(6_000).press("Space");
+    let end = keyboard.app.scene().snapshot.now;
+    keyboard.press("< <");
+    let parted = keyboard.app.scene().snapshot.now;
+    keyboard.press("c");
+    say(&mut keyboard, "speed 10");
+    keyboard.press("Space").wait(3_000).press("Space u U");
+    let before = (story(&keyboard), hash(&keyboard), here(&keyboard));
+    assert!(
+        keyboard.app.scene().snapshot.now > end,
+        "main is run on for as long"
+    );
+    say(&mut keyboard, "compare main");
+    insta::assert_snapshot!("compared_80x24", screen(&mut keyboard, 80, 24));
+    insta::assert_snapshot!("compared_120x34", screen(&mut keyboard, 120, 34));
+    let comparison = compared(&keyboard);
+    let [branch, main] = &comparison.sides;
+    assert_eq!(
+        (branch.branch.to_string(), main.branch.to_string()),
+        ("b1".to_owned(), "main".to_owned())
+    );
+    assert_eq!(branch.snapshot.now, main.snapshot.now);
+    assert_eq!(branch.snapshot.trace_hash, before.1);
+    assert_eq!(
+        comparison.parted_at(),
+        Some(parted),
+        "the crash is the first difference"
+    );
+    // Go back to the moment at which the crash is the only difference, then forward again.
+    for _ in 0..200 {
+        keyboard.press("↑");
+    }
+    let comparison = compared(&keyboard);
+    assert!(comparison.at() < parted);
+    assert!(comparison.told(0).iter().all(|(_, is_shared)| *is_shared));
+    assert_eq!(
+        comparison.sides[0].snapshot.trace_hash,
+        comparison.sides[1].snapshot.trace_hash
+    );
+    while compared(&keyboard).at() < parted {
+        keyboard.press("↓");
+    }
+    assert_ne!(
+        compared(&keyboard).sides[0].snapshot.trace_hash,
+        compared(&keyboard).sides[1].snapshot.trace_hash
+    );
+    keyboard.press("Esc");
+    assert_eq!((story(&keyboard), hash(&keyboard), here(&keyboard)), before);
+    say(&mut keyboard, "compare main");
+    keyboard.press("Enter");
+    assert_eq!(keyboard.app.scene().journey.branch.to_string(), "main");
+    say(&mut keyboard, "compare main");
+    assert!(
+        keyboard.toast().contains("is the current branch"),
+        "{}",
+        keyboard.toast()
+    );
+    keyboard.press("Esc");
+    say(&mut keyboard, "compare b7");
+    assert!(
+        keyboard.toast().contains("no branch `b7`"),
+        "{}",
+        keyboard.toast()
+    );
+}
+
+/// A click on the timeline goes to the time at that position. A click at its end goes to the end of
+/// the run.
+#[test]
+fn the_time_line_is_clicked() {
+    use crate::state::action::Place;
+    let mut keyboard = Keyboard::with_leader(3, 1);
+    screen(&mut keyboard, 120, 34);
+    let end = keyboard.app.scene().snapshot.now;
+    let click = |keyboard: &mut Keyboard, column| {
+        let place = Place { column, row: 32 };
+        keyboard.app.update(Action::Press(place));
+        keyboard.app.update(Action::Release(place));
+    };
+    click(&mut keyboard, 3);
+    assert_eq!(keyboard.app.scene().snapshot.now.nanos(), 0);
+    click(&mut keyboard, 30);
+    let between = keyboard.app.scene().snapshot.now;
+    assert!(between.nanos() > 0 && between < end);
+    for column in 3..200 {
+        click(&mut keyboard, column);
+    }
+    assert_eq!(keyboard.app.scene().snapshot.now, end);
+    click(&mut keyboard, 0);
+    assert_eq!(keyboard.app.scene().snapshot.now, end);
+}
+
+/// The comparison is slow, because the shorter branch has to run for a long time first.
+#[test]
+fn a_comparison_can_be_stopped_and_leaves_all_as_it_was() {
+    let mut keyboard = Keyboard::with_leader(3, 1);
+    keyboard.press("n");
+    keyboard.wait(33);
+    keyboard.press("u c");
+    say(&mut keyboard, "branch main");
+    say(&mut keyboard, "speed 100");
+    keyboard.press("Space").wait(330).press("Space");
+    let state = |keyboard: &Keyboard| {
+        let scene = keyboard.app.scene();
+        (
+            scene.snapshot.trace_hash,
+            scene.snapshot.now,
+            scene.story.to_vec(),
+            scene.journey.branch,
+        )
+    };
+    let before = state(&keyboard);
+    let asked = std::rc::Rc::new(std::cell::Cell::new(0));
+    let counter = std::rc::Rc::clone(&asked);
+    keyboard
+        .app
+        .watch(Watcher::new(crate::cluster::clock::Clock::STOPPED, move |_| {
+            counter.set(counter.get() + 1);
+            false
+        }));
+    say(&mut keyboard, "compare b1");
+    assert!(
+        keyboard.toast().contains("The comparison was stopped"),
+        "{}",
+        keyboard.toast()
+    );
+    assert_eq!(asked.get(), 1, "what is stopped does not ask again");
+    assert!(state(&keyboard) == before);
+    keyboard.app.watch(Watcher::default());
+    say(&mut keyboard, "compare b1");
+    assert_eq!(compared(&keyboard).at(), before.1);
+}
+
+/// With such short heartbeat intervals, a single virtual millisecond takes too long for one frame.
+#[test]
+fn a_frame_does_not_wait_for_a_busy_cluster() {
+    let save = crate::save::parse("(nodes: 5, settings: (heartbeat_ms: 0.001))", "busy").unwrap();
+    let world = crate::playground::World::restore(save.image, crate::playground::HostKind::Inline, None);
+    let world =
+        crate::cluster::simulated::NarratedWorld::<crate::machine::KeyValue>::from_here(world.unwrap());
+    let mut session = Session::new(world);
+    // Each look at this clock takes a millisecond.
+    let clock = crate::cluster::clock::Clock(|| {
+        static LOOKS: std::sync::atomic::AtomicU64 = std::sync::atomic::AtomicU64::new(0);
+        Duration::from_millis(LOOKS.fetch_add(1, std::sync::atomic::Ordering::Relaxed))
+    });
+    session.limit_work(Duration::from_millis(20), clock);
+    for speed in [
+        Speed::Max,
+        Speed::Times {
+            numerator: 100,
+            denominator: 1,
+        },
+        Speed::Auto,
+    ] {
+        for _ in 0..5 {
+            let before = session.world_mut().world_mut().happened();
+            session.tick(Duration::from_millis(100), speed);
+            let records = session.world_mut().world_mut().happened() - before;
+            // A virtual second has more than ten million.
+            assert!(records < 200_000, "{speed:?}: {records}");
+        }
+    }
+}

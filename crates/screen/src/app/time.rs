@@ -1,0 +1,218 @@
+//! How the time of the cluster passes: speed, pauses, and what ends a search for the next line.
+
+use std::time::Duration;
+
+use super::App;
+use crate::cluster::clock::Clock;
+use crate::cluster::session::{Playable, Ticked};
+use crate::cluster::speed;
+use crate::cluster::speed::Speed;
+use crate::cluster::story::Step;
+use crate::playground::NodeView;
+use crate::state::servers::Servers;
+use crate::state::view::{Motion, Pace};
+
+/// The message at the end of a recording.
+const END_OF_RECORDING: &str = "This is the end of the recording. Home goes to the beginning";
+/// The message at the end of a task's time.
+const OVER: &str = "The time of this task is over. ↑ goes back, and :grade checks your goals";
+/// Time between two frames while something moves.
+pub(super) const FRAME: Duration = Duration::from_millis(33);
+/// Time between two frames if everything moves so slowly that more frames would look the same.
+const SLOW_FRAME: Duration = Duration::from_millis(100);
+/// Time between two frames if no message is in flight.
+const CALM_FRAME: Duration = Duration::from_millis(250);
+/// The least virtual time between two frames that makes a visible difference.
+const VISIBLE: Duration = Duration::from_micros(100);
+/// The most wall time that one tick can add. After the computer wakes from sleep, the cluster
+/// continues where it was.
+const TICK_MAX: Duration = Duration::from_millis(100);
+
+impl<W: Playable> App<W> {
+    /// Returns true if time runs. Most overlays pause it.
+    pub fn runs(&self) -> bool {
+        self.recovery.is_none()
+            && !self.view.is_held()
+            && self.view.pace != Pace::Paused
+            && self.session.is_alive()
+    }
+
+    /// Returns how long the screen stays the same without input. `None` means for ever.
+    pub fn rests_for(&self) -> Option<Duration> {
+        // A real cluster runs on while the screen shows its past.
+        let is_live = self.session.is_live().then_some(SLOW_FRAME);
+        let frame = is_live.or_else(|| self.runs().then(|| self.frame()));
+        let toast = self.view.toast.is_some().then_some(self.toast_left);
+        let recovery = self.recovery.is_some().then_some(Duration::ZERO);
+        [frame, toast, recovery, self.keeping.due]
+            .into_iter()
+            .flatten()
+            .min()
+    }
+
+    pub(super) fn speed_now(&self) -> Speed {
+        self.view.speed_now(self.session.snapshot())
+    }
+
+    pub(super) fn frame(&self) -> Duration {
+        if self.view.motion == Motion::Reduced {
+            return CALM_FRAME;
+        }
+        match speed::rate(self.speed_now(), self.session.snapshot()) {
+            Some(rate) if self.view.pace == Pace::Running => rate.wall_for(VISIBLE).clamp(FRAME, SLOW_FRAME),
+            Some(_) | None => FRAME,
+        }
+    }
+
+    /// Limits the wall time of a [`tick`](Self::tick), so that the next frame is not late. Without
+    /// a limit, a tick simulates all of its time.
+    pub fn limit_work(&mut self, limit: Duration, clock: Clock) {
+        self.session.limit_work(limit, clock);
+    }
+
+    /// Advances the wall clock.
+    pub fn tick(&mut self, wall: Duration) {
+        self.time_lecture(wall);
+        self.toast_left = self.toast_left.saturating_sub(wall);
+        if self.toast_left.is_zero() {
+            self.view.toast = None;
+        }
+        self.recover_for_a_frame();
+        self.keep(wall);
+        self.session.receive();
+        if self.session.is_live()
+            && let Some(answer) = self.session.drain_complaints().pop()
+        {
+            self.complain(answer);
+        }
+        if !self.runs() {
+            return;
+        }
+        let wall = wall.min(TICK_MAX);
+        let speed = self.speed_now();
+        let ticked = match self.view.pace {
+            Pace::Running => self.session.tick(wall, speed),
+            Pace::ToNextLine => self.session.tick_to_line(wall, speed),
+            Pace::Paused => return,
+        };
+        self.follow_servers();
+        self.after(ticked);
+        self.tell_of_branch();
+        if let Some(complaint) = self.session.drain_complaints().pop() {
+            self.complain(complaint);
+        }
+        if self.view.pace != Pace::Paused && self.is_at_end_of_recording() {
+            self.pause();
+            self.tell(END_OF_RECORDING);
+        }
+        self.read_disk();
+    }
+
+    pub(super) fn after(&mut self, ticked: Ticked) {
+        match ticked {
+            Ticked::Line if self.is_newest_shown() => self.pause(),
+            Ticked::RunsOn | Ticked::Line => {}
+            Ticked::Goal => return self.follow_lecture(true),
+            Ticked::End => {
+                self.pause();
+                self.tell(OVER);
+            }
+            Ticked::NoLine => {
+                self.pause();
+                match self.view.servers {
+                    _ if self.is_at_end_of_recording() => self.tell(END_OF_RECORDING),
+                    Servers::Recorded => self.tell("Nothing happened for 2 s"),
+                    Servers::Simulated | Servers::Live => self.tell_keys(
+                        "Only heartbeats for 2 s. Press n to send a value",
+                        "Only heartbeats for 2 s. Write a value",
+                    ),
+                }
+            }
+            Ticked::Violation if self.is_playing_note() => {
+                // The violation is shown, and the lecture goes on.
+                self.view.violation = self.session.violation();
+                self.session.go_on();
+            }
+            Ticked::Violation => {
+                self.pause();
+                self.view.violation = self.session.violation();
+            }
+        }
+        self.follow_lecture(false);
+        self.follow_first_steps(true);
+    }
+
+    /// Returns true if the filter shows the newest line of the story, or another line of the same
+    /// time.
+    pub(super) fn is_newest_shown(&self) -> bool {
+        let story = self.session.story();
+        let shown = story.shown_next(story.len(), Step::Back);
+        shown.is_some_and(|line| Some(story[line].at) == story.last().map(|newest| newest.at))
+    }
+
+    pub(super) fn toggle_run(&mut self) {
+        match self.view.pace {
+            Pace::Paused => self.go(Pace::Running),
+            Pace::Running | Pace::ToNextLine => self.pause(),
+        }
+    }
+
+    /// Pauses time and syncs the nodes' files, because the user may switch the computer off while
+    /// time is paused.
+    pub(super) fn pause(&mut self) {
+        self.view.pace = Pace::Paused;
+        self.session.stay();
+        self.session.sync_files();
+    }
+
+    /// Resumes time. After a violation too, so that the user can see the consequences.
+    pub(super) fn go(&mut self, pace: Pace) {
+        self.session.go_on();
+        self.view.violation = None;
+        if self.session.is_alive() {
+            self.view.pace = pace;
+        } else if self.session.is_manual() {
+            self.tell("Manual mode: time stands still. m chooses the next event, M ends it");
+        } else if self.session.is_over() {
+            self.tell(OVER);
+        } else if self.is_at_end_of_recording() {
+            self.tell(END_OF_RECORDING);
+        } else {
+            self.tell_keys(
+                "Nothing can happen: every server is down or frozen. r restarts one",
+                "Nothing can happen: every server is down or frozen. Restart one.",
+            );
+        }
+    }
+
+    /// Returns true if nothing is left to play although servers run. In a simulation, their timers
+    /// never end.
+    pub(super) fn is_at_end_of_recording(&self) -> bool {
+        let can_stand_still = self.session.is_alive() || self.session.is_manual();
+        let mut nodes = self.session.snapshot().nodes.iter();
+        !can_stand_still && self.session.violation().is_none() && nodes.any(NodeView::is_up)
+    }
+
+    /// If a search for the next line is running already, finishes it at once.
+    pub(super) fn next_line(&mut self) {
+        if self.view.pace == Pace::ToNextLine && self.session.is_searching() {
+            let ticked = self.session.finish_line();
+            self.after(ticked);
+        }
+        if !self.next_known_line() {
+            self.go(Pace::ToNextLine);
+        }
+    }
+
+    /// Changes the speed. If it is at its limit, shows `at_limit`.
+    pub(super) fn change_speed(&mut self, speed: Speed, at_limit: &str) {
+        if speed == self.view.speed {
+            self.tell(at_limit);
+        }
+        self.set_speed(speed);
+    }
+
+    pub(super) fn set_speed(&mut self, speed: Speed) {
+        self.view.speed = speed;
+    }
+}

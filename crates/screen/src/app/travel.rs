@@ -1,0 +1,226 @@
+//! Moving through time: lines, marks, bookmarks, branches, undo and redo.
+
+use super::App;
+use crate::cluster::session::{Playable, Undone};
+use crate::cluster::story::Step;
+use crate::state::servers::Servers;
+use crate::state::view::{Overlay, Pace};
+use crate::types::VirtualTime;
+
+/// The message for a moment that is no longer stored.
+const LOST: &str = "This moment is too long ago. It is no longer stored";
+
+impl<W: Playable> App<W> {
+    /// Updates the view after a jump in time, and pauses.
+    fn arrive(&mut self, has_arrived: bool) -> bool {
+        self.view.pace = Pace::Paused;
+        self.view.story_scroll = None;
+        self.view.violation = self.session.violation();
+        if self.session.take_stopped() {
+            let now = self.session.snapshot().now;
+            self.tell(format!("Stopped at {now} s"));
+            return false;
+        }
+        let complaint = self.session.drain_complaints().pop();
+        if let Some(complaint) = complaint.or((!has_arrived).then(|| LOST.to_owned())) {
+            self.complain(complaint);
+        }
+        has_arrived
+    }
+
+    pub(super) fn previous_line(&mut self) {
+        let Some(here) = self.session.here() else {
+            return self.tell("This is the beginning");
+        };
+        let arrived = match self.session.story().shown_next(here, Step::Back) {
+            None => self.session.go_home(),
+            Some(line) => self.session.go_to_line(line),
+        };
+        self.arrive(arrived);
+    }
+
+    /// Goes to the next line if it is known already. Returns false if it is not.
+    pub(super) fn next_known_line(&mut self) -> bool {
+        if self.session.journey().past.is_none() && self.session.journey().cursor.is_none() {
+            return false;
+        }
+        let next = self.session.here().map_or(0, |line| line + 1);
+        let Some(next) = self.session.story().shown_next(next, Step::Forward) else {
+            return false;
+        };
+        let arrived = self.session.go_to_line(next);
+        self.arrive(arrived);
+        true
+    }
+
+    pub(super) fn go_to_mark(&mut self, step: Step) {
+        let here = self.session.here();
+        let story = self.session.story();
+        let is_marked = |line: &usize| story[*line].mark.is_some() && story.is_shown(*line);
+        let goal = match step {
+            Step::Back => (0..here.unwrap_or(0)).rev().find(is_marked),
+            Step::Forward => (here.map_or(0, |line| line + 1)..story.len()).find(is_marked),
+        };
+        let arrived = match (goal, step) {
+            (Some(line), Step::Back | Step::Forward) => self.session.go_to_line(line),
+            (None, Step::Back) if here.is_none() => return self.tell("This is the beginning"),
+            (None, Step::Back) => self.session.go_home(),
+            (None, Step::Forward) if self.session.journey().past.is_some() => self.session.go_to_end(),
+            (None, Step::Forward) => {
+                return self.tell_keys(
+                    "This is the last mark. Space continues",
+                    "This is the last mark. ▶ continues",
+                );
+            }
+        };
+        self.arrive(arrived);
+    }
+
+    pub(super) fn go_home(&mut self) {
+        let arrived = self.session.go_home();
+        self.arrive(arrived);
+    }
+
+    pub(super) fn go_to_end(&mut self) {
+        let arrived = self.session.go_to_end();
+        self.arrive(arrived);
+        if self.session.is_live() {
+            self.view.pace = Pace::Running;
+        }
+    }
+
+    pub(super) fn go_to_time(&mut self, at: VirtualTime) {
+        if self.view.overlay.as_ref().is_some_and(Overlay::explains) {
+            self.view.overlay = None;
+        }
+        let arrived = self.session.go_to_time(at);
+        self.arrive(arrived);
+        let now = self.session.snapshot().now;
+        if arrived && now < at {
+            let end = format!("The run ends at {now} s");
+            match self.view.servers {
+                Servers::Recorded => self.tell(end),
+                Servers::Simulated | Servers::Live => {
+                    self.tell_keys(format!("{end}. Space continues"), format!("{end}. ▶ continues"));
+                }
+            }
+        }
+    }
+
+    pub(super) fn undo(&mut self) {
+        match self.session.undo() {
+            Undone::Nothing => self.tell("There is nothing to undo"),
+            Undone::Lost => {
+                self.arrive(false);
+            }
+            Undone::Back(what) => {
+                self.arrive(true);
+                let now = self.session.snapshot().now;
+                let back = format!("back to {now} s, before: {what}");
+                self.tell_keys(format!("{back} · U returns"), back);
+            }
+        }
+    }
+
+    pub(super) fn redo(&mut self) {
+        match self.session.redo() {
+            None => self.tell("There is nothing to redo"),
+            Some(arrived) => {
+                if self.arrive(arrived) {
+                    self.tell(format!("back at {} s", self.session.snapshot().now));
+                }
+            }
+        }
+    }
+
+    pub(super) fn show_branch(&mut self, name: &str) {
+        match self.session.switch(name) {
+            None => self.complain(format!("There is no branch `{name}`. :branches lists them")),
+            Some(arrived) => {
+                if self.arrive(arrived) {
+                    self.tell(format!("Branch {name}, at its end"));
+                }
+            }
+        }
+    }
+
+    pub(super) fn compare(&mut self, name: &str, at: VirtualTime) {
+        if self.session.journey().branches.is_empty() {
+            return self
+                .complain("There is only one branch. Go back and do something else to begin another one");
+        }
+        if self.session.journey().branch.to_string() == name {
+            return self.complain(format!("{name} is the current branch. Name another one"));
+        }
+        match self.session.compare(name, at) {
+            Some(comparison) => {
+                self.view.pace = Pace::Paused;
+                self.view.overlay = Some(Overlay::Compare(Box::new(comparison)));
+            }
+            None if self.session.take_stopped() => {
+                self.tell("The comparison was stopped. :compare starts it again");
+            }
+            None if !self.session.has_branch(name) => {
+                self.complain(format!("There is no branch `{name}`. :branches lists them"));
+            }
+            None => self.complain(format!("Branch `{name}` is no longer stored at {at} s")),
+        }
+    }
+
+    /// Moves the comparison to the next or the previous line of either branch.
+    pub(super) fn compare_at(&mut self, step: Step) {
+        let Some(Overlay::Compare(comparison)) = &self.view.overlay else {
+            return;
+        };
+        let other = comparison.sides[1].branch.to_string();
+        let goal = match step {
+            Step::Back => comparison.previous_line(),
+            Step::Forward => comparison.next_line(),
+        };
+        match (goal, step) {
+            (Some(at), Step::Back | Step::Forward) => self.compare(&other, at),
+            (None, Step::Back) => self.tell("The branches are equal before this"),
+            (None, Step::Forward) => self.tell("Both branches end here. Esc closes the comparison"),
+        }
+    }
+
+    /// Switches to the other branch of the comparison, at the same time.
+    pub(super) fn show_compared(&mut self) {
+        if let Some(Overlay::Compare(comparison)) = self.view.overlay.take() {
+            let (branch, at) = (comparison.sides[1].branch, comparison.at());
+            let arrived = self.session.switch_at(branch, at);
+            if self.arrive(arrived) {
+                let now = self.session.snapshot().now;
+                self.tell(format!("Branch {branch}, at {now} s"));
+            }
+        }
+    }
+
+    pub(super) fn bookmark(&mut self, name: &str) {
+        let now = self.session.snapshot().now;
+        self.session.bookmark(name);
+        self.tell(format!("Bookmark {name} is at {now} s. :go {name} returns to it"));
+    }
+
+    pub(super) fn go_to_bookmark(&mut self, name: &str) {
+        match self.session.go_to_bookmark(name) {
+            None => self.complain(format!(
+                "`{name}` is neither a time in seconds nor a bookmark. :bookmark NAME creates one"
+            )),
+            Some(arrived) => {
+                self.arrive(arrived);
+            }
+        }
+    }
+
+    /// Tells the user if the last command has started a branch.
+    pub(super) fn tell_of_branch(&mut self) {
+        if let Some(left) = self.session.take_left() {
+            let branch = self.session.journey().branch;
+            self.tell_keys(
+                format!("New branch {branch}. :branch {left} returns, :compare {left} shows both"),
+                "You changed the past, so a new run begins. “Actions”, “Compare runs” shows both.",
+            );
+        }
+    }
+}

@@ -1,0 +1,13 @@
+//! The cluster on the screen, and the position in its time.
+
+pub mod clock;
+pub mod compare;
+pub mod filter;
+#[cfg(feature = "terminal")]
+pub mod observed;
+pub mod position;
+pub mod progress;
+pub mod session;
+pub mod simulated;
+pub mod speed;
+pub mod story;

@@ -1,0 +1,550 @@
+//! A session: a cluster together with its story, its recorded commands and its timeline.
+
+mod compare;
+mod goal;
+mod past;
+mod run;
+mod travel;
+
+pub(crate) use past::Recovery;
+pub use run::Ticked;
+pub use travel::Undone;
+
+use std::cell::OnceCell;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use self::goal::Goal;
+use self::run::{Search, WorkLimit};
+use self::travel::Travels;
+use super::clock::Clock;
+use super::filter::Filter;
+use super::position::{Journey, PRESENT};
+use super::progress::{Watcher, Work};
+use super::simulated::LostMessage;
+use super::story::Story;
+use crate::playground::{
+    BranchId, ClientsView, Command, CommandError, DiskRecords, HostKind, Moment, PORTION, Rewind, Snapshot,
+    StoryLine, TimedCommand, Timeline,
+};
+use crate::save::{Fingerprint, Past};
+use crate::types::{NodeId, VirtualTime};
+
+/// A cluster that the user interface can run, inspect and rewind.
+pub trait Playable: Rewind + Sized {
+    /// Executes a command now.
+    ///
+    /// # Errors
+    ///
+    /// Returns the reason if the command is invalid. The cluster has not changed then.
+    fn command(&mut self, command: Command) -> Result<(), CommandError>;
+
+    /// Returns the lines of the story since the last call. They leave out heartbeats.
+    fn drain_story(&mut self) -> Vec<StoryLine>;
+
+    /// Returns the current state of the cluster.
+    fn snapshot(&mut self) -> Snapshot;
+
+    /// Returns the most recently lost messages, oldest first.
+    fn lost(&self) -> &[LostMessage] {
+        &[]
+    }
+
+    /// Returns the history of the clients, and whether it is linearizable.
+    fn clients(&self) -> ClientsView;
+
+    /// Returns the number of client requests and responses so far. On one branch, the same number
+    /// implies the same client history.
+    fn clients_heard(&self) -> u64;
+
+    /// Reads a server's disk. Returns `None` if the server doesn't exist.
+    fn disk_records(&mut self, node: NodeId) -> Option<DiskRecords>;
+
+    /// Returns the violated property that has stopped time, if any.
+    fn violation(&self) -> Option<Banner>;
+
+    /// Reports the progress of the following calls to `work`, or stops doing so. Returns the
+    /// previous work.
+    fn work_on(&mut self, work: Option<Work>) -> Option<Work>;
+
+    /// Takes over the open files of the previous cluster, which mirror the servers' disks.
+    fn take_files_from(&mut self, before: Self);
+
+    /// Syncs the files that mirror the servers' disks.
+    fn sync_files(&mut self);
+
+    /// Returns the errors of those files since the last call.
+    fn drain_complaints(&mut self) -> Vec<String>;
+
+    /// Takes over what a real cluster has done since the last call. Returns the time up to which
+    /// everything is known, or `None` if no real cluster is running.
+    fn receive(&mut self) -> Option<VirtualTime> {
+        None
+    }
+
+    /// Attaches the run that led to the current state, and returns the one that was attached. A
+    /// [`Library`](crate::store::library::Library) attaches it to a cluster that it opens, and takes it from one
+    /// that it saves.
+    fn replace_past(&mut self, _past: Option<Past>) -> Option<Past> {
+        None
+    }
+
+    /// True if this cluster has the trace of the other one, but another state.
+    fn is_edit_of(&mut self, _other: &mut Self) -> bool {
+        false
+    }
+
+    /// Forgets everything before now if it needs too much memory. Returns true if it did.
+    fn forget_past(&mut self) -> bool {
+        false
+    }
+}
+
+/// A real cluster that runs while the session shows it.
+#[derive(Clone, Copy, Debug)]
+struct Live {
+    /// Everything up to this time is known.
+    known_until: VirtualTime,
+    /// True if the session shows the present.
+    follows: bool,
+}
+
+/// Maximum number of stored story lines. At the highest speed, a cluster produces more than anyone
+/// can read.
+const STORY_LIMIT: usize = 20_000;
+/// Number of lines that are kept when the maximum is exceeded.
+const STORY_KEPT: usize = 15_000;
+/// Maximum length of a run that is shared and repeated, in trace records. Repeating such a run
+/// takes a few seconds.
+pub const REPLAY_MOST: u64 = 1_000_000;
+
+/// A cluster, its story and its commands.
+pub struct Session<W: Playable> {
+    world: W,
+    snapshot: Snapshot,
+    snapshot_at: (BranchId, Moment),
+    /// The state at the end of each branch that the session has left.
+    ends: BTreeMap<BranchId, (Moment, Fingerprint)>,
+    /// The client history, computed on demand, and the moment that it is valid for.
+    clients: OnceCell<ClientsView>,
+    clients_at: Option<(BranchId, u64)>,
+    /// The records of the disk that the inspector shows.
+    disk: Option<DiskRecords>,
+    journey: Journey,
+    /// All known lines of the current branch, including the future.
+    story: Story,
+    timeline: Timeline<W::Checkpoint>,
+    travels: Travels,
+    unspent: Duration,
+    /// Limit of wall time for each tick. `None` for no limit.
+    work_limit: Option<WorkLimit>,
+    search: Option<Search>,
+    /// The condition at which time stops.
+    goal: Option<Goal>,
+    /// Story lines that are not written to the journal yet. `None` if no journal is kept.
+    journal: Option<Vec<StoryLine>>,
+    /// Reports the progress of long work and can stop it.
+    watcher: Watcher,
+    /// True if the last long work was stopped before its end.
+    is_stopped: bool,
+    /// Length of the trace at the start of the session.
+    begun: u64,
+    /// `None` for a simulation or a recording.
+    live: Option<Live>,
+    /// Time at which a task ends. Time does not run past it.
+    end: Option<VirtualTime>,
+}
+
+impl<W: Playable> Session<W> {
+    /// Creates a session for this cluster.
+    pub fn new(mut world: W) -> Self {
+        let timeline = Timeline::new(&mut world);
+        let story = world.drain_story();
+        let begun = world.happened();
+        let live = world.receive().map(|known_until| Live {
+            known_until,
+            follows: true,
+        });
+        Self {
+            live,
+            end: None,
+            snapshot: world.snapshot(),
+            snapshot_at: (BranchId::MAIN, timeline.beginning()),
+            ends: BTreeMap::new(),
+            clients: OnceCell::new(),
+            clients_at: None,
+            disk: None,
+            travels: Travels::new(world.told().saturating_sub(story.len() as u64)),
+            journey: PRESENT.clone(),
+            world,
+            story: Story::from(story),
+            timeline,
+            unspent: Duration::ZERO,
+            work_limit: None,
+            search: None,
+            goal: None,
+            journal: None,
+            watcher: Watcher::default(),
+            is_stopped: false,
+            begun,
+        }
+    }
+
+    /// Starts a journal of the story, see [`drain_journal`](Self::drain_journal).
+    pub fn keep_journal(&mut self) {
+        self.journal = Some(self.story.to_vec());
+    }
+
+    /// Returns the lines since the last call. Empty if no journal is kept.
+    pub fn drain_journal(&mut self) -> Vec<StoryLine> {
+        self.journal.as_mut().map_or_else(Vec::new, std::mem::take)
+    }
+
+    /// Limits the wall time of each tick, so that frames are drawn in time. Work that doesn't fit
+    /// is left to later ticks, so the cluster runs slower. Without a limit, a run doesn't depend on
+    /// the speed of the machine.
+    pub fn limit_work(&mut self, longest: Duration, clock: Clock) {
+        self.work_limit = Some(WorkLimit { longest, clock });
+    }
+
+    /// Reports the progress of long work to this watcher, which can stop the work.
+    pub fn watch(&mut self, watcher: Watcher) {
+        self.watcher = watcher;
+    }
+
+    /// Does long work that ends at the time `goal`. If it is part of other long work, only the
+    /// outer work is reported.
+    fn work<T>(&mut self, what: &'static str, goal: VirtualTime, work: impl FnOnce(&mut Self) -> T) -> T {
+        let new = Work::new(&self.watcher, what, goal);
+        if let Some(outer) = self.world.work_on(Some(new)) {
+            self.world.work_on(Some(outer));
+            return work(self);
+        }
+        let done = work(self);
+        self.is_stopped = self.world.work_on(None).is_some_and(|work| work.is_stopped());
+        done
+    }
+
+    /// Returns true if the last long work was stopped before its end. Resets the flag.
+    pub fn take_stopped(&mut self) -> bool {
+        std::mem::take(&mut self.is_stopped)
+    }
+
+    /// Returns the number of events that have been executed at the current time.
+    pub fn carried_out(&self) -> u32 {
+        self.world.carried_out()
+    }
+
+    /// Returns true if the run is short enough to be shared and repeated.
+    pub fn is_repeatable(&self) -> bool {
+        self.world.happened().saturating_sub(self.begun) <= REPLAY_MOST
+    }
+
+    /// Takes over the files and the settings of the previous session: the story filter, the work
+    /// limit and the watcher.
+    pub fn take_over(&mut self, before: Self) {
+        self.story.show_only(before.story.filter().cloned());
+        self.work_limit = before.work_limit;
+        self.watcher = before.watcher;
+        self.world.take_files_from(before.world);
+    }
+
+    /// Makes time stop at this time, for example because a task ends. `None` removes the limit.
+    pub fn end_at(&mut self, end: Option<VirtualTime>) {
+        self.end = end;
+    }
+
+    /// Returns true if time has stopped because of [`end_at`](Self::end_at).
+    pub fn is_over(&self) -> bool {
+        self.end.is_some_and(|end| self.world.now() >= end)
+    }
+
+    /// Returns the cluster, for example to save it.
+    pub fn world_mut(&mut self) -> &mut W {
+        &mut self.world
+    }
+
+    /// Lets time continue after a violation.
+    pub fn go_on(&mut self) {
+        self.world.go_on();
+    }
+
+    /// Syncs the files that mirror the servers' disks. Called when time is paused.
+    pub fn sync_files(&mut self) {
+        self.world.sync_files();
+    }
+
+    /// Returns the errors of those files since the last call.
+    pub fn drain_complaints(&mut self) -> Vec<String> {
+        self.world.drain_complaints()
+    }
+
+    /// Returns the current state of the cluster.
+    pub fn snapshot(&self) -> &Snapshot {
+        &self.snapshot
+    }
+
+    /// Returns the most recently lost messages, oldest first.
+    pub fn lost(&self) -> &[LostMessage] {
+        self.world.lost()
+    }
+
+    /// Returns the history of the clients. It is computed on demand and cached until the next
+    /// client request or response, because checking linearizability is slow.
+    pub fn clients(&self) -> &ClientsView {
+        self.clients.get_or_init(|| self.world.clients())
+    }
+
+    /// Reads a server's disk, unless this was done for the current moment. `None` closes the disk.
+    pub fn read_disk(&mut self, node: Option<NodeId>) {
+        if self.disk.as_ref().map(|records| records.node) != node {
+            self.disk = node.and_then(|node| self.world.disk_records(node));
+        }
+    }
+
+    /// Returns the records of the disk that the inspector shows.
+    pub fn disk(&self) -> Option<&DiskRecords> {
+        self.disk.as_ref()
+    }
+
+    /// Returns the known story, oldest line first. It leaves out heartbeats.
+    pub fn story(&self) -> &Story {
+        &self.story
+    }
+
+    /// Sets the story filter. `None` shows all lines.
+    pub fn show_only(&mut self, filter: Option<Filter>) {
+        self.story.show_only(filter);
+    }
+
+    /// Returns the recorded commands.
+    pub fn commands(&self) -> &[TimedCommand] {
+        self.timeline.commands()
+    }
+
+    /// Returns the recorded run up to the current moment.
+    pub fn run_so_far(&self) -> Recording<'_> {
+        Recording {
+            commands: self.commands(),
+            until: self.snapshot.now,
+            events: self.carried_out(),
+        }
+    }
+
+    /// Returns the whole run of the current branch, also if the session shows its past. If the last
+    /// command was undone, the run ends before it.
+    pub fn whole_run(&self) -> Recording<'_> {
+        if self.travels.has_undone() {
+            return self.run_so_far();
+        }
+        let end = self.timeline.end();
+        Recording {
+            commands: self.timeline.branch().commands(),
+            until: end.at,
+            events: end.after,
+        }
+    }
+
+    /// Returns the violated safety property, if any.
+    pub fn violation(&self) -> Option<Banner> {
+        self.world.violation()
+    }
+
+    /// Returns true in manual mode, in which the user chooses each event.
+    pub fn is_manual(&self) -> bool {
+        self.snapshot.settings.manual
+    }
+
+    /// Returns true if the session shows a real cluster that is running.
+    pub fn is_live(&self) -> bool {
+        self.live.is_some()
+    }
+
+    /// Stays at this moment while a real cluster runs on.
+    pub fn stay(&mut self) {
+        if let Some(live) = &mut self.live {
+            live.follows = false;
+        }
+    }
+
+    /// Takes over what a real cluster has done meanwhile, also while the session shows the past.
+    pub fn receive(&mut self) {
+        if let (Some(live), Some(known_until)) = (&mut self.live, self.world.receive()) {
+            live.known_until = known_until;
+            if !live.follows {
+                self.look();
+            }
+        }
+    }
+
+    /// Returns true if time can continue: events or commands are pending, and no property is
+    /// violated.
+    pub fn is_alive(&self) -> bool {
+        if self.live.is_some() {
+            return self.world.violation().is_none();
+        }
+        let is_to_come = |next: &&TimedCommand| next.at <= self.world.now() || !self.is_manual();
+        let next = self.timeline.next_command().filter(is_to_come);
+        let is_due = self.world.next_event_at().is_some() || next.is_some();
+        is_due && !self.is_over() && self.world.violation().is_none()
+    }
+
+    /// Executes a command and records it.
+    ///
+    /// # Errors
+    ///
+    /// Returns the reason if the command is invalid. Nothing is recorded then.
+    pub fn command(&mut self, command: Command) -> Result<(), CommandError> {
+        if let Some(live) = self.live {
+            if !live.follows {
+                let reason = "This is the past. End returns to the running cluster";
+                return Err(CommandError::Observed(reason.to_owned()));
+            }
+            // The recording contains the command.
+            return self.world.command(command);
+        }
+        let (given, told) = (self.timeline.here(&self.world), self.world.told());
+        self.world.command(command.clone())?;
+        let left = self.timeline.command(&mut self.world, given, command);
+        self.branched(left, told);
+        self.leave_cursor();
+        self.harvest();
+        self.look();
+        Ok(())
+    }
+
+    /// Repeats a recorded run. It ends at the time `until`, after `events` events at that time.
+    ///
+    /// # Errors
+    ///
+    /// Returns a message for the user if a command fails, or if the run is longer than
+    /// [`REPLAY_MOST`]. The session then stays where the run stopped.
+    pub fn replay(
+        &mut self,
+        commands: &[TimedCommand],
+        until: VirtualTime,
+        events: u32,
+    ) -> Result<(), String> {
+        let until = until.max(self.world.now());
+        // Servers on their own threads spend most of the time waiting for each other, which is
+        // slower.
+        let host = self.world.host();
+        self.world.run_on(HostKind::Inline);
+        let replayed = self.work("repeating the run", until, |session| {
+            session.replay_all(commands, until, events)
+        });
+        self.world.run_on(host);
+        self.harvest();
+        self.look();
+        replayed
+    }
+
+    fn replay_all(
+        &mut self,
+        commands: &[TimedCommand],
+        until: VirtualTime,
+        events: u32,
+    ) -> Result<(), String> {
+        for timed in commands {
+            self.replay_into(timed.at, timed.after)?;
+            let done = self.replay_command(timed);
+            done.map_err(|error| format!("The command at {} can't be repeated: {error}", timed.at))?;
+        }
+        self.replay_into(until, events)
+    }
+
+    fn replay_command(&mut self, timed: &TimedCommand) -> Result<(), CommandError> {
+        let given = self.timeline.here(&self.world);
+        self.world.command(timed.command.clone())?;
+        self.timeline
+            .command(&mut self.world, given, timed.command.clone());
+        self.harvest();
+        Ok(())
+    }
+
+    fn replay_into(&mut self, at: VirtualTime, after: u32) -> Result<(), String> {
+        while self.is_repeatable() {
+            if self.replay_portion(at, after) {
+                return Ok(());
+            }
+            if !self.world.goes_on() {
+                return Err(format!(
+                    "Stopped at {} of {at} s. Space continues from here",
+                    self.world.now()
+                ));
+            }
+        }
+        Err(format!(
+            "The run is longer than {REPLAY_MOST} events, so it was repeated only up to {} of {at} s",
+            self.world.now()
+        ))
+    }
+
+    /// Executes up to [`PORTION`] events, also after violations. Returns true if the moment is reached.
+    fn replay_portion(&mut self, at: VirtualTime, after: u32) -> bool {
+        let is_reached = (0..PORTION).any(|_| {
+            if !self.world.is_due_before(at, after) {
+                return true;
+            }
+            self.world.go_on();
+            !self.timeline.step(&mut self.world)
+        });
+        if is_reached {
+            if self.world.now() < at {
+                self.world.go_on();
+            }
+            self.timeline.run_into(&mut self.world, at, after);
+        }
+        self.harvest();
+        is_reached
+    }
+
+    /// Takes over new lines of the story, except those that are known from before. Returns true if
+    /// there were any lines.
+    fn harvest(&mut self) -> bool {
+        let lines = self.world.drain_story();
+        let has_lines = !lines.is_empty();
+        let first = self.world.told().saturating_sub(lines.len() as u64);
+        let known = self.travels.forgotten + self.story.len() as u64;
+        let known = usize::try_from(known.saturating_sub(first)).unwrap_or(usize::MAX);
+        let lines = lines.into_iter().skip(known);
+        if let Some(journal) = &mut self.journal {
+            let before = journal.len();
+            journal.extend(lines);
+            self.story.extend(journal[before..].iter().cloned());
+        } else {
+            self.story.extend(lines);
+        }
+        if self.story.len() > STORY_LIMIT {
+            let surplus = self.story.len() - STORY_KEPT;
+            self.story.forget(surplus);
+            self.travels.forgotten += surplus as u64;
+        }
+        has_lines
+    }
+}
+
+/// A violated safety property.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Banner {
+    /// The name of the property: `Leader Completeness`.
+    pub property: String,
+    /// The violation: `S5 leads term 5 without entry 2`.
+    pub detail: String,
+    /// The time of the violation.
+    pub at: VirtualTime,
+}
+
+/// A recorded run.
+#[derive(Clone, Copy, Debug)]
+pub struct Recording<'a> {
+    /// The commands, in order of time.
+    pub commands: &'a [TimedCommand],
+    /// The current time, at which the recording ends.
+    pub until: VirtualTime,
+    /// The number of events that have been executed at that time.
+    pub events: u32,
+}
+
+#[cfg(test)]
+mod tests;

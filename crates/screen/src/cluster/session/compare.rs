@@ -1,0 +1,54 @@
+//! Comparison of two branches of a session.
+
+use super::{Playable, Session};
+use crate::cluster::compare::{Comparison, Side};
+use crate::playground::{Branch, BranchId};
+use crate::types::VirtualTime;
+
+impl<W: Playable> Session<W> {
+    /// Compares the current branch with another one at a given time. A branch that ends earlier is
+    /// run up to that time.
+    ///
+    /// Returns `None` if there is no such branch, if the time is no longer stored, or if the work
+    /// was stopped. The session itself doesn't change.
+    pub fn compare(&mut self, other: &str, at: VirtualTime) -> Option<Comparison> {
+        let mut ids = self.timeline.branches().iter().map(Branch::id);
+        let other = ids.find(|id| id.to_string() == other)?;
+        let shown = self.journey.branch;
+        let here = self.timeline.return_point(&mut self.world)?;
+        let kept = self.travels.put_aside();
+        let sides = self.work("comparing", at, |session| {
+            [shown, other].map(|branch| session.side(branch, at))
+        });
+        let is_back = self.return_to(&here);
+        self.travels.put_back(kept);
+        self.look();
+        let [one, other] = sides;
+        Some(Comparison::new([one?, other?])).filter(|_| is_back)
+    }
+
+    fn side(&mut self, branch: BranchId, at: VirtualTime) -> Option<Side> {
+        if !self.show(branch) {
+            return None;
+        }
+        if self.timeline.end().at < at {
+            self.timeline.run_until(&mut self.world, at);
+            self.arrive(None);
+        } else if !self.go_to_time(at) {
+            return None;
+        }
+        if !self.world.goes_on() {
+            return None;
+        }
+        Some(Side {
+            branch,
+            snapshot: self.snapshot.clone(),
+            story: self.story.to_vec(),
+        })
+    }
+
+    /// Switches to another branch, at this time.
+    pub fn switch_at(&mut self, branch: BranchId, at: VirtualTime) -> bool {
+        self.show(branch) && self.go_to_time(at)
+    }
+}

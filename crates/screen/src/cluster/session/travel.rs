@@ -1,0 +1,420 @@
+//! Moving through time within a session.
+
+use std::collections::BTreeMap;
+
+use super::{Playable, Session};
+use crate::cluster::position::{BranchRow, Journey, Past};
+use crate::playground::{BranchId, Moment, ReturnPoint, StoryLine};
+use crate::types::VirtualTime;
+
+/// The result of an undo.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Undone {
+    /// There is no command to undo.
+    Nothing,
+    /// The moment before the command is no longer stored.
+    Lost,
+    /// The command was undone.
+    Back(String),
+}
+
+/// A bookmark.
+#[derive(Clone, Debug)]
+pub(super) struct Bookmark {
+    pub(super) name: String,
+    pub(super) branch: BranchId,
+    pub(super) moment: Moment,
+}
+
+/// The history of a session, except for the current branch.
+#[derive(Debug, Default)]
+pub(super) struct Travels {
+    /// The number of lines that were removed from the start of the story.
+    pub(super) forgotten: u64,
+    /// The line of the story that the user went to, by index.
+    cursor: Option<usize>,
+    /// The stories of the other branches, from the point where each one begins.
+    tails: BTreeMap<BranchId, Tail>,
+    /// The position before the last undo. Cleared when time continues.
+    pub(super) undoing: Option<Moment>,
+    /// The positions that redo returns to, newest last.
+    undone: Vec<(BranchId, Moment)>,
+    pub(super) bookmarks: Vec<Bookmark>,
+    /// The branch that the last command has left.
+    left: Option<BranchId>,
+}
+
+/// The position and the redo history, saved while the session shows something else.
+pub(super) struct Aside {
+    cursor: Option<usize>,
+    undoing: Option<Moment>,
+    undone: Vec<(BranchId, Moment)>,
+}
+
+/// The story of a branch, from the point where it begins.
+#[derive(Debug)]
+struct Tail {
+    /// The number of lines before the first one, counted from the start of the run.
+    from: u64,
+    lines: Vec<StoryLine>,
+}
+
+impl Travels {
+    /// Creates an empty history. `forgotten` is the number of lines that were removed from the
+    /// start of the story.
+    pub(super) fn new(forgotten: u64) -> Self {
+        Self {
+            forgotten,
+            ..Self::default()
+        }
+    }
+
+    /// Returns true if a command was undone, and time has not continued since then.
+    pub(super) fn has_undone(&self) -> bool {
+        self.undoing.is_some()
+    }
+
+    /// Saves the position, to be restored by [`put_back`](Self::put_back).
+    pub(super) fn put_aside(&mut self) -> Aside {
+        Aside {
+            cursor: self.cursor,
+            undoing: self.undoing,
+            undone: std::mem::take(&mut self.undone),
+        }
+    }
+
+    pub(super) fn put_back(&mut self, aside: Aside) {
+        let Aside {
+            cursor,
+            undoing,
+            undone,
+        } = aside;
+        (self.cursor, self.undoing, self.undone) = (cursor, undoing, undone);
+    }
+}
+
+impl<W: Playable> Session<W> {
+    /// Returns the current position in time.
+    pub fn journey(&self) -> &Journey {
+        &self.journey
+    }
+
+    /// Returns the current line of the story, by index.
+    pub fn here(&self) -> Option<usize> {
+        self.journey.here(self.story.len())
+    }
+
+    /// Updates everything that is derived from the state of the cluster.
+    pub(super) fn look(&mut self) {
+        self.note_end();
+        self.snapshot = self.world.snapshot();
+        self.disk = None;
+        let clients_at = (self.timeline.branch().id(), self.world.clients_heard());
+        if self.clients_at.replace(clients_at) != Some(clients_at) {
+            self.clients.take();
+        }
+        let (is_past, end) = match self.live {
+            Some(live) => (!live.follows, live.known_until),
+            None => (self.timeline.is_past(&self.world), self.timeline.end().at),
+        };
+        let passed = self.world.told().saturating_sub(self.travels.forgotten);
+        let branches = self.timeline.branches();
+        let row = |branch: &crate::playground::Branch<W::Checkpoint>| BranchRow {
+            id: branch.id(),
+            from: branch.from().map(|(from, moment)| (from, moment.at)),
+            end: branch.end().at,
+        };
+        let branch = self.timeline.branch().id();
+        let bookmarks = self.travels.bookmarks.iter();
+        self.journey = Journey {
+            cursor: self.travels.cursor,
+            past: is_past.then(|| Past {
+                passed: usize::try_from(passed)
+                    .unwrap_or(usize::MAX)
+                    .min(self.story.len()),
+                end,
+            }),
+            branch,
+            branches: if branches.len() > 1 {
+                branches.iter().map(row).collect()
+            } else {
+                Vec::new()
+            },
+            bookmarks: bookmarks
+                .map(|bookmark| (bookmark.name.clone(), bookmark.moment.at))
+                .collect(),
+        };
+    }
+
+    /// Forgets the line that the user went to, because time continues.
+    pub(super) fn leave_cursor(&mut self) {
+        self.travels.cursor = None;
+    }
+
+    /// Goes to the moment after this line of the story. Returns false if it is no longer stored.
+    pub fn go_to_line(&mut self, line: usize) -> bool {
+        let told = self.travels.forgotten + line as u64;
+        let goal = self
+            .story
+            .get(line)
+            .map_or_else(VirtualTime::default, |line| line.at);
+        let has_arrived = self.work("repeating the run", goal, |session| {
+            session.timeline.go_past(&mut session.world, told)
+        });
+        self.arrive(has_arrived.then_some(line));
+        has_arrived
+    }
+
+    /// Goes to the beginning of the run.
+    pub fn go_home(&mut self) -> bool {
+        self.go_to(self.timeline.beginning())
+    }
+
+    /// Goes to the end of the current branch.
+    pub fn go_to_end(&mut self) -> bool {
+        let has_arrived = self.go_to(self.timeline.end());
+        if let Some(live) = &mut self.live {
+            live.follows = true;
+            self.timeline.run_until(&mut self.world, live.known_until);
+            self.harvest();
+            self.look();
+        }
+        has_arrived
+    }
+
+    /// Goes to a time, after all events at that time.
+    pub fn go_to_time(&mut self, at: VirtualTime) -> bool {
+        if at >= self.timeline.end().at {
+            return self.go_to_end();
+        }
+        let done = self.timeline.branch().commands();
+        let before = Moment {
+            at,
+            after: 0,
+            commands: done.partition_point(|timed| timed.at < at),
+        };
+        let has_arrived = self.go_to(before);
+        if has_arrived {
+            self.timeline.run_until(&mut self.world, at);
+            self.arrive(None);
+        }
+        has_arrived
+    }
+
+    pub(super) fn go_to(&mut self, goal: Moment) -> bool {
+        let has_arrived = self.work("repeating the run", goal.at, |session| {
+            session.timeline.go_to(&mut session.world, goal)
+        });
+        self.arrive(None);
+        has_arrived
+    }
+
+    /// Updates the session after a jump in time.
+    pub(super) fn arrive(&mut self, cursor: Option<usize>) {
+        self.travels.undoing = None;
+        self.search = None;
+        if let Some(live) = &mut self.live {
+            live.follows = false;
+        }
+        self.unspent = std::time::Duration::ZERO;
+        self.harvest();
+        self.travels.cursor = cursor;
+        self.look();
+    }
+
+    /// Goes back to the moment before the last command.
+    pub fn undo(&mut self) -> Undone {
+        let here = self.timeline.here(&self.world);
+        let Some(last) = self.timeline.commands().last() else {
+            return Undone::Nothing;
+        };
+        let goal = Moment {
+            at: last.at,
+            after: last.after,
+            commands: here.commands - 1,
+        };
+        if !self.go_to(goal) {
+            return Undone::Lost;
+        }
+        self.travels.undone.push((self.journey.branch, here));
+        self.travels.undoing = Some(goal);
+        let next = self.journey.past.and_then(|past| self.story.get(past.passed));
+        Undone::Back(next.map_or_else(String::new, |line| line.short.clone()))
+    }
+
+    /// Must be called before time continues. If a command was undone, time continues without it, on
+    /// a new branch.
+    pub(super) fn leave_undone(&mut self) {
+        if self.travels.undoing.take().is_some() {
+            let told = self.world.told();
+            let left = self.timeline.leave(&self.world);
+            self.branched(left, told);
+        }
+    }
+
+    /// Goes to the position before the last undo. Returns `None` if there is none.
+    pub fn redo(&mut self) -> Option<bool> {
+        let (branch, moment) = self.travels.undone.pop()?;
+        let is_there = branch == self.journey.branch || self.show(branch);
+        Some(is_there && self.go_to(moment))
+    }
+
+    /// Returns true if there is a branch with this name.
+    pub fn has_branch(&self, name: &str) -> bool {
+        let mut branches = self.timeline.branches().iter();
+        branches.any(|branch| branch.id().to_string() == name)
+    }
+
+    /// Switches to the end of another branch. Returns `None` if there is no branch with this name.
+    pub fn switch(&mut self, name: &str) -> Option<bool> {
+        let branches = self.timeline.branches().iter();
+        let mut ids = branches.map(crate::playground::Branch::id);
+        let id = ids.find(|id| id.to_string() == name)?;
+        Some(self.show(id))
+    }
+
+    pub(super) fn show(&mut self, id: BranchId) -> bool {
+        let shown = self.timeline.branch().id();
+        if id == shown {
+            return self.go_to_end();
+        }
+        let ends = self.timeline.branches().iter().find(|branch| branch.id() == id);
+        let goal = ends.map_or_else(VirtualTime::default, |branch| branch.end().at);
+        let has_arrived = self.change_branch(id, |session| {
+            session.work("repeating the run", goal, |session| {
+                session.timeline.switch(&mut session.world, id)
+            })
+        });
+        if has_arrived {
+            self.travels.undone.clear();
+        }
+        has_arrived
+    }
+
+    /// Returns to a stored position, also on another branch.
+    pub(super) fn return_to(&mut self, point: &ReturnPoint<W::Checkpoint>) -> bool {
+        self.change_branch(point.branch(), |session| {
+            session.timeline.return_to_point(&mut session.world, point)
+        })
+    }
+
+    /// Switches to another branch, and replaces the story.
+    fn change_branch(&mut self, id: BranchId, go: impl FnOnce(&mut Self) -> bool) -> bool {
+        let shown = self.timeline.branch().id();
+        if id == shown {
+            let has_arrived = go(self);
+            self.arrive(None);
+            return has_arrived;
+        }
+        self.put_story_aside(shown, self.story.len());
+        let has_arrived = go(self);
+        self.take_story_out(if has_arrived { id } else { shown });
+        self.arrive(None);
+        has_arrived
+    }
+
+    /// Returns the branch that the last command has left, if it started a new one. Resets the
+    /// value.
+    pub fn take_left(&mut self) -> Option<BranchId> {
+        self.travels.left.take()
+    }
+
+    /// Must be called after a command. If the command has started a branch, both branches share the
+    /// story so far.
+    pub(super) fn branched(&mut self, left: Option<BranchId>, told: u64) {
+        self.travels.undoing = None;
+        self.travels.undone.clear();
+        self.travels.left = left;
+        if let Some(left) = left {
+            let passed = usize::try_from(told.saturating_sub(self.travels.forgotten)).unwrap_or(usize::MAX);
+            self.put_story_aside(left, passed);
+            self.travels.tails.retain(|id, _| {
+                let mut branches = self.timeline.branches().iter();
+                branches.any(|branch| branch.id() == *id)
+            });
+        }
+    }
+
+    /// Stores the story of a branch from the point where it begins. Keeps the first `left_here`
+    /// lines as the current story.
+    fn put_story_aside(&mut self, id: BranchId, left_here: usize) {
+        let from = self
+            .travels
+            .tails
+            .get(&id)
+            .map_or(0, |tail| tail.from)
+            .max(self.travels.forgotten);
+        let own = usize::try_from(from - self.travels.forgotten).unwrap_or(usize::MAX);
+        let left_here = left_here.min(self.story.len());
+        let lines = self.story[own.min(self.story.len())..].to_vec();
+        self.story.truncate(left_here);
+        self.travels.tails.insert(id, Tail { from, lines });
+        let here = self.timeline.branch().id();
+        if here != id {
+            let from = self.travels.forgotten + left_here as u64;
+            let lines = Vec::new();
+            self.travels.tails.insert(here, Tail { from, lines });
+        }
+    }
+
+    /// Restores the story of a branch from its own lines and those of the branches that it comes
+    /// from.
+    fn take_story_out(&mut self, id: BranchId) {
+        let mut story: Vec<StoryLine> = Vec::new();
+        let mut first = 0;
+        for tail in self
+            .lineage(id)
+            .into_iter()
+            .rev()
+            .filter_map(|id| self.travels.tails.get(&id))
+        {
+            let shared = usize::try_from(tail.from.saturating_sub(first)).unwrap_or(usize::MAX);
+            story.truncate(shared);
+            if shared > story.len() || story.is_empty() {
+                // The lines in between were removed, so the lines before them can't be used.
+                story.clear();
+                first = tail.from;
+            }
+            story.extend_from_slice(&tail.lines);
+        }
+        self.story.replace(story);
+        self.travels.forgotten = first;
+        if let Some(tail) = self.travels.tails.get_mut(&id) {
+            tail.lines = Vec::new();
+        }
+    }
+
+    /// Returns a branch and all branches that it comes from, up to the first run.
+    fn lineage(&self, id: BranchId) -> Vec<BranchId> {
+        let mut line = vec![id];
+        let origin = |id: BranchId| {
+            let branch = self.timeline.branches().iter().find(|branch| branch.id() == id);
+            branch.and_then(|branch| Some(branch.from()?.0))
+        };
+        while let Some(before) = line.last().and_then(|id| origin(*id)) {
+            line.push(before);
+        }
+        line
+    }
+
+    /// Creates a bookmark at the current moment. Replaces a bookmark with the same name.
+    pub fn bookmark(&mut self, name: &str) {
+        let bookmarks = &mut self.travels.bookmarks;
+        bookmarks.retain(|bookmark| bookmark.name != name);
+        bookmarks.push(Bookmark {
+            name: name.to_owned(),
+            branch: self.timeline.branch().id(),
+            moment: self.timeline.here(&self.world),
+        });
+        bookmarks.sort_by_key(|bookmark| bookmark.moment);
+        self.look();
+    }
+
+    /// Goes to a bookmark. Returns `None` if there is no bookmark with this name.
+    pub fn go_to_bookmark(&mut self, name: &str) -> Option<bool> {
+        let mut bookmarks = self.travels.bookmarks.iter();
+        let bookmark = bookmarks.find(|bookmark| bookmark.name == name)?.clone();
+        let is_there = bookmark.branch == self.timeline.branch().id() || self.show(bookmark.branch);
+        Some(is_there && self.go_to(bookmark.moment))
+    }
+}

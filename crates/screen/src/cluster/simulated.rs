@@ -1,0 +1,460 @@
+//! A simulated cluster with its story. The user interface works on this type.
+
+use std::collections::VecDeque;
+
+use super::progress::Work;
+use super::session::Banner;
+use super::session::Playable;
+use crate::machine::Inspect;
+use crate::playground::{
+    Calls, Checkpoint, ClientsView, Command, CommandError, DiskRecords, HostKind, Loss, MessageId, Narrator,
+    Record, Rewind, Snapshot, Spacetime, StoryLine, TimedCommand, TraceEvent, Weight, World,
+};
+use crate::save::Past;
+use crate::types::{Envelope, NodeId, VirtualTime};
+
+/// A message that was lost.
+#[derive(Clone, Debug)]
+pub struct LostMessage {
+    /// The message ID.
+    pub id: MessageId,
+    /// The message, with its sender and receiver.
+    pub envelope: Envelope,
+    /// The time at which it was lost.
+    pub at: VirtualTime,
+    /// The reason.
+    pub reason: Loss,
+    /// False if the message was already lost when it was sent.
+    pub was_in_flight: bool,
+}
+
+/// Maximum number of lost messages that are kept.
+const LOST_MOST: usize = 100;
+
+/// A simulated cluster with its story.
+pub struct NarratedWorld<M> {
+    world: World<M>,
+    /// Why the client history is not recorded, or `None` if it is.
+    unkept: Option<String>,
+    narrator: Narrator,
+    /// Scheduled commands from a save, in order of time.
+    agenda: VecDeque<TimedCommand>,
+    /// The time of the last executed command from `agenda`, and the number of such commands at that
+    /// time.
+    deeds: (VirtualTime, u32),
+    /// Lines of the story that were not returned yet.
+    lines: Vec<StoryLine>,
+    /// The number of all lines so far.
+    told: u64,
+    /// The most recently lost messages, oldest first.
+    lost: Vec<LostMessage>,
+    /// Why the cluster could not return to a checkpoint. Cleared when the user interface reads it.
+    complaints: Vec<String>,
+    /// The space-time diagram that records all events, if one is drawn.
+    diagram: Option<Box<Spacetime>>,
+    /// The long work that the cluster is used for.
+    work: Option<Work>,
+    /// See [`Playable::replace_past`].
+    past: Option<Past>,
+}
+
+/// A checkpoint of a [`NarratedWorld`].
+#[derive(Clone)]
+pub struct NarratedCheckpoint {
+    world: Checkpoint,
+    narrator: Narrator,
+    agenda: VecDeque<TimedCommand>,
+    deeds: (VirtualTime, u32),
+    told: u64,
+    lost: Vec<LostMessage>,
+}
+
+impl<M: Inspect + Default> NarratedWorld<M> {
+    /// Combines a cluster with the narrator that has followed it so far.
+    pub fn new(mut world: World<M>, narrator: Narrator) -> Self {
+        let unkept = world.keep_calls().err().map(|error| error.to_string());
+        Self {
+            unkept,
+            world,
+            narrator,
+            agenda: VecDeque::new(),
+            deeds: (VirtualTime::default(), 0),
+            lines: Vec::new(),
+            told: 0,
+            lost: Vec::new(),
+            complaints: Vec::new(),
+            diagram: None,
+            work: None,
+            past: None,
+        }
+    }
+
+    /// Records a space-time diagram between two times.
+    #[must_use]
+    pub fn drawn(mut self, from: VirtualTime, to: VirtualTime) -> Self {
+        let snapshot = self.world.snapshot();
+        self.diagram = Some(Box::new(Spacetime::new::<M>(&snapshot, from, to)));
+        self
+    }
+
+    /// Returns the space-time diagram, if one was recorded.
+    pub fn take_diagram(&mut self) -> Option<Spacetime> {
+        self.tell();
+        self.diagram.take().map(|diagram| *diagram)
+    }
+
+    /// Tells the story of a new cluster from its beginning.
+    pub fn from_the_start(world: World<M>) -> Self {
+        Self::new(world, Narrator::new(M::describe))
+    }
+
+    /// Tells the story of a running cluster from now on.
+    pub fn from_here(mut world: World<M>) -> Self {
+        let narrator = Narrator::from_here::<M>(&world.snapshot());
+        Self::new(world, narrator)
+    }
+
+    /// Schedules commands, for example those from a save.
+    #[must_use]
+    pub fn followed_by(mut self, then: Vec<TimedCommand>) -> Self {
+        self.agenda = then.into();
+        self
+    }
+
+    /// Returns the scheduled commands, in order of time.
+    pub fn agenda(&self) -> impl Iterator<Item = &TimedCommand> {
+        self.agenda.iter()
+    }
+
+    /// Returns the next scheduled command. In manual mode time doesn't advance, so only commands
+    /// for the current time count.
+    fn next_deed(&self) -> Option<&TimedCommand> {
+        let is_to_come = |next: &&TimedCommand| next.at <= self.world.now() || !self.world.is_manual();
+        self.agenda.front().filter(is_to_come)
+    }
+
+    /// Executes the next scheduled command, unless an event comes first. Ignores errors, because
+    /// the user may have changed the cluster so that the command is no longer valid.
+    fn do_next(&mut self) -> bool {
+        let is_next = |next: &TimedCommand| match self.world.next_event_at() {
+            Some(at) if at < next.at => false,
+            Some(at) if at == next.at => {
+                let carried_out = if self.world.now() == at {
+                    self.world.carried_out()
+                } else {
+                    0
+                };
+                carried_out >= next.after
+            }
+            Some(_) | None => true,
+        };
+        if self.world.violation().is_some() {
+            return false;
+        }
+        if !self.next_deed().is_some_and(is_next) {
+            return false;
+        }
+        let next = self.agenda.pop_front().expect("it was there just now");
+        self.world.run_into(next.at, next.after);
+        drop(self.world.command(next.command));
+        let (at, before) = self.deeds;
+        let now = self.world.now();
+        self.deeds = (now, if at == now { before + 1 } else { 1 });
+        true
+    }
+
+    /// Returns the cluster, for example to save it.
+    pub fn world_mut(&mut self) -> &mut World<M> {
+        &mut self.world
+    }
+}
+
+impl<M: Inspect + Default> NarratedWorld<M> {
+    /// Converts new trace records into lines of the story. Leaves out heartbeats.
+    fn tell(&mut self) {
+        let records = self.world.drain_records();
+        if let Some(diagram) = &mut self.diagram {
+            for record in &records {
+                diagram.note(record);
+            }
+        }
+        self.note_lost(&records);
+        let lines = records.iter().filter_map(|record| self.narrator.tell(record));
+        let before = self.lines.len();
+        self.lines
+            .extend(lines.filter(|line| line.weight != Weight::Routine));
+        self.told += (self.lines.len() - before) as u64;
+    }
+}
+
+impl<M> NarratedWorld<M> {
+    /// Keeps the most recently lost messages.
+    fn note_lost(&mut self, records: &[Record]) {
+        let mut doomed = None;
+        for record in records {
+            match &record.what {
+                TraceEvent::Sent {
+                    message, due: None, ..
+                } => doomed = Some(*message),
+                TraceEvent::Lost {
+                    message,
+                    envelope,
+                    reason,
+                } => self.lost.push(LostMessage {
+                    id: *message,
+                    envelope: envelope.clone(),
+                    at: record.at,
+                    reason: *reason,
+                    was_in_flight: doomed != Some(*message),
+                }),
+                _ => {}
+            }
+        }
+        let surplus = self.lost.len().saturating_sub(LOST_MOST);
+        self.lost.drain(..surplus);
+    }
+}
+
+impl<M: Inspect + Default> Rewind for NarratedWorld<M> {
+    type Checkpoint = NarratedCheckpoint;
+
+    fn now(&self) -> VirtualTime {
+        self.world.now()
+    }
+
+    /// Scheduled commands are counted like events.
+    fn carried_out(&self) -> u32 {
+        let (at, deeds) = self.deeds;
+        self.world.carried_out() + if at == self.world.now() { deeds } else { 0 }
+    }
+
+    fn next_event_at(&self) -> Option<VirtualTime> {
+        let first = self.next_deed().map(|first| first.at);
+        self.world.next_event_at().into_iter().chain(first).min()
+    }
+
+    fn is_halted(&self) -> bool {
+        self.world.is_halted()
+    }
+
+    fn go_on(&mut self) {
+        self.world.go_on();
+    }
+
+    fn happened(&self) -> u64 {
+        self.world.happened()
+    }
+
+    fn told(&mut self) -> u64 {
+        self.tell();
+        self.told
+    }
+
+    fn step(&mut self) -> bool {
+        self.do_next() || self.world.step()
+    }
+
+    fn run_until(&mut self, until: VirtualTime) {
+        while self.next_deed().is_some_and(|first| first.at <= until) {
+            if !self.do_next() && !self.world.step() {
+                return;
+            }
+        }
+        self.world.run_until(until);
+    }
+
+    fn run_into(&mut self, time: VirtualTime, events: u32) {
+        if self.agenda.is_empty() && self.deeds.0 != time {
+            return self.world.run_into(time, events);
+        }
+        while self.is_due_before(time, events) {
+            if !self.step() {
+                return;
+            }
+        }
+        self.world.run_into(time, 0);
+    }
+
+    /// Also converts trace records into lines of the story, which need far less memory.
+    fn goes_on(&mut self) -> bool {
+        self.tell();
+        let now = self.world.now();
+        self.work.as_mut().is_none_or(|work| work.goes_on(now))
+    }
+
+    fn repeat(&mut self, command: &Command) {
+        self.world.repeat(command);
+    }
+
+    fn checkpoint(&mut self) -> Option<NarratedCheckpoint> {
+        self.tell();
+        Some(NarratedCheckpoint {
+            world: self.world.checkpoint().ok()?,
+            narrator: self.narrator.clone(),
+            agenda: self.agenda.clone(),
+            deeds: self.deeds,
+            told: self.told,
+            lost: self.lost.clone(),
+        })
+    }
+
+    fn weight(checkpoint: &NarratedCheckpoint) -> u64 {
+        checkpoint.world.weight()
+    }
+
+    fn return_to(&mut self, checkpoint: &NarratedCheckpoint) -> bool {
+        if let Err(error) = self.world.return_to(&checkpoint.world) {
+            self.complaints
+                .push(format!("Can't go back to this moment: {error}"));
+            return false;
+        }
+        self.narrator = checkpoint.narrator.clone();
+        self.agenda.clone_from(&checkpoint.agenda);
+        self.deeds = checkpoint.deeds;
+        self.told = checkpoint.told;
+        self.lost.clone_from(&checkpoint.lost);
+        self.lines.clear();
+        true
+    }
+
+    fn host(&self) -> HostKind {
+        self.world.host()
+    }
+
+    fn run_on(&mut self, host: HostKind) {
+        self.world.run_on(host);
+    }
+}
+
+impl<M: Inspect + Default> Playable for NarratedWorld<M> {
+    fn command(&mut self, command: Command) -> Result<(), CommandError> {
+        self.world.command(command)
+    }
+
+    fn drain_story(&mut self) -> Vec<StoryLine> {
+        self.tell();
+        std::mem::take(&mut self.lines)
+    }
+
+    fn snapshot(&mut self) -> Snapshot {
+        self.world.snapshot()
+    }
+
+    fn lost(&self) -> &[LostMessage] {
+        &self.lost
+    }
+
+    fn clients(&self) -> ClientsView {
+        match &self.unkept {
+            Some(reason) => ClientsView::unkept(reason),
+            None => ClientsView::of(&self.world),
+        }
+    }
+
+    fn clients_heard(&self) -> u64 {
+        self.world.calls().map_or(0, Calls::heard)
+    }
+
+    fn disk_records(&mut self, node: NodeId) -> Option<DiskRecords> {
+        self.world.disk_records(node)
+    }
+
+    fn violation(&self) -> Option<Banner> {
+        self.world.violation().map(|violation| Banner {
+            property: violation.property.title().to_owned(),
+            detail: violation.detail.clone(),
+            at: self.world.now(),
+        })
+    }
+
+    fn work_on(&mut self, work: Option<Work>) -> Option<Work> {
+        std::mem::replace(&mut self.work, work)
+    }
+
+    fn take_files_from(&mut self, before: Self) {
+        self.world.take_files_from(before.world);
+    }
+
+    fn replace_past(&mut self, past: Option<Past>) -> Option<Past> {
+        std::mem::replace(&mut self.past, past)
+    }
+
+    fn is_edit_of(&mut self, other: &mut Self) -> bool {
+        // A state without records, such as that of a share code, has no trace.
+        self.world.happened() > 0
+            && self.world.trace_hash() == other.world.trace_hash()
+            && (self.world.image().ok() != other.world.image().ok() || self.agenda != other.agenda)
+    }
+
+    fn sync_files(&mut self) {
+        self.world.sync_mirrors();
+    }
+
+    fn drain_complaints(&mut self) -> Vec<String> {
+        let mut complaints = self.world.drain_complaints();
+        complaints.append(&mut self.complaints);
+        complaints
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::machine::KeyValue;
+    use crate::playground::{HostKind, Settings, WorldOptions};
+    use crate::types::NodeId;
+
+    fn world() -> World<KeyValue> {
+        let options = WorldOptions {
+            nodes: 3,
+            seed: 5,
+            settings: Settings::default(),
+            host: HostKind::Inline,
+            data_dir: None,
+        };
+        World::new(options).expect("three nodes")
+    }
+
+    fn at(millis: u64) -> VirtualTime {
+        VirtualTime::from_nanos(millis * 1_000_000)
+    }
+
+    fn then() -> Vec<TimedCommand> {
+        let timed = |millis, command| TimedCommand {
+            at: at(millis),
+            after: 0,
+            command,
+        };
+        vec![
+            timed(100, Command::Crash(NodeId::new(1))),
+            timed(700, Command::Restart(NodeId::new(1))),
+            // This command is invalid, because S1 is running already.
+            timed(700, Command::Restart(NodeId::new(1))),
+            timed(900, Command::Crash(NodeId::new(2))),
+        ]
+    }
+
+    /// The result must be the same as if a user had executed the commands at these times, whether
+    /// the cluster runs or is stepped.
+    #[test]
+    fn what_is_still_to_be_done_is_done_at_its_moment() {
+        let mut by_hand = world();
+        for timed in then() {
+            by_hand.run_until(timed.at);
+            let _ = by_hand.command(timed.command);
+        }
+        by_hand.run_until(at(1_000));
+        let mut run = NarratedWorld::from_the_start(world()).followed_by(then());
+        run.run_until(at(600));
+        assert_eq!(run.agenda().count(), 3);
+        run.run_until(at(1_000));
+        let mut stepped = NarratedWorld::from_the_start(world()).followed_by(then());
+        while stepped.next_event_at().is_some_and(|next| next <= at(1_000)) {
+            assert!(stepped.step());
+        }
+        for world in [&run, &stepped] {
+            assert_eq!(world.agenda().count(), 0);
+            assert_eq!(world.world.trace_hash(), by_hand.trace_hash());
+        }
+    }
+}

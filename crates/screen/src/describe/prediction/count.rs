@@ -1,0 +1,200 @@
+//! Counting votes and copies. During joint consensus, the old and the new voters are counted
+//! separately (§6).
+
+use std::collections::BTreeSet;
+
+use serde::Serialize;
+
+use crate::playground::{NodeView, Snapshot};
+use crate::types::{NodeId, majority_of};
+
+/// The number of voters in a set of servers, and the number needed for a majority.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+pub struct Count {
+    voters: Share,
+    outgoing: Option<Share>,
+}
+
+/// The count for one set of voters.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+struct Share {
+    has: usize,
+    needs: usize,
+    of: usize,
+}
+
+impl Share {
+    fn of(electorate: &BTreeSet<NodeId>, nodes: &BTreeSet<NodeId>) -> Self {
+        Self {
+            has: electorate.intersection(nodes).count(),
+            needs: majority_of(electorate),
+            of: electorate.len(),
+        }
+    }
+
+    fn is_enough(self) -> bool {
+        self.has >= self.needs
+    }
+}
+
+impl Count {
+    /// Counts the voters among `nodes`, according to the latest configuration in the log of `by`.
+    pub fn of(nodes: &BTreeSet<NodeId>, by: &NodeView, snapshot: &Snapshot) -> Self {
+        let Some(configuration) = snapshot.configuration_of(by) else {
+            let all = snapshot.nodes.iter().map(|node| node.id).collect();
+            return Self {
+                voters: Share::of(&all, nodes),
+                outgoing: None,
+            };
+        };
+        Self {
+            voters: Share::of(&configuration.voters, nodes),
+            outgoing: configuration.outgoing.as_ref().map(|old| Share::of(old, nodes)),
+        }
+    }
+
+    /// Returns the number of voters that count.
+    pub fn has(&self) -> usize {
+        self.voters.has
+    }
+
+    /// Returns the number of voters in the cluster.
+    pub fn voters(&self) -> usize {
+        self.voters.of
+    }
+
+    /// Returns the number of voters that are a majority.
+    pub fn needs(&self) -> usize {
+        self.voters.needs
+    }
+
+    /// Returns true if this is a majority. During joint consensus, both sets of voters need a
+    /// majority.
+    pub fn is_enough(&self) -> bool {
+        self.voters.is_enough() && self.outgoing.is_none_or(Share::is_enough)
+    }
+
+    /// Returns true during joint consensus.
+    pub fn is_joint(&self) -> bool {
+        self.outgoing.is_some()
+    }
+
+    /// Formats the count as `2/5`, or as `2/3>1/2` during joint consensus: old voters, then new
+    /// voters.
+    pub fn short(&self) -> String {
+        let share = |share: Share| format!("{}/{}", share.has, share.of);
+        match self.outgoing {
+            None => share(self.voters),
+            Some(old) => format!("{}>{}", share(old), share(self.voters)),
+        }
+    }
+
+    /// Formats the count as `2 votes`, or as `2/3 of old, 1/2 of new` during joint consensus.
+    pub fn counted(&self, one: &str, many: &str) -> String {
+        if self.is_joint() {
+            return self.shares();
+        }
+        let what = if self.voters.has == 1 { one } else { many };
+        format!("{} {what}", self.voters.has)
+    }
+
+    /// Formats the count as `2 votes, needs 3`, or as `2/3 of old, 1/2 of new` during joint
+    /// consensus.
+    pub fn full(&self, one: &str, many: &str) -> String {
+        let counted = self.counted(one, many);
+        if self.is_joint() {
+            return counted;
+        }
+        format!("{counted}, {}", self.needed())
+    }
+
+    /// Formats the count as `2 of 5`, or as `2/3 of old, 1/2 of new` during joint consensus.
+    pub fn shares(&self) -> String {
+        let Share { has, of, .. } = self.voters;
+        match self.outgoing {
+            None => format!("{has} of {of}"),
+            Some(old) => format!("{}/{} of old, {has}/{of} of new", old.has, old.of),
+        }
+    }
+
+    /// Formats the required majority as `needs 3`, or as `needs 2 and 2` during joint consensus.
+    pub fn needed(&self) -> String {
+        let needs = self.voters.needs;
+        match self.outgoing {
+            None => format!("needs {needs}"),
+            Some(old) => format!("needs {} and {needs}", old.needs),
+        }
+    }
+
+    /// Formats the majority as `majority: 3`. During joint consensus, explains the two counts
+    /// instead.
+    pub fn majority(&self) -> String {
+        match self.outgoing {
+            None => format!("majority: {}", self.voters.needs),
+            Some(_) => "of the old > of the new voters".to_owned(),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::consensus::Log;
+    use crate::testing::fixture::{ids, stable};
+    use crate::types::{Configuration, Entries, Entry, LogIndex, Term};
+
+    fn in_force(configuration: &Configuration) -> Snapshot {
+        let mut snapshot = stable(5);
+        for node in &mut snapshot.nodes {
+            let entry = Entry::configuration(Term::new(1), configuration.clone());
+            node.log = Log::of(
+                Configuration::default(),
+                Entries::new(LogIndex::new(1), vec![entry]),
+            );
+        }
+        snapshot
+    }
+
+    #[test]
+    fn learners_do_not_count() {
+        let configuration = Configuration {
+            learners: ids([4, 5]),
+            ..Configuration::of_voters(ids([1, 2, 3]))
+        };
+        let snapshot = in_force(&configuration);
+        let count = Count::of(&ids([1, 4, 5]), &snapshot.nodes[0], &snapshot);
+        assert_eq!(count.short(), "1/3");
+        assert_eq!(count.full("vote", "votes"), "1 vote, needs 2");
+        assert!(!count.is_enough());
+    }
+
+    /// During a membership change, servers can have different configurations. Each one counts by
+    /// its own.
+    #[test]
+    fn every_node_counts_by_the_configuration_in_its_own_log() {
+        let mut snapshot = in_force(&Configuration::of_voters(ids([1, 2, 3, 4, 5])));
+        let smaller = in_force(&Configuration::of_voters(ids([1, 2, 3])));
+        snapshot.nodes[0].log = smaller.nodes[0].log.clone();
+        let counted = |node: usize| Count::of(&ids([1, 2]), &snapshot.nodes[node], &snapshot).short();
+        assert_eq!((counted(0), counted(1)), ("2/3".to_owned(), "2/5".to_owned()));
+    }
+
+    #[test]
+    fn a_joint_configuration_asks_the_old_and_the_new() {
+        let configuration = || Configuration {
+            outgoing: Some(ids([1, 2, 3])),
+            ..Configuration::of_voters(ids([3, 4, 5]))
+        };
+        let snapshot = in_force(&configuration());
+        for (nodes, short, enough) in [
+            (ids([1, 2]), "2/3>0/3", false),
+            (ids([3, 4, 5]), "1/3>3/3", false),
+            (ids([1, 3, 4]), "2/3>2/3", true),
+        ] {
+            let count = Count::of(&nodes, &snapshot.nodes[0], &snapshot);
+            assert_eq!((count.short().as_str(), count.is_enough()), (short, enough));
+        }
+        let count = Count::of(&ids([1, 3, 4]), &snapshot.nodes[0], &snapshot);
+        assert_eq!(count.full("vote", "votes"), "2/3 of old, 2/3 of new");
+    }
+}

@@ -1,0 +1,232 @@
+//! Rendering. Each pane and overlay has its own module.
+//!
+//! A frame depends only on its [`Scene`], so the screen always matches the state. The functions
+//! that place things on the screen also find what is under the mouse.
+
+mod banner;
+mod caption;
+mod compare;
+mod grid;
+mod header;
+mod help;
+pub(crate) mod inspector;
+mod key_bar;
+mod label;
+pub mod layout;
+pub(crate) mod links;
+mod logs;
+pub(crate) mod messages;
+mod notes;
+mod open;
+mod over;
+mod palette;
+mod pane;
+mod presenter;
+mod prompt;
+mod ring;
+pub(crate) mod sliders;
+mod small;
+mod story;
+mod task;
+#[doc(hidden)]
+pub mod text;
+pub mod theme;
+mod timeline;
+mod toast;
+mod wall;
+mod why;
+mod wire;
+
+#[cfg(test)]
+mod tests;
+
+use std::ops::{Range, RangeInclusive};
+
+use ratatui::Frame;
+use ratatui::buffer::Buffer;
+use ratatui::layout::{Position, Rect};
+
+use self::layout::Layout;
+use self::theme::{Theme, to_ascii};
+use crate::input::keymap::KeyHint;
+use crate::state::sliders::Slider;
+use crate::state::view::{LinkChoice, Pane, Scene};
+use crate::types::{LogIndex, NodeId, VirtualTime};
+
+impl KeyHint {
+    /// Returns the hint with arrow keys in words if only ASCII can be drawn.
+    fn spelled(&self, theme: &Theme) -> Self {
+        let keys = theme.spelled(&self.keys).into_owned();
+        Self { keys, ..self.clone() }
+    }
+}
+
+/// What a position on the screen shows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Hit {
+    /// A server, on the ring or in the logs.
+    Node(NodeId),
+    /// A cell of a log.
+    Entry {
+        /// The server that the log belongs to.
+        node: NodeId,
+        /// The index of the entry.
+        index: LogIndex,
+    },
+    /// A line of the story, by index.
+    Line(usize),
+    /// A row of an overlay's list, by index.
+    Row(usize),
+    /// A time on the timeline.
+    Time(VirtualTime),
+    /// A link in the table of links.
+    Link(LinkChoice),
+    /// A slider, and the value at the position. `None` beside the scale.
+    Slider(Slider, Option<u64>),
+    /// Another part of a pane.
+    Pane(Pane),
+    /// Nothing that reacts to the mouse.
+    Nothing,
+}
+
+/// Returns the name of the key at a position of the key bar. `bar` must be the value that [`draw`]
+/// got.
+pub fn key_at(scene: &Scene<'_>, bar: &[KeyHint], area: Rect, place: Position) -> Option<String> {
+    let keys = Layout::of(area, scene)?.keys;
+    if !keys.contains(place) {
+        return None;
+    }
+    let theme = Theme::of(scene.view);
+    let spelled: Vec<KeyHint> = bar.iter().map(|hint| hint.spelled(&theme)).collect();
+    let bar = if scene.view.ascii { &spelled } else { bar };
+    key_bar::key_at(scene, bar, keys.width, place.x - keys.x)
+}
+
+/// Draws a frame. `keys` are the rows of the help. `bar` are the hints of the key bar, most
+/// important first. The last hint of `bar` is always shown.
+pub fn draw(scene: &Scene<'_>, keys: &[KeyHint], bar: &[KeyHint], frame: &mut Frame<'_>) {
+    let theme = Theme::of(scene.view);
+    if scene.view.ascii {
+        let spelled = |hints: &[KeyHint]| hints.iter().map(|hint| hint.spelled(&theme)).collect::<Vec<_>>();
+        draw_frame(scene, &spelled(keys), &spelled(bar), &theme, frame);
+        to_ascii(frame.buffer_mut());
+    } else {
+        draw_frame(scene, keys, bar, &theme, frame);
+    }
+}
+
+fn draw_frame(scene: &Scene<'_>, keys: &[KeyHint], bar: &[KeyHint], theme: &Theme, frame: &mut Frame<'_>) {
+    let area = frame.area();
+    let buffer = frame.buffer_mut();
+    buffer.set_style(area, theme.base);
+    let cursor = if let Some(layout) = Layout::of(area, scene) {
+        draw_main(scene, theme, &layout, bar, buffer);
+        let cursor = over::draw(scene, theme, &layout, keys, buffer);
+        // The toast is drawn last, so that nothing covers it.
+        toast::draw(scene, theme, over::free_row(scene, &layout), buffer);
+        cursor
+    } else {
+        small::draw(scene.view.host, theme, area, buffer);
+        None
+    };
+    if let Some(cursor) = cursor {
+        frame.set_cursor_position(cursor);
+    }
+}
+
+fn draw_main(scene: &Scene<'_>, theme: &Theme, layout: &Layout, bar: &[KeyHint], buffer: &mut Buffer) {
+    header::draw(scene, theme, layout.header, buffer);
+    if let Some(area) = layout.banner {
+        if layout.is_large {
+            presenter::draw_banner(scene, theme, area, buffer);
+        } else {
+            banner::draw(scene, theme, area, buffer);
+        }
+    }
+    if let Some(area) = layout.notes {
+        notes::draw(scene, theme, area, buffer);
+    }
+    if let Some(area) = layout.caption {
+        if layout.is_large {
+            let (leads, style) = caption::headline(scene.snapshot, theme);
+            presenter::draw_headline(scene, (&leads, style), theme, area, buffer);
+        } else {
+            caption::draw(scene, theme, area, buffer);
+        }
+    }
+    if let Some(area) = layout.cluster
+        && !(layout.is_large && presenter::draw_cluster(scene, theme, area, buffer))
+    {
+        ring::draw(scene, theme, area, buffer);
+    }
+    if let Some(area) = layout.story {
+        story::draw(scene, theme, area, buffer);
+    }
+    if let Some(area) = layout.logs {
+        if scene.view.shows_fields {
+            presenter::fields::draw(scene, theme, area, buffer);
+        } else if !(layout.is_large && presenter::draw_logs(scene, theme, area, buffer)) {
+            logs::draw(scene, theme, area, buffer);
+        }
+    }
+    if let Some(area) = layout.inspector {
+        inspector::draw(scene, theme, area, buffer);
+    }
+    timeline::draw(scene, theme, layout.timeline, buffer);
+    key_bar::draw(scene, theme, bar, layout.keys, buffer);
+}
+
+/// Returns the number of pages that the help needs on a screen of this size.
+pub fn help_pages(keys: &[KeyHint], area: Rect) -> usize {
+    help::pages(keys, area)
+}
+
+/// Returns the log indices that are visible on a screen of this size.
+pub fn indices_in_view(scene: &Scene<'_>, area: Rect) -> Option<RangeInclusive<u64>> {
+    let pane = Layout::of(area, scene)?.logs?;
+    Some(logs::in_view(scene, pane))
+}
+
+/// Returns the lines of the story that are visible on a screen of this size, by index.
+pub fn lines_in_view(scene: &Scene<'_>, area: Rect) -> Option<Range<usize>> {
+    let pane = Layout::of(area, scene)?.story?;
+    Some(story::in_view(scene, pane))
+}
+
+/// Returns the first and the last visible disk record. Records are counted from the start of the
+/// disk's log.
+pub fn writes_in_view(scene: &Scene<'_>, area: Rect) -> Option<(u64, u64)> {
+    let pane = Layout::of(area, scene)?.inspector?;
+    inspector::writes_in_view(scene, pane)
+}
+
+/// Returns what a position on a screen of this size shows.
+pub fn hit(scene: &Scene<'_>, area: Rect, place: Position) -> Hit {
+    let Some(layout) = Layout::of(area, scene) else {
+        return Hit::Nothing;
+    };
+    if let Some(hit) = over::hit(scene, &layout, area, place) {
+        return hit;
+    }
+    if scene.view.overlay.is_none() && layout.timeline.contains(place) {
+        return timeline::hit(scene, layout.timeline, place);
+    }
+    let within = |pane: Option<Rect>| pane.filter(|pane| pane.contains(place));
+    if let Some(pane) = within(layout.cluster) {
+        let large = layout
+            .is_large
+            .then(|| presenter::hit(scene, pane, place))
+            .flatten();
+        large.unwrap_or_else(|| ring::hit(scene, pane, place))
+    } else if let Some(pane) = within(layout.story) {
+        story::hit(scene, pane, place)
+    } else if within(layout.logs).is_some() && (layout.is_large || scene.view.shows_fields) {
+        Hit::Pane(Pane::Logs)
+    } else if let Some(pane) = within(layout.logs) {
+        logs::hit(scene, pane, place)
+    } else if within(layout.inspector).is_some() {
+        Hit::Pane(Pane::Inspector)
+    } else {
+        Hit::Nothing
+    }
+}

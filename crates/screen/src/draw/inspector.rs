@@ -1,0 +1,59 @@
+//! The inspector, which shows details in several tabs.
+
+mod branches;
+mod clients;
+mod disk;
+pub(crate) mod node;
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+
+use super::pane;
+use crate::draw::theme::Theme;
+use crate::state::servers::Servers;
+use crate::state::view::{Scene, Tab};
+
+pub fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+    let snapshot = scene.snapshot;
+    let selected = scene.view.selected(snapshot).and_then(|id| snapshot.node(id));
+    let name = match (scene.view.tab, selected) {
+        (Tab::Node, Some(node)) => format!("Node {}", node.id),
+        (Tab::Node, None) => "Node".to_owned(),
+        (Tab::Branches, _) => "Branches".to_owned(),
+        (Tab::Disk, Some(node)) => format!("Disk of {}", node.id),
+        (Tab::Disk, None) => "Disk".to_owned(),
+        (Tab::Clients, _) => "Clients".to_owned(),
+    };
+    let inner = pane::draw(
+        &name,
+        &hint(scene.view.tab, scene.view.servers),
+        theme,
+        area,
+        buffer,
+    );
+    match (scene.view.tab, selected) {
+        (Tab::Node, Some(node)) => {
+            let left_out = node::draw(node, scene, theme, inner, buffer);
+            if left_out > 0 {
+                pane::foot(&format!("{left_out} more  :zoom inspector"), theme, area, buffer);
+            }
+        }
+        (Tab::Disk, Some(node)) => disk::draw(scene, node, theme, inner, buffer),
+        (Tab::Node | Tab::Disk, None) => {}
+        (Tab::Branches, _) => branches::draw(scene, theme, inner, buffer),
+        (Tab::Clients, _) => clients::draw(scene, theme, inner, buffer),
+    }
+}
+
+/// Returns the first and the last visible disk record, counted from the start of the disk's log.
+pub fn writes_in_view(scene: &Scene<'_>, area: Rect) -> Option<(u64, u64)> {
+    disk::writes_in_view(scene, pane::inner(area))
+}
+
+/// Names the other tabs: `· Tab: branches`.
+fn hint(shown: Tab, servers: Servers) -> String {
+    let next = std::iter::successors(Some(shown.next(servers)), |tab| Some(tab.next(servers)));
+    let names: Vec<&str> = next.take_while(|tab| *tab != shown).map(Tab::name).collect();
+    let scrolls = if shown == Tab::Disk { "· [ ] scroll " } else { "" };
+    format!("{scrolls}· Tab: {} ", names.join(" · "))
+}

@@ -1,0 +1,586 @@
+//! The server tab: the state of a server, and answers to typical questions about it.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+
+use super::super::text::{Pen, fit, wrap};
+use crate::describe::prediction::{self, CommitOutlook, Count, Missing, ReadOutlook, Round};
+use crate::draw::text::fill;
+use crate::draw::theme::Theme;
+use crate::lesson::Step;
+use crate::playground::{Condition, NodeView, Place, RoleView, Snapshot, Unknown, node_names};
+use crate::state::view::{Notes, Scene};
+use crate::types::{LogIndex, NodeId};
+
+/// Width of the questions.
+pub(super) const QUESTION: u16 = 26;
+/// Maximum width of the answer to local reads, which is the state of the state machine.
+const LOCAL: u16 = 24;
+/// The gap between two facts.
+const GAP: &str = "   ";
+
+/// Draws the facts about a server and as many answers as fit. Uses additional rows for long
+/// answers. Returns the number of answers that are left out.
+pub fn draw(node: &NodeView, scene: &Scene<'_>, theme: &Theme, inner: Rect, buffer: &mut Buffer) -> usize {
+    let facts = fill(
+        &facts(node, scene.view.notes.hide_answer()),
+        GAP,
+        inner.width.saturating_sub(2),
+    );
+    let answers = answers(node, scene.snapshot, &scene.view.notes, "PgDn shows the answer");
+    let room = inner.width.saturating_sub(QUESTION + 2);
+    let answers: Vec<(String, Vec<String>)> = answers
+        .into_iter()
+        .map(|(question, answer)| (question, wrap(&answer, room)))
+        .collect();
+    let rows = usize::from(inner.height);
+    // Only rows that no other answer needs are used for long answers.
+    let mut spare = rows.saturating_sub(1 + answers.len());
+    let mut row = 0;
+    for line in in_rows(&facts, GAP, &mut spare) {
+        let style = theme.strong;
+        Pen::new(buffer, inner, row).skip(1).prose(&line, style, theme);
+        row += 1;
+    }
+    let mut told = 0;
+    for (question, answer) in &answers {
+        if row >= inner.height {
+            break;
+        }
+        Pen::new(buffer, inner, row).skip(1).write(question, theme.accent);
+        for line in in_rows(answer, " ", &mut spare) {
+            let mut pen = Pen::new(buffer, inner, row);
+            pen.skip(QUESTION + 1).prose(&line, theme.base, theme);
+            row += 1;
+        }
+        told += 1;
+    }
+    answers.len() - told
+}
+
+/// Distributes the lines over one row and up to `spare` additional rows. The last row contains all
+/// remaining lines.
+fn in_rows(lines: &[String], gap: &str, spare: &mut usize) -> Vec<String> {
+    let more = lines.len().saturating_sub(1).min(*spare);
+    *spare -= more;
+    let mut rows = lines[..more].to_vec();
+    rows.push(lines[more..].join(gap));
+    rows
+}
+
+/// Returns questions about a server, with their answers. While the notes ask for a prediction, the
+/// answers that would give it away are left out. `reveal` says how the user sees the note's answer.
+pub(crate) fn answers(node: &NodeView, snapshot: &Snapshot, notes: &Notes, reveal: &str) -> Vec<Answer> {
+    if snapshot.is_observed {
+        // The other answers need the messages, the timers and the state machine.
+        let reached = node.unreachable.as_ref().map(|reason| {
+            let answer = format!("no: {reason}. This is its last known state");
+            (format!("Can {} be reached?", node.id), answer)
+        });
+        return reached
+            .into_iter()
+            .chain([why_not_committed(node, snapshot)])
+            .collect();
+    }
+    let predicted = |(question, answer)| {
+        if notes.ask() {
+            let hidden = notes.steps.get(notes.current).is_some_and(Step::asks);
+            let how = if hidden { reveal } else { "Then run the cluster" };
+            return (question, format!("predict first: the note asks. {how}"));
+        }
+        (question, answer)
+    };
+    let unknown = node.unknown.names();
+    if !unknown.is_empty() {
+        let answer = format!("{}: the log does not contain it", unknown.join(", "));
+        return vec![("What is unknown?".to_owned(), answer)];
+    }
+    // While the servers gossip, the question about addresses is more important.
+    let routes = where_others_are(node, snapshot);
+    let (routes, later_routes) = if snapshot.settings.gossip {
+        (routes, None)
+    } else {
+        (None, routes)
+    };
+    // While clients have sessions, the question about sessions is more important than the one about
+    // elections.
+    let sessions = which_sessions(node);
+    let (can_win, later_can_win) = if sessions.is_some() {
+        (None, can_win(node, snapshot))
+    } else {
+        (can_win(node, snapshot), None)
+    };
+    let (question, answer) = why_not_committed(node, snapshot);
+    // The question itself would say if everything is committed.
+    let question = if notes.ask() {
+        "What is committed?".to_owned()
+    } else {
+        question
+    };
+    let answers = [
+        Some(predicted((question, answer))),
+        routes,
+        sessions,
+        can_win.map(predicted),
+        Some(what_is_read(node, snapshot)),
+        later_can_win.map(predicted),
+        Some(what_it_hears(node, snapshot)),
+        Some(what_runs(node, snapshot)),
+        later_routes,
+    ];
+    answers.into_iter().flatten().collect()
+}
+
+/// Returns the state of a server. While a note hides its answer (`hides_commits`), it leaves out what is
+/// committed.
+fn facts(node: &NodeView, hides_commits: bool) -> Vec<String> {
+    let vote = node
+        .vote
+        .map_or_else(|| "no vote yet".to_owned(), |vote| format!("voted for {vote}"));
+    let last = node.log.last_index();
+    let at_risk = last.since(node.durable);
+    let disk = match at_risk {
+        0 if last == LogIndex::GENESIS => "disk: no entry yet".to_owned(),
+        0 => format!("disk: synced up to {}", node.durable),
+        1 => format!(
+            "disk: synced up to {}, a power failure would lose {last}",
+            node.durable
+        ),
+        _ => format!(
+            "disk: synced up to {}, a power failure would lose {}–{last}",
+            node.durable,
+            node.durable.next()
+        ),
+    };
+    let unknown = node.unknown;
+    if unknown != Unknown::default() {
+        let or_unknown = |is_unknown: bool, what: &str, fact: String| {
+            if is_unknown {
+                format!("{what} unknown")
+            } else {
+                fact
+            }
+        };
+        return vec![
+            or_unknown(unknown.term, "term", format!("term {}", node.term)),
+            or_unknown(unknown.vote, "vote", vote),
+            or_unknown(unknown.log, "last entry", format!("last entry {last}")),
+            or_unknown(
+                unknown.commit,
+                "commit index",
+                format!("committed {}", node.commit),
+            ),
+        ];
+    }
+    let mut facts = vec![format!("term {}", node.term), vote, format!("last entry {last}")];
+    let snapshot = node.snapshot.map(|snapshot| snapshot.last.index);
+    facts.extend(snapshot.map(|index| format!("snapshot {index}")));
+    if node.condition != Condition::Down && !hides_commits {
+        facts.push(format!("committed {}", node.commit));
+        facts.push(format!("applied {}", node.applied));
+    }
+    facts.push(disk);
+    facts
+}
+
+/// A question and its answer.
+pub(crate) type Answer = (String, String);
+
+fn why_not_committed(node: &NodeView, snapshot: &Snapshot) -> Answer {
+    let answer = match prediction::commit(node, snapshot) {
+        CommitOutlook::AllCommitted => {
+            let answer = if node.log.last_index() == LogIndex::GENESIS {
+                "the log is empty".to_owned()
+            } else {
+                format!("yes, all entries in the log of {}", node.id)
+            };
+            return ("Is all committed?".to_owned(), answer);
+        }
+        CommitOutlook::Down => {
+            let answer = "a server forgets this when it stops. The next leader tells it";
+            return ("What is committed?".to_owned(), answer.to_owned());
+        }
+        CommitOutlook::NoLeader => {
+            let question = format!("Is {} committed?", node.commit.next());
+            return (question, format!("{} can't know without a leader", node.id));
+        }
+        CommitOutlook::LeaderKnows { leader } => {
+            format!(
+                "it is, but {} does not know yet. {leader} tells it with the next message",
+                node.id
+            )
+        }
+        CommitOutlook::LeaderWaits {
+            leader,
+            differs: true,
+        } => {
+            format!("{leader}, its leader, has a different entry there, or none")
+        }
+        CommitOutlook::LeaderWaits {
+            leader,
+            differs: false,
+        } => {
+            format!("{leader}, its leader, has not committed it yet")
+        }
+        CommitOutlook::EarlierTerm {
+            term,
+            known,
+            own,
+            is_committed,
+        } => {
+            let own = match own {
+                Some((own, acks)) => {
+                    format!("entry {own}, of term {}: {}", node.term, acks.full("ack", "acks"))
+                }
+                None => format!("an entry of term {}", node.term),
+            };
+            if is_committed {
+                let id = node.id;
+                format!("it is, but {id} does not know yet. It waits for {own} (§5.4.2)")
+            } else {
+                let known = known.shares();
+                format!("{known} voters have it, but it is of term {term}. It waits for {own} (§5.4.2)")
+            }
+        }
+        CommitOutlook::Waits { known, missing } => {
+            format!("{}: {}", known.full("ack", "acks"), reasons(node.id, &missing))
+        }
+    };
+    let index = node.commit.next();
+    (format!("Why is {index} not committed?"), answer)
+}
+
+/// Describes why acknowledgements are missing. Groups servers with the same reason, and sorts by
+/// the expected order.
+fn reasons(own: NodeId, missing: &[(NodeId, Missing)]) -> String {
+    let mut groups: Vec<(String, Vec<NodeId>)> = Vec::new();
+    let mut sorted = missing.to_vec();
+    sorted.sort_by_key(|&(node, missing)| (missing, node));
+    for (node, missing) in sorted {
+        let reason = reason(node == own, missing);
+        match groups.iter_mut().find(|(other, _)| *other == reason) {
+            Some((_, nodes)) => nodes.push(node),
+            None => groups.push((reason, vec![node])),
+        }
+    }
+    let phrases: Vec<String> = groups
+        .iter()
+        .map(|(reason, nodes)| {
+            let who = if *nodes == [own] {
+                "own disk".to_owned()
+            } else {
+                node_names(nodes)
+            };
+            format!("{who} {reason}")
+        })
+        .collect();
+    phrases.join(", ")
+}
+
+fn reason(is_own: bool, missing: Missing) -> String {
+    match missing {
+        Missing::Disk(left) if is_own => format!("in {}", short(left)),
+        Missing::Disk(left) => format!("on disk in {}", short(left)),
+        Missing::Answer(left) => format!("acknowledges in {}", short(left)),
+        Missing::Request(left) => format!("in {}", short(left)),
+        Missing::Unsent => "not sent yet".to_owned(),
+        Missing::Frozen => "frozen".to_owned(),
+        Missing::CutOff => "cut off".to_owned(),
+        Missing::Down => "down".to_owned(),
+        Missing::Unknown => "missing".to_owned(),
+    }
+}
+
+/// Formats a duration: tenths of milliseconds below 10 ms, whole seconds from 10 s.
+pub(super) fn short(duration: Duration) -> String {
+    let micros = duration.as_micros();
+    match micros {
+        0..10_000 => format!("{}.{} ms", micros / 1000, micros / 100 % 10),
+        10_000..10_000_000 => format!("{} ms", micros / 1000),
+        10_000_000.. => format!("{} s", micros / 1_000_000),
+    }
+}
+
+/// Predicts an election. If the server is a leader, predicts it for the server whose timer expires
+/// next.
+fn can_win(node: &NodeView, snapshot: &Snapshot) -> Option<Answer> {
+    let leads = |node: &NodeView| matches!(node.role, RoleView::Leader { .. });
+    let next = || {
+        let can_start = |other: &&NodeView| {
+            other.is_up() && !leads(other) && snapshot.place_in(other.id, node) == Place::Voter
+        };
+        let others = snapshot.nodes.iter().filter(can_start);
+        others.min_by_key(|other| other.timer.map(|timer| timer.deadline))
+    };
+    let candidate = if leads(node) && node.condition != Condition::Down {
+        next()?
+    } else {
+        node
+    };
+    let question = if candidate.id == node.id {
+        format!("Can {} win?", node.id)
+    } else {
+        format!("Can {} replace it?", candidate.id)
+    };
+    if !candidate.is_up() {
+        return Some((question, "no: it is not running".to_owned()));
+    }
+    let configuration = candidate.log.configuration();
+    if !configuration.voters.is_empty() && !configuration.is_voter(candidate.id) {
+        let answer = "no: it is not a voter in its configuration (§6)";
+        return Some((question, answer.to_owned()));
+    }
+    let outlook = prediction::election(candidate, snapshot);
+    let count = Count::of(&outlook.granting, candidate, snapshot);
+    let mut in_the_end = &outlook.granting | &outlook.asked;
+    in_the_end.extend(&outlook.unreceived);
+    let term = outlook.term;
+    let ahead = verb(&outlook.ahead, "has a newer log", "have newer logs");
+    let taken = verb(&outlook.taken, "is", "are");
+    let (own, others): (BTreeSet<NodeId>, _) = outlook.unreceived.iter().partition(|id| **id == candidate.id);
+    let has_voted = verb(&others, "has", "have");
+    let against = [
+        (
+            &own,
+            "has voted for itself, but its vote is not on disk yet".to_owned(),
+        ),
+        (
+            &others,
+            format!("{has_voted} voted for it, and the response is on its way"),
+        ),
+        (
+            &outlook.loyal,
+            format!(
+                "{} while there is a leader (thesis §4.2.3)",
+                verb(&outlook.loyal, "ignores candidates", "ignore candidates")
+            ),
+        ),
+        (&outlook.asked, "can still vote for it".to_owned()),
+        (&outlook.ahead, format!("{ahead} (§5.4.1)")),
+        (
+            &outlook.taken,
+            format!("{taken} in a later term, or voted for another server"),
+        ),
+        (&outlook.unreachable, "can't be reached".to_owned()),
+    ];
+    let against: Vec<String> = against
+        .iter()
+        .filter(|(nodes, _)| !nodes.is_empty())
+        .map(|(nodes, reason)| format!("{} {reason}", node_names(*nodes)))
+        .collect();
+    let can_win = Count::of(&in_the_end, candidate, snapshot).is_enough();
+    let verdict = if can_win { "yes" } else { "no" };
+    let names = node_names(&outlook.granting);
+    let votes = count.full("vote", "votes");
+    let votes = match candidate.role {
+        _ if outlook.granting.is_empty() => format!("{verdict}: no votes yet in term {term}"),
+        RoleView::Candidate { .. } => {
+            format!("{verdict}: in term {term}, it has the votes of {names} ({votes})")
+        }
+        RoleView::PreCandidate { .. } | RoleView::Follower { .. } | RoleView::Leader { .. } => {
+            format!("{verdict}: in term {term}, {names} would vote for it ({votes})")
+        }
+    };
+    let parts: Vec<String> = std::iter::once(votes).chain(against).collect();
+    Some((question, parts.join("; ")))
+}
+
+fn verb<'a>(nodes: &BTreeSet<NodeId>, one: &'a str, many: &'a str) -> &'a str {
+    if nodes.len() == 1 { one } else { many }
+}
+
+fn what_is_read(node: &NodeView, snapshot: &Snapshot) -> Answer {
+    let question = "What would a read return?".to_owned();
+    if node.condition == Condition::Down {
+        return (question, "nothing: the server is down".to_owned());
+    }
+    let pairs: Vec<String> = node
+        .contents
+        .iter()
+        .map(|(key, value)| format!("{key}={value}"))
+        .collect();
+    let contents = if pairs.is_empty() {
+        "nothing yet".to_owned()
+    } else {
+        pairs.join(" ")
+    };
+    let contents = fit(&contents, LOCAL);
+    let others = other_reads(node, snapshot);
+    (question, format!("local: {contents} · {others}"))
+}
+
+/// Describes how the server would answer linearizable reads.
+fn other_reads(node: &NodeView, snapshot: &Snapshot) -> String {
+    let (is_new, round, lease, entry) = match prediction::reads(node, snapshot) {
+        ReadOutlook::Elsewhere { leader, is_passed_on } => {
+            return match (leader, is_passed_on) {
+                (Some(leader), true) => format!("others: {leader} answers"),
+                (Some(leader), false) => format!("others: refused, {leader} is the leader"),
+                (None, _) => format!("others: refused, {} knows no leader", node.id),
+            };
+        }
+        ReadOutlook::Here {
+            is_new,
+            round,
+            lease,
+            entry,
+        } => (is_new, round, lease, entry),
+    };
+    let lease = match lease {
+        Some(left) => format!("lease: at once, {} left", short(left)),
+        None if snapshot.settings.protections.lease => "lease: none now, uses ReadIndex".to_owned(),
+        None => "lease: off".to_owned(),
+    };
+    if is_new {
+        return format!(
+            "ReadIndex: once an entry of term {} is committed · {lease} · log: as entry {entry}",
+            node.term
+        );
+    }
+    match round {
+        Round::Unasked => format!("ReadIndex: at once, no other voters · {lease} · log: as entry {entry}"),
+        Round::Confirmed(by) => {
+            let by: Vec<NodeId> = by.into_iter().filter(|&peer| peer != node.id).collect();
+            let asked = if by.is_empty() {
+                "no other voters".to_owned()
+            } else {
+                format!("asks {}", node_names(&by))
+            };
+            format!("ReadIndex: {asked} · {lease} · log: as entry {entry}")
+        }
+        Round::Unconfirmed(count) => format!(
+            "ReadIndex, log: no answer, it reaches {} voters, {} · {lease}",
+            count.shares(),
+            count.needed()
+        ),
+    }
+}
+
+/// Lists the client sessions with their stored answers. Returns `None` if there are none.
+fn which_sessions(node: &NodeView) -> Option<Answer> {
+    let now = node.sessions.time();
+    let sessions = node.sessions.iter().map(|(id, session)| {
+        let kept: Vec<String> = session.answers.keys().map(ToString::to_string).collect();
+        let left = session.timeout.saturating_sub(now.since(session.used));
+        let kept = if kept.is_empty() {
+            "has no stored answer".to_owned()
+        } else {
+            format!("stores the answers {}", kept.join(" "))
+        };
+        format!("{id} {kept}, expires in {}", short(left))
+    });
+    let sessions: Vec<String> = sessions.collect();
+    let question = "Which sessions are open?".to_owned();
+    (!sessions.is_empty()).then(|| (question, sessions.join(" · ")))
+}
+
+/// Describes the known addresses. Returns `None` if gossip is off and all known addresses are
+/// correct.
+fn where_others_are(node: &NodeView, snapshot: &Snapshot) -> Option<Answer> {
+    let others = || snapshot.nodes.iter().filter(|other| other.id != node.id);
+    let is_right = |other: &NodeView| node.routes.address_of(other.id) == Some(&other.routes.own().address);
+    let has_a_table = node.routes.id() == node.id;
+    if !has_a_table || (!snapshot.settings.gossip && others().all(is_right)) {
+        return None;
+    }
+    let now = node.clock.at(snapshot.now);
+    let routes = others().map(|other| match node.routes.known().get(&other.id) {
+        None => format!("{} ?", other.id),
+        Some(known) => {
+            let tenths = known.age_at(now).as_millis() / 100;
+            let (address, version) = (&known.route.address, known.route.version);
+            format!(
+                "{} {address} v{version} {}.{} s",
+                other.id,
+                tenths / 10,
+                tenths % 10
+            )
+        }
+    });
+    let routes: Vec<String> = routes.collect();
+    Some(("Which addresses does it know?".to_owned(), routes.join(", ")))
+}
+
+fn what_it_hears(node: &NodeView, snapshot: &Snapshot) -> Answer {
+    let question = "Are its links working?".to_owned();
+    match node.condition {
+        Condition::Up => {}
+        Condition::Frozen => return (question, "no: it is frozen".to_owned()),
+        Condition::Down => return (question, "no: it is down".to_owned()),
+    }
+    let others = || {
+        snapshot
+            .nodes
+            .iter()
+            .map(|other| other.id)
+            .filter(|&other| other != node.id)
+    };
+    let deaf: Vec<NodeId> = others()
+        .filter(|&other| snapshot.cut.contains(&(other, node.id)))
+        .collect();
+    let mute: Vec<NodeId> = others()
+        .filter(|&other| snapshot.cut.contains(&(node.id, other)))
+        .collect();
+    let answer = if deaf.is_empty() && mute.is_empty() {
+        "yes, all of them".to_owned()
+    } else if deaf == mute {
+        format!("cut off from {}", node_names(&deaf))
+    } else {
+        let part = |nodes: &[NodeId], text: &str| match nodes {
+            [] => String::new(),
+            [..] => format!("{text} {}", node_names(nodes)),
+        };
+        let parts = [
+            part(&deaf, "does not receive from"),
+            part(&mute, "does not reach"),
+        ];
+        let parts: Vec<String> = parts.into_iter().filter(|part| !part.is_empty()).collect();
+        parts.join(", ")
+    };
+    (question, answer)
+}
+
+fn what_runs(node: &NodeView, snapshot: &Snapshot) -> Answer {
+    let timer = node.timer.map(|timer| {
+        let left = short(timer.deadline.since(snapshot.now));
+        match node.role {
+            RoleView::Leader { .. } => format!("sends heartbeats in {left}"),
+            RoleView::PreCandidate { .. } => {
+                format!(
+                    "asks for pre-votes again in {left} (timeout {})",
+                    short(timer.duration)
+                )
+            }
+            RoleView::Candidate { .. } => {
+                format!(
+                    "starts the next election in {left} (timeout {})",
+                    short(timer.duration)
+                )
+            }
+            RoleView::Follower { .. } => {
+                format!("starts an election in {left} (timeout {})", short(timer.duration))
+            }
+        }
+    });
+    let done = node.writes.iter().map(|&(_, done)| done).max();
+    let write = done.map(|done| format!("disk busy for {}", short(done.since(snapshot.now))));
+    let percent = node.clock.drift_ppm.unsigned_abs() / 10_000;
+    let clock = match node.clock.drift_ppm {
+        0 => None,
+        1.. => Some(format!("its clock is {percent} % fast")),
+        ..0 => Some(format!("its clock is {percent} % slow")),
+    };
+    let finished = node.taking.and_then(|(index, done)| Some((index, done?)));
+    let taking = finished
+        .map(|(index, done)| format!("snapshot up to {index} in {}", short(done.since(snapshot.now))));
+    let parts: Vec<String> = [clock, timer, write, taking].into_iter().flatten().collect();
+    let answer = if parts.is_empty() {
+        "nothing".to_owned()
+    } else {
+        parts.join(", ")
+    };
+    ("What happens next?".to_owned(), answer)
+}

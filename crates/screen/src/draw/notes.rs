@@ -1,0 +1,143 @@
+//! The notes: the current step, and how to continue.
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+
+use super::text::{Pen, fit, width, wrap_rows};
+use crate::draw::theme::{Theme, glyph};
+use crate::state::view::{Notes, Scene};
+
+pub fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+    let notes = &scene.view.notes;
+    let Some(step) = notes
+        .steps
+        .get(notes.current.min(notes.steps.len().saturating_sub(1)))
+    else {
+        return;
+    };
+    let room = area.width.saturating_sub(4);
+    let (text, mut is_key) = without_backticks(&theme.spelled(step.shown(notes.is_answered)));
+    let lines = wrap_rows(&text, room, area.height);
+    let last = lines
+        .get(usize::from(area.height.max(1)) - 1)
+        .map_or(0, |line| width(line));
+    let hint = [long_hint(notes), short_hint(notes)]
+        .into_iter()
+        .find(|hint| last + 2 + width(hint) <= room)
+        .unwrap_or_default();
+    for row in 0..area.height {
+        let mut pen = Pen::new(buffer, area, row);
+        pen.skip(1).put(glyph::STRIP, theme.accent).skip(1);
+        if let Some(line) = lines.get(usize::from(row)) {
+            for character in fit(line, room).chars() {
+                // Line breaks only replace spaces, so all other characters keep their order.
+                let is_key = if character == ' ' {
+                    false
+                } else {
+                    is_key.next().unwrap_or(false)
+                };
+                pen.put(character, if is_key { theme.accent } else { theme.strong });
+            }
+        }
+        if row + 1 == area.height {
+            pen.align_right(width(&hint) + 1).write(&hint, theme.faint);
+        }
+    }
+}
+
+/// Removes the backticks that mark keys and commands. For each character except spaces, also
+/// returns whether it is part of a key or a command. A backtick without a partner is kept.
+fn without_backticks(text: &str) -> (String, std::vec::IntoIter<bool>) {
+    let mut parts: Vec<&str> = text.split('`').collect();
+    let unpaired = if parts.len().is_multiple_of(2) {
+        parts.pop()
+    } else {
+        None
+    };
+    let mut shown = String::new();
+    let mut is_key = Vec::new();
+    let mut add = |part: &str, is_marked: bool| {
+        shown.push_str(part);
+        is_key.extend(
+            part.chars()
+                .filter(|character| !character.is_whitespace())
+                .map(|_| is_marked),
+        );
+    };
+    for (number, part) in parts.into_iter().enumerate() {
+        add(part, number % 2 == 1);
+    }
+    if let Some(rest) = unpaired {
+        add("`", false);
+        add(rest, false);
+    }
+    (shown, is_key.into_iter())
+}
+
+fn long_hint(notes: &Notes) -> String {
+    let count = notes.steps.len();
+    let place = notes.current.min(count.saturating_sub(1)) + 1;
+    let next = match awaited(notes) {
+        Some(awaited) => format!("{awaited} · "),
+        None if place < count => "PgDn next · ".to_owned(),
+        None => String::new(),
+    };
+    let back = if place > 1 { "PgUp back · " } else { "" };
+    let of = if count > 1 {
+        format!("   {place}/{count}")
+    } else {
+        String::new()
+    };
+    format!("{next}{back}Esc hide{of}")
+}
+
+/// Describes what the current step waits for. The condition of a question would be its answer.
+fn awaited(notes: &Notes) -> Option<String> {
+    let step = notes.steps.get(notes.current).filter(|_| !notes.is_answered)?;
+    match &step.until {
+        _ if step.asks() => Some("PgDn answer".to_owned()),
+        Some(_) if step.is_question() => Some("waits for the answer".to_owned()),
+        Some(until) => Some(format!("waits for: {until}")),
+        None => None,
+    }
+}
+
+fn short_hint(notes: &Notes) -> String {
+    let count = notes.steps.len();
+    let place = notes.current.min(count.saturating_sub(1)) + 1;
+    if let Some(awaited) = awaited(notes) {
+        awaited
+    } else if place < count {
+        format!("PgDn {place}/{count}")
+    } else {
+        format!("{place}/{count}")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn backticks_mark_keys_and_are_not_drawn() {
+        let marked = |text: &str| {
+            let (shown, is_key) = without_backticks(text);
+            let solid = shown.chars().filter(|character| !character.is_whitespace());
+            let keys: String = solid
+                .zip(is_key)
+                .filter(|(_, is_key)| *is_key)
+                .map(|(key, _)| key)
+                .collect();
+            (shown, keys)
+        };
+        let is = |shown: &str, keys: &str| (shown.to_owned(), keys.to_owned());
+        assert_eq!(
+            marked("Press `5` `g`, `:read 1 x`."),
+            is("Press 5 g, :read 1 x.", "5g:read1x")
+        );
+        assert_eq!(marked("no keys"), is("no keys", ""));
+        assert_eq!(marked("`n` and ` alone"), is("n and ` alone", "n"));
+        assert_eq!(marked("`"), is("`", ""));
+        assert_eq!(marked(""), is("", ""));
+    }
+}

@@ -1,0 +1,88 @@
+//! Drawing of the overlays, and their mouse targets.
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::{Position, Rect};
+
+use super::{Hit, compare, help, links, messages, open, palette, prompt, sliders, task, why};
+use crate::draw::layout::Layout;
+use crate::draw::theme::Theme;
+use crate::input::keymap::KeyHint;
+use crate::state::view::{Overlay, Scene};
+
+/// Draws the open overlay. Returns the position of the text cursor.
+pub fn draw(
+    scene: &Scene<'_>,
+    theme: &Theme,
+    layout: &Layout,
+    keys: &[KeyHint],
+    buffer: &mut Buffer,
+) -> Option<Position> {
+    let screen = *buffer.area();
+    let bottom = Rect {
+        height: layout.timeline.height + layout.keys.height,
+        ..layout.timeline
+    };
+    match scene.view.overlay.as_ref()? {
+        Overlay::Help(page) => help::draw(theme, keys, *page, screen, buffer),
+        Overlay::Why(line) => why::draw(scene, theme, *line, layout, buffer),
+        Overlay::Because(because) => why::draw_of(scene, theme, because, layout, buffer),
+        Overlay::Palette(palette) => return palette::draw(palette, theme, screen, buffer),
+        Overlay::Open(dialog) => return open::draw(dialog, theme, screen, buffer),
+        Overlay::Propose(input) => return prompt::propose(scene, input, theme, bottom, buffer),
+        Overlay::Filter(input) => return prompt::filter(input, theme, bottom, buffer),
+        Overlay::Save(dialog) => return prompt::save(dialog, theme, bottom, buffer),
+        Overlay::Partition(draft) => prompt::partition(draft, theme, bottom, buffer),
+        Overlay::Messages(hand) => messages::draw(scene.snapshot, hand, theme, layout, buffer),
+        Overlay::Links(choice) => links::draw(scene.snapshot, *choice, theme, screen, buffer),
+        Overlay::Sliders(slider) => {
+            sliders::draw(&scene.snapshot.settings, *slider, theme, layout, buffer);
+        }
+        Overlay::Task(progress) => task::draw(progress, theme, layout, buffer),
+        Overlay::Compare(comparison) => compare::draw(comparison, theme, screen, buffer),
+        Overlay::Link { from, one_way } => prompt::link(*from, *one_way, theme, bottom, buffer),
+        // The logs pane draws the cursor, and the key bar shows its keys.
+        Overlay::Point(_) => {}
+    }
+    None
+}
+
+/// Returns the row in which a toast ends: above a prompt, or else the row of the timeline.
+pub fn free_row(scene: &Scene<'_>, layout: &Layout) -> Rect {
+    let is_prompt = matches!(
+        scene.view.overlay,
+        Some(
+            Overlay::Propose(_)
+                | Overlay::Filter(_)
+                | Overlay::Save(_)
+                | Overlay::Partition(_)
+                | Overlay::Link { .. }
+        )
+    );
+    Rect {
+        y: layout.timeline.y - u16::from(is_prompt),
+        ..layout.timeline
+    }
+}
+
+/// Returns what the overlay shows at a position. Returns `None` if the overlay lets the mouse
+/// through.
+pub fn hit(scene: &Scene<'_>, layout: &Layout, area: Rect, place: Position) -> Option<Hit> {
+    match scene.view.overlay.as_ref()? {
+        Overlay::Palette(palette) => Some(palette::row_at(palette, area, place)),
+        Overlay::Open(dialog) => Some(open::row_at(dialog, area, place)),
+        Overlay::Messages(hand) if messages::covers(layout, area, place) => {
+            Some(messages::hit(scene.snapshot, hand, layout, area, place))
+        }
+        Overlay::Links(choice) => Some(links::hit(scene.snapshot, *choice, area, place)),
+        Overlay::Sliders(_) => sliders::hit(layout, place),
+        Overlay::Help(_)
+        | Overlay::Why(_)
+        | Overlay::Because(_)
+        | Overlay::Propose(_)
+        | Overlay::Filter(_)
+        | Overlay::Save(_)
+        | Overlay::Task(_)
+        | Overlay::Compare(_) => Some(Hit::Nothing),
+        Overlay::Partition(_) | Overlay::Link { .. } | Overlay::Messages(_) | Overlay::Point(_) => None,
+    }
+}

@@ -1,0 +1,157 @@
+//! The palette: the typed line and the matching commands.
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::{Position, Rect};
+
+use super::text::{Pen, fit, width, wrap};
+use super::{Hit, pane, prompt};
+use crate::draw::theme::Theme;
+use crate::state::view::{Palette, PaletteRow};
+
+/// Maximum number of visible commands.
+const ROWS: usize = 14;
+/// Height of the full explanation, if it is too long for its row.
+const IN_FULL: u16 = 2;
+/// Maximum width of the palette.
+const WIDTH: u16 = 112;
+/// Minimum width of an explanation.
+const EXPLAINED: u16 = 24;
+
+/// The areas of the palette.
+struct Form {
+    area: Rect,
+    list: Rect,
+    /// The error, above the list.
+    error: Rect,
+    /// The full explanation of the selected command. Empty if all explanations fit into their rows.
+    in_full: Rect,
+    /// Width of the commands.
+    words: u16,
+}
+
+impl Form {
+    fn of(palette: &Palette, screen: Rect) -> Self {
+        let count = palette.candidates.len().clamp(1, ROWS);
+        let rows = u16::try_from(count).unwrap_or(1) + 3;
+        let mut form = Self {
+            area: pane::centered(screen, WIDTH, rows, 2),
+            list: Rect::ZERO,
+            error: Rect::ZERO,
+            in_full: Rect::ZERO,
+            words: 0,
+        };
+        let inner = pane::below_typed(form.area);
+        let words = palette.candidates.iter().map(|row| width(&row.words)).max();
+        form.words = words
+            .unwrap_or(0)
+            .min(inner.width.saturating_sub(EXPLAINED).max(inner.width / 2));
+        form.list = inner;
+        if let Some(error) = &palette.error {
+            let lines = u16::try_from(wrap(error, inner.width).len()).unwrap_or(u16::MAX);
+            form.area = pane::centered(screen, WIDTH, rows.saturating_add(lines), 2);
+            let inner = pane::below_typed(form.area);
+            form.error = Rect {
+                height: lines.min(inner.height),
+                ..inner
+            };
+            form.list = Rect {
+                y: form.error.bottom(),
+                height: inner.height - form.error.height,
+                ..inner
+            };
+        }
+        let is_cut = |row: &PaletteRow| width(&row.explanation) > form.room(row);
+        if palette.error.is_none() && palette.candidates.iter().any(is_cut) {
+            form.area = pane::centered(screen, WIDTH, rows + IN_FULL, 2);
+            let inner = pane::below_typed(form.area);
+            let below = IN_FULL.min(inner.height.saturating_sub(1));
+            form.list = Rect {
+                height: inner.height - below,
+                ..inner
+            };
+            form.in_full = Rect {
+                y: form.list.bottom(),
+                height: below,
+                ..inner
+            };
+        }
+        form
+    }
+
+    /// Returns the width that is left for the explanation of a row.
+    fn room(&self, row: &PaletteRow) -> u16 {
+        let key = width(row.key.as_deref().unwrap_or_default());
+        let words = self.words.max(width(&row.words)) + 2;
+        self.list.width.saturating_sub(words + key + 1)
+    }
+}
+
+pub fn draw(palette: &Palette, theme: &Theme, screen: Rect, buffer: &mut Buffer) -> Option<Position> {
+    let form = Form::of(palette, screen);
+    let list = form.list;
+    let highlighted = palette.highlighted();
+    let shown = pane::window(palette.candidates.len(), highlighted.unwrap_or(0), list.height);
+    let inner = pane::draw_box(
+        &pane::list_name("Commands", &shown, palette.candidates.len()),
+        "↓ select · ↑ earlier · Tab complete · Enter run · Esc",
+        theme,
+        form.area,
+        buffer,
+    );
+    let cursor = prompt::input(": ", &palette.input, theme, inner, buffer);
+    if let Some(error) = &palette.error {
+        for (row, line) in (0..form.error.height).zip(wrap(error, form.error.width)) {
+            Pen::new(buffer, form.error, row).write(&line, theme.bad);
+        }
+    }
+    if palette.candidates.is_empty() && palette.error.is_none() {
+        Pen::new(buffer, list, 0).write("No matching command", theme.faint);
+    }
+    for (at, place) in (0..list.height).zip(shown) {
+        let row = &palette.candidates[place];
+        let mut pen = Pen::new(buffer, list, at);
+        let key = theme.spelled(row.key.as_deref().unwrap_or_default());
+        pen.write(&row.words, theme.strong)
+            .skip((form.words + 2).saturating_sub(width(&row.words)).max(1));
+        pen.write(&fit(&row.explanation, form.room(row)), theme.base);
+        pen.align_right(width(&key)).write(&key, theme.accent);
+        if Some(place) == highlighted {
+            highlight(list, at, theme, buffer);
+        }
+    }
+    let chosen = highlighted.and_then(|row| palette.candidates.get(row));
+    let in_full = chosen.map_or_else(Vec::new, |row| wrap(&row.explanation, list.width));
+    for (row, line) in (0..form.in_full.height).zip(&in_full) {
+        Pen::new(buffer, form.in_full, row).prose(line, theme.accent, theme);
+    }
+    cursor
+}
+
+/// Highlights a row of a list.
+pub fn highlight(list: Rect, row: u16, theme: &Theme, buffer: &mut Buffer) {
+    let row = Rect {
+        y: list.y + row,
+        height: 1,
+        ..list
+    };
+    buffer.set_style(row, theme.chosen);
+}
+
+pub fn row_at(palette: &Palette, screen: Rect, place: Position) -> Hit {
+    row_in(
+        Form::of(palette, screen).list,
+        palette.candidates.len(),
+        palette.highlighted().unwrap_or(0),
+        place,
+    )
+}
+
+/// Returns the row of a list at this position.
+pub fn row_in(list: Rect, count: usize, chosen: usize, place: Position) -> Hit {
+    if !list.contains(place) {
+        return Hit::Nothing;
+    }
+    pane::window(count, chosen, list.height)
+        .nth(usize::from(place.y - list.y))
+        .map_or(Hit::Nothing, Hit::Row)
+}

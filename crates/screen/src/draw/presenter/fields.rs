@@ -1,0 +1,187 @@
+//! The state of a server and a message, with the names of the paper's Figure 2.
+
+use std::collections::BTreeMap;
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use ratatui::style::Style;
+
+use super::super::pane;
+use super::super::text::{Pen, width as text_width};
+use super::pixels::{LETTER, large_width, write_large};
+use crate::cluster::speed::is_routine;
+use crate::draw::theme::Theme;
+use crate::playground::{Condition, MessageView, NodeView, PeerView, RoleView, Snapshot};
+use crate::state::view::Scene;
+use crate::types::{LogIndex, Message, NodeId, Term};
+
+/// A heading, and fields with their values.
+struct Group {
+    heading: String,
+    term: Term,
+    fields: Vec<(&'static str, String)>,
+}
+
+/// Draws the fields of the selected server, and of a message from or to it. Letters are large if
+/// there is room.
+pub fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+    let inner = pane::draw(
+        "Fields",
+        "· names as in Figure 2 of the paper ",
+        theme,
+        area,
+        buffer,
+    );
+    let Some(node) = scene
+        .view
+        .selected(scene.snapshot)
+        .and_then(|id| scene.snapshot.node(id))
+    else {
+        return;
+    };
+    let message = message_of(node.id, scene.snapshot);
+    let groups: Vec<Group> = [
+        Some(fields_of(node, scene.view.notes.hide_answer())),
+        message.map(fields_of_message),
+    ]
+    .into_iter()
+    .flatten()
+    .collect();
+    let lines: usize = groups.iter().map(|group| group.fields.len()).sum();
+    let rows = lines * usize::from(LETTER) + groups.len();
+    let columns = |(name, value): &(&str, String)| large_width(name) + LETTER + large_width(value);
+    let widest = groups.iter().flat_map(|group| &group.fields).map(columns).max();
+    let is_large = rows <= usize::from(inner.height) && widest.unwrap_or(0) <= inner.width && !theme.is_ascii;
+    // Small groups stand side by side, because the logs pane can be low.
+    let columns = if is_large {
+        1
+    } else {
+        u16::try_from(groups.len()).unwrap_or(1).max(1)
+    };
+    let width = inner.width / columns;
+    let mut top = inner.y;
+    for (place, group) in (0..).zip(&groups) {
+        let area = Rect {
+            x: inner.x + width * (place % columns),
+            y: top,
+            width,
+            height: inner.bottom().saturating_sub(top),
+        };
+        let rows = draw_group(group, is_large, theme, area, buffer);
+        top += if is_large { rows } else { 0 };
+    }
+}
+
+/// Draws a heading and its fields. Returns their height.
+fn draw_group(group: &Group, is_large: bool, theme: &Theme, area: Rect, buffer: &mut Buffer) -> u16 {
+    let heading = format!(" {} ", group.heading);
+    Pen::new(buffer, area, 0).write(&heading, theme.term_block(group.term));
+    let value_style = Style {
+        bg: None,
+        ..theme.accent
+    };
+    let mut row = 1;
+    for (name, value) in &group.fields {
+        if is_large {
+            let at = |x: u16| (i32::from(area.x + x), i32::from(area.y + row));
+            write_large(buffer, area, at(0), name, theme.base);
+            write_large(buffer, area, at(large_width(name) + LETTER), value, value_style);
+            row += LETTER;
+        } else {
+            Pen::new(buffer, area, row)
+                .skip(1)
+                .write(name, theme.base)
+                .skip(15_u16.saturating_sub(text_width(name)).max(1))
+                .write(value, value_style);
+            row += 1;
+        }
+    }
+    row
+}
+
+/// Returns the state of a server. While a note hides its answer (`hides_commits`), it leaves out what is
+/// committed.
+fn fields_of(node: &NodeView, hides_commits: bool) -> Group {
+    let vote = node
+        .vote
+        .map_or_else(|| "none".to_owned(), |vote| vote.to_string());
+    let mut fields = vec![("currentTerm", node.term.to_string()), ("votedFor", vote)];
+    // A server loses the rest of its state when it stops.
+    if node.condition != Condition::Down {
+        if !hides_commits {
+            fields.push(("commitIndex", node.commit.to_string()));
+        }
+        if let RoleView::Leader { peers, .. } = &node.role {
+            let listed = |index: fn(&PeerView) -> LogIndex| listed(peers, index);
+            fields.push(("nextIndex[]", listed(|peer| peer.next)));
+            fields.push(("matchIndex[]", listed(|peer| peer.matched)));
+        } else if !hides_commits {
+            fields.push(("lastApplied", node.applied.to_string()));
+        }
+    }
+    let others = match &node.role {
+        RoleView::Leader { peers, .. } => {
+            let names: Vec<String> = peers.keys().map(ToString::to_string).collect();
+            format!(" · [] is about {}", names.join(" "))
+        }
+        RoleView::PreCandidate { .. } | RoleView::Candidate { .. } | RoleView::Follower { .. } => {
+            String::new()
+        }
+    };
+    Group {
+        heading: format!("{}{others}", node.id),
+        term: node.term,
+        fields,
+    }
+}
+
+fn listed(peers: &BTreeMap<NodeId, PeerView>, index: fn(&PeerView) -> LogIndex) -> String {
+    let indices: Vec<String> = peers.values().map(|peer| index(peer).to_string()).collect();
+    indices.join(" ")
+}
+
+/// Returns a message with fields that the audience knows from the paper: if possible one of this
+/// server, and one that is more than a heartbeat.
+fn message_of(node: NodeId, snapshot: &Snapshot) -> Option<&MessageView> {
+    let has_fields = |message: &&MessageView| {
+        matches!(
+            message.envelope.message,
+            Message::AppendEntries(_) | Message::RequestVote(_)
+        )
+    };
+    let messages = snapshot.messages.iter().filter(has_fields);
+    messages.max_by_key(|message| {
+        let is_own = message.envelope.from == node || message.envelope.to == node;
+        (is_own, !is_routine(message, snapshot), message.id)
+    })
+}
+
+fn fields_of_message(message: &MessageView) -> Group {
+    let envelope = &message.envelope;
+    let (name, fields) = match &envelope.message {
+        Message::AppendEntries(request) => (
+            "AppendEntries",
+            vec![
+                ("prevLogIndex", request.previous.index.to_string()),
+                ("prevLogTerm", request.previous.term.to_string()),
+                ("leaderCommit", request.commit.to_string()),
+            ],
+        ),
+        Message::RequestVote(request) => (
+            "RequestVote",
+            vec![
+                ("lastLogIndex", request.last.index.to_string()),
+                ("lastLogTerm", request.last.term.to_string()),
+            ],
+        ),
+        _ => ("", Vec::new()),
+    };
+    Group {
+        heading: format!(
+            "{name} {} → {}, term {}",
+            envelope.from, envelope.to, envelope.term
+        ),
+        term: envelope.term,
+        fields,
+    }
+}

@@ -1,0 +1,152 @@
+//! Prompts. They replace the timeline and the key bar, so that they cover nothing that the user
+//! needs.
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::{Position, Rect};
+use ratatui::widgets::{Clear, Widget};
+use tui_input::Input;
+
+use super::text::{Pen, fit, width};
+use crate::draw::theme::{Theme, glyph};
+use crate::playground::node_names;
+use crate::state::servers::Servers;
+use crate::state::view::{PartitionDraft, SaveDialog, Scene};
+use crate::types::NodeId;
+
+/// Clears the area and fills it with the background of prompts.
+fn strip(theme: &Theme, area: Rect, buffer: &mut Buffer) {
+    Clear.render(area, buffer);
+    buffer.set_style(area, theme.bar);
+}
+
+/// Draws a label and the typed text. If the text is too long, shows the part around the text
+/// cursor. Returns the position of the text cursor.
+pub fn input(label: &str, input: &Input, theme: &Theme, area: Rect, buffer: &mut Buffer) -> Option<Position> {
+    if area.is_empty() {
+        return None;
+    }
+    let mut pen = Pen::new(buffer, area, 0);
+    pen.write(label, theme.accent);
+    let room = pen.left();
+    if room < 2 {
+        return None;
+    }
+    let scroll = input.visual_scroll(usize::from(room - 1));
+    let mut skipped = 0;
+    let shown: String = input
+        .value()
+        .chars()
+        .skip_while(|character| {
+            let is_before = skipped < scroll;
+            skipped += usize::from(width(character.encode_utf8(&mut [0; 4])));
+            is_before
+        })
+        .collect();
+    pen.write(&shown, theme.strong);
+    let cursor = u16::try_from(input.visual_cursor().saturating_sub(scroll)).unwrap_or(u16::MAX);
+    let x = area.x + width(label) + cursor.min(room - 1);
+    Some(Position::new(x, area.y))
+}
+
+/// Draws the prompt for a value to propose.
+pub fn propose(
+    scene: &Scene<'_>,
+    typed: &Input,
+    theme: &Theme,
+    area: Rect,
+    buffer: &mut Buffer,
+) -> Option<Position> {
+    strip(theme, area, buffer);
+    let to = scene.view.proposal_goal(scene.snapshot);
+    let label = to.map_or_else(|| " Propose: ".to_owned(), |to| format!(" Propose at {to}: "));
+    let examples = match scene.view.servers {
+        Servers::Simulated => "x=7 · set x 7 · get x · delete x · cas x 7 8 · append x 1",
+        Servers::Live | Servers::Recorded => "x=7 · get x · delete x",
+    };
+    hint(examples, "Enter · Esc", theme, area, buffer);
+    input(&label, typed, theme, area, buffer)
+}
+
+/// Draws the prompt for a story filter.
+pub fn filter(typed: &Input, theme: &Theme, area: Rect, buffer: &mut Buffer) -> Option<Position> {
+    strip(theme, area, buffer);
+    hint(
+        "S3 · election leader commit cut crash · any text; all words must fit",
+        "Enter · Esc all",
+        theme,
+        area,
+        buffer,
+    );
+    input(" Show only: ", typed, theme, area, buffer)
+}
+
+/// Draws the prompt for the name of a save.
+pub fn save(dialog: &SaveDialog, theme: &Theme, area: Rect, buffer: &mut Buffer) -> Option<Position> {
+    strip(theme, area, buffer);
+    match &dialog.overwrite {
+        Some(file) => {
+            let row = Rect { height: 1, ..area };
+            let row = Rect {
+                y: area.bottom().saturating_sub(1),
+                ..row
+            };
+            let text = format!(" {file} exists. Enter overwrites it · Esc keeps it ");
+            Pen::new(buffer, row, 0).write(&text, theme.alarm);
+        }
+        None => hint("a name, or a path", "Enter · Esc", theme, area, buffer),
+    }
+    input(" Save as: ", &dialog.name, theme, area, buffer)
+}
+
+/// Draws the dialog for a partition.
+pub fn partition(draft: &PartitionDraft, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+    strip(theme, area, buffer);
+    let mut pen = Pen::new(buffer, area, 0);
+    pen.write(" Partition ", theme.accent);
+    for (place, group) in draft.groups.iter().enumerate() {
+        if place > 0 {
+            pen.write(&format!(" {} ", glyph::WALL), theme.wall);
+        }
+        let style = if place == draft.target {
+            theme.chosen
+        } else {
+            theme.strong
+        };
+        pen.write(&format!("{{{}}}", node_names(group)), style);
+    }
+    let nodes: usize = draft.groups.iter().map(std::collections::BTreeSet::len).sum();
+    let how = if nodes > 9 {
+        "digits move S1 to S9 · | new group · others: Esc, :partition 1,2|10,11"
+    } else {
+        "digits move a server into the marked group · | new group"
+    };
+    hint(how, "Enter · Esc", theme, area, buffer);
+}
+
+/// Draws the prompt for the other end of a link.
+pub fn link(from: NodeId, one_way: bool, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+    strip(theme, area, buffer);
+    let (what, explanation) = if one_way {
+        (
+            format!(" Cut or restore {from} → "),
+            "Digit: the receiver. The opposite direction keeps working",
+        )
+    } else {
+        (
+            format!(" Cut or restore {from} ─ "),
+            "Digit: the other server. Both directions are cut",
+        )
+    };
+    Pen::new(buffer, area, 0)
+        .write(&what, theme.accent)
+        .write("?", theme.chosen);
+    hint(explanation, "Esc", theme, area, buffer);
+}
+
+/// Draws the second row of a prompt: examples, and the keys that close it.
+fn hint(text: &str, keys: &str, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+    let mut pen = Pen::new(buffer, area, area.height.saturating_sub(1));
+    let room = area.width.saturating_sub(width(keys) + 4);
+    pen.skip(1).write(&fit(text, room), theme.bar);
+    pen.align_right(width(keys) + 1).write(keys, theme.accent);
+}

@@ -1,0 +1,261 @@
+//! Text output on a row of cells. Text is truncated at the edge of the area.
+
+use std::borrow::Cow;
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use ratatui::style::{Modifier, Style};
+use textwrap::core::Fragment;
+use textwrap::wrap_algorithms::wrap_first_fit;
+use unicode_width::UnicodeWidthStr;
+
+use crate::draw::theme::{Theme, glyph};
+use crate::types::Term;
+
+/// Returns the width of a text in columns.
+pub fn width(text: &str) -> u16 {
+    u16::try_from(text.width()).unwrap_or(u16::MAX)
+}
+
+/// Truncates a text to the given width. Truncated text ends with `…`.
+pub fn fit(text: &str, columns: u16) -> Cow<'_, str> {
+    if width(text) <= columns {
+        return Cow::Borrowed(text);
+    }
+    if columns == 0 {
+        return Cow::Borrowed("");
+    }
+    let mut kept = text[..head(text, columns - 1)].to_owned();
+    kept.push(glyph::ELLIPSIS);
+    Cow::Owned(kept)
+}
+
+/// Returns the number of bytes of `text` that fit into `columns` columns. The width of a text can
+/// differ from the sum of its characters' widths.
+fn head(text: &str, columns: u16) -> usize {
+    let mut end = 0;
+    for (at, character) in text.char_indices() {
+        let next = at + character.len_utf8();
+        if width(&text[..next]) > columns {
+            break;
+        }
+        end = next;
+    }
+    end
+}
+
+/// Wraps a text into lines of up to `columns` columns. Breaks between words if possible.
+pub fn wrap(text: &str, columns: u16) -> Vec<String> {
+    let columns = columns.max(1);
+    let mut pieces = Vec::new();
+    for mut word in text.split_whitespace() {
+        while !word.is_empty() {
+            // Take at least one character, so that the loop ends.
+            let first = word.chars().next().map_or(0, char::len_utf8);
+            let (piece, rest) = word.split_at(head(word, columns).max(first));
+            pieces.push(piece);
+            word = rest;
+        }
+    }
+    if pieces.is_empty() {
+        return vec![String::new()];
+    }
+    fill(&pieces, " ", columns)
+}
+
+/// Joins items with `gap` into lines of up to `columns` columns. A wider item gets its own line.
+pub fn fill(items: &[impl AsRef<str>], gap: &str, columns: u16) -> Vec<String> {
+    let items: Vec<_> = items
+        .iter()
+        .map(|item| Item {
+            text: item.as_ref(),
+            gap,
+        })
+        .collect();
+    let lines = wrap_first_fit(&items, &[columns.into()]).into_iter();
+    let joined = |line: &[Item<'_>]| line.iter().map(|item| item.text).collect::<Vec<_>>().join(gap);
+    lines.filter(|line| !line.is_empty()).map(joined).collect()
+}
+
+/// A part of a line. `textwrap` itself would add the widths of characters, which is wrong for emoji.
+#[derive(Debug)]
+struct Item<'a> {
+    text: &'a str,
+    gap: &'a str,
+}
+
+impl Fragment for Item<'_> {
+    fn width(&self) -> f64 {
+        width(self.text).into()
+    }
+
+    fn whitespace_width(&self) -> f64 {
+        width(self.gap).into()
+    }
+
+    fn penalty_width(&self) -> f64 {
+        0.0
+    }
+}
+
+/// Wraps a text into up to `rows` lines. If it is too long, the last line contains the rest and is
+/// too wide.
+pub fn wrap_rows(text: &str, columns: u16, rows: u16) -> Vec<String> {
+    let mut lines = wrap(text, columns);
+    let rows = usize::from(rows.max(1));
+    if lines.len() > rows {
+        let rest = lines.split_off(rows - 1).join(" ");
+        lines.push(rest);
+    }
+    lines
+}
+
+/// Returns a bar that is filled to `permille` thousandths.
+pub fn gauge(permille: u64, columns: u16) -> String {
+    let full = (permille.min(1000) * u64::from(columns) + 500) / 1000;
+    (0..u64::from(columns))
+        .map(|cell| if cell < full { glyph::FULL } else { glyph::SPENT })
+        .collect()
+}
+
+/// Writes text to one row of an area, from left to right.
+pub struct Pen<'b> {
+    buffer: &'b mut Buffer,
+    x: u16,
+    y: u16,
+    end: u16,
+}
+
+impl<'b> Pen<'b> {
+    /// Starts at the left edge of the row. If the area has no such row, nothing is written.
+    pub fn new(buffer: &'b mut Buffer, area: Rect, row: u16) -> Self {
+        let area = area.intersection(*buffer.area());
+        let end = if row < area.height { area.right() } else { area.x };
+        Self {
+            buffer,
+            x: area.x,
+            y: area.y + row.min(area.height.saturating_sub(1)),
+            end,
+        }
+    }
+
+    /// Writes a text, truncated to the remaining width.
+    pub fn write(&mut self, text: &str, style: Style) -> &mut Self {
+        let room = self.left();
+        if room > 0 {
+            let text = fit(text, room);
+            let (x, _) = self
+                .buffer
+                .set_stringn(self.x, self.y, text, usize::from(room), style);
+            self.x = x;
+        }
+        self
+    }
+
+    /// Writes one character.
+    pub fn put(&mut self, character: char, style: Style) -> &mut Self {
+        self.write(character.encode_utf8(&mut [0; 4]), style)
+    }
+
+    /// Writes a text. Names of servers are bold, and terms have their colour.
+    pub fn prose(&mut self, text: &str, style: Style, theme: &Theme) -> &mut Self {
+        let room = self.left();
+        let text = fit(text, room);
+        let mut previous = "";
+        for piece in text.split_inclusive(' ') {
+            let word = piece.trim_end();
+            // Exclude punctuation after a name or a number: `term 3)`.
+            let end = bare(word).len();
+            self.write(&piece[..end], word_style(previous, word, style, theme))
+                .write(&piece[end..], style);
+            previous = word;
+        }
+        self
+    }
+
+    /// Skips columns.
+    pub fn skip(&mut self, columns: u16) -> &mut Self {
+        self.x = self.x.saturating_add(columns).min(self.end);
+        self
+    }
+
+    /// Moves to `columns` columns before the right edge, unless the current position is further
+    /// right.
+    pub fn align_right(&mut self, columns: u16) -> &mut Self {
+        self.x = self.x.max(self.end.saturating_sub(columns));
+        self
+    }
+
+    /// Returns the remaining width.
+    pub fn left(&self) -> u16 {
+        self.end.saturating_sub(self.x)
+    }
+}
+
+/// Returns a word up to its last digit. Empty if it has no digits.
+fn bare(word: &str) -> &str {
+    word.trim_end_matches(|character: char| !character.is_ascii_digit())
+}
+
+fn word_style(previous: &str, word: &str, style: Style, theme: &Theme) -> Style {
+    let bare = bare(word);
+    let number = |digits: &str| digits.parse::<u64>().ok();
+    let is_node = bare.strip_prefix('S').and_then(number).is_some();
+    if is_node {
+        return style.add_modifier(Modifier::BOLD);
+    }
+    let bare = bare.trim_start_matches('(');
+    match number(bare).filter(|_| matches!(previous.trim_start_matches('('), "term" | "t")) {
+        Some(term) => style.patch(theme.term(Term::new(term)).add_modifier(Modifier::BOLD)),
+        None => style,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn text_that_fits_is_left_alone() {
+        assert_eq!(fit("S3 leads", 8), "S3 leads");
+        assert_eq!(fit("S3 leads", 7), "S3 lea…");
+        assert_eq!(fit("S3", 0), "");
+        assert_eq!(width(&fit("漢字漢字", 5)), 5);
+        assert_eq!(width(&fit("漢字漢字", 4)), 3, "half a character is none");
+        for columns in 0..9 {
+            for text in [
+                "❤\u{fe0f}❤\u{fe0f}❤\u{fe0f}❤\u{fe0f}❤\u{fe0f}",
+                "👩\u{200d}👩\u{200d}👧e\u{301}e\u{301}👧👧👧",
+            ] {
+                assert!(width(&fit(text, columns)) <= columns, "{text} in {columns}");
+            }
+        }
+    }
+
+    #[test]
+    fn lines_break_between_words_and_inside_long_ones() {
+        assert_eq!(wrap("who runs out first", 8), ["who runs", "out", "first"]);
+        assert_eq!(wrap("abcdefgh ij", 3), ["abc", "def", "gh", "ij"]);
+        assert_eq!(wrap("", 3), [""]);
+        assert_eq!(wrap("漢字", 1), ["漢", "字"]);
+        assert_eq!(wrap("abc", 0), ["a", "b", "c"]);
+    }
+
+    #[test]
+    fn what_has_no_row_of_its_own_stands_in_the_last() {
+        assert_eq!(wrap_rows("who runs out first", 8, 2), ["who runs", "out first"]);
+        assert_eq!(
+            wrap_rows("who runs out first", 8, 9),
+            ["who runs", "out", "first"]
+        );
+        assert_eq!(wrap_rows("who runs out", 8, 0), ["who runs out"]);
+    }
+
+    #[test]
+    fn a_gauge_is_empty_only_when_nothing_is_left() {
+        assert_eq!(gauge(1000, 4), "████");
+        assert_eq!(gauge(500, 4), "██░░");
+        assert_eq!(gauge(0, 4), "░░░░");
+        assert_eq!(gauge(9999, 2), "██");
+    }
+}

@@ -1,0 +1,406 @@
+//! Colour themes, and ASCII replacements for other characters.
+//!
+//! Information is never conveyed by colour alone. Every colour comes with a symbol or a word. A
+//! term has the same colour on the ring, in messages, in the logs and in the story. All colours are
+//! from the 256-colour palette.
+//!
+//! The mono theme uses only `Color::Reset` and modifiers. If `NO_COLOR` is set, crossterm
+//! replaces every other colour with a sequence that also resets bold and reverse.
+
+use std::borrow::Cow;
+
+use ratatui::buffer::Buffer;
+use ratatui::style::{Color, Modifier, Style};
+
+use crate::state::view::{Motion, ThemeName, View};
+use crate::types::Term;
+
+/// The styles of the screen.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Theme {
+    /// Normal text, and the background of the screen.
+    pub base: Style,
+    /// Unimportant parts: frames, heartbeats and hints.
+    pub faint: Style,
+    /// Emphasized text.
+    pub strong: Style,
+    /// Keys and the marker of the selection.
+    pub accent: Style,
+    /// Success.
+    pub good: Style,
+    /// Failures, and servers that are down.
+    pub bad: Style,
+    /// Warnings.
+    pub warn: Style,
+    /// Partitions and cut links.
+    pub wall: Style,
+    /// The background of the header and of prompts.
+    pub bar: Style,
+    /// The banner with a violated property.
+    pub alarm: Style,
+    /// The selected row of a list.
+    pub chosen: Style,
+    /// True if only ASCII characters can be drawn.
+    pub is_ascii: bool,
+    /// How messages are animated.
+    pub motion: Motion,
+    palette: Palette,
+    /// Pale versions of the terms' colours, and the colour of text on top of them.
+    pale: Option<(&'static [u8], u8)>,
+}
+
+/// How the terms are distinguished.
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Palette {
+    /// The colours that the terms cycle through, and the colour of text on top of them.
+    Colours(&'static [u8], u8),
+    /// All terms look the same.
+    Plain,
+}
+
+const fn foreground(index: u8) -> Style {
+    Style::new().fg(Color::Indexed(index))
+}
+
+const fn bold(style: Style) -> Style {
+    style.add_modifier(Modifier::BOLD)
+}
+
+impl Theme {
+    /// Returns the theme for a view.
+    pub fn of(view: &View) -> Self {
+        Self {
+            is_ascii: view.ascii,
+            motion: view.motion,
+            ..Self::named(view.theme)
+        }
+    }
+
+    /// Replaces the arrows in key names with `Lt`, `Rt`, `Up` and `Dn` if only ASCII can be drawn.
+    /// Their usual replacements, such as `<`, are names of other keys.
+    pub fn spelled<'t>(&self, text: &'t str) -> Cow<'t, str> {
+        if !self.is_ascii || !text.contains(['←', '→', '↑', '↓']) {
+            return Cow::Borrowed(text);
+        }
+        let mut spelled = String::new();
+        for character in text.chars() {
+            let word = match character {
+                '←' => "Lt",
+                '→' => "Rt",
+                '↑' => "Up",
+                '↓' => "Dn",
+                other => {
+                    spelled.push(other);
+                    continue;
+                }
+            };
+            if spelled.ends_with(|last: char| last.is_alphanumeric()) {
+                spelled.push(' ');
+            }
+            spelled.push_str(word);
+        }
+        Cow::Owned(spelled)
+    }
+
+    /// Returns the theme with this name.
+    pub fn named(name: ThemeName) -> Self {
+        match name {
+            ThemeName::Dark => Self::dark(),
+            ThemeName::Light => Self::light(),
+            ThemeName::HighContrast => Self::high_contrast(),
+            ThemeName::Mono => Self::mono(),
+        }
+    }
+
+    /// Based on the colour-blind safe palette by Okabe and Ito, with brighter colours for the dark
+    /// background.
+    fn dark() -> Self {
+        Self {
+            base: foreground(253).bg(Color::Indexed(233)),
+            faint: foreground(245),
+            strong: bold(foreground(231)),
+            accent: bold(foreground(222)),
+            good: bold(foreground(79)),
+            bad: bold(foreground(209)),
+            warn: bold(foreground(221)),
+            wall: foreground(209),
+            bar: foreground(253).bg(Color::Indexed(237)),
+            alarm: bold(foreground(231)).bg(Color::Indexed(160)),
+            chosen: bold(foreground(16)).bg(Color::Indexed(222)),
+            is_ascii: false,
+            motion: Motion::Smooth,
+            palette: Palette::Colours(&[75, 214, 42, 176, 227, 252], 16),
+            pale: Some((&[24, 94, 22, 53, 58, 240], 231)),
+        }
+    }
+
+    fn light() -> Self {
+        Self {
+            base: foreground(235).bg(Color::Indexed(231)),
+            faint: foreground(243),
+            strong: bold(foreground(16)),
+            accent: bold(foreground(25)),
+            good: bold(foreground(22)),
+            bad: bold(foreground(160)),
+            warn: bold(foreground(130)),
+            wall: foreground(160),
+            bar: foreground(235).bg(Color::Indexed(255)),
+            alarm: bold(foreground(231)).bg(Color::Indexed(160)),
+            chosen: bold(foreground(231)).bg(Color::Indexed(25)),
+            is_ascii: false,
+            motion: Motion::Smooth,
+            palette: Palette::Colours(&[25, 130, 22, 126, 94, 240], 231),
+            pale: Some((&[153, 223, 157, 225, 230, 252], 16)),
+        }
+    }
+
+    fn high_contrast() -> Self {
+        Self {
+            base: foreground(231).bg(Color::Indexed(16)),
+            faint: foreground(250),
+            strong: bold(foreground(231)),
+            accent: bold(foreground(226)),
+            good: bold(foreground(46)),
+            bad: bold(foreground(203)),
+            warn: bold(foreground(226)),
+            wall: bold(foreground(203)),
+            bar: bold(foreground(231)).bg(Color::Indexed(234)),
+            alarm: bold(foreground(231)).bg(Color::Indexed(160)),
+            chosen: bold(foreground(16)).bg(Color::Indexed(226)),
+            is_ascii: false,
+            motion: Motion::Smooth,
+            palette: Palette::Colours(&[51, 226, 46, 213], 16),
+            pale: Some((&[24, 58, 22, 53], 231)),
+        }
+    }
+
+    fn mono() -> Self {
+        let plain = Style::new().fg(Color::Reset).bg(Color::Reset);
+        let reversed = Style::new().add_modifier(Modifier::REVERSED);
+        Self {
+            base: plain,
+            faint: Style::new().add_modifier(Modifier::DIM),
+            strong: bold(Style::new()),
+            accent: bold(Style::new()),
+            good: bold(Style::new()),
+            bad: bold(reversed),
+            warn: bold(Style::new()),
+            wall: Style::new(),
+            bar: reversed,
+            alarm: bold(reversed),
+            chosen: bold(reversed),
+            is_ascii: false,
+            motion: Motion::Smooth,
+            palette: Palette::Plain,
+            pale: None,
+        }
+    }
+
+    /// Returns the style for text that belongs to a term.
+    pub fn term(&self, term: Term) -> Style {
+        match self.palette {
+            // Term 0 has no colour, because no election has taken place.
+            Palette::Colours(..) if term == Term::default() => self.faint,
+            Palette::Colours(colours, _) => foreground(colour_of(colours, term)),
+            Palette::Plain => Style::new(),
+        }
+    }
+
+    /// Returns the style for a block that belongs to a term: the term's colour as background.
+    pub fn term_block(&self, term: Term) -> Style {
+        match self.palette {
+            Palette::Colours(colours, text) => foreground(text).bg(Color::Indexed(colour_of(colours, term))),
+            Palette::Plain => Style::new().add_modifier(Modifier::REVERSED),
+        }
+    }
+
+    /// Returns the style for a pale block that belongs to a term. Without colours, it looks like the
+    /// ground.
+    pub fn term_pale(&self, term: Term) -> Style {
+        match self.pale {
+            // Term 0 has no colour, because no election has taken place.
+            Some((_, text)) if term == Term::default() => Style {
+                bg: self.bar.bg,
+                ..foreground(text)
+            },
+            Some((colours, text)) => foreground(text).bg(Color::Indexed(colour_of(colours, term))),
+            None => Style::new(),
+        }
+    }
+
+    /// Returns the style for an entry that its server knows to be committed.
+    pub fn committed(&self, term: Term) -> Style {
+        match self.palette {
+            Palette::Colours(..) => self.term_block(term),
+            // A screen full of reversed cells is hard to read, and the commit mark shows the same.
+            Palette::Plain => bold(Style::new()),
+        }
+    }
+}
+
+/// Returns the colour of a term. Term 1 has the first colour.
+fn colour_of(colours: &[u8], term: Term) -> u8 {
+    let count = colours.len() as u64;
+    let place = (term.number() + count - 1) % count;
+    usize::try_from(place)
+        .ok()
+        .and_then(|place| colours.get(place).copied())
+        .unwrap_or_default()
+}
+
+/// The symbols of the screen.
+pub mod glyph {
+    /// A leader.
+    pub const LEADER: char = '★';
+    /// A candidate.
+    pub const CANDIDATE: char = '◆';
+    /// A pre-candidate.
+    pub const PRE_CANDIDATE: char = '◇';
+    /// A follower.
+    pub const FOLLOWER: char = '●';
+    /// A learner, or a server that is not a member. It doesn't vote.
+    pub const LEARNER: char = '○';
+    /// A server that is down.
+    pub const DOWN: char = '✗';
+    /// A frozen server.
+    pub const FROZEN: char = '‖';
+    /// A committed entry, or a property that holds.
+    pub const CHECK: char = '✓';
+    /// The state of a server is unknown.
+    pub const UNKNOWN: char = '?';
+    /// A partition.
+    pub const WALL: char = '▒';
+    /// A cut link.
+    pub const CUT: char = '╳';
+    /// The remaining part of a timer.
+    pub const FULL: char = '█';
+    /// The expired part of a timer.
+    pub const SPENT: char = '░';
+    /// The commit index. The entries to its left are committed.
+    pub const COMMIT: char = '┃';
+    /// An entry that is not on disk yet.
+    pub const PENDING: char = '~';
+    /// An entry that was compacted into a snapshot.
+    pub const SNAPSHOT: char = '▣';
+    /// An entry that differs from the leader's.
+    pub const CONFLICT: char = '≠';
+    /// The selected or the newest item.
+    pub const HERE: char = '▸';
+    /// A heartbeat.
+    pub const HEARTBEAT: char = '•';
+    /// A response to a heartbeat.
+    pub const HEARTBEAT_ANSWER: char = '◦';
+    /// A cut link, the path of a message, or a no-op entry.
+    pub const DOT: char = '·';
+    /// The timeline.
+    pub const LINE: char = '━';
+    /// The left edge of the notes.
+    pub const STRIP: char = '▌';
+    /// There is more content to the left.
+    pub const MORE_LEFT: char = '‹';
+    /// There is more content to the right.
+    pub const MORE_RIGHT: char = '›';
+    /// A restart or a repetition.
+    pub const AGAIN: char = '↻';
+    /// Truncated text.
+    pub const ELLIPSIS: char = '…';
+}
+
+/// Returns the ASCII replacement for a character, or `?` if there is none.
+pub const fn ascii(character: char) -> char {
+    match character {
+        ' '..='~' => character,
+        '★' => '*',
+        '◇' => 'P',
+        '◆' => 'C',
+        '●' | '◦' => 'o',
+        '○' => 'O',
+        '▣' => '@',
+        '✗' | '╳' | '×' => 'x',
+        '‖' => '=',
+        '▒' => '%',
+        '█' | '§' => '#',
+        '░' | '•' | '·' => '.',
+        '┃' | '│' | '▌' | '▏' => '|',
+        '≠' => '!',
+        // All of these mean that there is more to the right.
+        '▸' | '›' | '→' | '…' => '>',
+        '‹' | '←' => '<',
+        '↑' => '^',
+        '↓' => 'v',
+        '━' | '─' | '–' | '—' | '−' | '┄' => '-',
+        '↻' => 'r',
+        '└' => '`',
+        '✓' | '╭' | '╮' | '╰' | '╯' => '+',
+        '“' | '”' => '"',
+        '‘' | '’' => '\'',
+        _ => '?',
+    }
+}
+
+/// Replaces all characters that are not ASCII.
+pub fn to_ascii(buffer: &mut Buffer) {
+    for cell in &mut buffer.content {
+        if !cell.symbol().is_ascii() {
+            let character = cell.symbol().chars().next().map_or(' ', ascii);
+            cell.set_char(character);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_term_has_its_neighbours_colours_nowhere() {
+        for name in [ThemeName::Dark, ThemeName::Light, ThemeName::HighContrast] {
+            let theme = Theme::named(name);
+            for number in 0..20 {
+                let term = Term::new(number);
+                assert_ne!(
+                    theme.term(term),
+                    theme.term(term.next()),
+                    "{name:?} term {number}"
+                );
+            }
+        }
+    }
+
+    #[test]
+    fn mono_uses_no_colour() {
+        let theme = Theme::named(ThemeName::Mono);
+        let term = Term::new(3);
+        let styles = [
+            theme.base,
+            theme.faint,
+            theme.strong,
+            theme.accent,
+            theme.good,
+            theme.bad,
+            theme.warn,
+            theme.wall,
+            theme.bar,
+            theme.alarm,
+            theme.chosen,
+            theme.term(term),
+            theme.term_block(term),
+            theme.committed(term),
+        ];
+        for style in styles {
+            assert!(matches!(style.fg, None | Some(Color::Reset)), "{style:?}");
+            assert!(matches!(style.bg, None | Some(Color::Reset)), "{style:?}");
+        }
+    }
+
+    #[test]
+    fn every_glyph_has_an_ascii_character_of_its_own_kind() {
+        use glyph::{CANDIDATE, DOWN, FOLLOWER, FROZEN, LEADER, PRE_CANDIDATE};
+        let roles = [LEADER, PRE_CANDIDATE, CANDIDATE, FOLLOWER, DOWN, FROZEN].map(ascii);
+        let mut distinct = roles.to_vec();
+        distinct.sort_unstable();
+        distinct.dedup();
+        assert_eq!(distinct.len(), roles.len(), "two roles look the same: {roles:?}");
+        assert!(!roles.contains(&'?'));
+    }
+}

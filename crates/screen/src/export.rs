@@ -1,0 +1,4 @@
+//! The screen as an image or an animation.
+
+pub mod animation;
+pub mod picture;

@@ -1,0 +1,11 @@
+//! The places where the screen runs: a terminal with its disk, and a web page.
+
+#[cfg(feature = "terminal")]
+pub mod disk;
+#[cfg(feature = "terminal")]
+pub mod event_loop;
+pub mod page;
+#[cfg(feature = "terminal")]
+pub mod speaker;
+#[cfg(feature = "terminal")]
+pub mod terminal;

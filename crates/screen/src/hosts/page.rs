@@ -1,0 +1,380 @@
+//! The current screen as data, for a web page that draws it: [`Stage`] is converted to JSON.
+//!
+//! It distinguishes what a server knows from what is on disk. All times are virtual. The same
+//! moment of the same run produces the same JSON. The size is bounded, however long the run is.
+
+mod branches;
+mod dialog;
+mod message;
+mod sentence;
+mod server;
+
+use std::collections::BTreeSet;
+
+use serde::{Serialize, Serializer};
+
+pub use self::branches::{Branch, Branches};
+pub use self::dialog::Dialog;
+pub use self::message::{Kind, LostParcel, Parcel};
+pub use self::sentence::{Reason, Sentence};
+pub use self::server::{Cell, Pending, Role, Server};
+use crate::app::{App, NextTurn};
+use crate::cluster::session::Playable;
+use crate::cluster::simulated::LostMessage;
+use crate::cluster::speed::Speed;
+use crate::describe::prediction::Count;
+use crate::draw::inspector::node::answers;
+use crate::draw::links;
+use crate::input::keymap;
+use crate::playground::{MessageId, NodeView, Snapshot};
+use crate::state::overlay::Overlay;
+use crate::state::view::Scene;
+use crate::types::{LogIndex, NodeId, VirtualTime};
+
+/// Maximum number of log columns.
+const COLUMNS: u64 = 24;
+
+/// A time in milliseconds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Millis(VirtualTime);
+
+impl Serialize for Millis {
+    #[expect(
+        clippy::cast_precision_loss,
+        reason = "microseconds of a run fit into 52 bits"
+    )]
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_f64((self.0.nanos() / 1_000) as f64 / 1_000.0)
+    }
+}
+
+impl From<VirtualTime> for Millis {
+    fn from(time: VirtualTime) -> Self {
+        Self(time)
+    }
+}
+
+/// Everything that a page needs to draw one moment.
+#[derive(Clone, Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Stage {
+    /// The current time.
+    pub now: Millis,
+    /// The end of the known run. Later than `now` if the user has gone back in time.
+    pub end: Millis,
+    /// True if time runs.
+    pub runs: bool,
+    /// The selected speed: `auto`, `max`, `1/40`.
+    pub speed: String,
+    /// The current ratio of virtual time to wall time. `None` if the speed has no limit.
+    pub rate: Option<(u32, u32)>,
+    /// The title of the scene.
+    pub title: Option<String>,
+    /// All servers, by ID.
+    pub servers: Vec<Server>,
+    /// The server that the other logs are compared with: [`Snapshot::reference`].
+    pub model: Option<NodeId>,
+    /// For each visible entry of the model, the voters that have it on disk.
+    pub copies: Vec<(u64, Count)>,
+    /// The index of the first visible log column.
+    pub first: u64,
+    /// The messages in flight.
+    pub messages: Vec<Parcel>,
+    /// The messages that were lost recently.
+    pub lost: Vec<LostParcel>,
+    /// The groups of the partition. Empty if there is none.
+    pub partition: Vec<BTreeSet<NodeId>>,
+    /// The cut links within a group, each as sender and receiver.
+    pub cut: Vec<(NodeId, NodeId)>,
+    /// The latest events, and the next few if they are known. Oldest first.
+    pub story: Vec<Sentence>,
+    /// The index of the current event in `story`.
+    pub here: Option<usize>,
+    /// The explanation of the current event, or of the thing that the user asked about.
+    pub why: Option<Reason>,
+    /// The open overlay. Time is paused while one is open.
+    pub open: Option<Open>,
+    /// The keys that apply to the overlay, each with its effect.
+    pub keys: Vec<(String, String)>,
+    /// The branch to compare with the current one: the one that it left, or else the newest. `None`
+    /// until the user changes the past.
+    pub other_branch: Option<String>,
+    /// The marks on the timeline: time, symbol and headline.
+    pub marks: Vec<(Millis, char, String)>,
+    /// The current note. `None` while the notes are hidden.
+    pub note: Option<Note>,
+    /// True if the user has hidden the notes.
+    pub hides_notes: bool,
+    /// The selected server, with questions about it and their answers.
+    pub selected: Option<(NodeId, Vec<(String, String)>)>,
+    /// A short message for the user. The flag is true for errors.
+    pub toast: Option<(String, bool)>,
+    /// The rules of Raft that the user has broken, as in the command `break`.
+    pub broken_rules: Vec<String>,
+    /// The violated safety property, and the violation.
+    pub violation: Option<(String, String)>,
+}
+
+/// An open overlay.
+#[derive(Clone, Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Open {
+    /// The explanation in [`Stage::why`].
+    Why,
+    /// A dialog.
+    Dialog(Dialog),
+    /// The list of keys.
+    Help(Dialog),
+    /// The dialog for a partition. [`Stage::partition`] contains the preview.
+    Partition {
+        /// The group that gets the next server, by index.
+        target: usize,
+    },
+    /// The user chooses the other end of a link from this server, to cut or restore it.
+    LinkFrom(NodeId),
+    /// The dialog that changes a link.
+    Link {
+        /// The sender.
+        from: NodeId,
+        /// The receiver.
+        to: NodeId,
+        /// The description of the link.
+        what: String,
+    },
+    /// The selected entry of the selected server. `None` selects the server itself.
+    Entry(Option<u64>),
+    /// The messages in flight, or all events that can happen next.
+    Messages {
+        /// The list.
+        list: Dialog,
+        /// The selected message.
+        chosen: Option<MessageId>,
+    },
+    /// Two branches side by side.
+    Compare(Box<Branches>),
+}
+
+impl Open {
+    fn of(overlay: &Overlay, snapshot: &Snapshot) -> Self {
+        match overlay {
+            Overlay::Why(_) | Overlay::Because(_) => Self::Why,
+            Overlay::Help(_) => Self::Help(Dialog::help()),
+            Overlay::Partition(draft) => Self::Partition { target: draft.target },
+            Overlay::Link { from, .. } => Self::LinkFrom(*from),
+            Overlay::Links(choice) => Self::Link {
+                from: choice.from,
+                to: choice.to,
+                what: links::in_words(snapshot, *choice),
+            },
+            Overlay::Sliders(slider) => Self::Help(Dialog::sliders(*slider, &snapshot.settings)),
+            Overlay::Point(entry) => Self::Entry(entry.map(LogIndex::number)),
+            Overlay::Messages(hand) => Self::Messages {
+                list: Dialog::messages(hand, snapshot),
+                chosen: hand.message(snapshot).map(|message| message.id),
+            },
+            Overlay::Task(progress) => Self::Help(Dialog::task(progress)),
+            Overlay::Compare(comparison) => Self::Compare(Box::new(Branches::of(comparison))),
+            Overlay::Palette(palette) => Self::Dialog(Dialog::palette(palette)),
+            Overlay::Open(open) => Self::Dialog(Dialog::open(open)),
+            Overlay::Save(save) => Self::Dialog(Dialog::save(save)),
+            Overlay::Propose(input) => Self::Dialog(Dialog::asks("Propose a value, for example x=7", input)),
+            Overlay::Filter(input) => Self::Dialog(Dialog::asks("Show only events with these words", input)),
+        }
+    }
+}
+
+/// A note.
+#[expect(clippy::struct_excessive_bools, reason = "independent facts for the page")]
+#[derive(Clone, Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Note {
+    /// The text of the note, or its answer.
+    pub text: String,
+    /// The number of the note, from 1.
+    pub number: usize,
+    /// The number of notes.
+    pub of: usize,
+    /// True if the note has an answer that is not shown yet.
+    pub asks: bool,
+    /// True if the picture must not say how many servers are a majority:
+    /// [`Notes::ask`](crate::state::view::Notes::ask).
+    pub hides_majority: bool,
+    /// True if the picture must not show what is committed:
+    /// [`Notes::hide_answer`](crate::state::view::Notes::hide_answer).
+    pub hides_commits: bool,
+    /// True if the note waits for an event.
+    pub waits: bool,
+    /// In a lecture: what `PgDn` does next.
+    pub next_turn: Option<NextTurn>,
+    /// True if it is one of the hints for a user's first cluster.
+    pub is_first_step: bool,
+    /// True in presenter mode, in which the audience must be able to read the note.
+    pub is_large: bool,
+}
+
+impl<W: Playable> App<W> {
+    /// Returns the current screen as data. `first` is the first log column. By default, the newest
+    /// entries are included.
+    pub fn stage(&self, first: Option<u64>) -> Stage {
+        let mut stage = Stage::of(&self.scene(), self.lost(), self.runs(), first);
+        if let Some(note) = &mut stage.note {
+            note.is_first_step = self.has_first_steps();
+            note.waits |= note.is_first_step;
+            note.next_turn = self.next_turn();
+        }
+        stage
+    }
+}
+
+impl Stage {
+    /// Converts a scene. `lost` are the recently lost messages. `runs` is true if time runs. `first`
+    /// is the first log column that the user wants to see.
+    fn of(scene: &Scene<'_>, lost: &[LostMessage], runs: bool, first: Option<u64>) -> Self {
+        let snapshot = scene.snapshot;
+        let newest = first_column(snapshot);
+        let first = first.map_or(newest, |first| first.clamp(1, newest));
+        let model = snapshot.reference();
+        let here = scene.journey.here(scene.story.len());
+        let (story, place) = sentence::around(scene.story, here);
+        let selected = scene.view.selected(snapshot).and_then(|id| snapshot.node(id));
+        Self {
+            now: snapshot.now.into(),
+            end: scene.journey.past.map_or(snapshot.now, |past| past.end).into(),
+            runs,
+            speed: speed(scene.view.speed),
+            rate: scene.view.speed_now(snapshot).ratio(snapshot),
+            title: scene.view.title.clone(),
+            servers: snapshot
+                .nodes
+                .iter()
+                .map(|node| Server::of(node, snapshot, first))
+                .collect(),
+            model: model.map(|node| node.id),
+            copies: model.map_or_else(Vec::new, |model| copies(model, snapshot, first)),
+            first,
+            messages: snapshot
+                .messages
+                .iter()
+                .map(|message| Parcel::of(message, runs))
+                .collect(),
+            lost: message::lost(lost, snapshot),
+            partition: match &scene.view.overlay {
+                Some(Overlay::Partition(draft)) => draft.groups.clone(),
+                Some(_) | None => snapshot.partition.clone(),
+            },
+            cut: cut(snapshot),
+            story,
+            here: place,
+            why: sentence::why(scene, here),
+            open: scene
+                .view
+                .overlay
+                .as_ref()
+                .map(|overlay| Open::of(overlay, snapshot)),
+            keys: keys(scene),
+            other_branch: scene.journey.other_branch().map(|branch| branch.to_string()),
+            marks: sentence::marks(scene.story),
+            note: note(scene),
+            broken_rules: snapshot
+                .settings
+                .rules
+                .broken()
+                .map(|rule| rule.word().to_owned())
+                .collect(),
+            hides_notes: scene.view.notes.hidden && !scene.view.notes.steps.is_empty(),
+            selected: selected.map(|node| {
+                (
+                    node.id,
+                    answers(node, snapshot, &scene.view.notes, "“Answer” shows it"),
+                )
+            }),
+            toast: scene.view.toast.as_ref().map(|toast| {
+                (
+                    toast.for_buttons.as_ref().unwrap_or(&toast.text).clone(),
+                    toast.is_error,
+                )
+            }),
+            violation: scene
+                .view
+                .violation
+                .as_ref()
+                .map(|banner| (banner.property.clone(), banner.detail.clone())),
+        }
+    }
+}
+
+/// The keys for what is open. A dialog with a text field has buttons of its own.
+fn keys(scene: &Scene<'_>) -> Vec<(String, String)> {
+    let is_typed = |overlay: &Overlay| overlay.input().is_some();
+    if scene.view.overlay.as_ref().is_none_or(is_typed) {
+        return Vec::new();
+    }
+    let hints = keymap::bar(scene, u16::MAX).into_iter();
+    hints.map(|hint| (hint.keys, hint.what)).collect()
+}
+
+/// Returns the first of the newest log columns.
+fn first_column(snapshot: &Snapshot) -> u64 {
+    let ends = snapshot.nodes.iter().map(|node| node.log.last_index().number());
+    ends.max().unwrap_or(0).saturating_sub(COLUMNS).saturating_add(1)
+}
+
+/// Returns the last log column that is included if `first` is the first one.
+fn last_column(first: u64) -> u64 {
+    first.saturating_add(COLUMNS - 1)
+}
+
+fn speed(speed: Speed) -> String {
+    match speed {
+        Speed::Auto => "auto".to_owned(),
+        Speed::Max => "max".to_owned(),
+        Speed::Times {
+            numerator,
+            denominator: 1,
+        } => numerator.to_string(),
+        Speed::Times {
+            numerator,
+            denominator,
+        } => format!("{numerator}/{denominator}"),
+    }
+}
+
+/// Returns the voters that have each entry on disk, for all entries from `first` on.
+fn copies(model: &NodeView, snapshot: &Snapshot, first: u64) -> Vec<(u64, Count)> {
+    let last = last_column(first).min(model.log.last_index().number());
+    let first = first.max(model.log.first_index().number());
+    (first..=last)
+        .map(|index| {
+            let holders = snapshot.holders(model, LogIndex::new(index));
+            (index, Count::of(&holders, model, snapshot))
+        })
+        .collect()
+}
+
+/// Returns the links that are cut individually. Links between the groups of a partition are left
+/// out.
+fn cut(snapshot: &Snapshot) -> Vec<(NodeId, NodeId)> {
+    let group = |id: NodeId| snapshot.partition.iter().position(|group| group.contains(&id));
+    let is_within = |link: &&(NodeId, NodeId)| group(link.0) == group(link.1);
+    snapshot.cut.iter().filter(is_within).copied().collect()
+}
+
+fn note(scene: &Scene<'_>) -> Option<Note> {
+    let notes = &scene.view.notes;
+    let step = notes.steps.get(notes.current).filter(|_| !notes.hidden)?;
+    Some(Note {
+        text: step.shown(notes.is_answered).to_owned(),
+        number: notes.current + 1,
+        of: notes.steps.len(),
+        asks: step.asks() && !notes.is_answered,
+        hides_majority: notes.ask(),
+        hides_commits: notes.hide_answer(),
+        waits: step.until.is_some(),
+        next_turn: None,
+        is_first_step: false,
+        is_large: scene.view.presents,
+    })
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,205 @@
+//! Servers and logs, for a web page that draws them.
+
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+
+use super::{Millis, last_column};
+use crate::describe::prediction::{self, Count};
+use crate::machine::{Inspect, KeyValue};
+use crate::playground::{Condition, NodeView, Place, RoleView, Snapshot};
+use crate::types::{LogIndex, NodeId, Payload};
+
+/// Maximum length of a value in a cell, in characters.
+const LETTERS: usize = 24;
+
+/// The role of a server. Each role has its own shape and name on the page.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Role {
+    /// A leader.
+    Leader,
+    /// A follower.
+    Follower,
+    /// A candidate.
+    Candidate,
+    /// A server in the pre-vote phase, which asks if it could win an election (thesis §9.6).
+    PreCandidate,
+    /// A server that receives the log but doesn't vote.
+    Learner,
+    /// A server that is down.
+    Crashed,
+    /// A frozen server.
+    Frozen,
+}
+
+/// A server.
+#[derive(Clone, Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Server {
+    /// The server ID.
+    pub id: NodeId,
+    /// The role.
+    pub role: Role,
+    /// The current term.
+    pub current_term: u64,
+    /// The candidate that the server has voted for in the current term.
+    pub voted_for: Option<NodeId>,
+    /// The votes for this candidate or pre-candidate.
+    pub votes: Option<Count>,
+    /// True for a candidate whose vote for itself is not on disk yet, so that it does not count.
+    pub saves_own_vote: bool,
+    /// The start and the end of the election timer. `None` for leaders.
+    pub timer: Option<(Millis, Millis)>,
+    /// The last index that the server knows to be committed.
+    pub commit_index: u64,
+    /// The last index that the server has applied.
+    pub last_applied: u64,
+    /// The last index that survives a power failure.
+    pub on_disk: u64,
+    /// The time at which the pending writes will be on disk.
+    pub written: Option<Millis>,
+    /// The last index of the snapshot. 0 if there is none.
+    pub snapshot: u64,
+    /// The last index of the log.
+    pub last_index: u64,
+    /// The visible entries of the log.
+    pub log: Vec<Cell>,
+    /// Leader only: the next entry to send to each follower.
+    pub next_index: BTreeMap<u64, u64>,
+    /// Leader only: the last entry that each follower has acknowledged.
+    pub match_index: BTreeMap<u64, u64>,
+    /// Leader only: the entry whose copies it counts.
+    pub pending: Option<Pending>,
+}
+
+/// An entry of a log.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Cell {
+    /// The index of the entry.
+    pub index: u64,
+    /// The term of the entry.
+    pub term: u64,
+    /// The content of the entry, shortened.
+    pub value: String,
+    /// True if the entry is committed, whether this server knows it or not.
+    pub is_committed: bool,
+}
+
+/// The entry whose copies a leader counts to commit its next one.
+#[derive(Clone, Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Pending {
+    /// The entry.
+    pub entry: Cell,
+    /// The servers that have acknowledged the entry.
+    pub acknowledged: Count,
+    /// The servers that have the entry on disk.
+    pub on_disk: Count,
+    /// True if the entry is from an earlier term, so that counting copies doesn't commit it
+    /// (§5.4.2).
+    pub is_of_earlier_term: bool,
+}
+
+impl Server {
+    pub(super) fn of(node: &NodeView, snapshot: &Snapshot, first: u64) -> Self {
+        let count = |granted| Count::of(granted, node, snapshot);
+        let (votes, peers) = match &node.role {
+            RoleView::Candidate { granted, .. } | RoleView::PreCandidate { granted, .. } => {
+                (Some(count(granted)), None)
+            }
+            RoleView::Leader { peers, .. } => (None, Some(peers)),
+            RoleView::Follower { .. } => (None, None),
+        };
+        let of_peers = |index: fn(&crate::playground::PeerView) -> LogIndex| {
+            let peers = peers.into_iter().flatten();
+            peers
+                .map(|(id, peer)| (id.number(), index(peer).number()))
+                .collect()
+        };
+        let saves_own_vote = matches!(
+            &node.role,
+            RoleView::Candidate { granted, .. } if !granted.contains(&node.id)
+        );
+        let last = node.log.last_index().number();
+        let visible = first.max(node.log.first_index().number())..=last_column(first).min(last);
+        let timer = node.timer.filter(|_| peers.is_none());
+        Self {
+            id: node.id,
+            role: role(node, snapshot),
+            current_term: node.term.number(),
+            voted_for: node.vote,
+            votes,
+            saves_own_vote,
+            timer: timer.map(|timer| {
+                let left = timer.deadline.nanos();
+                let whole = u64::try_from(timer.duration.as_nanos()).unwrap_or(u64::MAX);
+                let start = crate::types::VirtualTime::from_nanos(left.saturating_sub(whole));
+                (start.into(), timer.deadline.into())
+            }),
+            commit_index: node.commit.number(),
+            last_applied: node.applied.number(),
+            on_disk: node.durable.number(),
+            written: node.writes.iter().map(|&(_, done)| done).max().map(Millis::from),
+            snapshot: node.log.base().index.number(),
+            last_index: last,
+            log: visible
+                .filter_map(|index| cell(node, LogIndex::new(index), snapshot))
+                .collect(),
+            next_index: of_peers(|peer| peer.next),
+            match_index: of_peers(|peer| peer.matched),
+            pending: pending(node, snapshot),
+        }
+    }
+}
+
+fn role(node: &NodeView, snapshot: &Snapshot) -> Role {
+    match (node.condition, &node.role) {
+        (Condition::Down, _) => Role::Crashed,
+        (Condition::Frozen, _) => Role::Frozen,
+        (Condition::Up, RoleView::Leader { .. }) => Role::Leader,
+        (Condition::Up, RoleView::Candidate { .. }) => Role::Candidate,
+        (Condition::Up, RoleView::PreCandidate { .. }) => Role::PreCandidate,
+        (Condition::Up, RoleView::Follower { .. }) => match snapshot.place_in(node.id, node) {
+            Place::Voter => Role::Follower,
+            Place::Learner | Place::Outsider => Role::Learner,
+        },
+    }
+}
+
+fn cell(node: &NodeView, index: LogIndex, snapshot: &Snapshot) -> Option<Cell> {
+    let entry = node.log.entry(index)?;
+    Some(Cell {
+        index: index.number(),
+        term: entry.term.number(),
+        value: value(&entry.payload),
+        is_committed: snapshot.is_committed(node, index),
+    })
+}
+
+/// Describes the content of an entry. The text is shortened.
+pub(super) fn value(payload: &Payload) -> String {
+    let whole = match payload {
+        Payload::Noop => return "no-op".to_owned(),
+        Payload::Configuration(configuration) => format!("voters {}", configuration.voters.len()),
+        _ => payload.brief(KeyValue::describe),
+    };
+    match whole.char_indices().nth(LETTERS) {
+        Some((end, _)) => format!("{}…", &whole[..end]),
+        None => whole,
+    }
+}
+
+fn pending(node: &NodeView, snapshot: &Snapshot) -> Option<Pending> {
+    if !matches!(node.role, RoleView::Leader { .. }) || node.condition == Condition::Down {
+        return None;
+    }
+    let counted = prediction::counted(node, snapshot)?;
+    Some(Pending {
+        entry: cell(node, counted.index, snapshot)?,
+        acknowledged: counted.known,
+        on_disk: Count::of(&snapshot.holders(node, counted.index), node, snapshot),
+        is_of_earlier_term: counted.is_of_earlier_term,
+    })
+}

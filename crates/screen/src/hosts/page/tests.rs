@@ -1,0 +1,359 @@
+//! Tests that compare the stage with the state of the cluster.
+
+use proptest::prelude::*;
+use proptest::strategy::ValueTree;
+use proptest::test_runner::TestRunner;
+
+use super::*;
+use crate::app::Start;
+use crate::cluster::simulated::NarratedWorld;
+use crate::machine::KeyValue;
+use crate::playground::{Command, Condition, HostKind, RoleView, Settings, World, WorldOptions};
+use crate::save::shipped;
+use crate::testing::Keyboard;
+use crate::types::Term;
+
+/// Opens a built-in scene, paused.
+fn scene(name: &str) -> Keyboard {
+    let save = shipped(name).unwrap().unwrap();
+    let world = World::restore(save.image, HostKind::Inline, None).unwrap();
+    let start = Start {
+        is_paused: true,
+        title: save.title,
+        notes: save.notes,
+        ..Start::default()
+    };
+    Keyboard::at(NarratedWorld::from_here(world), start)
+}
+
+fn json(value: &impl Serialize) -> String {
+    serde_json::to_string(value).unwrap()
+}
+
+/// Compares the stage with the state of the cluster.
+fn compare(stage: &Stage, snapshot: &Snapshot) {
+    assert_eq!(stage.now, snapshot.now.into());
+    assert_eq!(stage.servers.len(), snapshot.nodes.len());
+    for (server, node) in stage.servers.iter().zip(&snapshot.nodes) {
+        assert_eq!(server.id, node.id);
+        assert_eq!(server.current_term, node.term.number());
+        assert_eq!(server.voted_for, node.vote);
+        assert_eq!(server.commit_index, node.commit.number());
+        assert_eq!(server.last_index, node.log.last_index().number());
+        let is_leader = node.condition == Condition::Up && matches!(node.role, RoleView::Leader { .. });
+        assert_eq!(server.role == Role::Leader, is_leader, "{}", node.id);
+        assert_eq!(server.role == Role::Crashed, node.condition == Condition::Down);
+        for cell in &server.log {
+            let term = node.log.term_at(LogIndex::new(cell.index));
+            assert_eq!(term.map(Term::number), Some(cell.term));
+        }
+    }
+    let drawn = stage
+        .messages
+        .iter()
+        .map(|parcel| (parcel.id, parcel.from, parcel.to));
+    let sent = snapshot.messages.iter();
+    let sent = sent.map(|message| (message.id, message.envelope.from, message.envelope.to));
+    assert!(drawn.eq(sent));
+    assert_eq!(stage.partition, snapshot.partition);
+}
+
+#[test]
+fn every_moment_of_a_run_is_shown_as_it_is() {
+    let mut keyboard = Keyboard::new(5, 42);
+    keyboard.press("Space").type_in(":speed 1/4").press("Enter");
+    let mut lost = 0;
+    for frame in 0..400 {
+        match frame {
+            100 => keyboard.press("n"),
+            120 => keyboard.press("c"),
+            220 => keyboard.press("r n"),
+            260 => keyboard.type_in(":partition 1,2|3,4,5").press("Enter"),
+            350 => keyboard.press("h"),
+            _ => &mut keyboard,
+        };
+        keyboard.wait(33);
+        let stage = keyboard.app.stage(None);
+        compare(&stage, keyboard.app.scene().snapshot);
+        lost += stage.lost.len();
+        let shown = stage.here.map(|here| stage.story[here].id);
+        let newest = keyboard.app.scene().story.last().map(|line| line.ordinal);
+        assert_eq!(shown, newest);
+    }
+    assert!(lost > 0, "the crash and the partition lose messages");
+}
+
+#[test]
+fn the_same_moment_looks_the_same_when_it_is_visited_again() {
+    let mut keyboard = Keyboard::with_leader(5, 42);
+    keyboard.press("n Space").wait(300).press("Space");
+    let before = keyboard.app.stage(None);
+    keyboard.press("↑ ↑ ↑");
+    assert!(keyboard.app.stage(None).now < before.now);
+    keyboard.press("End");
+    let after = keyboard.app.stage(None);
+    let picture = |stage: &Stage| json(&(&stage.servers, &stage.messages, &stage.lost, &stage.marks));
+    assert_eq!(picture(&after), picture(&before));
+}
+
+/// Figure 8 (c): the entry is on three disks, but is not committed (§5.4.2).
+#[test]
+fn disks_that_hold_an_entry_are_told_apart_from_acknowledged_copies() {
+    let keyboard = scene("figure-8");
+    let stage = keyboard.app.stage(None);
+    let leader = stage.servers.iter().find(|server| server.role == Role::Leader);
+    let pending = leader.unwrap().pending.as_ref().unwrap();
+    assert_eq!(pending.entry.value, "x=2");
+    assert!(pending.is_of_earlier_term);
+    assert_eq!(pending.on_disk.short(), "3/5");
+    assert!(
+        stage
+            .copies
+            .iter()
+            .any(|(index, disks)| *index == 3 && disks.short() == "1/5")
+    );
+    let note = stage.note.unwrap();
+    assert!(note.asks && note.text.contains("Predict"));
+}
+
+#[test]
+fn a_dialog_shows_what_is_typed_and_what_can_be_chosen() {
+    let mut keyboard = Keyboard::new(3, 1);
+    assert!(keyboard.app.stage(None).open.is_none());
+    keyboard.type_in(":crash");
+    match keyboard.app.stage(None).open {
+        Some(Open::Dialog(dialog)) => {
+            assert_eq!(dialog.input, "crash");
+            assert!(dialog.choices.iter().any(|(words, _)| words.starts_with("crash")));
+        }
+        other => panic!("{other:?}"),
+    }
+}
+
+#[test]
+fn what_lies_over_the_screen_names_its_keys() {
+    let mut keyboard = Keyboard::with_leader(3, 42);
+    let mut open = |keys: &str| {
+        let stage = keyboard.press(keys).app.stage(None);
+        keyboard.press("Esc");
+        assert!(
+            stage.keys.iter().any(|(keys, _)| keys == "Esc"),
+            "{:?}",
+            stage.keys
+        );
+        json(&stage.open)
+    };
+    assert!(open("l").starts_with("{\"link\":{\"from\":"));
+    assert!(open("x").starts_with("{\"linkFrom\":"));
+    assert_eq!(open("e"), "{\"entry\":1}");
+    assert!(open("m").contains("on their way"));
+    assert!(open("?").contains("run, pause"));
+}
+
+/// A leader crashes in one branch, and not in the other.
+#[test]
+fn two_branches_are_shown_at_the_same_time() {
+    let mut keyboard = Keyboard::with_leader(3, 42);
+    keyboard.press("c").wait(500).press("u n").wait(500);
+    keyboard.type_in(":compare main").press("Enter");
+    let Some(Open::Compare(branches)) = keyboard.app.stage(None).open else {
+        panic!("{:?}", keyboard.app.stage(None).open);
+    };
+    let crashed = branches.sides.each_ref().map(|side| {
+        let mut roles = side.servers.iter().map(|server| server.role);
+        roles.any(|role| role == Role::Crashed)
+    });
+    assert_eq!(crashed, [false, true]);
+    assert!(branches.sides[0].events.iter().any(|(.., is_shared)| !is_shared));
+}
+
+/// The leader crashes after it has committed a value, and before the others learn of it.
+#[test]
+fn a_committed_entry_stays_committed_if_no_running_server_knows_it() {
+    let mut keyboard = Keyboard::with_leader(5, 42);
+    keyboard.press("n");
+    let value = leader_of(&keyboard).last_index;
+    for _ in 0..100 {
+        if leader_of(&keyboard).commit_index < value {
+            keyboard.press("↓").wait(99);
+        }
+    }
+    keyboard.press("c");
+    let stage = keyboard.app.stage(None);
+    assert!(stage.servers.iter().all(|server| server.commit_index < value));
+    let is_committed = |stage: &Stage| {
+        let mut cells = stage.servers.iter().flat_map(|server| &server.log);
+        cells.any(|cell| cell.index == value && cell.is_committed)
+    };
+    assert!(is_committed(&stage));
+    keyboard.press("u ↑ ↑");
+    assert!(!is_committed(&keyboard.app.stage(None)), "not yet in the past");
+}
+
+/// The successor of a superseded leader crashes. Only its entry is committed.
+#[test]
+fn an_entry_of_a_superseded_leader_is_not_drawn_as_committed() {
+    let mut keyboard = scene("minority-leader");
+    let committed = |stage: &Stage| -> Vec<Vec<u64>> {
+        let of = |server: &Server| {
+            let cells = server.log.iter().filter(|cell| cell.is_committed);
+            cells.map(|cell| cell.term).collect()
+        };
+        stage.servers.iter().map(of).collect()
+    };
+    let (old, new) = (vec![1, 1, 3, 3], vec![1, 1, 3, 3, 4]);
+    let expected = [&old, &old, &new, &new, &new].map(Clone::clone);
+    assert_eq!(committed(&keyboard.app.stage(None)), expected);
+    let stage = keyboard.press("3 c").app.stage(None);
+    assert_eq!(committed(&stage), expected);
+    let model = stage.servers.iter().find(|server| Some(server.id) == stage.model);
+    assert_eq!(model.unwrap().log.last().unwrap().term, 4);
+}
+
+/// Returns a fault that keeps Raft's guarantees, or a command for any of five servers.
+fn any_event() -> impl Strategy<Value = Command> {
+    let node = || (1..=5_u64).prop_map(NodeId::new);
+    let groups = (1..31_u8).prop_map(|members| {
+        let (one, other) = (1..=5_u64).partition::<Vec<_>, _>(|id| members >> (id - 1) & 1 == 0);
+        [one, other].map(|group| group.into_iter().map(NodeId::new).collect())
+    });
+    prop_oneof![
+        6 => node().prop_map(|to| Command::Propose { to: Some(to), command: "x=1".to_owned() }),
+        2 => node().prop_map(Command::Crash),
+        1 => node().prop_map(Command::CutPower),
+        4 => node().prop_map(Command::Restart),
+        1 => node().prop_map(Command::Freeze),
+        2 => node().prop_map(Command::Thaw),
+        2 => node().prop_map(Command::FireTimer),
+        2 => groups.prop_map(|groups| Command::Partition(groups.to_vec())),
+        2 => Just(Command::Heal),
+    ]
+}
+
+/// Compares what is drawn with the entries that any server ever knew to be committed. Every event of
+/// many random runs is compared.
+#[test]
+fn exactly_the_committed_entries_are_drawn_as_committed() {
+    let mut random = TestRunner::deterministic();
+    let events = proptest::collection::vec((1..300_u64, any_event()), 30);
+    let (mut only_known_before, mut doomed, mut of_earlier_terms) = (0, 0, 0);
+    for seed in 0..24 {
+        let options = WorldOptions {
+            nodes: 5,
+            seed,
+            settings: Settings::default(),
+            host: HostKind::Inline,
+            data_dir: None,
+        };
+        let mut world: World<KeyValue> = World::new(options).unwrap();
+        // Entries of earlier terms then reach a majority before the leader's own.
+        world.command(Command::Batch { entries: 1 }).unwrap();
+        let mut history = BTreeSet::new();
+        for (millis, event) in events.new_tree(&mut random).unwrap().current() {
+            // A command can be impossible now, for example the restart of a running server.
+            let _ = world.command(event);
+            let until = VirtualTime::from_nanos(world.now().nanos() + millis * 1_000_000);
+            loop {
+                let snapshot = world.snapshot();
+                let mut known = 0;
+                for node in &snapshot.nodes {
+                    known = known.max(node.commit.number());
+                    let committed = (1..=node.commit.number()).map(LogIndex::new);
+                    history.extend(committed.map(|index| (index, node.log.term_at(index).unwrap())));
+                }
+                only_known_before += usize::from(known < history.len() as u64);
+                let reference = snapshot.reference().unwrap();
+                for (index, term) in &history {
+                    assert_eq!(reference.log.term_at(*index), Some(*term), "seed {seed}");
+                }
+                for node in &snapshot.nodes {
+                    let server = Server::of(node, &snapshot, 1);
+                    for cell in &server.log {
+                        let position = (LogIndex::new(cell.index), Term::new(cell.term));
+                        let is_committed = history.contains(&position);
+                        assert_eq!(
+                            cell.is_committed, is_committed,
+                            "seed {seed}, {}: {cell:?}",
+                            node.id
+                        );
+                        doomed += usize::from(!is_committed && cell.index <= history.len() as u64);
+                    }
+                    if let Some(pending) = server.pending {
+                        // Copies of an entry commit it only in the term of its leader (§5.4.2).
+                        let is_earlier = pending.entry.term < server.current_term;
+                        assert_eq!(pending.is_of_earlier_term, is_earlier, "seed {seed}, {}", node.id);
+                        assert_eq!(
+                            pending.acknowledged.is_enough(),
+                            is_earlier,
+                            "seed {seed}, {}",
+                            node.id
+                        );
+                        of_earlier_terms += usize::from(is_earlier);
+                    }
+                }
+                if world.next_event_at().is_none_or(|next| next > until) || !world.step() {
+                    break;
+                }
+            }
+            world.run_until(until);
+        }
+        assert!(world.violations().is_empty(), "seed {seed}");
+    }
+    assert!(
+        only_known_before > 0,
+        "some committed entries are known to no running server"
+    );
+    assert!(doomed > 0, "some entries will be replaced by committed ones");
+    assert!(
+        of_earlier_terms > 0,
+        "some leaders have old entries on a majority"
+    );
+}
+
+fn leader_of(keyboard: &Keyboard) -> Server {
+    let servers = keyboard.app.stage(None).servers;
+    let mut leaders = servers.into_iter().filter(|server| server.role == Role::Leader);
+    leaders.next().unwrap()
+}
+
+#[test]
+fn any_part_of_a_long_log_can_be_seen() {
+    let mut keyboard = Keyboard::with_leader(3, 42);
+    for _ in 0..40 {
+        keyboard.press("n");
+    }
+    let last = leader_of(&keyboard).last_index;
+    assert!(last > 40);
+    let columns = |first| {
+        let stage = keyboard.app.stage(first);
+        let log = stage.servers.into_iter().map(|server| server.log);
+        let longest = log.max_by_key(Vec::len).unwrap();
+        (
+            stage.first,
+            longest.first().unwrap().index,
+            longest.last().unwrap().index,
+        )
+    };
+    let newest = last + 1 - COLUMNS;
+    assert_eq!(columns(None), (newest, newest, last));
+    assert_eq!(columns(Some(0)), (1, 1, COLUMNS));
+    assert_eq!(columns(Some(5)), (5, 5, COLUMNS + 4));
+    assert_eq!(columns(Some(last)), (newest, newest, last));
+}
+
+#[test]
+fn an_explanation_names_its_event() {
+    let mut keyboard = Keyboard::with_leader(3, 42);
+    for keys in ["Enter", "↑", "↑", "↓"] {
+        let stage = keyboard.press(keys).app.stage(None);
+        let why = stage.why.unwrap();
+        let event = stage.story.iter().find(|event| Some(event.id) == why.id).unwrap();
+        let line = keyboard
+            .app
+            .scene()
+            .story
+            .iter()
+            .find(|line| line.ordinal == event.id);
+        assert_eq!(why.sentence, line.unwrap().long);
+    }
+}

@@ -1,0 +1,299 @@
+//! Terminal setup and cleanup.
+//!
+//! The terminal is always restored: when the [`Screen`] is dropped, before a panic message is
+//! printed, and when the program is suspended. Restoring it twice has no effect.
+
+use std::io::{self, IsTerminal, Stdout, Write, stdin, stdout};
+use std::mem::ManuallyDrop;
+use std::panic;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread;
+
+use crossterm::clipboard::CopyToClipboard;
+use crossterm::event::{
+    DisableBracketedPaste, DisableFocusChange, DisableMouseCapture, EnableBracketedPaste, EnableFocusChange,
+    EnableMouseCapture,
+};
+use crossterm::terminal::{
+    BeginSynchronizedUpdate, Clear, ClearType, EndSynchronizedUpdate, EnterAlternateScreen,
+    LeaveAlternateScreen, disable_raw_mode, enable_raw_mode,
+};
+use crossterm::{cursor, execute, style};
+use ratatui::backend::{Backend, CrosstermBackend};
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use ratatui::style::Modifier;
+use ratatui::{Frame, Terminal, TerminalOptions, Viewport};
+
+use crate::state::action::Size;
+use crate::system::signals::SUSPEND;
+
+/// True while the terminal is in raw mode and shows the program's screen.
+static IS_TAKEN: AtomicBool = AtomicBool::new(false);
+
+/// Who handles the mouse.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Mouse {
+    /// The program.
+    Captured,
+    /// The terminal, which selects text with it.
+    Left,
+}
+
+/// Which standard stream is not a terminal.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Missing {
+    /// Standard input.
+    Input,
+    /// Standard output.
+    Output,
+}
+
+/// Returns the standard stream that is not a terminal, or `None` if both are.
+pub fn missing() -> Option<Missing> {
+    if !stdout().is_terminal() {
+        Some(Missing::Output)
+    } else if !stdin().is_terminal() {
+        Some(Missing::Input)
+    } else {
+        None
+    }
+}
+
+/// Returns the width of the terminal, or `None` if standard output is not a terminal.
+pub fn columns() -> Option<u16> {
+    let size = stdout().is_terminal().then(crossterm::terminal::size)?;
+    size.ok().map(|(columns, _)| columns)
+}
+
+/// The terminal, in raw mode and with the alternate screen.
+pub struct Screen {
+    /// Must not be dropped with the screen. Its destructor writes to the terminal, and panics if
+    /// the terminal is closed.
+    terminal: ManuallyDrop<Terminal<CrosstermBackend<Stdout>>>,
+    /// True if the terminal reports no size. The size is then assumed to be [`USUAL`].
+    has_no_size: bool,
+    mouse: Mouse,
+    /// The last frame.
+    shown: Buffer,
+}
+
+/// The assumed size of terminals that report none, such as some serial consoles and recorders.
+const USUAL: Size = Size {
+    width: 80,
+    height: 24,
+};
+
+impl Screen {
+    /// Copies a text to the clipboard (OSC 52). Terminals without support for this ignore it.
+    pub fn copy(&mut self, text: &str) -> io::Result<()> {
+        execute!(stdout(), CopyToClipboard::to_clipboard_from(text))
+    }
+
+    /// Switches to raw mode and the alternate screen.
+    ///
+    /// # Errors
+    ///
+    /// Returns the error of the operating system. The terminal is restored then.
+    pub fn take(mouse: Mouse) -> io::Result<Self> {
+        take(mouse).inspect_err(|_| give_back())?;
+        let (terminal, has_no_size) = fresh().inspect_err(|_| give_back())?;
+        Ok(Self {
+            terminal: ManuallyDrop::new(terminal),
+            has_no_size,
+            mouse,
+            shown: Buffer::default(),
+        })
+    }
+
+    /// Returns the size of the terminal.
+    ///
+    /// # Errors
+    ///
+    /// Returns the error of the operating system.
+    pub fn size(&self) -> io::Result<Size> {
+        let size = self.terminal.size()?;
+        Ok(Size {
+            width: size.width,
+            height: size.height,
+        }
+        .or_usual())
+    }
+
+    /// Draws a frame. Terminals with synchronized updates show it at once, without flickering.
+    ///
+    /// # Errors
+    ///
+    /// Returns the error of the operating system.
+    pub fn draw(&mut self, render: impl FnOnce(&mut Frame<'_>)) -> io::Result<()> {
+        if is_sizeless(self.terminal.size()?) != self.has_no_size {
+            self.begin_again()?;
+        }
+        execute!(stdout(), BeginSynchronizedUpdate)?;
+        self.shown.clone_from(self.terminal.draw(render)?.buffer);
+        execute!(stdout(), EndSynchronizedUpdate)
+    }
+
+    /// Draws the last frame again, with `line` in the last row.
+    ///
+    /// # Errors
+    ///
+    /// Returns the error of the operating system.
+    pub fn draw_over(&mut self, line: &str) -> io::Result<()> {
+        let shown = &self.shown;
+        self.terminal.draw(|frame| {
+            let buffer = frame.buffer_mut();
+            if buffer.area == shown.area {
+                buffer.clone_from(shown);
+            }
+            let Some(last) = buffer.area.rows().next_back() else {
+                return;
+            };
+            let line = format!(" {line:<width$}", width = usize::from(last.width));
+            buffer.set_stringn(last.x, last.y, line, usize::from(last.width), Modifier::REVERSED);
+        })?;
+        Ok(())
+    }
+
+    /// Sets the terminal up again after another program has used it. The next frame is painted in
+    /// full.
+    ///
+    /// `Terminal::clear` can't be used for this: it asks the terminal for the cursor position, and
+    /// the input thread would read the answer. A new `Terminal` assumes an empty screen.
+    ///
+    /// # Errors
+    ///
+    /// Returns the error of the operating system.
+    pub fn take_again(&mut self) -> io::Result<()> {
+        give_back();
+        take(self.mouse)?;
+        self.begin_again()
+    }
+
+    /// Replaces the `Terminal`, so that the next frame is painted in full.
+    fn begin_again(&mut self) -> io::Result<()> {
+        let (terminal, has_no_size) = fresh()?;
+        let before = std::mem::replace(&mut self.terminal, ManuallyDrop::new(terminal));
+        // The destructor shows the cursor, and the next frame hides it again. It can't panic,
+        // because the terminal has just reported its size.
+        drop(ManuallyDrop::into_inner(before));
+        self.has_no_size = has_no_size;
+        Ok(())
+    }
+
+    /// Clears the screen, so that the next frame is painted in full.
+    ///
+    /// # Errors
+    ///
+    /// Returns the error of the operating system.
+    pub fn repaint(&mut self) -> io::Result<()> {
+        execute!(stdout(), Clear(ClearType::All))?;
+        self.begin_again()
+    }
+
+    /// Restores the terminal and suspends the program until the shell resumes it. Does nothing on
+    /// Windows.
+    ///
+    /// # Errors
+    ///
+    /// Returns the error of the operating system.
+    pub fn sleep(&mut self) -> io::Result<()> {
+        let Some(suspend) = SUSPEND else { return Ok(()) };
+        give_back();
+        // Ignore errors: the program must be suspended in any case.
+        let _ = writeln!(stdout(), "raft-play is suspended. Type fg to continue");
+        suspend()?;
+        self.take_again()
+    }
+}
+
+impl Drop for Screen {
+    fn drop(&mut self) {
+        give_back();
+    }
+}
+
+/// Returns a `Terminal` that assumes an empty screen, and whether the terminal reports no size.
+fn fresh() -> io::Result<(Terminal<CrosstermBackend<Stdout>>, bool)> {
+    let backend = CrosstermBackend::new(stdout());
+    let has_no_size = is_sizeless(backend.size()?);
+    let viewport = if has_no_size {
+        Viewport::Fixed(Rect::new(0, 0, USUAL.width, USUAL.height))
+    } else {
+        Viewport::Fullscreen
+    };
+    let terminal = Terminal::with_options(backend, TerminalOptions { viewport })?;
+    Ok((terminal, has_no_size))
+}
+
+fn is_sizeless(size: ratatui::layout::Size) -> bool {
+    size.width == 0 || size.height == 0
+}
+
+impl Size {
+    /// Returns this size, or 80×24 if it is zero.
+    #[must_use]
+    pub fn or_usual(self) -> Self {
+        if self.width == 0 || self.height == 0 {
+            USUAL
+        } else {
+            self
+        }
+    }
+}
+
+/// Returns true if the error means that the terminal was closed.
+pub fn is_gone(error: &io::Error) -> bool {
+    /// `EIO`. Unix reports it if the other end of the terminal is closed.
+    const EIO: i32 = 5;
+    error.raw_os_error() == Some(EIO) || error.kind() == io::ErrorKind::BrokenPipe
+}
+
+fn take(mouse: Mouse) -> io::Result<()> {
+    IS_TAKEN.store(true, Ordering::SeqCst);
+    // `NO_COLOR` has already selected the theme. If crossterm obeyed it too, it would replace the
+    // colours of an explicitly selected theme with resets, which also clear bold and reverse.
+    style::force_color_output(true);
+    enable_raw_mode()?;
+    execute!(
+        stdout(),
+        EnterAlternateScreen,
+        Clear(ClearType::All),
+        cursor::Hide
+    )?;
+    // Old consoles of Windows refuse these modes, and the screen works without them.
+    let _ = execute!(stdout(), EnableFocusChange, EnableBracketedPaste);
+    if mouse == Mouse::Captured {
+        let _ = execute!(stdout(), EnableMouseCapture);
+    }
+    Ok(())
+}
+
+/// Restores the terminal if it was set up.
+///
+/// Ignores errors, so that the remaining steps are still executed.
+pub fn give_back() {
+    if !IS_TAKEN.swap(false, Ordering::SeqCst) {
+        return;
+    }
+    let mut out = stdout();
+    let _ = execute!(out, EndSynchronizedUpdate, DisableMouseCapture);
+    let _ = execute!(out, DisableFocusChange, DisableBracketedPaste);
+    let _ = execute!(out, LeaveAlternateScreen, cursor::Show);
+    let _ = disable_raw_mode();
+}
+
+/// Installs a panic hook that restores the terminal before the message is printed. Panics in server
+/// threads print nothing, because the simulator reports them as failures of the server.
+pub fn guard_panics() {
+    let speak = panic::take_hook();
+    panic::set_hook(Box::new(move |panic| {
+        let is_node = thread::current()
+            .name()
+            .is_some_and(|name| name.starts_with("node-"));
+        if !is_node {
+            give_back();
+            speak(panic);
+        }
+    }));
+}

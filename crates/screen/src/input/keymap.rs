@@ -1,0 +1,378 @@
+//! The key table. It defines the keyboard, the key bar and the help, and the palette shows its
+//! keys.
+//!
+//! Digits select servers and letters act on them. Shift gives the stronger or the opposite form of
+//! an action.
+
+use unicode_width::UnicodeWidthStr;
+
+mod table;
+mod user;
+
+use table::rows;
+pub use user::{UserKeys, UserLine, check_own, install, knows, parse_key, words_and_keys};
+
+use super::key::{self, KeyCode, KeyPress, Modifiers};
+use crate::state::action::{Action, Verb};
+pub use crate::state::overlay::Mode;
+use crate::state::servers::Servers;
+use crate::state::view::Scene;
+use crate::types::NodeId;
+
+/// A key in the table.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Key {
+    /// A key that types this character.
+    Char(char),
+    /// Ctrl and this letter.
+    Ctrl(char),
+    /// A key that types no character.
+    Named(KeyCode),
+    /// The digits 1 to 9.
+    Digit,
+}
+
+/// The effect of a key.
+#[derive(Clone, Debug)]
+pub enum Effect {
+    /// Executes this action.
+    Does(Action),
+    /// Executes the action that this function returns for the server with the typed digit.
+    WithNode(fn(NodeId) -> Action),
+}
+
+/// Keys that have the same effect.
+#[derive(Debug)]
+pub struct Binding {
+    /// The keys. The first one is shown to the user.
+    pub keys: &'static [Key],
+    /// The effect.
+    pub effect: Effect,
+    /// The palette command with the same effect. Empty if there is none.
+    pub words: &'static str,
+}
+
+impl Binding {
+    fn works_with(&self, servers: Servers) -> bool {
+        match &self.effect {
+            Effect::Does(action) => servers.allow(action),
+            Effect::WithNode(_) => true,
+        }
+    }
+}
+
+/// Bindings that the help shows in one row: `c C  crash, power cut`.
+#[derive(Debug)]
+pub struct Row {
+    /// The mode in which the keys work.
+    pub mode: Mode,
+    /// The group of the row in the help.
+    pub group: KeyGroup,
+    /// The bindings.
+    pub bindings: Vec<Binding>,
+    /// The keys, as the help shows them.
+    pub keys: &'static str,
+    /// The description in the help.
+    pub what: &'static str,
+    /// The keys and the description for real servers, if they differ.
+    pub real: Option<(&'static str, &'static str)>,
+    /// The hints for the key bar. The first one that applies is shown.
+    pub bars: Vec<Bar>,
+}
+
+/// A hint for the key bar.
+#[derive(Clone, Copy, Debug)]
+pub struct Bar {
+    /// The keys.
+    pub keys: &'static str,
+    /// The effect, in one or two words.
+    pub what: &'static str,
+    /// The priority if there is not enough room. 0 is the highest.
+    pub rank: u8,
+    /// Returns true if the hint is useful now.
+    pub applies: fn(&Scene<'_>) -> bool,
+}
+
+/// Returns the action of a key in this mode, or `None` if it has none.
+pub fn action(mode: Mode, key: KeyPress) -> Option<Action> {
+    action_by(user::installed(), mode, key)
+}
+
+/// Like [`action`], with the user's key bindings as a parameter.
+fn action_by(user: &UserKeys, mode: Mode, press: KeyPress) -> Option<Action> {
+    let key = normal(press);
+    if mode == Mode::Main
+        && let Some(action) = key.and_then(|key| user.action(key))
+    {
+        return Some(action);
+    }
+    let everywhere = table::everywhere().iter();
+    let exact = bindings(mode)
+        .filter(|binding| mode != Mode::Main || !user.moves(binding.words))
+        .chain(everywhere)
+        .find(|binding| key.is_some_and(|key| binding.keys.contains(&key)));
+    if let Some(Binding {
+        effect: Effect::Does(action),
+        ..
+    }) = exact
+    {
+        return Some(action.clone());
+    }
+    if mode.types() {
+        return key::edit(press).map(Action::Edit);
+    }
+    let node = digit(key?)?;
+    bindings(mode).find_map(|binding| match binding.effect {
+        Effect::WithNode(action) => Some(action(node)),
+        Effect::Does(_) => None,
+    })
+}
+
+/// Converts a key press into a key of the table. Returns `None` if no binding can contain it.
+fn normal(press: KeyPress) -> Option<Key> {
+    match (press.code, press.modifiers) {
+        (KeyCode::Char(letter), Modifiers::CONTROL) => Some(Key::Ctrl(letter.to_ascii_lowercase())),
+        (KeyCode::Char(letter), Modifiers::NONE | Modifiers::ALT_GR) => Some(Key::Char(letter)),
+        (code, Modifiers::NONE) => Some(Key::Named(code)),
+        _ => None,
+    }
+}
+
+fn digit(key: Key) -> Option<NodeId> {
+    match key {
+        Key::Char(letter @ '1'..='9') => letter.to_digit(10).map(|digit| NodeId::new(u64::from(digit))),
+        Key::Char(_) | Key::Ctrl(_) | Key::Named(_) | Key::Digit => None,
+    }
+}
+
+/// Returns all keys of the main screen for simulated servers.
+pub fn help() -> Vec<KeyHint> {
+    help_for(Servers::Simulated)
+}
+
+/// Returns the keys of the main screen that work with these servers.
+pub fn help_for(servers: Servers) -> Vec<KeyHint> {
+    let user = user::installed();
+    let main = rows().iter().filter(|row| row.mode == Mode::Main);
+    let main = main.filter(|row| row.bindings.first().is_none_or(|first| first.works_with(servers)));
+    let usual = main.map(|row| {
+        let (keys, what) = row
+            .real
+            .filter(|_| servers != Servers::Simulated)
+            .unwrap_or((row.keys, row.what));
+        hint(row, &shown_keys(user, row, keys), what)
+    });
+    let more = user.more().map(|line| KeyHint {
+        keys: labels(&line.keys),
+        what: line.words.clone(),
+        group: KeyGroup::Rest,
+    });
+    usual.filter(|hint| !hint.keys.is_empty()).chain(more).collect()
+}
+
+/// Returns the keys of a row for the help. Uses the default text unless the user has changed a key.
+fn shown_keys(user: &UserKeys, row: &Row, usual: &str) -> String {
+    let is_usual = |binding: &Binding| row.mode != Mode::Main || !user.moves(binding.words);
+    if row.bindings.iter().all(is_usual) {
+        return usual.to_owned();
+    }
+    let firsts = row.bindings.iter().filter_map(|binding| {
+        let keys = user.of(binding.words).unwrap_or(binding.keys);
+        keys.first().copied()
+    });
+    labels(&firsts.collect::<Vec<_>>())
+}
+
+/// Returns the keys of a key bar hint. If the user has changed the key, returns the new one.
+fn bar_keys(user: &UserKeys, row: &Row, usual: &str) -> String {
+    let is_named = |binding: &&Binding| binding.keys.iter().any(|key| key.label() == usual);
+    let named = row.bindings.iter().find(is_named);
+    let moved = named
+        .filter(|_| row.mode == Mode::Main)
+        .and_then(|binding| user.of(binding.words));
+    match moved {
+        Some(keys) => keys.first().map_or_else(String::new, |key| key.label()),
+        None => usual.to_owned(),
+    }
+}
+
+fn labels(keys: &[Key]) -> String {
+    let labels: Vec<String> = keys.iter().map(|key| key.label()).collect();
+    labels.join(" ")
+}
+
+/// Returns the hints for the key bar: the most important ones that fit into `width` columns.
+pub fn bar(scene: &Scene<'_>, width: u16) -> Vec<KeyHint> {
+    let mode = Mode::of(scene.view.overlay.as_ref());
+    let user = user::installed();
+    let shown = |row: &'static Row| {
+        let own = |bar: &Bar| {
+            let mut bindings = row.bindings.iter();
+            bindings.find(|binding| binding.keys.iter().any(|key| key.label() == bar.keys))
+        };
+        let works = |bar: &&Bar| own(bar).is_none_or(|own| own.works_with(scene.view.servers));
+        let bar = row.bars.iter().filter(works).find(|bar| (bar.applies)(scene))?;
+        let keys = bar_keys(user, row, bar.keys);
+        let mut hint = hint(row, &keys, bar.what);
+        if own(bar).is_some_and(|own| affects_another_server(own, scene)) {
+            hint.group = KeyGroup::Rest;
+            if let (Some(stopped), true) = (scene.view.stopped_last, bar.keys == "r") {
+                hint.what = format!("{} {stopped}", bar.what);
+            }
+        }
+        (!keys.is_empty()).then_some((bar.rank, hint))
+    };
+    let rows = rows().iter().filter(|row| row.mode == mode);
+    let name = scene.view.selected(scene.snapshot);
+    let name = name.map_or(0, |id| format!("{id}: ").width());
+    fit(rows.filter_map(shown).collect(), usize::from(width), name)
+}
+
+/// True if the key does not act on the selected server now: `n` proposes at a leader, and `r` restarts
+/// a server that is down.
+fn affects_another_server(binding: &Binding, scene: &Scene<'_>) -> bool {
+    let selected = scene.view.selected(scene.snapshot);
+    match &binding.effect {
+        Effect::Does(Action::ProposeNext) => scene.view.proposal_goal(scene.snapshot) != selected,
+        Effect::Does(Action::OnSelected(Verb::Restart)) => scene.view.stopped_last != selected,
+        Effect::Does(_) | Effect::WithNode(_) => false,
+    }
+}
+
+fn hint(row: &Row, keys: &str, what: &str) -> KeyHint {
+    KeyHint {
+        keys: keys.to_owned(),
+        what: what.to_owned(),
+        group: row.group,
+    }
+}
+
+/// Removes hints until the rest fits. The least important hints are removed first, and among equals
+/// the last.
+fn fit(mut hints: Vec<(u8, KeyHint)>, width: usize, name: usize) -> Vec<KeyHint> {
+    while columns(&hints, name) > width {
+        let least = hints
+            .iter()
+            .enumerate()
+            .max_by_key(|(place, (rank, _))| (*rank, *place));
+        let Some((place, _)) = least else { break };
+        hints.remove(place);
+    }
+    hints.into_iter().map(|(_, hint)| hint).collect()
+}
+
+/// Returns the width of the key bar: a leading space, a space within each hint, two spaces between
+/// hints, and the name of the selected server.
+fn columns(hints: &[(u8, KeyHint)], name: usize) -> usize {
+    let each = hints
+        .iter()
+        .map(|(_, hint)| hint.keys.width() + 1 + hint.what.width());
+    let has_verbs = hints.iter().any(|(_, hint)| hint.group == KeyGroup::Node);
+    1 + each.sum::<usize>() + 2 * hints.len().saturating_sub(1) + if has_verbs { name } else { 0 }
+}
+
+/// Returns the action of the key that belongs to a palette command.
+pub fn action_for(words: &str) -> Option<Action> {
+    let binding = bindings(Mode::Main).find(|binding| !words.is_empty() && binding.words == words)?;
+    match &binding.effect {
+        Effect::Does(action) => Some(action.clone()),
+        Effect::WithNode(_) => None,
+    }
+}
+
+fn bindings(mode: Mode) -> impl Iterator<Item = &'static Binding> {
+    rows()
+        .iter()
+        .filter(move |row| row.mode == mode)
+        .flat_map(|row| &row.bindings)
+}
+
+/// Returns the key for a palette command, or `None` if it has no key.
+pub fn key_for(words: &str) -> Option<String> {
+    if let Some(keys) = user::installed().of(words) {
+        return keys.first().map(|key| key.label());
+    }
+    bindings(Mode::Main)
+        .find(|binding| !words.is_empty() && binding.words == words)
+        .map(|binding| binding.keys[0].label())
+}
+
+impl Key {
+    /// Returns the key press, or `None` if this key stands for several.
+    pub fn press(self) -> Option<KeyPress> {
+        Some(match self {
+            Self::Char(letter) => KeyPress::plain(KeyCode::Char(letter)),
+            Self::Ctrl(letter) => KeyPress {
+                code: KeyCode::Char(letter),
+                modifiers: Modifiers::CONTROL,
+            },
+            Self::Named(code) => KeyPress::plain(code),
+            Self::Digit => return None,
+        })
+    }
+
+    /// Returns the name of the key for the user.
+    pub fn label(self) -> String {
+        match self {
+            Self::Char(letter) => KeyCode::Char(letter).to_string(),
+            Self::Ctrl(letter) => format!("Ctrl-{}", letter.to_ascii_uppercase()),
+            Self::Digit => "1-9".to_owned(),
+            Self::Named(code) => code.to_string(),
+        }
+    }
+}
+
+/// A key hint.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct KeyHint {
+    /// The keys as text: `Space`, `c/C`.
+    pub keys: String,
+    /// What the keys do.
+    pub what: String,
+    /// The group that the hint belongs to.
+    pub group: KeyGroup,
+}
+
+/// A group of keys in the help.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum KeyGroup {
+    /// Time and speed.
+    Time,
+    /// The selected server. The key bar shows the server's name in front of these keys.
+    Node,
+    /// Election timers.
+    Timers,
+    /// Links and partitions.
+    Network,
+    /// The view.
+    Look,
+    /// Files, help and exit.
+    Rest,
+}
+
+impl KeyGroup {
+    /// All groups, in the order of the help.
+    pub const ALL: [Self; 6] = [
+        Self::Time,
+        Self::Node,
+        Self::Timers,
+        Self::Network,
+        Self::Look,
+        Self::Rest,
+    ];
+
+    /// The heading of the group in the help.
+    pub const fn title(self) -> &'static str {
+        match self {
+            Self::Time => "Time",
+            Self::Node => "The selected node",
+            Self::Timers => "Timers",
+            Self::Network => "Network",
+            Self::Look => "Look",
+            Self::Rest => "Rest",
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,375 @@
+//! The palette: every command by name, with completion. Commands for the selected server come
+//! first.
+//!
+//! Enter runs exactly what was typed: a name, an alias or a unique prefix, with all of its
+//! arguments. A fuzzy match runs only after the user has selected it. Each row shows the key that
+//! does the same.
+
+use nucleo_matcher::pattern::{CaseMatching, Normalization, Pattern};
+use nucleo_matcher::{Config, Matcher, Utf32Str};
+use tui_input::Input;
+
+mod arguments;
+mod words;
+
+pub use arguments::Context;
+
+use super::keymap;
+use crate::cluster::story::Step;
+use crate::nearest::nearest;
+use crate::state::action::{Action, Question};
+use crate::state::servers::Servers;
+use crate::state::view::{Host, Palette, PaletteRow};
+use words::{Word, words};
+
+/// Reads a command. Its name may be an alias or a unique prefix; its arguments are taken as they
+/// are.
+///
+/// # Errors
+///
+/// Says what is wrong, and what to type instead.
+pub fn parse(line: &str, context: &Context<'_>) -> Result<Action, String> {
+    let (first, rest) = split(line.trim());
+    match find(first) {
+        Ok(word) => read(word, rest.trim(), context),
+        // Some names belong to a key only.
+        Err(error) => keymap::action_for(line.trim()).ok_or(error),
+    }
+}
+
+fn read(word: &Word, rest: &str, context: &Context<'_>) -> Result<Action, String> {
+    let action = (word.parse)(rest, context);
+    // A key may do what the bare name alone does not say: `c` crashes the selected server.
+    action.or_else(|error| match keymap::action_for(&joined(word.name, rest)) {
+        Some(action) => Ok(action),
+        None if rest.is_empty() => Err(needs_more(word)),
+        None => Err(error),
+    })
+}
+
+/// True if a line begins with the name or an alias of a command.
+pub fn knows(line: &str) -> bool {
+    word(split(line.trim()).0).is_some()
+}
+
+/// Returns a line with the main name of its command in place of an alias.
+pub(crate) fn with_main_name(line: &str) -> String {
+    let (name, rest) = split(line.trim());
+    joined(word(name).map_or(name, |word| word.name), rest)
+}
+
+/// Returns a palette with this text typed already.
+pub fn open(prefix: &str, context: &Context<'_>) -> Palette {
+    let mut palette = Palette {
+        input: Input::new(prefix.to_owned()),
+        ..Palette::default()
+    };
+    refresh(&mut palette, context);
+    palette
+}
+
+/// Finds the candidates for the typed line. Nothing is selected afterwards.
+pub fn refresh(palette: &mut Palette, context: &Context<'_>) {
+    let line = palette.input.value();
+    // After a space the user wants to see what can follow.
+    let exact = match resolve(line, context) {
+        Typed::Runs(row, _) | Typed::Incomplete(row) if !line.ends_with(char::is_whitespace) => Some(row),
+        Typed::Runs(..) | Typed::Incomplete(_) | Typed::Wrong(_) => None,
+    };
+    palette.is_exact = exact.is_some();
+    palette.candidates = exact.into_iter().collect();
+    for row in candidates(line, context) {
+        if palette.candidates.iter().all(|other| other.words != row.words) {
+            palette.candidates.push(row);
+        }
+    }
+    palette.selected = None;
+    palette.error = None;
+}
+
+/// Moves the selection. Returns false if it would leave the list at its top, where earlier input
+/// comes next.
+pub fn select(palette: &mut Palette, step: Step) -> bool {
+    // The first candidate is highlighted without a selection if it is what was typed.
+    let first = usize::from(palette.is_exact);
+    let last = palette.candidates.len().checked_sub(1);
+    palette.selected = match (palette.selected, step) {
+        (None, Step::Back) => return false,
+        (Some(row), Step::Back) => (row > first).then(|| row - 1),
+        (None, Step::Forward) => last.filter(|last| *last >= first).map(|_| first),
+        (Some(row), Step::Forward) => last.map(|last| last.min(row + 1)),
+    };
+    true
+}
+
+/// Puts the highlighted candidate, or else the first, into the line, up to its first placeholder.
+pub fn complete(palette: &mut Palette, context: &Context<'_>) {
+    if let Some(row) = palette.candidates.get(palette.highlighted().unwrap_or(0)) {
+        palette.input = Input::new(fixed_part(&row.words).to_owned());
+        refresh(palette, context);
+    }
+}
+
+/// What Enter does.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Entered {
+    /// Runs this action.
+    Run(Action),
+    /// Nothing yet: the line is incomplete or wrong.
+    Stay,
+}
+
+/// Runs the selected candidate, or else the typed line. Never runs a guess.
+pub fn enter(palette: &mut Palette, context: &Context<'_>) -> Entered {
+    let selected = palette.selected.and_then(|row| palette.candidates.get(row));
+    if let Some(words) = selected.map(|row| row.words.clone()) {
+        if fixed_part(&words) != words {
+            complete(palette, context);
+            return Entered::Stay;
+        }
+        return match parse(&words, context) {
+            Ok(action) => Entered::Run(action),
+            Err(error) => stay(palette, error),
+        };
+    }
+    let typed = palette.input.value().to_owned();
+    match resolve(&typed, context) {
+        // This would only ask once more for what is missing.
+        Typed::Runs(_, Action::Ask(Question::Palette(prefix))) if prefix == typed => {
+            let error = find(typed.trim()).map(needs_more);
+            stay(palette, error.unwrap_or_else(|error| error))
+        }
+        Typed::Runs(_, action) => Entered::Run(action),
+        Typed::Wrong(error) => stay(palette, error),
+        Typed::Incomplete(row) => {
+            let fixed = fixed_part(&row.words);
+            if typed.trim() != fixed.trim() {
+                palette.input = Input::new(fixed.to_owned());
+                refresh(palette, context);
+                return Entered::Stay;
+            }
+            let error = parse(&typed, context).err();
+            stay(palette, error.unwrap_or_default())
+        }
+    }
+}
+
+fn stay(palette: &mut Palette, error: String) -> Entered {
+    palette.error = Some(error);
+    Entered::Stay
+}
+
+/// The meaning of a typed line.
+enum Typed {
+    /// Exactly this command.
+    Runs(PaletteRow, Action),
+    /// This command, with its arguments missing.
+    Incomplete(PaletteRow),
+    /// No command, or several.
+    Wrong(String),
+}
+
+fn resolve(line: &str, context: &Context<'_>) -> Typed {
+    let (first, rest) = split(line.trim());
+    let rest = rest.trim();
+    let word = match find(first) {
+        Ok(word) => word,
+        Err(error) => return Typed::Wrong(error),
+    };
+    if rest.is_empty() {
+        let mut for_selected = words::for_selected(context).into_iter();
+        let row = for_selected.find(|row| split(&row.words).0 == word.name);
+        let row = row.unwrap_or_else(|| usage(word));
+        let words = if fixed_part(&row.words) == row.words {
+            &row.words
+        } else {
+            word.name
+        };
+        return match parse(words, context) {
+            Ok(action) => Typed::Runs(row, action),
+            Err(_) => Typed::Incomplete(row),
+        };
+    }
+    let runs = |rest: &str, action| Typed::Runs(row(joined(word.name, rest), word.what.to_owned()), action);
+    let error = match read(word, rest, context) {
+        Ok(action) => return runs(rest, action),
+        Err(error) => error,
+    };
+    // A number that lacks a digit is a wrong number, not the beginning of another one.
+    let is_number = rest.ends_with(|last: char| last.is_ascii_digit());
+    let completions = (word.complete)(context);
+    let mut begun = completions
+        .iter()
+        .filter(|(argument, _)| !is_number && argument.starts_with(rest));
+    if let (Some((argument, _)), None) = (begun.next(), begun.next())
+        && let Ok(action) = read(word, argument, context)
+    {
+        return runs(argument, action);
+    }
+    Typed::Wrong(error)
+}
+
+/// The candidates for a line, best first.
+fn candidates(line: &str, context: &Context<'_>) -> Vec<PaletteRow> {
+    let (first, rest) = split(line.trim_start());
+    // After a space come the arguments.
+    let has_name = line.trim_start().len() > first.len();
+    match find(first) {
+        Ok(word) if has_name => {
+            let needle = if rest.trim().is_empty() {
+                String::new()
+            } else {
+                joined(word.name, rest.trim())
+            };
+            ranked(&needle, completions(word, context))
+        }
+        Ok(_) | Err(_) => ranked(line.trim(), everything(context)),
+    }
+}
+
+fn everything(context: &Context<'_>) -> Vec<PaletteRow> {
+    if context.servers != Servers::Simulated {
+        return words::for_real_servers(context.servers);
+    }
+    let mut rows = words::for_selected(context);
+    let offered = words().filter(|word| context.host == Host::Terminal || word.name != "quit");
+    rows.extend(offered.map(usage));
+    rows
+}
+
+fn completions(word: &Word, context: &Context<'_>) -> Vec<PaletteRow> {
+    let mut rows: Vec<_> = (word.complete)(context)
+        .into_iter()
+        .map(|(argument, what)| row(format!("{} {argument}", word.name), what))
+        .collect();
+    rows.push(usage(word));
+    rows
+}
+
+fn usage(word: &Word) -> PaletteRow {
+    PaletteRow {
+        key: keymap::key_for(word.name),
+        ..row(word.usage.to_owned(), word.what.to_owned())
+    }
+}
+
+fn row(words: String, explanation: String) -> PaletteRow {
+    PaletteRow {
+        key: keymap::key_for(&words),
+        words,
+        explanation,
+    }
+}
+
+/// Returns the rows whose name or explanation matches, best first.
+fn ranked(needle: &str, pool: Vec<PaletteRow>) -> Vec<PaletteRow> {
+    if needle.is_empty() {
+        return pool;
+    }
+    let by_words = best(needle, &pool, |row| &row.words);
+    let is_said = |row: &PaletteRow| row.words.contains(needle);
+    if by_words.first().is_some_and(is_said) {
+        return by_words;
+    }
+    // A word in the explanation is a better match than letters that are scattered over the name.
+    let is_explained = |row: &&PaletteRow| row.explanation.contains(needle);
+    let mut rows: Vec<_> = pool.iter().filter(is_explained).cloned().collect();
+    let others = by_words
+        .into_iter()
+        .filter(|row| !row.explanation.contains(needle));
+    rows.extend(others);
+    rows
+}
+
+fn best(needle: &str, pool: &[PaletteRow], text: fn(&PaletteRow) -> &str) -> Vec<PaletteRow> {
+    let mut matcher = Matcher::new(Config::DEFAULT);
+    let pattern = Pattern::parse(needle, CaseMatching::Ignore, Normalization::Smart);
+    let mut buffer = Vec::new();
+    let mut scored: Vec<_> = pool
+        .iter()
+        .filter_map(|row| {
+            let score = pattern.score(Utf32Str::new(text(row), &mut buffer), &mut matcher)?;
+            Some((score, row))
+        })
+        .collect();
+    // The sort is stable, so that commands for the selected server stay first among equal scores.
+    scored.sort_by_key(|(score, _)| std::cmp::Reverse(*score));
+    scored.into_iter().map(|(_, row)| row.clone()).collect()
+}
+
+/// Returns the part of a completion before its first placeholder. Placeholders are written in
+/// capitals.
+fn fixed_part(words: &str) -> &str {
+    let placeholder = words.match_indices(char::is_whitespace).find(|(at, space)| {
+        let mut rest = words[at + space.len()..].chars();
+        rest.next().is_some_and(|letter| letter.is_ascii_uppercase())
+            && rest.next().is_none_or(|letter| !letter.is_ascii_digit())
+    });
+    placeholder.map_or(words, |(at, space)| &words[..at + space.len()])
+}
+
+fn split(line: &str) -> (&str, &str) {
+    line.split_once(char::is_whitespace).unwrap_or((line, ""))
+}
+
+fn joined(name: &str, rest: &str) -> String {
+    if rest.is_empty() {
+        name.to_owned()
+    } else {
+        format!("{name} {rest}")
+    }
+}
+
+/// Returns the command with this name or alias. Scripts write `CutPower` for `cut-power`, which is
+/// accepted too.
+fn word(name: &str) -> Option<&'static Word> {
+    let name = plain(name);
+    words().find(|word| word.names().any(|own| plain(own) == name))
+}
+
+/// Returns the command with this name, alias or unique prefix.
+fn find(name: &str) -> Result<&'static Word, String> {
+    if name.is_empty() {
+        return Err("Type a command, or select one with ↓.".to_owned());
+    }
+    if let Some(word) = word(name) {
+        return Ok(word);
+    }
+    let prefix = plain(name);
+    let begins = |word: &&Word| word.names().any(|own| plain(own).starts_with(&prefix));
+    let found: Vec<&'static Word> = words().filter(begins).collect();
+    match found[..] {
+        [only] => Ok(only),
+        [] => Err(unknown(name)),
+        [..] => {
+            let names: Vec<&str> = found.iter().map(|word| word.name).collect();
+            Err(format!(
+                "`{name}` can mean {}. Type more of the name.",
+                names.join(", ")
+            ))
+        }
+    }
+}
+
+/// Normalizes a name: lower case, without hyphens.
+fn plain(name: &str) -> String {
+    name.to_lowercase().replace(['-', '_'], "")
+}
+
+fn unknown(name: &str) -> String {
+    let names = words().flat_map(Word::names);
+    match nearest(name, names).and_then(word) {
+        Some(near) => format!("Unknown command `{name}`. Did you mean `{}`?", near.name),
+        None => format!("Unknown command `{name}`. ↓ selects one from the list."),
+    }
+}
+
+fn needs_more(word: &Word) -> String {
+    format!(
+        "`{}` needs an argument. Usage: {} ({})",
+        word.name, word.usage, word.what
+    )
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,227 @@
+//! Parsing of command arguments: servers, links, ranges, percentages and times. All errors are
+//! messages for the user.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use crate::cluster::position::Journey;
+use crate::playground::{CommandError, LinkSettings, Snapshot, Span};
+use crate::state::servers::Servers;
+use crate::state::view::Host;
+use crate::types::NodeId;
+
+/// The name of the leader with the highest term.
+pub(super) const LEADER: &str = "leader";
+
+/// The context in which commands are parsed.
+#[derive(Clone, Copy, Debug)]
+pub struct Context<'a> {
+    /// The state of the cluster.
+    pub snapshot: &'a Snapshot,
+    /// The selected server.
+    pub selected: Option<NodeId>,
+    /// The position in time.
+    pub journey: &'a Journey,
+    /// The program that shows the screen.
+    pub host: Host,
+    /// The servers on the screen.
+    pub servers: Servers,
+}
+
+impl Context<'_> {
+    /// Parses an existing server: `3`, `S3` or `leader`.
+    pub(super) fn node(&self, text: &str) -> Result<NodeId, String> {
+        if text == LEADER {
+            let leaders = self.snapshot.leaders();
+            let leader = leaders.first().map(|leader| leader.id);
+            return leader.ok_or_else(|| CommandError::NoLeader.to_string());
+        }
+        let id = number_of_node(text)
+            .ok_or_else(|| format!("`{text}` is not a server. Name one as 3, S3 or leader."))?;
+        if self.snapshot.node(id).is_some() {
+            return Ok(id);
+        }
+        let nodes = &self.snapshot.nodes;
+        match (nodes.first(), nodes.last()) {
+            (Some(first), Some(last)) => Err(format!(
+                "There is no {id}. The servers are {} to {}",
+                first.id, last.id
+            )),
+            _ => Err(format!("There is no {id}, because there are no servers")),
+        }
+    }
+
+    /// Parses a list of servers, separated by commas or spaces.
+    pub(super) fn nodes(&self, text: &str) -> Result<Vec<NodeId>, String> {
+        text.split([',', ' '])
+            .filter(|part| !part.is_empty())
+            .map(|part| self.node(part))
+            .collect()
+    }
+
+    /// Parses the groups of a partition: `1,2|3,4,5`. If there is only one group, all other servers
+    /// form the second one.
+    pub(super) fn groups(&self, text: &str) -> Result<Vec<Vec<NodeId>>, String> {
+        let mut groups: Vec<_> = text
+            .split('|')
+            .map(|group| self.nodes(group))
+            .filter(|group| group.as_ref().map_or(true, |nodes| !nodes.is_empty()))
+            .collect::<Result<_, _>>()?;
+        let mut seen = BTreeSet::new();
+        if let Some(twice) = groups.iter().flatten().find(|id| !seen.insert(**id)) {
+            return Err(format!("{twice} is in two groups"));
+        }
+        if groups.len() < 2 && seen.len() == self.snapshot.nodes.len() {
+            return Err("A partition needs two groups. Separate them with |, as in 1,2|3,4,5".to_owned());
+        }
+        if groups.is_empty() {
+            return Err("A partition needs groups, as in 1,2|3,4,5".to_owned());
+        }
+        if groups.len() == 1 {
+            let ids = self.snapshot.nodes.iter().map(|node| node.id);
+            groups.push(ids.filter(|id| !seen.contains(id)).collect());
+        }
+        Ok(groups)
+    }
+
+    /// Parses a link between two different servers: `1>4` for one direction, `1-4` or `1 4` for
+    /// both.
+    pub(super) fn link(&self, text: &str) -> Result<Ends, String> {
+        let (from, to, ways) = if let Some((from, to)) = text.split_once('>') {
+            (from.trim_end_matches(['-', '=']), to, Ways::One)
+        } else if let Some((from, to)) = text.split_once(['-', ' ']) {
+            (from, to, Ways::Both)
+        } else {
+            return Err(format!("`{text}` is not a link. Write 1>4 (one way) or 1-4"));
+        };
+        let (from, to) = (self.node(from.trim())?, self.node(to.trim())?);
+        if from == to {
+            return Err(format!("{from} has no link to itself"));
+        }
+        Ok(Ends { from, to, ways })
+    }
+
+    /// Splits a link setting into the link and the setting. `1>4 30%` applies to one link, `30%` to
+    /// all. `1-4 30%` is an error, because settings apply to one direction.
+    pub(super) fn link_and_rest<'t>(&self, text: &'t str) -> Result<(Option<Ends>, &'t str), String> {
+        match text.rsplit_once(char::is_whitespace) {
+            None => Ok((None, text)),
+            Some((link, rest)) => match self.link(link.trim())? {
+                ends @ Ends { ways: Ways::One, .. } => Ok((Some(ends), rest)),
+                Ends { from, to, .. } => Err(format!(
+                    "Name a direction, as in {}>{}",
+                    from.number(),
+                    to.number()
+                )),
+            },
+        }
+    }
+}
+
+/// The ends of a link.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Ends {
+    pub(super) from: NodeId,
+    pub(super) to: NodeId,
+    pub(super) ways: Ways,
+}
+
+/// The directions of a link.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Ways {
+    One,
+    Both,
+}
+
+/// Returns true if the text has the form of a server's name. The server may not exist.
+pub(super) fn names_node(text: &str) -> bool {
+    text == LEADER || number_of_node(text).is_some()
+}
+
+/// Parses `3` or `S3`.
+fn number_of_node(text: &str) -> Option<NodeId> {
+    let digits = text.strip_prefix(['S', 's']).unwrap_or(text);
+    let is_number = !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
+    is_number.then(|| digits.parse().ok()).flatten().map(NodeId::new)
+}
+
+/// Parses a range of milliseconds: `20..30`, `0.5..2`, or `20` for a fixed value.
+pub(super) fn span(text: &str) -> Result<Span, String> {
+    let text = text.trim_end_matches("ms").trim();
+    let (min, max) = text.split_once("..").unwrap_or((text, text));
+    let (Some(min), Some(max)) = (millis(min), millis(max.trim_start_matches('='))) else {
+        return Err(format!(
+            "`{text}` is not a time in milliseconds. Write it as 20, or as a range: 20..30"
+        ));
+    };
+    Span::new(min, max).ok_or_else(|| {
+        if min > max {
+            format!("{text}: the first time must not be longer than the second")
+        } else {
+            format!("{text}: the limit is one hour")
+        }
+    })
+}
+
+/// Parses a range of whole milliseconds.
+pub(super) fn whole_span(text: &str) -> Result<(u64, u64), String> {
+    let (min, max) = text.split_once("..").unwrap_or((text, text));
+    match (whole(min), whole(max)) {
+        (Some(min), Some(max)) if min > max => Err(format!(
+            "{text}: the first time must not be longer than the second"
+        )),
+        (Some(0), Some(_)) => Err(format!("{text}: an election timeout must be longer than 0 ms")),
+        (Some(_), Some(max)) if max > 3_600_000 => Err(format!("{text}: the limit is one hour")),
+        (Some(min), Some(max)) => Ok((min, max)),
+        _ => Err(format!(
+            "`{text}` is not a range of whole milliseconds. Write it as 150..300"
+        )),
+    }
+}
+
+/// Parses a whole number from 1 to `most`.
+pub(super) fn count(text: &str, most: u32) -> Result<u32, String> {
+    whole(text)
+        .and_then(|number| u32::try_from(number).ok())
+        .filter(|number| (1..=most).contains(number))
+        .ok_or_else(|| format!("`{text}` is not a number from 1 to {most}"))
+}
+
+/// Parses a percentage into parts per million: `30%`, `0.5%`.
+pub(super) fn share(text: &str) -> Result<u32, String> {
+    let digits = text.trim_end_matches('%').trim();
+    thousandths(digits)
+        .and_then(|thousandths| u32::try_from(thousandths * 10).ok())
+        .filter(|ppm| *ppm <= LinkSettings::ALL_PPM)
+        .ok_or_else(|| format!("`{text}` is not a percentage. Write it as 30% (from 0% to 100%)"))
+}
+
+/// Parses a time into milliseconds: `10s`, `500ms`, `500`.
+pub(super) fn time_in_millis(text: &str) -> Result<u64, String> {
+    let unreadable = || format!("`{text}` is not a time. Write it as 10s or 500ms");
+    match text.strip_suffix('s').filter(|seconds| !seconds.ends_with('m')) {
+        Some(seconds) => thousandths(seconds.trim()).ok_or_else(unreadable),
+        None => whole(text).ok_or_else(unreadable),
+    }
+}
+
+fn millis(text: &str) -> Option<Duration> {
+    thousandths(text.trim()).map(Duration::from_micros)
+}
+
+fn whole(text: &str) -> Option<u64> {
+    let text = text.trim().trim_end_matches("ms").trim();
+    let is_number = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
+    is_number.then(|| text.parse().ok()).flatten()
+}
+
+/// Parses a number with up to three decimals into thousandths. The limit is one billion.
+fn thousandths(text: &str) -> Option<u64> {
+    let (before, after) = text.split_once('.').unwrap_or((text, "0"));
+    let whole = whole(before).filter(|whole| *whole <= 1_000_000_000)?;
+    let are_digits = after.len() <= 3 && !after.is_empty() && after.bytes().all(|byte| byte.is_ascii_digit());
+    let decimals: u64 = are_digits
+        .then(|| format!("{after:0<3}").parse().ok())
+        .flatten()?;
+    Some(whole * 1000 + decimals)
+}

@@ -1,0 +1,143 @@
+//! The commands of the palette. Each has a name, an explanation, a parser for its arguments, and
+//! completions.
+
+mod client;
+mod cluster;
+mod complete;
+mod form;
+mod message;
+mod network;
+mod node;
+mod screen;
+mod shape;
+mod table;
+mod time;
+
+use self::complete::nothing;
+pub(super) use self::table::words;
+use super::arguments::Context;
+use crate::playground::Condition;
+use crate::state::action::Action;
+use crate::state::servers::Servers;
+use crate::state::view::PaletteRow;
+
+type Parse = fn(&str, &Context<'_>) -> Result<Action, String>;
+type Complete = fn(&Context<'_>) -> Vec<(String, String)>;
+
+/// A command of the palette.
+pub(super) struct Word {
+    /// The name.
+    pub(super) name: &'static str,
+    /// Other words for it.
+    pub(super) aliases: &'static [&'static str],
+    /// The name with its arguments. Placeholders are in capitals.
+    pub(super) usage: &'static str,
+    /// The explanation.
+    pub(super) what: &'static str,
+    /// Parses the arguments.
+    pub(super) parse: Parse,
+    /// Returns possible arguments, with explanations.
+    pub(super) complete: Complete,
+}
+
+const fn word(name: &'static str, usage: &'static str, what: &'static str, parse: Parse) -> Word {
+    Word {
+        name,
+        aliases: &[],
+        usage,
+        what,
+        parse,
+        complete: nothing,
+    }
+}
+
+impl Word {
+    /// Returns the name, followed by the aliases.
+    pub(super) fn names(&self) -> impl Iterator<Item = &'static str> + use<> {
+        [self.name].into_iter().chain(self.aliases.iter().copied())
+    }
+
+    const fn or(self, aliases: &'static [&'static str]) -> Self {
+        Self { aliases, ..self }
+    }
+
+    const fn with(self, complete: Complete) -> Self {
+        Self { complete, ..self }
+    }
+}
+
+/// The commands that change a real cluster.
+pub(super) const REAL_CHANGES: &[&str] = &[
+    "propose", "read", "transfer", "join", "promote", "demote", "remove",
+];
+
+/// The other commands that work with real servers, with an explanation if the usual one is wrong.
+pub(super) const REAL_VIEWS: &[(&str, &str)] = &[
+    ("home", ""),
+    ("end", ""),
+    ("go", ""),
+    ("next", ""),
+    ("previous", ""),
+    ("next-mark", ""),
+    ("previous-mark", ""),
+    ("run", ""),
+    ("pause", ""),
+    ("speed", "speed of the past: 1/10, 1, 5"),
+    ("bookmark", ""),
+    ("node", ""),
+    ("leader", ""),
+    ("follow", ""),
+    ("why", ""),
+    ("point", ""),
+    ("filter", ""),
+    ("presenter", ""),
+    ("fields", ""),
+    ("zoom", ""),
+    ("tab", "next tab of the inspector"),
+    ("scroll", ""),
+    ("theme", ""),
+    ("save", "save the recording"),
+    ("export", ""),
+    ("help", ""),
+    ("quit", "close the screen"),
+];
+
+/// Returns the commands that work with real servers.
+pub(super) fn for_real_servers(servers: Servers) -> Vec<PaletteRow> {
+    let changes = REAL_CHANGES.iter().filter(|_| servers == Servers::Live);
+    let names = changes.map(|name| (*name, "")).chain(REAL_VIEWS.iter().copied());
+    let row = |(name, what): (&str, &str)| {
+        let word = words().find(|word| word.name == name)?;
+        let usual = super::usage(word);
+        Some(if what.is_empty() {
+            usual
+        } else {
+            PaletteRow {
+                explanation: what.to_owned(),
+                ..usual
+            }
+        })
+    };
+    names.filter_map(row).collect()
+}
+
+/// Returns the commands that are possible for the selected server in its current state.
+pub(super) fn for_selected(context: &Context<'_>) -> Vec<PaletteRow> {
+    let Some(node) = context.selected.and_then(|id| context.snapshot.node(id)) else {
+        return Vec::new();
+    };
+    let verbs: &[&str] = match node.condition {
+        Condition::Up => &["crash", "cut-power", "freeze", "fire-timer"],
+        Condition::Frozen => &["thaw", "crash", "cut-power"],
+        Condition::Down => &["restart"],
+    };
+    let row = |verb: &&str| {
+        let word = words().find(|word| word.name == *verb)?;
+        Some(PaletteRow {
+            words: format!("{verb} {}", node.id.number()),
+            explanation: word.what.to_owned(),
+            key: crate::input::keymap::key_for(if *verb == "thaw" { "restart" } else { verb }),
+        })
+    };
+    verbs.iter().filter_map(row).collect()
+}

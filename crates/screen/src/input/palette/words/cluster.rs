@@ -1,0 +1,109 @@
+//! Cluster commands: membership, snapshots, options and rules.
+
+use super::form::required;
+use crate::consensus::Rule;
+use crate::input::palette::arguments::{Context, count};
+use crate::playground::Command;
+use crate::playground::Switch;
+use crate::state::action::Action;
+use crate::types::NodeId;
+
+/// Parses a command that is sent to the leader, or to the server after `via`.
+pub(super) fn asked(
+    text: &str,
+    context: &Context<'_>,
+    read: impl Fn(&str) -> Result<Command, String>,
+) -> Result<Action, String> {
+    let Some((what, node)) = text.rsplit_once("via ") else {
+        return read(required(text)?).map(Action::Do);
+    };
+    let node = context.node(node.trim())?;
+    let command = Box::new(read(required(what.trim())?)?);
+    Ok(Action::Do(Command::Via { node, command }))
+}
+
+/// Like [`asked`], for commands whose only argument is a server.
+pub(super) fn about_node(
+    text: &str,
+    context: &Context<'_>,
+    command: fn(NodeId) -> Command,
+) -> Result<Action, String> {
+    asked(text, context, |text| context.node(text).map(command))
+}
+
+/// Parses `2`, or `2 force` for a learner that is down or far behind.
+pub(super) fn promote(text: &str, context: &Context<'_>) -> Result<Action, String> {
+    asked(text, context, |text| {
+        let (text, is_forced) = forced(text);
+        let command = if is_forced {
+            Command::ForcePromote
+        } else {
+            Command::Promote
+        };
+        context.node(text).map(command)
+    })
+}
+
+/// Removes a trailing `force`. Returns true if it was there.
+fn forced(text: &str) -> (&str, bool) {
+    match text.trim_end().strip_suffix("force") {
+        Some(text) => (text.trim_end(), true),
+        None => (text, false),
+    }
+}
+
+/// Parses `1,2,6`, or `1,2,6 + 3,4` with learners. A trailing `force` permits new voters that are
+/// down or far behind.
+pub(super) fn voters(text: &str, context: &Context<'_>) -> Result<Action, String> {
+    asked(text, context, |text| configuration(text, context))
+}
+
+fn configuration(text: &str, context: &Context<'_>) -> Result<Command, String> {
+    let (text, is_forced) = forced(text);
+    let (voters, learners) = text.split_once('+').unwrap_or((text, ""));
+    let (voters, learners) = (context.nodes(voters)?, context.nodes(learners)?);
+    if voters.is_empty() {
+        return Err("Name the voters, as in 1,2,6".to_owned());
+    }
+    Ok(if is_forced {
+        Command::ForceReconfigure { voters, learners }
+    } else {
+        Command::Reconfigure { voters, learners }
+    })
+}
+
+/// Parses `8`, `8 keep 3`, `4096 bytes keep 3` or `off`.
+pub(super) fn compact(text: &str, _: &Context<'_>) -> Result<Action, String> {
+    let every = |number: &str| count(number, u32::MAX).map(u64::from);
+    let words: Vec<&str> = required(text)?.split_whitespace().collect();
+    let (rest, keep) = match words[..] {
+        [ref rest @ .., "keep", keep] => (
+            rest.to_vec(),
+            keep.parse().map_err(|_| format!("`{keep}` is not a number"))?,
+        ),
+        [..] => (words, 0),
+    };
+    let (entries, bytes) = match rest[..] {
+        ["off"] => (None, None),
+        [entries] => (Some(every(entries)?), None),
+        [bytes, "bytes"] => (None, Some(every(bytes)?)),
+        [..] => return Err("Say how often: 8, 8 keep 3, 4096 bytes, or off".to_owned()),
+    };
+    Ok(Action::Do(Command::Compact { entries, bytes, keep }))
+}
+
+pub(super) fn switch(text: &str) -> Result<Switch, String> {
+    match text {
+        "on" => Ok(Switch::On),
+        "off" => Ok(Switch::Off),
+        other => Err(format!("`{other}` is neither on nor off")),
+    }
+}
+
+pub(super) fn rule(text: &str) -> Result<Rule, String> {
+    let found = Rule::ALL.iter().find(|rule| rule.word() == text);
+    found.copied().ok_or_else(|| {
+        let words: Vec<_> = Rule::ALL.iter().map(|rule| rule.word()).collect();
+        format!("There is no rule `{text}`. The rules are {}", words.join(", "))
+    })
+}

@@ -1,0 +1,185 @@
+//! Completions for command arguments, with explanations.
+
+use crate::consensus::Rule;
+use crate::input::palette::arguments::{Context, LEADER};
+use crate::lecture::{self, Lecture};
+use crate::playground::{Condition, NodeView};
+use crate::state::view::Tab;
+
+pub(super) fn nothing(_: &Context<'_>) -> Vec<(String, String)> {
+    Vec::new()
+}
+
+pub(super) fn lectures(_: &Context<'_>) -> Vec<(String, String)> {
+    let title =
+        |name: &str| Lecture::listed(name).map_or_else(|error| error.to_string(), |found| found.title);
+    lecture::shipped_names()
+        .map(|name| (name.to_owned(), title(name)))
+        .collect()
+}
+
+pub(super) fn any_node(context: &Context<'_>) -> Vec<(String, String)> {
+    let state = |condition| match condition {
+        Condition::Up => "up",
+        Condition::Frozen => "frozen",
+        Condition::Down => "down",
+    };
+    let nodes = context.snapshot.nodes.iter().map(|node| {
+        (
+            node.id.number().to_string(),
+            format!("{}, {}, term {}", node.id, state(node.condition), node.term),
+        )
+    });
+    nodes.chain(leader(context)).collect()
+}
+
+fn leader(context: &Context<'_>) -> Option<(String, String)> {
+    let leader = context.snapshot.leaders().first().copied()?;
+    let what = format!("{}, the leader of term {}", leader.id, leader.term);
+    Some((LEADER.to_owned(), what))
+}
+
+/// Returns the servers that are writing to their disks.
+pub(super) fn writing(context: &Context<'_>) -> Vec<(String, String)> {
+    let nodes = context.snapshot.nodes.iter();
+    let writing = nodes.filter(|node| !node.writes.is_empty());
+    let row = |node: &NodeView| {
+        let under_way = format!("{} has {} in progress", node.id, node.writes.len());
+        (node.id.number().to_string(), under_way)
+    };
+    writing.map(row).collect()
+}
+
+/// Returns all addresses that each server knows.
+pub(super) fn known_routes(context: &Context<'_>) -> Vec<(String, String)> {
+    let nodes = context.snapshot.nodes.iter();
+    let routes = nodes.flat_map(|node| {
+        let known = node.routes.known().iter();
+        known.map(|(other, known)| {
+            (
+                format!("{} of {}", node.id.number(), other.number()),
+                format!("{} knows {other} at {}", node.id, known.route.address),
+            )
+        })
+    });
+    routes.collect()
+}
+
+pub(super) fn followers(context: &Context<'_>) -> Vec<(String, String)> {
+    let leader = context.snapshot.leaders().first().map(|leader| leader.id);
+    let followers = context
+        .snapshot
+        .nodes
+        .iter()
+        .filter(|node| Some(node.id) != leader);
+    followers
+        .map(|node| {
+            (
+                node.id.number().to_string(),
+                format!("{} becomes the leader", node.id),
+            )
+        })
+        .collect()
+}
+
+pub(super) fn switches(_: &Context<'_>) -> Vec<(String, String)> {
+    ["on", "off"]
+        .map(|word| (word.to_owned(), format!("switch it {word}")))
+        .to_vec()
+}
+
+pub(super) fn motions(_: &Context<'_>) -> Vec<(String, String)> {
+    owned(&[
+        ("smooth", "messages move along their links"),
+        ("reduced", "messages do not move"),
+    ])
+}
+
+pub(super) fn workloads(_: &Context<'_>) -> Vec<(String, String)> {
+    owned(&[
+        ("5", "5 requests per second for x, y and z, 30 % of them reads"),
+        ("5 keys 1", "all of them for x"),
+        ("20 keys 10 skew 80", "80 % for x, the rest for ten keys"),
+        ("5 reads 90", "mostly reads"),
+        ("5 at 1", "all requests go to S1"),
+        ("off", "no automatic requests"),
+    ])
+}
+
+pub(super) fn compactions(_: &Context<'_>) -> Vec<(String, String)> {
+    owned(&[
+        ("8", "a snapshot after every 8 entries"),
+        ("8 keep 4", "and 4 entries stay behind, for slow followers"),
+        ("1024 bytes", "after this many bytes of entries"),
+        ("off", "no snapshots"),
+    ])
+}
+
+pub(super) fn kept_rules(context: &Context<'_>) -> Vec<(String, String)> {
+    let rules = Rule::ALL.iter();
+    rules
+        .filter(|rule| context.snapshot.settings.rules.keeps(**rule))
+        .map(|rule| {
+            (
+                rule.to_string(),
+                format!("{} ({})", rule.sentence(), rule.section()),
+            )
+        })
+        .collect()
+}
+
+pub(super) fn broken_rules(context: &Context<'_>) -> Vec<(String, String)> {
+    let broken = context.snapshot.settings.rules.broken();
+    broken
+        .map(|rule| (rule.to_string(), rule.sentence().to_owned()))
+        .collect()
+}
+
+pub(super) fn speeds(_: &Context<'_>) -> Vec<(String, String)> {
+    let what = [
+        ("auto", "slower while important messages are on their way"),
+        ("1/100", "a hundredth of real time"),
+        ("1/20", "a twentieth of real time"),
+        ("1", "real time"),
+        ("max", "as fast as possible"),
+    ];
+    owned(&what)
+}
+
+pub(super) fn views(_: &Context<'_>) -> Vec<(String, String)> {
+    owned(&[
+        ("cluster", "only the ring"),
+        ("story", "only the Story"),
+        ("logs", "only the logs"),
+        ("inspector", "only the inspector"),
+        ("off", "all of them"),
+    ])
+}
+
+pub(super) fn tabs(_: &Context<'_>) -> Vec<(String, String)> {
+    let what = |tab| match tab {
+        Tab::Node => "the selected server",
+        Tab::Branches => "the branches of this run",
+        Tab::Disk => "the selected server's disk",
+        Tab::Clients => "client requests, and if they are linearizable",
+    };
+    let tabs = Tab::ALL.iter();
+    tabs.map(|tab| (tab.name().to_owned(), what(*tab).to_owned()))
+        .collect()
+}
+
+pub(super) fn themes(_: &Context<'_>) -> Vec<(String, String)> {
+    owned(&[
+        ("dark", "light on dark, safe for colour-blind people"),
+        ("light", "dark on light"),
+        ("high-contrast", "few colours, high contrast"),
+        ("mono", "no colour"),
+    ])
+}
+
+fn owned(pairs: &[(&str, &str)]) -> Vec<(String, String)> {
+    pairs
+        .iter()
+        .map(|(words, what)| ((*words).to_owned(), (*what).to_owned()))
+        .collect()
+}

@@ -1,0 +1,74 @@
+//! Commands for files, homework and quitting.
+
+use super::super::form::{bare, optional, required};
+use super::super::{Word, screen, word};
+use crate::input::palette::arguments::count;
+use crate::state::action::{Action, Exit};
+
+pub(super) static WORDS: &[Word] = &[
+    word("save", "save NAME", "save the cluster", |text, _| {
+        required(text).map(Action::save)
+    }),
+    word("open", "open NAME", "open a save", |text, _| {
+        required(text).map(Action::open)
+    })
+    .or(&["load"]),
+    word(
+        "nodes",
+        "nodes COUNT",
+        "begin again with a new cluster of this size: 3",
+        |text, _| {
+            let nodes = count(text, 25)?;
+            Ok(Action::NewCluster(u64::from(nodes)))
+        },
+    )
+    .or(&["servers", "new"]),
+    word(
+        "script",
+        "script FILE",
+        "save your commands as a script",
+        |text, _| required(text).map(Action::script),
+    ),
+    word(
+        "share",
+        "share",
+        "copy a share code; to a file: share FILE",
+        |text, _| Ok(Action::Share(optional(text).map(str::to_owned))),
+    ),
+    word(
+        "lamport",
+        "lamport FILE",
+        "space-time diagram as SVG; a part: a.svg 1.5..2",
+        screen::lamport,
+    )
+    .or(&["spacetime", "space-time"]),
+    word(
+        "record",
+        "record FROM..TO FILE",
+        "animated SVG or .cast: record 0.1..0.6 a.svg (steps)",
+        screen::record,
+    ),
+    word("grade", "grade", "check the goals of the task", |text, _| {
+        bare(text, Action::Grade)
+    }),
+    word(
+        "answer",
+        "answer N TEXT",
+        "answer question N of the task",
+        screen::answer,
+    ),
+    word(
+        "export",
+        "export FILE",
+        "save the screen as a picture: picture.svg",
+        |text, _| required(text).map(Action::export),
+    ),
+    word("help", "help", "all keys", |text, _| bare(text, Action::Help)),
+    word(
+        "quit",
+        "quit",
+        "quit; the cluster is saved as `last`",
+        |text, _| bare(text, Action::Leave(Exit::Quit)),
+    )
+    .or(&["exit", "q"]),
+];

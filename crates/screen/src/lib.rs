@@ -1,0 +1,43 @@
+//! The user interface of raft-play. Its host supplies keys, the screen size, the clock, files and the
+//! clipboard.
+//!
+//! Each folder uses only those below it. The lowest four need no ratatui.
+//!
+//! | folder | its question |
+//! |---|---|
+//! | [`hosts`] | Where does it run? |
+//! | [`app`] | What does an action do? |
+//! | [`store`] | How is it saved and opened? |
+//! | [`export`] | How does it become an image? |
+//! | [`draw`] | What does it look like? |
+//! | [`input`] | What did the user ask for? |
+//! | [`state`] | What is open and selected? |
+//! | [`describe`] | What does this moment mean? |
+//! | [`cluster`] | What runs, and at which time? |
+//!
+//! Other programs should use `raft_play::ui`, whose paths stay the same in all releases.
+
+pub mod app;
+pub mod cluster;
+pub mod describe;
+pub mod draw;
+pub mod export;
+pub mod hosts;
+pub mod input;
+pub mod state;
+pub mod store;
+#[cfg(test)]
+mod testing;
+
+use linearizability as linear;
+use linearizability::nearest;
+use raft_consensus as consensus;
+use raft_consensus::types;
+#[cfg(feature = "terminal")]
+use raft_play_files::recording;
+use raft_play_files::{homework, lecture, lesson, save};
+#[cfg(feature = "terminal")]
+use raft_play_system as system;
+use raft_server as server;
+use raft_server::{machine, node, storage};
+use raft_simulator::{check, playground};

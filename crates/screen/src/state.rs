@@ -1,0 +1,11 @@
+//! The state of the screen: open windows, the selection, and the actions that change them.
+
+pub mod action;
+pub mod explanation;
+pub mod first_steps;
+pub mod message_list;
+pub mod overlay;
+pub mod prompt;
+pub mod servers;
+pub mod sliders;
+pub mod view;

@@ -1,0 +1,393 @@
+//! User actions. Keys, the palette, the mouse and tests all produce them.
+
+use tui_input::InputRequest;
+
+use super::explanation::Explainable;
+use super::view::{Motion, Pane, Tab, ThemeName};
+use crate::cluster::speed::Speed;
+use crate::cluster::story::Step;
+use crate::playground::{Command, Condition, MessageId, NodeView};
+use crate::types::{NodeId, VirtualTime};
+
+/// A user action. Only [`App::update`](crate::app::App::update) executes actions.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Action {
+    /// Pauses or resumes time.
+    ToggleRun,
+    /// Resumes time.
+    Run,
+    /// Pauses time.
+    Pause,
+    /// Runs until the next line of the story.
+    NextLine,
+    /// Goes back to the previous line of the story.
+    PreviousLine,
+    /// Goes to the next or the previous mark on the timeline.
+    ToMark(Step),
+    /// Goes to the beginning of the run.
+    Home,
+    /// Goes to the end of the known run.
+    End,
+    /// Goes to a time.
+    GoTo(VirtualTime),
+    /// Goes to the bookmark with this name.
+    GoToBookmark(String),
+    /// Bookmarks the current moment under this name.
+    Bookmark(String),
+    /// Undoes the last command.
+    Undo,
+    /// Redoes the last undone command.
+    Redo,
+    /// Switches to another branch.
+    Branch(String),
+    /// Shows another branch next to the current one, at the same time.
+    Compare(String),
+    /// Selects the next slower speed.
+    Slower,
+    /// Selects the next faster speed.
+    Faster,
+    /// Sets the speed.
+    SetSpeed(Speed),
+    /// Selects a server.
+    Pick(NodeId),
+    /// Selects the next or the previous server.
+    PickNeighbour(Step),
+    /// Selects the leader. If it is selected already and there are several leaders, selects the
+    /// next one.
+    PickLeader,
+    /// Selects the current leader, and each later leader when it takes over.
+    FollowLeader,
+    /// Closes the overlay. If none is open, undoes the last view change, see `App::back`.
+    Back,
+    /// Acts on the selected server.
+    OnSelected(Verb),
+    /// Executes a command.
+    Do(Command),
+    /// Proposes `x=1`, then `x=2`, and so on.
+    ProposeNext,
+    /// Starts or stops the simulated clients, at the default rate.
+    ToggleWorkload,
+    /// Proposes a command for the state machine.
+    Propose {
+        /// The server that gets the proposal. `None` means the selected server if it leads, else
+        /// the leader.
+        to: Option<NodeId>,
+        /// The text of the command.
+        command: String,
+    },
+    /// Runs a line of the palette.
+    Words(String),
+    /// Opens a prompt or a dialog.
+    Ask(Question),
+    /// Explains the newest line of the story.
+    Why,
+    /// Explains this line of the story.
+    WhyLine(usize),
+    /// Explains the state of something on the screen.
+    WhyOf(Explainable),
+    /// Explains the selected row of the message list, or the selected entry in the logs.
+    WhyChosen,
+    /// Shows all keys.
+    Help,
+    /// Shows the next or the previous note.
+    TurnNotes(Step),
+    /// Begins a lecture: one that is part of the program, a file, or names of scenes.
+    Lecture(String),
+    /// Shows or hides the notes.
+    ShowNotes(bool),
+    /// Scrolls the disk records if they are visible, else the logs.
+    Scroll(Step),
+    /// Zooms one pane after another, then shows all panes again.
+    CycleZoom,
+    /// Switches the large layout for lecture halls on or off.
+    TogglePresenter,
+    /// Shows the state with the field names of the paper, or the logs again.
+    ToggleFields,
+    /// Zooms this pane. `None` shows all panes.
+    Zoom(Option<Pane>),
+    /// Filters the story. An empty text shows all lines.
+    Filter(String),
+    /// Acts on the selected row of the message list.
+    OnMessage(MessageVerb),
+    /// Limits the message list to this server. If it is limited already, shows all rows again.
+    ListOnly(NodeId),
+    /// Hides or shows heartbeats in the message list.
+    FoldMessages,
+    /// Switches manual mode on or off. In manual mode the user chooses each event.
+    ToggleManual,
+    /// Shows the next tab of the inspector. If the screen has no room for the inspector, zooms it.
+    NextTab,
+    /// Shows this tab of the inspector. If the screen has no room for the inspector, zooms it.
+    ShowTab(Tab),
+    /// Moves the selected slider to its next or previous position.
+    MoveSlider(Step),
+    /// Selects a neighbouring link in the table of links.
+    MoveLink(Direction),
+    /// Moves the cursor in the logs.
+    MoveFinger(Reach),
+    /// Acts on the selected link.
+    OnLink(LinkVerb),
+    /// Sets how messages are animated.
+    SetMotion(Motion),
+    /// Sets the colour theme.
+    SetTheme(ThemeName),
+    /// Saves the cluster under a name.
+    Save(String),
+    /// Opens a save.
+    Open(String),
+    /// Replaces the cluster with a new one of this size.
+    NewCluster(u64),
+    /// Writes all commands so far to a file.
+    Script(String),
+    /// Creates a share code for the run, in the clipboard or in a file.
+    Share(Option<String>),
+    /// Writes a space-time diagram to a file.
+    Lamport {
+        /// The name of the file.
+        file: String,
+        /// Start and end of the diagram. `None` means the most recent part of the run.
+        stretch: Option<(VirtualTime, VirtualTime)>,
+    },
+    /// Records a part of the run as an animated image or a terminal recording.
+    Record {
+        /// The name of the file.
+        file: String,
+        /// Start and end of the recording.
+        stretch: (VirtualTime, VirtualTime),
+        /// True if only the lines of the Story are recorded, without waiting and heartbeats.
+        steps: bool,
+    },
+    /// Shows the user's progress in the current task.
+    Grade,
+    /// Answers a question of the current task. Questions are numbered from 1.
+    Answer(usize, String),
+    /// Exports the screen to an image file.
+    Export(String),
+    /// Confirms the open overlay.
+    Confirm,
+    /// Moves the selection in the overlay to the next or the previous row.
+    Choose(Step),
+    /// Completes the typed line with the highlighted candidate.
+    Complete,
+    /// Edits the typed line.
+    Edit(InputRequest),
+    /// Pastes text into the typed line.
+    Paste(String),
+    /// Moves a server into the current group of the partition draft.
+    MoveIntoGroup(NodeId),
+    /// Adds a group to the partition draft.
+    NewGroup,
+    /// Selects the other end of the link.
+    LinkTo(NodeId),
+    /// Presses the mouse button.
+    Press(Place),
+    /// Releases the mouse button.
+    Release(Place),
+    /// Moves the mouse with the button down.
+    Drag(Place),
+    /// Turns the mouse wheel.
+    Wheel(Place, Step),
+    /// Reports a key that has no function.
+    Unbound(String),
+    /// Repaints the whole screen, because another program may have written to the terminal.
+    Repaint,
+    /// Changes the size of the screen.
+    Resize(Size),
+    /// Exits the program.
+    Leave(Exit),
+    /// Suspends the program until the shell resumes it.
+    Suspend,
+}
+
+impl Action {
+    /// Returns a [`Save`](Self::Save) action.
+    pub fn save(name: &str) -> Self {
+        Self::Save(name.to_owned())
+    }
+
+    /// Returns an [`Open`](Self::Open) action.
+    pub fn open(name: &str) -> Self {
+        Self::Open(name.to_owned())
+    }
+
+    /// Returns a [`Script`](Self::Script) action.
+    pub fn script(file: &str) -> Self {
+        Self::Script(file.to_owned())
+    }
+
+    /// Returns an [`Export`](Self::Export) action.
+    pub fn export(file: &str) -> Self {
+        Self::Export(file.to_owned())
+    }
+}
+
+/// An action on a server.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Verb {
+    /// Kills the process.
+    Crash,
+    /// Cuts the power: writes that are not synced are lost.
+    CutPower,
+    /// Freezes the process.
+    Freeze,
+    /// Restarts a stopped server, or resumes a frozen one.
+    Restart,
+    /// Fires the election or heartbeat timer now.
+    FireTimer,
+}
+
+/// An action on a message in flight.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum MessageVerb {
+    /// Drops the message.
+    Drop,
+    /// Holds the message back.
+    Hold,
+    /// Releases a held message.
+    Release,
+    /// Delivers the message now.
+    Deliver,
+    /// Sends a copy of the message.
+    Duplicate,
+}
+
+impl MessageVerb {
+    /// Returns the command for this action.
+    pub fn command(self, message: MessageId) -> Command {
+        match self {
+            Self::Drop => Command::Drop(message),
+            Self::Hold => Command::Hold(message),
+            Self::Release => Command::Release(message),
+            Self::Deliver => Command::Deliver(message),
+            Self::Duplicate => Command::Duplicate(message),
+        }
+    }
+}
+
+/// A direction in a table.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Direction {
+    /// One row up.
+    Up,
+    /// One row down.
+    Down,
+    /// One column to the left.
+    Left,
+    /// One column to the right.
+    Right,
+}
+
+/// A movement of the cursor in the logs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Reach {
+    /// To the next cell in this direction.
+    Cell(Direction),
+    /// To the server itself.
+    Node,
+    /// To the last entry of the server.
+    Last,
+}
+
+/// An action on the selected link.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum LinkVerb {
+    /// Cuts or restores the link in one direction.
+    Cut,
+    /// Cuts or restores the link in both directions.
+    CutBothWays,
+    /// Doubles the latency.
+    Slower,
+    /// Halves the latency.
+    Quicker,
+    /// Raises the loss rate by 10 percentage points.
+    MoreLoss,
+    /// Lowers the loss rate by 10 percentage points.
+    LessLoss,
+}
+
+/// A prompt or a dialog.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Question {
+    /// The palette, with this text typed already.
+    Palette(&'static str),
+    /// The prompt for a value to propose.
+    Propose,
+    /// The prompt for a story filter.
+    Filter,
+    /// The dialog for a partition.
+    Partition,
+    /// The prompt for the other end of a link to cut or restore.
+    Link {
+        /// True if only one direction is affected.
+        one_way: bool,
+    },
+    /// The list of messages in flight.
+    Messages,
+    /// The table of links.
+    Links,
+    /// The sliders for the network and the timers.
+    Sliders,
+    /// The cursor in the logs, which selects an entry or a server to explain.
+    Point,
+    /// The prompt for the name of a save.
+    Save,
+    /// The dialog that opens a save.
+    Open,
+}
+
+/// A cell of the screen.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Place {
+    /// Column, from 0.
+    pub column: u16,
+    /// Row, from 0.
+    pub row: u16,
+}
+
+/// Size of the screen, in cells.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Size {
+    /// Number of columns.
+    pub width: u16,
+    /// Number of rows.
+    pub height: u16,
+}
+
+/// Why the program exits. It always saves the cluster as `last` before.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Exit {
+    /// The user quit.
+    Quit,
+    /// Ctrl-C or SIGINT.
+    Interrupt,
+    /// SIGTERM.
+    Terminate,
+    /// SIGHUP: the terminal was closed.
+    HangUp,
+}
+
+impl Exit {
+    /// Returns the exit code: 0, or 128 plus the number of the signal, as in shells.
+    pub const fn code(self) -> u8 {
+        match self {
+            Self::Quit => 0,
+            Self::HangUp => 129,
+            Self::Interrupt => 130,
+            Self::Terminate => 143,
+        }
+    }
+}
+
+impl Verb {
+    /// Returns the command for this action. It depends on the server's current state.
+    pub fn command(self, node: &NodeView) -> Command {
+        match self {
+            Self::Crash => Command::Crash(node.id),
+            Self::CutPower => Command::CutPower(node.id),
+            Self::Freeze => Command::Freeze(node.id),
+            Self::Restart if node.condition == Condition::Frozen => Command::Thaw(node.id),
+            Self::Restart => Command::Restart(node.id),
+            Self::FireTimer => Command::FireTimer(node.id),
+        }
+    }
+}

@@ -1,0 +1,195 @@
+//! State changes of the prompts and dialogs.
+
+use std::collections::BTreeSet;
+
+use tui_input::Input;
+
+use super::view::{OpenDialog, OpenRow, PartitionDraft};
+use crate::cluster::story::Step;
+use crate::playground::{Command, Snapshot};
+use crate::types::NodeId;
+
+/// Returns a partition draft that isolates `selected` from all other servers.
+pub fn partition_draft(snapshot: &Snapshot, selected: NodeId) -> PartitionDraft {
+    let others = snapshot
+        .nodes
+        .iter()
+        .map(|node| node.id)
+        .filter(|&id| id != selected);
+    PartitionDraft {
+        groups: vec![BTreeSet::from([selected]), others.collect()],
+        target: 0,
+    }
+}
+
+/// Moves a server into the target group. If it is there already, moves it into the next group.
+pub fn move_node(draft: &mut PartitionDraft, node: NodeId) {
+    let Some(home) = draft.groups.iter().position(|group| group.contains(&node)) else {
+        return;
+    };
+    let goal = if home == draft.target {
+        (home + 1) % draft.groups.len()
+    } else {
+        draft.target
+    };
+    draft.groups[home].remove(&node);
+    draft.groups[goal].insert(node);
+}
+
+/// Makes another group the target. Adds a group only if no group is empty.
+pub fn new_group(draft: &mut PartitionDraft) {
+    if let Some(empty) = draft.groups.iter().position(BTreeSet::is_empty) {
+        draft.target = empty;
+        return;
+    }
+    draft.groups.push(BTreeSet::new());
+    draft.target = draft.groups.len() - 1;
+}
+
+/// Returns the command for a partition draft.
+///
+/// # Errors
+///
+/// Returns a message for the user if all servers are in one group.
+pub fn partition(draft: &PartitionDraft) -> Result<Command, String> {
+    let filled = draft.groups.iter().filter(|group| !group.is_empty());
+    let groups: Vec<Vec<NodeId>> = filled.map(|group| group.iter().copied().collect()).collect();
+    if groups.len() < 2 {
+        return Err("All servers are in one group. Move one to another group".to_owned());
+    }
+    Ok(Command::Partition(groups))
+}
+
+/// Returns the command that toggles a link: cuts it, or restores it if it is cut.
+///
+/// # Errors
+///
+/// Returns a message for the user if there is no such link, or if a partition separates the
+/// servers.
+pub fn link(snapshot: &Snapshot, from: NodeId, to: NodeId, one_way: bool) -> Result<Command, String> {
+    if snapshot.node(to).is_none() {
+        return Err(no_such_node(snapshot, to));
+    }
+    if from == to {
+        return Err(format!("{from} has no link to itself"));
+    }
+    if are_parted(snapshot, from, to) {
+        return Err(format!("{from} and {to} are already partitioned. h heals"));
+    }
+    let is_cut = |from, to| snapshot.cut.contains(&(from, to));
+    Ok(match (one_way, is_cut(from, to), is_cut(to, from)) {
+        (true, false, _) => Command::CutOneWay { from, to },
+        (true, true, _) => Command::MendOneWay { from, to },
+        (false, true, true) => Command::Mend { from, to },
+        (false, false, _) | (false, _, false) => Command::Cut { from, to },
+    })
+}
+
+/// Returns true if the partition separates two servers.
+fn are_parted(snapshot: &Snapshot, from: NodeId, to: NodeId) -> bool {
+    let partition = &snapshot.partition;
+    !partition.is_empty()
+        && !partition
+            .iter()
+            .any(|group| group.contains(&from) && group.contains(&to))
+}
+
+/// Returns the message for a server that doesn't exist.
+pub fn no_such_node(snapshot: &Snapshot, id: NodeId) -> String {
+    match (snapshot.nodes.first(), snapshot.nodes.last()) {
+        (Some(first), Some(last)) if first.id != last.id => {
+            format!("There is no {id}. The servers are {} to {}", first.id, last.id)
+        }
+        (Some(only), _) => format!("There is no {id}. The only server is {}", only.id),
+        (None, _) => format!("There is no {id}, because there are no servers"),
+    }
+}
+
+/// Applies the dialog's filter to `shelf`, the list of all saves.
+pub fn filter(dialog: &mut OpenDialog, shelf: &[OpenRow]) {
+    let needle = dialog.filter.value().trim().to_lowercase();
+    let has = |text: &str| text.to_lowercase().contains(&needle);
+    let left = shelf.iter().filter(|row| has(&row.name) || has(&row.title));
+    dialog.rows = left.cloned().collect();
+    let exact = dialog
+        .rows
+        .iter()
+        .position(|row| row.name.to_lowercase() == needle);
+    dialog.chosen = exact.unwrap_or(0);
+}
+
+/// The input history of a prompt, for `↑` and `↓`.
+#[derive(Clone, Debug, Default)]
+pub struct History {
+    /// The lines, oldest first. The same line is never stored twice in a row.
+    lines: Vec<String>,
+    /// The line that is shown, by index. `None` if the user types a new one.
+    shown: Option<usize>,
+    /// The unfinished new line, stored while earlier ones are shown.
+    draft: String,
+}
+
+impl History {
+    /// The maximum number of stored lines.
+    const LIMIT: usize = 200;
+
+    /// Stores a line that the user has entered.
+    pub fn remember(&mut self, line: &str) {
+        self.shown = None;
+        if line.trim().is_empty() || self.lines.last().is_some_and(|last| last == line) {
+            return;
+        }
+        if self.lines.len() == Self::LIMIT {
+            self.lines.remove(0);
+        }
+        self.lines.push(line.to_owned());
+    }
+
+    /// Resets the position, so that `↑` starts at the newest line. Called when the user types or
+    /// the prompt opens.
+    pub fn restart(&mut self) {
+        self.shown = None;
+    }
+
+    /// Puts the line before or after the shown one into the prompt. Returns false if no such line
+    /// exists.
+    pub fn walk(&mut self, step: Step, input: &mut Input) -> bool {
+        let goal = match (self.shown, step) {
+            (None, Step::Back) => self.lines.len().checked_sub(1),
+            (Some(shown), Step::Back) => shown.checked_sub(1),
+            (None, Step::Forward) => return false,
+            (Some(shown), Step::Forward) => Some(shown + 1),
+        };
+        let Some(goal) = goal else { return false };
+        if self.shown.is_none() {
+            input.value().clone_into(&mut self.draft);
+        }
+        let line = self.lines.get(goal);
+        self.shown = line.map(|_| goal);
+        *input = Input::new(line.unwrap_or(&self.draft).clone());
+        true
+    }
+}
+
+/// Moves the selection in a list of `count` rows. It stops at both ends.
+pub fn choose(chosen: &mut usize, count: usize, step: Step) {
+    *chosen = match step {
+        Step::Back => chosen.saturating_sub(1),
+        Step::Forward => (*chosen + 1).min(count.saturating_sub(1)),
+    };
+}
+
+/// Pastes the first line of a text, without control characters.
+pub fn paste(input: &mut Input, text: &str) {
+    let line = text.lines().next().unwrap_or_default();
+    for letter in line
+        .chars()
+        .filter(|letter| !letter.is_control())
+        .take(PASTE_LIMIT)
+    {
+        input.handle(tui_input::InputRequest::InsertChar(letter));
+    }
+}
+
+/// The maximum number of pasted characters.
+const PASTE_LIMIT: usize = 1000;

@@ -1,0 +1,787 @@
+//! Saves, share codes, scripts, tasks and images. The host only stores the files, see [`Store`].
+
+mod automatic;
+mod homework;
+#[doc(hidden)]
+pub mod runs;
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use ratatui::Terminal;
+use ratatui::backend::TestBackend;
+
+pub use self::homework::Homework;
+use super::library::{Library, Opened, Overwrite, Refusal, Repeat};
+use crate::cluster::progress::Watcher;
+use crate::cluster::session::Recording;
+use crate::cluster::session::Session;
+use crate::cluster::simulated::NarratedWorld;
+use crate::draw;
+use crate::export::animation::{self, Shot};
+use crate::export::picture;
+use crate::homework::{self as tasks, TaskText};
+use crate::input::keymap;
+use crate::lecture::{Lecture, SpeakerNotes};
+use crate::lesson::{CommandKind, Step};
+use crate::machine::KeyValue;
+use crate::playground::{
+    Command, HostKind, Program, ProgramSource, Settings, TRACE_VERSION, TimedCommand, World, WorldOptions,
+};
+use crate::save::script::{SCRIPT_BYTES_MAX, Script};
+use crate::save::share::{Begun, Shared};
+use crate::save::shelf::{LAST, PREVIOUS};
+use crate::save::{self, DocumentError, Fingerprint, Past, SCENES, Save, SavedRun, revision};
+use crate::state::action::Size;
+use crate::state::overlay::TaskProgress;
+use crate::state::view::{OpenRow, Scene};
+use crate::types::{NodeId, VirtualTime};
+
+/// File storage of a host. A terminal stores files on disk, a web page in the browser.
+pub trait Store {
+    /// Returns the saves that can be opened.
+    fn list(&self) -> Vec<OpenRow>;
+
+    /// Loads a save from the list, or another one that the user named.
+    fn load(&self, name: &str) -> Result<Save, String>;
+
+    /// Loads a large save. The watcher can stop it.
+    fn load_large(&self, name: &str, _watcher: &Watcher) -> Result<Save, String> {
+        self.load(name)
+    }
+
+    /// Returns the text of the task in this file, or `None` if it is not a task.
+    fn task(&self, _name: &str) -> Option<TaskText> {
+        None
+    }
+
+    /// Returns the script in this file, or `None` if it contains no script.
+    fn script(&self, _path: &Path) -> Option<Script> {
+        None
+    }
+
+    /// Returns an error if opening this file could block the program, as a pipe does.
+    fn check_ready(&self, _name: &str) -> Result<(), String> {
+        Ok(())
+    }
+
+    /// Returns true if loading this save takes long.
+    fn is_large(&self, _name: &str) -> bool {
+        false
+    }
+
+    /// Called after the user has opened this save.
+    fn remember(&self, _name: &str) {}
+
+    /// Stores a save under a name. Returns its path.
+    fn save(&mut self, name: &str, save: &Save, overwrite: Overwrite) -> Result<PathBuf, Refusal>;
+
+    /// Stores the save named `last`, and replaces the previous one.
+    fn save_last(&mut self, save: &Save) -> Result<PathBuf, String>;
+
+    /// Stores the save named `previous`, and replaces the one before.
+    fn save_previous(&mut self, save: &Save) -> Result<(), String>;
+
+    /// Stores an unfinished task. The name begins with [`UNFINISHED`](save::UNFINISHED).
+    fn save_unfinished(&mut self, _name: &str, _save: &Save) -> Result<(), String> {
+        Ok(())
+    }
+
+    /// Loads a save with its past. The watcher can stop it.
+    fn load_run(&self, name: &str, watcher: &Watcher) -> Result<SavedRun, String> {
+        let save = if self.is_large(name) {
+            self.load_large(name, watcher)
+        } else {
+            self.load(name)
+        };
+        save.map(SavedRun::from)
+    }
+
+    /// Like [`save`](Self::save), with the past.
+    fn save_run(&mut self, name: &str, run: &SavedRun, overwrite: Overwrite) -> Result<PathBuf, Refusal> {
+        self.save(name, &run.save, overwrite)
+    }
+
+    /// Loads an automatic save, such as `last`. Returns `None` if it does not exist.
+    fn load_automatic(&self, name: &str) -> Option<Result<SavedRun, String>> {
+        self.load(name).ok().map(|save| Ok(save.into()))
+    }
+
+    /// Replaces an automatic save. By default, the past is left out.
+    fn save_automatic(&mut self, name: &str, run: &SavedRun) -> Result<PathBuf, String> {
+        match name {
+            LAST => return self.save_last(&run.save),
+            _ if name == PREVIOUS[0] => self.save_previous(&run.save)?,
+            _ if name.starts_with(save::UNFINISHED) => self.save_unfinished(name, &run.save)?,
+            // `save_previous` moves the earlier ones itself.
+            _ => {}
+        }
+        Ok(name.into())
+    }
+
+    /// Returns the lecture in this file, or `None` if it is something else.
+    fn lecture(&self, _name: &str) -> Option<Result<Lecture, DocumentError>> {
+        None
+    }
+
+    /// Passes the speaker notes of a lecture on to another window.
+    fn inform_speaker(&mut self, _notes: &SpeakerNotes) -> Result<(), String> {
+        Ok(())
+    }
+
+    /// Returns the path of a file that the user named. Adds the extension if the name has none.
+    fn path(&self, name: &str, extension: &str) -> PathBuf;
+
+    /// Writes a file.
+    fn write(&mut self, path: &Path, text: &str, overwrite: Overwrite) -> Result<PathBuf, Refusal>;
+
+    /// Returns a random seed for a new cluster.
+    fn seed(&self) -> u64;
+}
+
+/// A [`Library`] that works with any [`Store`].
+#[derive(Debug)]
+pub struct Desk<S> {
+    /// Stores the files.
+    pub store: S,
+    /// How the servers of opened saves are run.
+    pub host: HostKind,
+    /// The title of the cluster. It is written to the cluster's saves.
+    pub title: Option<String>,
+    /// The notes of the cluster. They are written to the cluster's saves.
+    pub notes: Vec<Step>,
+    /// The command that runs the same cluster from its beginning without a screen. Scripts contain
+    /// it in a comment.
+    pub headless: String,
+    /// The current task.
+    pub task: Option<Homework>,
+    /// The user's name. Tasks that are opened get a variant for it.
+    pub student: Option<String>,
+    /// The starting point of the run.
+    pub begun: Begun,
+    /// The user's programs, if there are any. They run in new clusters, but never in saves.
+    pub programs: Option<Arc<dyn ProgramSource>>,
+    /// Reports the progress of long work and can stop it.
+    pub watcher: Watcher,
+}
+
+fn script_of(recording: Recording<'_>) -> Script {
+    Script {
+        trace: Some(TRACE_VERSION),
+        until: Some(recording.until),
+        after: Some(recording.events),
+        commands: recording.commands.to_vec(),
+        ..Script::default()
+    }
+}
+
+/// Prefix of task names in the list of saves.
+const TASK: &str = "task ";
+
+/// Describes a save: one line of facts, then its first note.
+fn preview_of(save: Save) -> Vec<String> {
+    let notes = save.notes.len();
+    let first = save.notes.first().map(|note| note.text.replace('`', ""));
+    let snapshot = match World::<KeyValue>::restore(save.image, HostKind::Inline, None) {
+        Ok(mut world) => world.snapshot(),
+        Err(error) => return vec![error.to_string()],
+    };
+    let counted = |count: usize, what: &str| format!("{count} {what}{}", if count == 1 { "" } else { "s" });
+    let term = snapshot
+        .nodes
+        .iter()
+        .map(|node| node.term)
+        .max()
+        .unwrap_or_default();
+    let leaders: Vec<String> = snapshot
+        .leaders()
+        .iter()
+        .map(|leader| leader.id.to_string())
+        .collect();
+    let leads = match leaders.as_slice() {
+        [] => "no leader".to_owned(),
+        [leader] => format!("{leader} leads"),
+        leaders => format!("{} lead", leaders.join(" and ")),
+    };
+    let mut facts = vec![
+        counted(snapshot.nodes.len(), "node"),
+        format!("term {term}"),
+        leads,
+        format!("at {} s", snapshot.now),
+        counted(notes, "note"),
+    ];
+    let broken = snapshot
+        .settings
+        .rules
+        .broken()
+        .map(|rule| format!("{rule} broken"));
+    facts.extend(broken);
+    [Some(facts.join(" · ")), first].into_iter().flatten().collect()
+}
+
+impl<S: Store> Desk<S> {
+    /// Opens a save. The tuple contains the starting point of the run, and the command that runs it
+    /// without a screen.
+    fn show(
+        &mut self,
+        save: Save,
+        (begun, headless): (Begun, String),
+        task: Option<Homework>,
+    ) -> Result<Opened<NarratedWorld<KeyValue>>, String> {
+        let opened = opened(save, self.host)?;
+        (self.begun, self.headless, self.task) = (begun, headless, task);
+        (self.title, self.notes) = (opened.title.clone(), opened.notes.clone());
+        Ok(opened)
+    }
+
+    /// Starts the run again from its starting point.
+    fn begin(&self, begun: &Begun, host: HostKind) -> Result<Opened<NarratedWorld<KeyValue>>, String> {
+        let programs = match (begun, &self.programs) {
+            (Begun::Fresh { nodes, .. }, Some(programs)) => programs.start(*nodes)?,
+            _ => BTreeMap::new(),
+        };
+        begin_with(begun, programs, host)
+    }
+
+    /// Returns the options that name the programs of the current cluster, or `None` if it has none.
+    fn program_options(&self) -> Option<String> {
+        let programs = self.programs.as_ref()?;
+        matches!(self.begun, Begun::Fresh { .. }).then(|| programs.options())
+    }
+
+    fn save_of(&self, world: &mut NarratedWorld<KeyValue>) -> Result<Save, String> {
+        let solution = self.task.as_ref().map(|homework| Box::new(homework.solution()));
+        // The notes of a task follow from the task.
+        let notes = solution.is_none().then(|| self.notes.clone());
+        Ok(Save {
+            title: self.title.clone(),
+            notes: notes.unwrap_or_default(),
+            image: world.world_mut().image().map_err(|error| error.to_string())?,
+            then: world.agenda().cloned().collect(),
+            solution,
+        })
+    }
+
+    /// Opens a save that was loaded by this name. If it is a task, the user continues it.
+    ///
+    /// # Errors
+    ///
+    /// Returns a message for the user if the save can't be opened.
+    pub fn open_save(&mut self, save: Save, name: &str) -> Result<Opened<NarratedWorld<KeyValue>>, String> {
+        self.open_run(save.into(), name)
+    }
+
+    fn open_task(
+        &mut self,
+        save: Save,
+        homework: Homework,
+    ) -> Result<Opened<NarratedWorld<KeyValue>>, String> {
+        let begun = Begun::of("", &save);
+        let headless = format!(
+            "raft-play grade {} {}",
+            homework.source(),
+            homework.task.solution_file()
+        );
+        let student = homework.student().map(str::to_owned);
+        let opened = self.show(save, (begun, headless), Some(homework))?;
+        self.student = student.or(self.student.take());
+        Ok(opened)
+    }
+}
+
+impl<S: Store> Desk<S> {
+    fn start_of(&self, past: &Past) -> Option<Begun> {
+        let of_task = self
+            .task
+            .as_ref()
+            .map(|homework| Begun::Save(Box::new(homework.start())));
+        of_task.or_else(|| past.start.clone())
+    }
+
+    fn write_script(
+        &mut self,
+        name: &str,
+        recording: Recording<'_>,
+        state: Option<Fingerprint>,
+    ) -> Result<PathBuf, Refusal> {
+        let path = self.store.path(name, "ron");
+        let mut script = script_of(recording);
+        let text = if let Some(homework) = &self.task {
+            script = state.into_iter().fold(homework.script(script), Script::reaching);
+            // The limit for homework is lower, because `grade` reads no more.
+            script.text_up_to(&homework.comment(&path), tasks::SUBMISSION_BYTES_MAX)
+        } else {
+            if let Begun::Shipped(scene) = &self.begun {
+                script.revision = Some(SCENES.split(scene).1).filter(|number| *number != revision::SECOND);
+            }
+            script.text_up_to(&self.how_to_run(recording, &path), SCRIPT_BYTES_MAX)
+        };
+        let text = text.map_err(|error| Refusal::Failed(format!("the script was not saved: {error}")))?;
+        // The user can correct a solution and save it again. Other files are never replaced.
+        let is_own = |homework: &Homework| {
+            let earlier = self.store.script(&path);
+            earlier.is_some_and(|earlier| homework.replaces(&earlier))
+        };
+        let overwrite = if self.task.as_ref().is_some_and(is_own) {
+            Overwrite::Yes
+        } else {
+            Overwrite::No
+        };
+        self.store.write(&path, &text, overwrite)
+    }
+
+    fn how_to_run(&self, recording: Recording<'_>, path: &Path) -> String {
+        let seconds = |at: VirtualTime| at.nanos() / 1_000_000_000 + 1;
+        format!(
+            "To run it again: {} --for {}s --commands {}",
+            self.headless,
+            seconds(
+                recording
+                    .commands
+                    .last()
+                    .map_or_else(Default::default, |timed| timed.at)
+            ),
+            path.display()
+        )
+    }
+}
+
+impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
+    fn new_cluster(&mut self, nodes: u64) -> Result<Opened<NarratedWorld<KeyValue>>, String> {
+        let seed = self.store.seed();
+        let begun = Begun::Fresh { nodes, seed };
+        let opened = self.begin(&begun, self.host)?;
+        let headless = headless(&begun);
+        self.begun = begun;
+        self.headless = headless + &self.program_options().unwrap_or_default();
+        (self.title, self.notes, self.task) = (None, Vec::new(), None);
+        Ok(opened)
+    }
+
+    fn list(&self) -> Vec<OpenRow> {
+        let saves = self.store.list().into_iter();
+        let tasks = tasks::shipped_names().map(|name| OpenRow {
+            name: format!("{TASK}{name}"),
+            title: tasks::named(name).map_or_else(|error| error.to_string(), |task| task.title),
+            origin: "exercise".to_owned(),
+        });
+        saves.chain(tasks).collect()
+    }
+
+    fn preview(&self, name: &str) -> Vec<String> {
+        if let Some(task) = name.strip_prefix(TASK) {
+            return tasks::named(task).map_or_else(
+                |error| vec![error.to_string()],
+                |found| {
+                    preview_of(Save {
+                        notes: found.steps(),
+                        ..found.start
+                    })
+                },
+            );
+        }
+        if self.store.is_large(name) {
+            return vec!["a large save, without a preview".to_owned()];
+        }
+        let save = self.store.load(name).and_then(|save| {
+            let notes = Homework::saved_in(&save)?.map(|homework| homework.task.steps());
+            Ok(match notes {
+                Some(notes) => Save { notes, ..save },
+                None => save,
+            })
+        });
+        save.map_or_else(|error| vec![error], preview_of)
+    }
+
+    fn open(&mut self, name: &str) -> Result<Opened<NarratedWorld<KeyValue>>, String> {
+        self.store.check_ready(name.strip_prefix(TASK).unwrap_or(name))?;
+        let task = match name.strip_prefix(TASK) {
+            Some(task) => TaskText::included(task),
+            None => self.store.task(name),
+        };
+        if let Some(text) = task {
+            let homework = Homework::new(text, self.student.as_deref());
+            let homework = homework.map_err(|error| error.to_string())?;
+            let homework = homework.with_reminder(&self.store);
+            return self.open_task(homework.start(), homework);
+        }
+        let run = self.store.load_run(name, &self.watcher)?;
+        self.store.remember(name);
+        self.open_run(run, name)
+    }
+
+    fn peek(&mut self, name: &str) -> Result<Opened<NarratedWorld<KeyValue>>, String> {
+        let start = (self.begun.clone(), self.headless.clone());
+        let texts = (self.title.clone(), self.notes.clone());
+        let homework = (self.task.take(), self.student.clone());
+        let opened = self.open(name);
+        (
+            (self.begun, self.headless),
+            (self.title, self.notes),
+            (self.task, self.student),
+        ) = (start, texts, homework);
+        opened
+    }
+
+    fn begin_past(&self, past: &Past) -> Result<NarratedWorld<KeyValue>, String> {
+        let start = self.start_of(past).ok_or("this program does not have its task")?;
+        Ok(begin(&start, HostKind::Inline)?.world)
+    }
+
+    fn adopt_past(&mut self, past: Option<&Past>) {
+        let Some(start) = past.and_then(|past| self.start_of(past)) else {
+            // Grading repeats a solution from the start, so it can't continue from a stored state.
+            self.task = None;
+            return;
+        };
+        if self.task.is_none() {
+            self.headless = headless(&start);
+        }
+        // The programs of the user run only in new clusters.
+        self.begun = match (&start, &self.programs) {
+            (Begun::Fresh { .. }, Some(_)) => {
+                let save =
+                    begin(&start, HostKind::Inline).and_then(|mut opened| self.save_of(&mut opened.world));
+                save.map_or(start, |save| Begun::Save(Box::new(save)))
+            }
+            _ => start,
+        };
+    }
+
+    fn save(
+        &mut self,
+        world: &mut NarratedWorld<KeyValue>,
+        name: &str,
+        overwrite: Overwrite,
+    ) -> Result<PathBuf, Refusal> {
+        let run = self.run_of(world).map_err(Refusal::Failed)?;
+        self.store.save_run(name, &run, overwrite)
+    }
+
+    fn save_last(&mut self, world: &mut NarratedWorld<KeyValue>) -> Result<PathBuf, String> {
+        if self.program_options().is_some() {
+            let again = self.headless.replace("raft-play run", "raft-play");
+            return Err(format!(
+                "a save can't contain your programs. To start again: {again}"
+            ));
+        }
+        let run = self.run_of(world)?;
+        self.store_last(&run)
+    }
+
+    fn saves_last(&self) -> bool {
+        self.program_options().is_none()
+    }
+
+    fn has_last(&self) -> bool {
+        self.store.load_automatic(LAST).is_some()
+    }
+
+    fn farewell(&self) -> String {
+        let Some(saved) = self
+            .task
+            .as_ref()
+            .and_then(|homework| Some((homework, homework.saved.as_ref()?)))
+        else {
+            return match self.last() {
+                Ok((name, _)) if name != LAST => {
+                    format!("`last` can't be read, and stays as it is. To continue: raft-play --load {name}")
+                }
+                Ok(_) | Err(_) => "To continue: raft-play --load last".to_owned(),
+            };
+        };
+        let (homework, solution) = saved;
+        let is_it = |name: &String| {
+            let save = self.store.load(name);
+            save.is_ok_and(|save| save.solution.as_deref() == Some(solution))
+        };
+        let name = homework.names().find(is_it);
+        format!(
+            "To continue your task: raft-play --load {}",
+            name.as_deref().unwrap_or("last")
+        )
+    }
+
+    fn current(&mut self, world: &mut NarratedWorld<KeyValue>) -> Option<Save> {
+        self.current_run(world).map(|run| run.save)
+    }
+
+    fn current_run(&mut self, world: &mut NarratedWorld<KeyValue>) -> Option<SavedRun> {
+        let run = self.saves_last().then(|| self.run_of(world))?.ok()?;
+        // The save `previous` contains the task, too.
+        let _ = self.store_unfinished(&run);
+        Some(run)
+    }
+
+    fn keep_previous(&mut self, run: &SavedRun) -> Result<(), String> {
+        self.store_previous(run)
+    }
+
+    fn share_run(&mut self, world: &mut NarratedWorld<KeyValue>) -> Option<String> {
+        self.saves_last().then(|| self.code_of(world))?
+    }
+
+    fn save_previous(&mut self, save: &Save) -> Result<(), String> {
+        self.store.save_previous(save)
+    }
+
+    fn update_progress(&mut self, recording: Recording<'_>, note: usize) {
+        for (place, step) in self.notes.iter_mut().enumerate() {
+            step.is_current = place == note && note > 0;
+        }
+        if let Some(homework) = &mut self.task {
+            homework.run = script_of(recording);
+        }
+    }
+
+    fn take_run(&mut self) -> Option<Repeat> {
+        self.task.as_mut()?.to_repeat.take()
+    }
+
+    fn has_answers(&self) -> bool {
+        self.task.as_ref().is_some_and(Homework::has_answers)
+    }
+
+    fn ends_at(&self) -> Option<VirtualTime> {
+        let task = &self.task.as_ref()?.task;
+        Some(task.start.image.now.after(task.time))
+    }
+
+    fn script(&mut self, name: &str, recording: Recording<'_>) -> Result<PathBuf, Refusal> {
+        self.write_script(name, recording, None)
+    }
+
+    fn script_reaching(
+        &mut self,
+        name: &str,
+        recording: Recording<'_>,
+        state: Fingerprint,
+    ) -> Result<PathBuf, Refusal> {
+        self.write_script(name, recording, Some(state))
+    }
+
+    fn watch(&mut self, watcher: &Watcher) {
+        self.watcher = watcher.clone();
+    }
+
+    fn share_state(&mut self, world: &mut NarratedWorld<KeyValue>) -> Result<String, String> {
+        let shared = Shared {
+            begun: Begun::Save(Box::new(self.save_of(world)?)),
+            script: Script::default(),
+        };
+        shared.code().map_err(|error| error.to_string())
+    }
+
+    fn share(&mut self, recording: Recording<'_>) -> Result<String, String> {
+        if self.program_options().is_some() {
+            return Err("A share code can't contain your programs. `:script` saves the commands".to_owned());
+        }
+        if let Some(homework) = &self.task {
+            let begun = Save {
+                title: Some(homework.task.title.clone()),
+                solution: Some(Box::new(homework.solution())),
+                ..homework.task.start.clone()
+            };
+            let shared = Shared {
+                begun: Begun::Save(Box::new(begun)),
+                script: Script::default(),
+            };
+            return shared.code().map_err(|error| error.to_string());
+        }
+        let shared = Shared {
+            begun: self.begun.clone(),
+            script: script_of(recording),
+        };
+        shared.code().map_err(|error| error.to_string())
+    }
+
+    fn write(&mut self, name: &str, text: &str) -> Result<PathBuf, Refusal> {
+        let path = self.store.path(name, "txt");
+        self.store.write(&path, text, Overwrite::No)
+    }
+
+    fn lamport(
+        &mut self,
+        name: &str,
+        recording: Recording<'_>,
+        (from, to): (VirtualTime, VirtualTime),
+    ) -> Result<PathBuf, Refusal> {
+        let opened = self.begin(&self.begun, HostKind::Inline);
+        let Opened { world, title, .. } = opened.map_err(Refusal::Failed)?;
+        let world = world.drawn(from, to);
+        let mut session = Session::new(world);
+        session.watch(self.watcher.clone());
+        let before = recording.commands.partition_point(|timed| timed.at <= to);
+        session
+            .replay(&recording.commands[..before], to, u32::MAX)
+            .map_err(Refusal::Failed)?;
+        let diagram = session.world_mut().take_diagram();
+        let title = title.unwrap_or_else(|| self.headless.replace("raft-play run", "raft-play"));
+        let svg = diagram.map(|diagram| diagram.svg(&title)).unwrap_or_default();
+        let path = self.store.path(name, "svg");
+        self.store.write(&path, &svg, Overwrite::No)
+    }
+
+    fn record(&mut self, name: &str, recording: Recording<'_>, shot: Shot) -> Result<PathBuf, Refusal> {
+        if self.program_options().is_some() {
+            return Err(Refusal::Failed(
+                "Runs with your own programs can't be recorded".to_owned(),
+            ));
+        }
+        let path = self.store.path(name, "svg");
+        let format = animation::Format::of(&path).map_err(Refusal::Failed)?;
+        let Opened { world, .. } = self
+            .begin(&self.begun, HostKind::Inline)
+            .map_err(Refusal::Failed)?;
+        let mut commands: Vec<TimedCommand> = world.agenda().cloned().collect();
+        commands.extend_from_slice(recording.commands);
+        // The sort is stable, so commands of the same moment keep their order.
+        commands.sort_by_key(|timed| (timed.at, timed.after));
+        let mut session = Session::new(world.followed_by(commands));
+        session.watch(self.watcher.clone());
+        let film = animation::record(session, &shot, format).map_err(Refusal::Failed)?;
+        self.store.write(&path, &film, Overwrite::No)
+    }
+
+    fn permitted(&self) -> Option<Vec<CommandKind>> {
+        let programs = self.programs.as_ref();
+        if programs.is_some_and(|programs| programs.is_recording())
+            && matches!(self.begun, Begun::Fresh { .. })
+        {
+            return Some(Vec::new());
+        }
+        self.task.as_ref().map(|homework| homework.task.permit.clone())
+    }
+
+    fn permits(&self, command: &Command, given: usize) -> Result<(), String> {
+        let Some(Homework { task, .. }) = &self.task else {
+            return Ok(());
+        };
+        if given >= task.most {
+            return Err(format!(
+                "This task allows {} commands, and you have given them. u undoes the last one",
+                task.most
+            ));
+        }
+        task.permits(command)
+    }
+
+    fn grade(&mut self, recording: Recording<'_>) -> Result<TaskProgress, String> {
+        let homework = self
+            .task
+            .as_ref()
+            .ok_or("This is not a task. o lists the tasks.")?;
+        homework
+            .grade(recording, &self.watcher)
+            .map_err(|error| error.to_string())
+    }
+
+    fn answer(&mut self, question: usize, text: &str) -> Result<String, String> {
+        let homework = self
+            .task
+            .as_mut()
+            .ok_or("This is not a task, so there are no questions")?;
+        let all = homework.answers.len();
+        let place = question
+            .checked_sub(1)
+            .and_then(|place| homework.answers.get_mut(place));
+        let answer = place.ok_or_else(|| match all {
+            0 => "This task has no questions".to_owned(),
+            all => format!("There is no question {question}. The questions are 1 to {all}"),
+        })?;
+        let given = Script {
+            answer: text.to_owned(),
+            ..Script::default()
+        };
+        given.check().map_err(|error| error.to_string())?;
+        text.clone_into(answer);
+        Ok(format!("Answer {question} is stored. :grade shows your answers"))
+    }
+
+    fn lecture(&self, name: &str) -> Option<Result<Lecture, String>> {
+        let lecture = self.store.lecture(name)?;
+        Some(lecture.map_err(|error| error.to_string()))
+    }
+
+    fn inform_speaker(&mut self, notes: &SpeakerNotes) -> Result<(), String> {
+        self.store.inform_speaker(notes)
+    }
+
+    fn export(&mut self, name: &str, scene: &Scene<'_>, size: Size) -> Result<PathBuf, Refusal> {
+        let picture = picture_of(scene, size).map_err(|error| Refusal::Failed(error.to_string()))?;
+        let path = self.store.path(name, "svg");
+        self.store.write(&path, &picture, Overwrite::No)
+    }
+}
+
+/// Returns the command that runs the same cluster from its beginning without a screen.
+pub fn headless(begun: &Begun) -> String {
+    match begun {
+        Begun::Fresh { nodes, seed } => format!("raft-play run --nodes {nodes} --seed {seed}"),
+        Begun::Shipped(name) => format!("raft-play run {name}"),
+        Begun::Save(_) => "raft-play run SAVE".to_owned(),
+    }
+}
+
+/// Starts a run again from its starting point.
+///
+/// # Errors
+///
+/// Returns a message for the user if the cluster can't start, or if there is no such save.
+pub fn begin(begun: &Begun, host: HostKind) -> Result<Opened<NarratedWorld<KeyValue>>, String> {
+    begin_with(begun, BTreeMap::new(), host)
+}
+
+/// Like [`begin`], with the user's programs as servers of a new cluster.
+fn begin_with(
+    begun: &Begun,
+    programs: BTreeMap<NodeId, Box<dyn Program>>,
+    host: HostKind,
+) -> Result<Opened<NarratedWorld<KeyValue>>, String> {
+    let save = match begun {
+        Begun::Fresh { nodes, seed } => {
+            let options = WorldOptions {
+                nodes: *nodes,
+                seed: *seed,
+                settings: Settings::default(),
+                host,
+                data_dir: None,
+            };
+            let world = World::with_programs(options, programs);
+            return Ok(Opened {
+                world: NarratedWorld::from_the_start(world.map_err(|error| error.to_string())?),
+                title: None,
+                notes: Vec::new(),
+            });
+        }
+        Begun::Shipped(name) => match save::shipped(name) {
+            Some(save) => save.map_err(|error| error.to_string())?,
+            None => return Err(format!("there is no scene `{name}`")),
+        },
+        Begun::Save(save) => (**save).clone(),
+    };
+    opened(save, host)
+}
+
+/// Creates a cluster that continues a save.
+fn opened(save: Save, host: HostKind) -> Result<Opened<NarratedWorld<KeyValue>>, String> {
+    let world = World::restore(save.image, host, None).map_err(|error| error.to_string())?;
+    Ok(Opened {
+        world: NarratedWorld::from_here(world).followed_by(save.then),
+        title: save.title,
+        notes: save.notes,
+    })
+}
+
+/// Draws the screen again as an SVG image.
+pub(crate) fn picture_of(scene: &Scene<'_>, size: Size) -> Result<String, Box<dyn std::error::Error>> {
+    let mut terminal = Terminal::new(TestBackend::new(size.width, size.height))?;
+    let bar = keymap::bar(scene, size.width);
+    let frame = terminal.draw(|frame| draw::draw(scene, &keymap::help(), &bar, frame))?;
+    let (ground, ink) = animation::grounds(scene.view.theme);
+    Ok(picture::svg(frame.buffer, ground, ink))
+}
+
+#[cfg(all(test, feature = "terminal"))]
+mod tests;

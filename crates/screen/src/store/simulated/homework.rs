@@ -1,0 +1,254 @@
+//! The current task, with the user's solution.
+
+use std::path::Path;
+
+use super::{Store, script_of};
+use crate::cluster::progress::{Watcher, Work};
+use crate::cluster::session::Recording;
+use crate::homework::{self, Task, TaskText};
+use crate::lesson::Step;
+use crate::playground::ImageError;
+use crate::save::scalar::neutralised;
+use crate::save::script::Script;
+use crate::save::{DocumentError, Save, UNFINISHED};
+use crate::state::overlay::{ProgressRow, TaskProgress};
+use crate::store::library::Repeat;
+
+/// Maximum number of automatic saves for the same task and student.
+const ATTEMPTS_MOST: u32 = 9;
+
+/// The current task, with the user's solution.
+#[derive(Debug)]
+pub struct Homework {
+    text: TaskText,
+    pub(super) task: Task,
+    pub(super) answers: Vec<String>,
+    /// The run so far.
+    pub(super) run: Script,
+    /// The solution that was saved last. The next save replaces it.
+    pub(super) saved: Option<Script>,
+    /// The run of an earlier session, until the screen repeats it.
+    pub(super) to_repeat: Option<Repeat>,
+    /// The name of another solution that the user has not finished.
+    earlier: Option<String>,
+}
+
+impl Homework {
+    /// Starts a task from a file, or an included one. A student gets an individual variant.
+    pub fn named(name: &str, student: Option<&str>) -> Result<Self, DocumentError> {
+        Self::new(TaskText::named(name)?, student)
+    }
+
+    pub(super) fn new(text: TaskText, student: Option<&str>) -> Result<Self, DocumentError> {
+        let task = text.task(student)?;
+        Ok(Self::of(text, task))
+    }
+
+    fn of(text: TaskText, task: Task) -> Self {
+        Self {
+            answers: vec![String::new(); task.questions.len()],
+            text,
+            task,
+            run: Script::default(),
+            saved: None,
+            to_repeat: None,
+            earlier: None,
+        }
+    }
+
+    /// Continues a solution, with the task as the student got it.
+    pub(super) fn continuing(solution: &Script) -> Result<Self, String> {
+        let name = solution.task.as_deref().unwrap_or_default();
+        let text = match &solution.task_text {
+            Some(text) => TaskText::of(text.clone(), name),
+            None => TaskText::included(name).ok_or_else(|| {
+                let name = neutralised(name);
+                format!("This save is a solution of the task `{name}`, which this program does not have")
+            })?,
+        };
+        let task = text.task_of(solution).map_err(|error| error.to_string())?;
+        let mut answers = solution.answers.clone();
+        answers.resize(task.questions.len(), String::new());
+        Ok(Self {
+            answers,
+            run: solution.clone(),
+            saved: Some(solution.clone()),
+            ..Self::of(text, task)
+        })
+    }
+
+    /// Returns the number of notes before those of the task.
+    pub(super) fn reminders(&self) -> usize {
+        usize::from(self.earlier.is_some())
+    }
+
+    /// Continues the task in a save. Returns `None` if the save is not a task.
+    ///
+    /// # Errors
+    ///
+    /// Returns a message for the user if the task does not exist any more, or if it has changed.
+    pub fn saved_in(save: &Save) -> Result<Option<Self>, String> {
+        let Some(solution) = save.solution.as_deref() else {
+            return Ok(None);
+        };
+        let new = Self::continuing(solution)?;
+        if new.task.is_start_of(solution) == Some(false) {
+            return Err(format!(
+                "This save is a solution of another version of `{}`. Delete its `solution` to open only the cluster",
+                new.task.name
+            ));
+        }
+        let until = solution.until.unwrap_or_default();
+        let start = new.task.start.image.now;
+        Ok(Some(Self {
+            to_repeat: Some(Repeat {
+                commands: solution.commands.clone(),
+                until,
+                events: solution.after.unwrap_or(u32::MAX),
+                // A share code contains the state at the start of the task.
+                back_to: Some(save.image.now).filter(|now| *now > start && *now < until),
+            }),
+            ..new
+        }))
+    }
+
+    /// Looks for an unfinished solution of this task. The notes tell the user how to continue it.
+    #[must_use]
+    pub fn with_reminder(self, store: &impl Store) -> Self {
+        let earlier = self.names().find(|name| store.load(name).is_ok());
+        Self { earlier, ..self }
+    }
+
+    /// Returns the path of the task file, or the name of an included task.
+    pub fn source(&self) -> &str {
+        self.text.name()
+    }
+
+    /// Returns the student who solves the task.
+    pub fn student(&self) -> Option<&str> {
+        self.task.variant.student.as_deref()
+    }
+
+    /// Returns the save that the task starts from, with the task's title and notes.
+    pub fn start(&self) -> Save {
+        let reminder = self.earlier.as_ref().map(|name| {
+            let text = format!("You have begun this task before. To continue that solution: `:open {name}`");
+            Step::from(text)
+        });
+        Save {
+            title: Some(self.task.title.clone()),
+            notes: reminder.into_iter().chain(self.task.steps()).collect(),
+            ..self.task.start.clone()
+        }
+    }
+
+    /// Returns the script that the user hands in.
+    pub(super) fn script(&self, run: Script) -> Script {
+        Script {
+            answers: self.answers.clone(),
+            task: Some(self.task.name.clone()),
+            student: self.task.variant.student.clone(),
+            start: Some(self.task.start_hash()),
+            revision: self.task.revision,
+            variant: self.task.variant.key.clone(),
+            ..run
+        }
+    }
+
+    /// Returns the solution so far, for a save. It contains the task if the program does not.
+    pub(super) fn solution(&self) -> Script {
+        Script {
+            task_text: self.text.own_text().map(str::to_owned),
+            ..self.script(self.run.clone())
+        }
+    }
+
+    pub(super) fn has_answers(&self) -> bool {
+        self.answers.iter().any(|answer| !answer.is_empty())
+    }
+
+    /// Returns the names under which solutions of this task are saved automatically.
+    pub(super) fn names(&self) -> impl Iterator<Item = String> + use<> {
+        let name = match self.student() {
+            Some(student) => homework::file_name(&[&self.task.name, student]),
+            None => homework::file_name(&[&self.task.name]),
+        };
+        (1..=ATTEMPTS_MOST).map(move |attempt| match attempt {
+            1 => format!("{UNFINISHED}{name}"),
+            _ => format!("{UNFINISHED}{name}-{attempt}"),
+        })
+    }
+
+    /// Returns true if a script is an earlier solution of this task by the same student.
+    pub(super) fn replaces(&self, earlier: &Script) -> bool {
+        earlier.task.as_ref() == Some(&self.task.name) && earlier.student == self.task.variant.student
+    }
+
+    /// Grades the solution. The result does not contain whether an answer is right, because the user
+    /// could guess it then.
+    pub(super) fn grade(
+        &self,
+        recording: Recording<'_>,
+        watcher: &Watcher,
+    ) -> Result<TaskProgress, ImageError> {
+        let mut work = Work::new(watcher, "grading", recording.until);
+        let script = self.script(script_of(recording));
+        let grade = homework::grade_while(&self.task, &script, &mut |now| work.goes_on(now))?;
+        let met = grade.goals.iter().filter(|goal| goal.is_met).count();
+        let all = grade.goals.len();
+        let open = grade.goals.iter().find(|goal| !goal.is_met);
+        let unanswered = grade
+            .questions
+            .iter()
+            .position(|question| !question.is_answered());
+        let next = match (grade.faults.first(), open, unanswered) {
+            (Some(fault), ..) => format!("Problem: {fault}"),
+            (None, Some(open), _) => format!("Not yet: {}", open.goal),
+            (None, None, Some(place)) => {
+                let number = place + 1;
+                format!("Question {number} has no answer: :answer {number} …")
+            }
+            (None, None, None) => format!(":script {} saves your solution", self.task.solution_file()),
+        };
+        let row = |is_done: bool, text: &str, detail: String| ProgressRow {
+            is_done,
+            text: text.to_owned(),
+            detail,
+        };
+        let faults = grade.faults.iter().map(|fault| row(false, fault, String::new()));
+        let goals = grade
+            .goals
+            .iter()
+            .map(|goal| row(goal.is_met, &goal.goal, String::new()));
+        let questions = grade.questions.iter().zip(1..).map(|(question, number)| {
+            let detail = match question.answer.trim() {
+                "" => format!(":answer {number} …"),
+                answer => format!("Your answer, not checked here: {answer}"),
+            };
+            // The sign before the row must not look like a verdict about the answer.
+            let (is_answered, question) = (question.is_answered(), &question.question);
+            let state = if is_answered { "Answered" } else { "No answer yet" };
+            row(is_answered, &format!("{state}: {question}"), detail)
+        });
+        Ok(TaskProgress {
+            summary: format!("{met} of {all} goals met. {next}"),
+            title: format!(
+                "Your task at {} s · {} of {} commands",
+                grade.end, grade.commands, self.task.most
+            ),
+            rows: faults.chain(goals).chain(questions).collect(),
+        })
+    }
+
+    /// Returns the comment at the top of the script: how to grade it, and the questions.
+    pub(super) fn comment(&self, path: &Path) -> String {
+        let file = path.file_name().unwrap_or_default().to_string_lossy();
+        let mut lines = vec![format!(
+            "{}: raft-play grade {} {file}",
+            self.task.title, self.task.name
+        )];
+        let questions = self.task.questions.iter().zip(1..);
+        lines.extend(questions.map(|(question, number)| format!("{number}. {}", question.text)));
+        lines.join("\n")
+    }
+}

@@ -1,0 +1,38 @@
+//! Compiles the simulator for [`KeyValue`] once, in this crate.
+//!
+//! Each crate usually compiles the generic functions that it calls, at its own level of optimisation.
+//! But it uses the code of a dependency for functions with `#[inline(never)]`, if that has any.
+
+use std::hint::black_box;
+
+use crate::fuzz;
+use crate::machine::KeyValue;
+use crate::playground::World;
+
+/// Names the functions to compile. It is public so that the compiler keeps it, and is never called.
+#[inline(never)]
+pub fn compile_for_key_value() {
+    type Lab = World<KeyValue>;
+    black_box([
+        Lab::step as *const (),
+        Lab::run_until as *const (),
+        Lab::run_into as *const (),
+        Lab::sync_mirrors as *const (),
+        Lab::run_on as *const (),
+        Lab::snapshot as *const (),
+        Lab::disk_records as *const (),
+        Lab::command as *const (),
+        Lab::new as *const (),
+        Lab::with_programs as *const (),
+        Lab::image as *const (),
+        Lab::checkpoint as *const (),
+        Lab::return_to as *const (),
+        Lab::restore as *const (),
+        Lab::mirror_to_temporary as *const (),
+        Lab::take_files_from as *const (),
+        Lab::never_possible as *const (),
+        fuzz::run::<KeyValue> as *const (),
+        fuzz::shrink::<KeyValue> as *const (),
+        fuzz::twin::<KeyValue> as *const (),
+    ]);
+}

@@ -1,0 +1,7 @@
+//! Differences between Linux, macOS and Windows, with one module for each concern.
+//!
+//! Syncing is in `raft_server::storage::Syncing`, because the libraries need it, too.
+
+pub mod process;
+pub mod shell;
+pub mod signals;

@@ -1,0 +1,103 @@
+//! Signals. Windows has only [`Signal::Interrupt`], for Ctrl-C, Ctrl-Break and a closed window.
+
+use std::io;
+
+/// A request of the user or the system to this process.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Signal {
+    /// Ctrl-C.
+    Interrupt,
+    /// The default of `kill`.
+    Terminate,
+    /// The terminal was closed.
+    HangUp,
+    /// Ctrl-Z.
+    Suspend,
+    /// The shell resumes the process.
+    Continue,
+    /// The terminal has another size.
+    Resize,
+}
+
+impl Signal {
+    /// The signals with which a user stops a command. `HangUp` is missing, so that `nohup` works.
+    pub const STOPPING: &[Self] = &[Self::Interrupt, Self::Terminate];
+
+    /// Returns the exit code of a process that this signal ends: 128 plus its number, as in shells.
+    /// Returns `None` if it ends no process.
+    pub const fn exit_code(self) -> Option<i32> {
+        match self {
+            Self::HangUp => Some(129),
+            Self::Interrupt => Some(130),
+            Self::Terminate => Some(143),
+            Self::Suspend | Self::Continue | Self::Resize => None,
+        }
+    }
+
+    /// Ends the process at once.
+    pub fn exit(self) -> ! {
+        std::process::exit(self.exit_code().unwrap_or(1))
+    }
+
+    #[cfg(unix)]
+    const fn number(self) -> i32 {
+        use signal_hook::consts::{SIGCONT, SIGHUP, SIGINT, SIGTERM, SIGTSTP, SIGWINCH};
+        match self {
+            Self::Interrupt => SIGINT,
+            Self::Terminate => SIGTERM,
+            Self::HangUp => SIGHUP,
+            Self::Suspend => SIGTSTP,
+            Self::Continue => SIGCONT,
+            Self::Resize => SIGWINCH,
+        }
+    }
+}
+
+/// Replaces the default reaction to these signals with `handler`, which runs on another thread.
+#[cfg(unix)]
+pub fn listen(
+    signals: &'static [Signal],
+    mut handler: impl FnMut(Signal) + Send + 'static,
+) -> io::Result<()> {
+    let mut numbers = signal_hook::iterator::Signals::new(signals.iter().map(|signal| signal.number()))?;
+    let signal_of = |number| signals.iter().copied().find(|signal| signal.number() == number);
+    let listen = move || numbers.forever().filter_map(signal_of).for_each(&mut handler);
+    std::thread::Builder::new()
+        .name("signals".to_owned())
+        .spawn(listen)
+        .map(drop)
+}
+
+/// Replaces the default reaction to these signals with `handler`, which runs on another thread.
+#[cfg(windows)]
+pub fn listen(signals: &'static [Signal], handler: impl FnMut(Signal) + Send + 'static) -> io::Result<()> {
+    use crossbeam_channel::{Sender, unbounded};
+    use std::sync::LazyLock;
+    type Handler = Box<dyn FnMut(Signal) + Send>;
+    // `ctrlc` accepts only one handler, so that one calls all others.
+    static HANDLERS: LazyLock<Result<Sender<Handler>, ctrlc::Error>> = LazyLock::new(|| {
+        let (sender, added) = unbounded();
+        let mut handlers: Vec<Handler> = Vec::new();
+        ctrlc::set_handler(move || {
+            handlers.extend(added.try_iter());
+            for handler in &mut handlers {
+                handler(Signal::Interrupt);
+            }
+        })?;
+        Ok(sender)
+    });
+    if !signals.contains(&Signal::Interrupt) {
+        return Ok(());
+    }
+    let handlers = HANDLERS.as_ref().map_err(io::Error::other)?;
+    handlers
+        .send(Box::new(handler))
+        .map_err(|_| io::ErrorKind::BrokenPipe.into())
+}
+
+/// Stops the process until the shell resumes it. `None` on systems without job control.
+#[cfg(unix)]
+pub const SUSPEND: Option<fn() -> io::Result<()>> =
+    Some(|| signal_hook::low_level::emulate_default_handler(Signal::Suspend.number()));
+#[cfg(windows)]
+pub const SUSPEND: Option<fn() -> io::Result<()>> = None;

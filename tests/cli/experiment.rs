@@ -1,0 +1,215 @@
+//! Experiments: their results depend on nothing but the file, the number of trials and the first seed.
+
+use std::num::NonZeroUsize;
+use std::process::Command;
+
+use raft_play::experiment::{Experiment, Options, Results, named, shipped};
+use raft_play::save;
+
+fn run(experiment: &Experiment, trials: u32, threads: usize) -> Results {
+    let options = Options {
+        trials,
+        first_seed: 1,
+        threads: NonZeroUsize::new(threads).expect("at least one thread"),
+    };
+    let results = experiment.run(options, &|_, _| true);
+    results.unwrap_or_else(|error| panic!("{error}"))
+}
+
+/// Returns the median of each case.
+fn medians(name: &str, trials: u32) -> Vec<(String, f64)> {
+    let experiment = named(name).expect("it is included");
+    let results = run(&experiment, trials, 2);
+    let cases = experiment.cases.iter().zip(&results.cases);
+    cases
+        .map(|(case, result)| (case.name(), result.median()))
+        .collect()
+}
+
+#[test]
+fn every_included_experiment_runs_and_the_threads_change_nothing() {
+    for name in shipped() {
+        let experiment = named(name).unwrap_or_else(|error| panic!("{error}"));
+        let results = run(&experiment, 2, 1);
+        assert_eq!(results, run(&experiment, 2, 3), "{name}");
+    }
+}
+
+/// A trial that is written to a file and read again has the same result.
+#[test]
+fn a_trial_is_a_save() {
+    let experiment = named("election-timeout").expect("it is included");
+    let case = &experiment.cases[5];
+    let trial = experiment.trial(case, 17).expect("a trial");
+    let text = save::render(&trial);
+    let again = save::parse(&text, "trial").expect("it can be read");
+    assert!(again.then.len() >= 3, "the commands are scheduled");
+    let (once, twice) = (experiment.measure(trial), experiment.measure(again));
+    assert_eq!(once.expect("a result"), twice.expect("a result"));
+}
+
+/// The commands of a value count from the beginning, as if the start had these settings. A timer that
+/// the start states is kept.
+#[test]
+fn commands_at_the_beginning_count_from_the_beginning() {
+    let text = r#"(
+        title: "t",
+        start: (nodes: 5),
+        time: 20,
+        vary: [(name: "t", values: [
+            (name: "start", start: (nodes: 5, settings: (election_timeout_ms: (1200, 2400)))),
+            (name: "do", do: [ElectionTimeout(min_ms: 1200, max_ms: 2400)]),
+            (name: "timer", start: (nodes: [(timer: 0.3), (), ()]), do: [ElectionTimeout(min_ms: 1200, max_ms: 2400)]),
+        ])],
+        measure: Time(until: "a leader"),
+    )"#;
+    let experiment = Experiment::parse(text, "t").expect("it is valid");
+    let results = run(&experiment, 20, 2);
+    let [start, commanded, timer] = &results.cases[..] else {
+        panic!("there are three cases");
+    };
+    assert!(start.median() > 1200.0, "{}", start.median());
+    assert_eq!(start.samples(), commanded.samples());
+    assert!(
+        (300.0..500.0).contains(&timer.worst().value),
+        "{:?}",
+        timer.worst()
+    );
+}
+
+/// More randomness in the timeouts helps (§9.3), until the timeouts themselves take longer.
+#[test]
+fn election_timeouts_need_randomness() {
+    let medians = medians("election-timeout", 25);
+    let of = |name: &str| medians.iter().find(|(case, _)| case == name).expect("a case").1;
+    assert!(of("150-150") >= 10_000.0, "{medians:?}");
+    assert!(
+        of("150-151") > of("150-155") && of("150-155") > of("150-175"),
+        "{medians:?}"
+    );
+    assert!((75.0..300.0).contains(&of("150-300")), "{medians:?}");
+}
+
+#[test]
+fn loss_costs_availability_and_pre_vote_keeps_the_leader() {
+    let availability = medians("availability", 4);
+    let (first, last) = (availability[0].1, availability[availability.len() - 1].1);
+    assert!(first > 99.0 && last < 50.0, "{availability:?}");
+    let terms = medians("pre-vote", 4);
+    let (without, with) = terms.split_at(terms.len() / 2);
+    assert!(without.iter().all(|(_, terms)| *terms >= 1.0), "{terms:?}");
+    assert!(with.iter().all(|(_, terms)| *terms < 1.0), "{terms:?}");
+}
+
+#[test]
+fn errors_say_where_and_what() {
+    let error = |rest: &str| {
+        let text = format!("(title: \"t\", start: (nodes: 3),\n  {rest})");
+        Experiment::parse(&text, "t.ron")
+            .expect_err("it is invalid")
+            .to_string()
+    };
+    let measure = "measure: Time(until: \"a leader\")";
+    insta::assert_snapshot!(
+        [
+            error(""),
+            error("measure: Time(until: \"fame\")").split(" Examples").next().unwrap_or_default().to_owned(),
+            error(&format!("{measure}, time: 0")),
+            error(&format!("{measure}, trials: 0")),
+            error(&format!("{measure}, vary: [(name: \"a\", values: [(name: \"x y\")])]")),
+            error(&format!("{measure}, vary: [(name: \"a\", values: [(name: \"x\"), (name: \"x\")])]")),
+            error(&format!("{measure}, vary: [(name: \"a\", values: [])]")),
+            error(&format!("{measure}, commands: [(at: (2, 1), do: Heal)]")),
+            error("measure: Share(of: \"S4 leads\")"),
+            error(&format!("{measure}, vary: [(name: \"a\", values: [(name: \"x\", start: (nodes: 99))])]")),
+            named("no-such").expect_err("there is none").to_string(),
+        ]
+        .join("\n"),
+        @r"
+    t.ron: line 2, column 3: the field `measure` is missing
+    t.ron: line 2, column 25: `fame` is not a condition.
+    t.ron: line 2, column 43: `time` must be 0.001 to 3600 seconds
+    t.ron: line 2, column 45: an experiment needs at least one trial
+    t.ron: line 2, column 43: `x y` can't be a name. Names have up to 30 letters, digits, and the characters - _ . %
+    t.ron: line 2, column 43: two values of `a` are called `x`
+    t.ron: line 2, column 43: `vary` has 0 combinations of values. Possible are 1 to 100
+    t.ron: line 2, column 59: the first bound of a random time is the earlier one
+    t.ron: line 2, column 12: there is no S4. The servers are S1 to S3
+    its start: t.ron: line 2, column 92: a cluster has 1 to 25 servers, not 99
+    there is no experiment and no file called `no-such`. The included experiments are election-timeout, split-votes, availability, commit-latency, pre-vote
+    "
+    );
+}
+
+/// A command that is not possible ends the experiment, and the error names the trial.
+#[test]
+fn a_failed_trial_is_named() {
+    let text = "(title: \"t\", start: (nodes: 3), commands: [(at: 0, do: Crash(leader))], measure: Terms())";
+    let experiment = Experiment::parse(text, "t").expect("it is valid");
+    let options = Options {
+        trials: 9,
+        first_seed: 5,
+        threads: NonZeroUsize::MIN,
+    };
+    let error = experiment
+        .run(options, &|_, _| true)
+        .expect_err("no server leads");
+    let error = error.to_string();
+    assert!(
+        error.starts_with("trial all/5: the command at 0.000 s: There is no leader"),
+        "{error}"
+    );
+    let stopped = experiment
+        .run(options, &|_, _| false)
+        .expect_err("it was stopped");
+    assert!(!stopped.to_string().is_empty());
+}
+
+/// The plot and the table in docs/TEACHING.md show the current results. To update the plot, run the
+/// command in the error message.
+#[test]
+fn figure_16_in_the_documentation_is_current() {
+    const TRIALS: u32 = 200;
+    const TEACHING: &str = include_str!("../../docs/TEACHING.md");
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let plot = folder.path().join("figure-16.svg");
+    let output = Command::new(env!("CARGO_BIN_EXE_raft-play"))
+        .args(["experiment", "election-timeout", "--format", "json", "--trials"])
+        .arg(TRIALS.to_string())
+        .arg("--svg")
+        .arg(&plot)
+        .output()
+        .expect("the program can be started");
+    assert!(
+        output.status.success(),
+        "{}",
+        String::from_utf8_lossy(&output.stderr)
+    );
+    let report: serde_json::Value = serde_json::from_slice(&output.stdout).expect("JSON");
+    let table: String = report["rows"]
+        .as_array()
+        .expect("a list")
+        .iter()
+        .map(|row| {
+            let number = |name: &str| row[name].as_f64().expect("a number").round();
+            format!(
+                "| {} ms | {} | {} | {} |",
+                row["timeout_ms"].as_str().expect("a name"),
+                number("median_ms"),
+                number("mean_ms"),
+                number("worst_ms")
+            )
+        })
+        .map(|row| row + "\n")
+        .collect();
+    assert!(
+        TEACHING.contains(&table),
+        "docs/TEACHING.md should contain\n{table}"
+    );
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/assets/figure-16.svg");
+    let (shown, current) = (std::fs::read_to_string(path), std::fs::read_to_string(plot));
+    assert!(
+        shown.ok() == current.ok(),
+        "raft-play experiment election-timeout --trials {TRIALS} --svg assets/figure-16.svg"
+    );
+}

@@ -1,0 +1,112 @@
+//! The command line on computers with other encodings, low limits and missing folders.
+
+use std::path::Path;
+use std::process::Command;
+
+use crate::common::tools::{lacks_python, python};
+
+const PROGRAM: &str = env!("CARGO_BIN_EXE_raft-play");
+const SOLUTION: &str = include_str!("raft.py");
+
+/// Returns the exit code, and both outputs.
+fn ended(command: &mut Command, folder: &Path) -> (Option<i32>, String) {
+    let output = command.current_dir(folder).output().unwrap();
+    (
+        output.status.code(),
+        String::from_utf8([output.stdout, output.stderr].concat()).unwrap(),
+    )
+}
+
+fn folder_with(program: &str) -> tempfile::TempDir {
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join("raft.py"), program).unwrap();
+    folder
+}
+
+fn run_program() -> Command {
+    let program = format!("{} {}", python(), Path::new(".").join("raft.py").display());
+    let mut command = Command::new(PROGRAM);
+    command.args(["run", "--nodes", "3", "--for", "2s", "--program", &program]);
+    command
+}
+
+#[test]
+fn program_that_reads_cp1252_gets_the_right_text() {
+    if lacks_python() {
+        return;
+    }
+    let folder = folder_with(&format!(
+        "import sys\nsys.stdin.reconfigure(encoding='cp1252')\n{SOLUTION}"
+    ));
+    let script = "(commands: [(at: 1, do: Propose(command: \"x=grün🌳\"))])";
+    std::fs::write(folder.path().join("script.ron"), script).unwrap();
+    let (code, text) = ended(
+        run_program().args(["--commands", "script.ron", "--format", "json"]),
+        folder.path(),
+    );
+    assert_eq!(code, Some(0), "{text}");
+    assert!(text.matches("grün🌳").count() >= 3, "{text}");
+}
+
+#[test]
+fn programs_run_without_a_temporary_folder() {
+    if lacks_python() {
+        return;
+    }
+    let folder = folder_with(SOLUTION);
+    let missing = ["TMPDIR", "TMP"].map(|name| (name, folder.path().join("missing")));
+    let (code, text) = ended(run_program().envs(missing), folder.path());
+    assert_eq!(code, Some(0), "{text}");
+}
+
+#[cfg(unix)]
+#[test]
+fn limit_of_open_files_is_not_blamed_on_the_program() {
+    if lacks_python() {
+        return;
+    }
+    let folder = folder_with(SOLUTION);
+    for (limit, expected, words) in [
+        (64, 0, "allows only 1 of 12 threads"),
+        (16, 2, "the system refuses"),
+    ] {
+        let fuzz = "fuzz --seeds 1..5 --for 1s --threads 12 --nodes 7 --program 'python3 raft.py'";
+        let script = format!("ulimit -n {limit}; exec \"$0\" {fuzz}");
+        let (code, text) = ended(Command::new("sh").args(["-c", &script, PROGRAM]), folder.path());
+        assert!(code == Some(expected) && text.contains(words), "{text}");
+    }
+}
+
+#[cfg(unix)]
+#[test]
+fn failed_restart_of_a_program_is_no_verdict() {
+    if lacks_python() {
+        return;
+    }
+    let folder = folder_with(&format!("import os\nos.remove('once')\n{SOLUTION}"));
+    std::os::unix::fs::symlink("/bin/sh", folder.path().join("once")).unwrap();
+    let script = "(commands: [(at: 1, do: Crash(1)), (at: 2, do: Restart(1))])";
+    std::fs::write(folder.path().join("script.ron"), script).unwrap();
+    let arguments = [
+        "run",
+        "--commands",
+        "script.ron",
+        "--program",
+        "1=./once -c 'python3 raft.py'",
+    ];
+    let (code, text) = ended(Command::new(PROGRAM).args(arguments), folder.path());
+    assert!(code == Some(2) && text.contains("can't start"), "{text}");
+}
+
+#[test]
+fn subcommands_of_missing_features_say_how_to_get_them() {
+    for (feature, is_built) in [("serve", cfg!(feature = "serve")), ("web", cfg!(feature = "web"))] {
+        let (code, text) = ended(Command::new(PROGRAM).args([feature, "--help"]), Path::new("."));
+        assert_eq!(code, Some(if is_built { 0 } else { 2 }));
+        assert_eq!(
+            text.contains(&format!("--features {feature}")),
+            !is_built,
+            "{text}"
+        );
+    }
+}

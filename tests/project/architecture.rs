@@ -1,0 +1,490 @@
+//! Which module of a crate may use which, and which modules must not use clocks, threads or files.
+//!
+//! Crates can only use their dependencies, so this test covers what is inside a crate. Test modules
+//! are skipped. `clippy.toml` forbids more, but it can't distinguish modules.
+
+mod source;
+
+use std::path::Path;
+
+use source::{Source, sources_under};
+
+/// A crate, and the rules for its modules.
+struct Crate {
+    folder: &'static str,
+    /// Names that must not occur in the crate.
+    never: &'static [&'static str],
+    /// Modules that may not use everything in the crate.
+    layers: &'static [Layer],
+    /// The other modules, or `None` if there can be any others.
+    top: Option<&'static [&'static str]>,
+}
+
+/// A module, and the modules of its crate that it may use, including those that the crate imports
+/// from other crates. A path names a part: `consensus::durable`.
+struct Layer {
+    module: &'static str,
+    may_use: &'static [&'static str],
+    /// Names that must not occur in the module.
+    never: &'static [&'static str],
+}
+
+const CLOCKS: &[&str] = &["Instant", "SystemTime"];
+const THREADS: &[&str] = &[
+    "thread",
+    "crossbeam_channel",
+    "Mutex",
+    "RwLock",
+    "Condvar",
+    "mpsc",
+];
+const SCREENS: &[&str] = &["ratatui", "crossterm"];
+const PURE: &[&str] = &[
+    "Instant",
+    "SystemTime",
+    "thread",
+    "crossbeam_channel",
+    "Mutex",
+    "RwLock",
+    "Condvar",
+    "mpsc",
+    "fs",
+    "File",
+    "net",
+    "HashMap",
+    "HashSet",
+    "RandomState",
+    "ratatui",
+    "crossterm",
+];
+
+const REPEATABLE: &[&str] = &["Instant", "SystemTime", "HashMap", "HashSet"];
+
+const CRATES: &[Crate] = &[
+    Crate {
+        folder: "crates/consensus",
+        never: PURE,
+        layers: &[Layer {
+            module: "types",
+            may_use: &[],
+            never: PURE,
+        }],
+        top: None,
+    },
+    Crate {
+        folder: "crates/linearizability",
+        never: PURE,
+        layers: &[
+            Layer {
+                module: "syntax",
+                may_use: &["nearest"],
+                never: PURE,
+            },
+            Layer {
+                module: "nearest",
+                may_use: &[],
+                never: PURE,
+            },
+        ],
+        top: None,
+    },
+    Crate {
+        folder: "crates/server",
+        never: &[],
+        layers: &[
+            Layer {
+                module: "storage",
+                may_use: &["types", "consensus::durable", "consensus::memory"],
+                never: CLOCKS,
+            },
+            Layer {
+                module: "machine",
+                may_use: &["types", "consensus::durable"],
+                never: CLOCKS,
+            },
+            Layer {
+                module: "wire",
+                may_use: &["types", "consensus::durable"],
+                never: PURE,
+            },
+            Layer {
+                module: "node",
+                may_use: &["types", "consensus", "storage", "machine", "wire"],
+                never: PURE,
+            },
+        ],
+        top: None,
+    },
+    Crate {
+        folder: "crates/simulator",
+        never: REPEATABLE,
+        layers: &[
+            Layer {
+                module: "check",
+                may_use: &["types"],
+                never: PURE,
+            },
+            Layer {
+                module: "playground",
+                may_use: &[
+                    "types",
+                    "consensus",
+                    "storage",
+                    "machine",
+                    "node",
+                    "check",
+                    "linear",
+                ],
+                never: REPEATABLE,
+            },
+        ],
+        top: Some(&["lib", "compiled", "fuzz", "renamed"]),
+    },
+    Crate {
+        folder: "crates/system",
+        never: SCREENS,
+        layers: &[],
+        top: None,
+    },
+    Crate {
+        folder: "crates/files",
+        never: SCREENS,
+        layers: &[
+            Layer {
+                module: "save",
+                may_use: &[
+                    "types",
+                    "consensus",
+                    "storage",
+                    "machine",
+                    "node",
+                    "check",
+                    "playground",
+                    "lesson",
+                    "syntax",
+                    "digest",
+                    "nearest",
+                    "included",
+                ],
+                never: SCREENS,
+            },
+            Layer {
+                module: "recording",
+                may_use: &["types", "playground", "server"],
+                never: SCREENS,
+            },
+            Layer {
+                module: "homework",
+                may_use: &[
+                    "types",
+                    "consensus",
+                    "machine",
+                    "playground",
+                    "lesson",
+                    "save",
+                    "digest",
+                    "included",
+                ],
+                never: &[
+                    "Instant",
+                    "SystemTime",
+                    "HashMap",
+                    "HashSet",
+                    "ratatui",
+                    "crossterm",
+                ],
+            },
+            Layer {
+                module: "digest",
+                may_use: &[],
+                never: PURE,
+            },
+            Layer {
+                module: "lecture",
+                may_use: &["lesson", "save", "included"],
+                never: SCREENS,
+            },
+            Layer {
+                module: "lesson",
+                may_use: &["types", "check", "playground", "nearest"],
+                never: SCREENS,
+            },
+        ],
+        top: Some(&["lib", "renamed"]),
+    },
+    Crate {
+        folder: "crates/screen",
+        never: &[],
+        layers: &[],
+        top: None,
+    },
+    Crate {
+        folder: "",
+        never: &[],
+        layers: &[
+            Layer {
+                module: "programs",
+                may_use: &["types", "consensus", "playground", "system"],
+                never: SCREENS,
+            },
+            Layer {
+                module: "replay",
+                may_use: &["types", "consensus", "playground", "programs", "save", "syntax"],
+                never: SCREENS,
+            },
+            Layer {
+                module: "bench",
+                may_use: &[
+                    "types",
+                    "consensus",
+                    "storage",
+                    "machine",
+                    "node",
+                    "server",
+                    "playground",
+                ],
+                never: SCREENS,
+            },
+            Layer {
+                module: "http_server",
+                may_use: &["system"],
+                never: SCREENS,
+            },
+            Layer {
+                module: "service",
+                may_use: &[
+                    "http_server",
+                    "types",
+                    "consensus",
+                    "machine",
+                    "server",
+                    "recording",
+                ],
+                never: SCREENS,
+            },
+            Layer {
+                module: "experiment",
+                may_use: &[
+                    "types",
+                    "consensus",
+                    "machine",
+                    "playground",
+                    "lesson",
+                    "save",
+                    "digest",
+                ],
+                never: &[
+                    "Instant",
+                    "SystemTime",
+                    "HashMap",
+                    "HashSet",
+                    "ratatui",
+                    "crossterm",
+                ],
+            },
+        ],
+        top: Some(&["lib", "main", "renamed", "ui", "cli"]),
+    },
+];
+
+/// The folders of the screen. Each uses only those after it.
+const SCREEN: [&str; 9] = [
+    "hosts", "app", "store", "export", "draw", "input", "state", "describe", "cluster",
+];
+
+impl Crate {
+    fn sources(&self) -> Vec<Source> {
+        let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+        sources_under(&root.join(self.folder).join("src"))
+    }
+
+    /// Names a source file in a finding.
+    fn name(&self, source: &Source) -> String {
+        let file = Path::new(self.folder).join("src").join(&source.path);
+        file.display().to_string()
+    }
+
+    fn layer_of(&self, source: &Source) -> Option<&Layer> {
+        self.layers.iter().find(|layer| layer.module == source.module())
+    }
+}
+
+/// Fails if there are findings, and prints each on its own line.
+#[track_caller]
+fn assert_none(findings: &[String]) {
+    assert!(findings.is_empty(), "\n{}\n", findings.join("\n"));
+}
+
+/// A crate without a row would not be checked.
+#[test]
+fn every_crate_has_its_row() {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("crates");
+    let crates = std::fs::read_dir(folder).expect("the folder can be read");
+    let folders = crates.map(|item| item.expect("the folder can be read").file_name());
+    let names = folders.map(|name| format!("crates/{}", name.display()));
+    let unknown: Vec<_> = names
+        .filter(|name| CRATES.iter().all(|row| row.folder != name))
+        .collect();
+    assert_none(&unknown);
+}
+
+#[test]
+fn modules_use_only_what_stands_below_them() {
+    let mut findings = Vec::new();
+    for row in CRATES {
+        for source in row.sources() {
+            let Some(layer) = row.layer_of(&source) else {
+                continue;
+            };
+            // Any module may export the earlier names of its own items.
+            for used in source
+                .used_modules()
+                .into_iter()
+                .filter(|used| used[0] != "renamed")
+            {
+                let is_own = used.first().is_some_and(|first| first == layer.module);
+                if !is_own && !layer.may_use.iter().any(|allowed| is_within(&used, allowed)) {
+                    findings.push(format!("{} uses crate::{}", row.name(&source), used.join("::")));
+                }
+            }
+        }
+    }
+    assert_none(&findings);
+}
+
+#[test]
+fn modules_touch_nothing_that_makes_them_differ_from_run_to_run() {
+    let mut findings = Vec::new();
+    for row in CRATES {
+        for source in row.sources() {
+            let forbidden = row.layer_of(&source).map_or(row.never, |layer| layer.never);
+            for name in source.names_among(forbidden) {
+                findings.push(format!("{} uses {name}", row.name(&source)));
+            }
+        }
+    }
+    assert_none(&findings);
+}
+
+#[test]
+fn no_import_of_the_screen_points_upwards() {
+    let place = |module: &str| SCREEN.iter().position(|folder| *folder == module);
+    let screen = CRATES.iter().find(|row| row.folder == "crates/screen");
+    let screen = screen.expect("the screen has its row");
+    let mut findings = Vec::new();
+    for source in screen.sources() {
+        let name = screen.name(&source);
+        let Some(own) = place(&source.module()) else {
+            assert!(
+                ["lib", "testing"].contains(&&*source.module()),
+                "{name} is in no folder"
+            );
+            continue;
+        };
+        let used = source.used_modules();
+        let upwards = used
+            .iter()
+            .filter(|used| place(&used[0]).is_some_and(|other| other < own));
+        findings.extend(upwards.map(|used| format!("{name} uses crate::{}", used.join("::"))));
+        let forbidden = match own {
+            0 => &[],
+            _ if Some(own) > place("draw") => SCREENS,
+            _ => &["crossterm"][..],
+        };
+        findings.extend(
+            source
+                .names_among(forbidden)
+                .iter()
+                .map(|used| format!("{name} uses {used}")),
+        );
+    }
+    assert_none(&findings);
+}
+
+#[test]
+fn threads_of_the_playground_live_in_its_host() {
+    let mut findings = Vec::new();
+    let simulator = CRATES.iter().find(|row| row.folder == "crates/simulator");
+    let simulator = simulator.expect("the simulator has its row");
+    for source in simulator.sources() {
+        if source.module() == "playground" && !source.path.starts_with("playground/host") {
+            for name in source.names_among(THREADS) {
+                findings.push(format!("{} uses {name}", simulator.name(&source)));
+            }
+        }
+    }
+    assert_none(&findings);
+}
+
+#[test]
+fn every_module_has_its_row() {
+    let mut unknown = Vec::new();
+    for row in CRATES {
+        let Some(top) = row.top else {
+            continue;
+        };
+        for source in row.sources() {
+            if row.layer_of(&source).is_none() && !top.contains(&source.module().as_str()) {
+                unknown.push(row.name(&source));
+            }
+        }
+    }
+    assert_none(&unknown);
+}
+
+#[test]
+fn a_module_stands_beside_its_folder() {
+    let mut findings = Vec::new();
+    for row in CRATES {
+        let sources = row.sources();
+        let named_mod = sources.iter().filter(|source| source.path.ends_with("mod.rs"));
+        findings.extend(named_mod.map(|source| row.name(source)));
+    }
+    assert_none(&findings);
+}
+
+fn is_within(used: &[String], allowed: &str) -> bool {
+    let allowed: Vec<_> = allowed.split("::").collect();
+    used.len() >= allowed.len() && used.iter().zip(allowed).all(|(used, allowed)| used == allowed)
+}
+
+/// The scanner finds all forms of paths. It ignores comments, strings and tests.
+#[test]
+fn the_scanner_sees_paths() {
+    let text = r##"
+        //! crate::comment
+        use crate::types::{Term, disk};
+        use crate::{node::Node, storage::{wal::Wal, Other}};
+        use super::super::check as oracle;
+        /* crate::block /* crate::nested */ */
+        const TEXT: &str = "crate::string";
+        const RAW: &str = r#"crate::raw " "#;
+        const QUOTE: char = '"';
+        fn life<'a>(map: &'a std::collections::HashMap<u8, crate::machine::Kv>) {}
+        #[cfg(test)]
+        mod tests {
+            use crate::ui::App;
+            fn nested() { let _ = "}"; }
+        }
+        fn after() { crate::wire::decode(); }
+    "##;
+    let source = Source::of("consensus/raft.rs", text);
+    let mut used: Vec<_> = source.used_modules().iter().map(|path| path.join("::")).collect();
+    used.sort();
+    assert_eq!(
+        used,
+        [
+            "check",
+            "machine::Kv",
+            "node::Node",
+            "storage::Other",
+            "storage::wal::Wal",
+            "types::Term",
+            "types::disk",
+            "wire::decode"
+        ]
+    );
+    assert_eq!(source.names_among(PURE), ["HashMap"]);
+    assert_eq!(Source::of("node.rs", "use super::ui;").used_modules(), [["ui"]]);
+    assert_eq!(Source::of("lib.rs", "pub mod ui;").module(), "lib");
+}

@@ -1,0 +1,438 @@
+//! What a release has stored opens and shows the same, and its options and words still exist.
+
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+
+use raft_play::machine::KeyValue;
+use raft_play::server::Cluster;
+use serde_json::{Value, json};
+
+use crate::common::screen::Screen;
+use crate::common::stored::{RELEASED, files, stored, unpacked};
+use crate::common::tools::{lacks_python, python};
+
+/// Returns the exit code and the output.
+fn raft_play(folder: impl AsRef<Path>, arguments: &[&str]) -> (i32, String) {
+    let output = Command::new(env!("CARGO_BIN_EXE_raft-play"))
+        .args(arguments)
+        .current_dir(folder)
+        .output()
+        .unwrap();
+    print!("{}", String::from_utf8_lossy(&output.stderr));
+    (
+        output.status.code().unwrap(),
+        String::from_utf8(output.stdout).unwrap(),
+    )
+}
+
+fn report(folder: impl AsRef<Path>, arguments: &[&str]) -> Value {
+    serde_json::from_str(&raft_play(folder, &[arguments, &["--format", "json"]].concat()).1).unwrap()
+}
+
+fn folder_of(file: &str) -> &Path {
+    Path::new(file).parent().unwrap()
+}
+
+fn texts(list: &Value) -> Vec<&str> {
+    list.as_array()
+        .unwrap()
+        .iter()
+        .map(|text| text.as_str().unwrap())
+        .collect()
+}
+
+/// A later version may add fields and reword sentences.
+#[track_caller]
+fn assert_shows(found: &Value, expected: &Value, field: &str) {
+    match (found, expected) {
+        (Value::Object(found), Value::Object(expected)) => {
+            for (name, value) in expected {
+                assert_shows(&found[name], value, name);
+            }
+        }
+        (Value::Array(found), Value::Array(expected)) if found.len() == expected.len() => {
+            for (found, expected) in found.iter().zip(expected) {
+                assert_shows(found, expected, field);
+            }
+        }
+        (Value::String(_), _) if ["detail", "faults", "file", "trace_hash"].contains(&field) => {}
+        _ => assert_eq!(found, expected, "{field}"),
+    }
+}
+
+fn shown(screen: &mut Screen, folder: &Path) -> Value {
+    assert_eq!(screen.does("save shown").error(), "");
+    report(folder, &["run", "shown", "--for", "0s"])
+}
+
+#[test]
+fn saves_and_scenes_open_with_their_messages() {
+    for (file, expected) in stored("saves", "ron").chain(stored("scenes", "ron")) {
+        assert_shows(
+            &report(".", &["run", &file, "--for", "0s"]),
+            &expected["shows"],
+            "",
+        );
+        let later = report(".", &["run", &file, "--for", "8ms"]);
+        for (place, node) in expected["after_8ms"]["nodes"]
+            .as_array()
+            .into_iter()
+            .flatten()
+            .enumerate()
+        {
+            for field in ["role", "term", "log"] {
+                assert_eq!(later["nodes"][place][field], node[field]);
+            }
+        }
+        assert_eq!(
+            Screen::load(tempfile::tempdir().unwrap().path(), &file).error(),
+            ""
+        );
+    }
+}
+
+#[test]
+fn scripts_lead_to_the_same_violations() {
+    for (file, expected) in stored("scripts", "ron").chain(stored("lab", "ron").filter(|_| !lacks_python())) {
+        let own: Vec<String> = texts(&expected["arguments"])
+            .iter()
+            .map(|word| word.replace("python3", python()))
+            .collect();
+        let arguments: Vec<&str> = ["run", "--commands", &file]
+            .into_iter()
+            .chain(own.iter().map(String::as_str))
+            .collect();
+        assert_shows(
+            &report(folder_of(&file), &arguments)["violations"],
+            &expected["shows"]["violations"],
+            "",
+        );
+    }
+}
+
+#[test]
+fn codes_show_the_same_or_say_so() {
+    for (file, mut expected) in stored("share-codes", "txt").chain(stored("page-links", "txt")) {
+        let folder = tempfile::tempdir().unwrap();
+        let mut screen = Screen::shared(
+            folder.path(),
+            fs::read_to_string(&file).unwrap().split('&').next().unwrap(),
+        );
+        let is_first = file.contains("47f7401");
+        assert_eq!(screen.error().is_empty(), !is_first, "{}", screen.error());
+        if is_first {
+            // Its codes contain no state, and its servers did not repeat forwarded requests.
+            expected["shows"]
+                .as_object_mut()
+                .unwrap()
+                .remove("messages_delivered");
+        }
+        if !(is_first && (file.ends_with("tied-timers.txt") || file.ends_with("leader-removed.txt"))) {
+            assert_shows(&shown(&mut screen, folder.path()), &expected["shows"], "");
+        }
+    }
+}
+
+#[test]
+fn solutions_keep_their_grades() {
+    for (file, expected) in stored("solutions", "ron") {
+        let (code, text) = raft_play(
+            folder_of(&file),
+            &[
+                "grade",
+                expected["task"].as_str().unwrap(),
+                &file,
+                "--format",
+                "json",
+            ],
+        );
+        assert_shows(&serde_json::from_str(&text).unwrap(), &expected["grade"], "");
+        assert_eq!(code, expected["exit_code"]);
+    }
+}
+
+#[test]
+fn new_title_of_a_task_keeps_the_grades() {
+    let folder = tempfile::tempdir().unwrap();
+    for (file, expected) in stored("solutions", "ron").filter(|(file, _)| file.contains("student")) {
+        let name = expected["task"].as_str().unwrap();
+        let included = format!("{}/assets/tasks/{name}.ron", env!("CARGO_MANIFEST_DIR"));
+        let text = fs::read_to_string(included)
+            .or_else(|_| fs::read_to_string(folder_of(&file).join(name)))
+            .unwrap();
+        fs::write(
+            folder.path().join("reworded.ron"),
+            text.replace("title: \"", "title: \"!"),
+        )
+        .unwrap();
+        let grade = report(&folder, &["grade", "reworded.ron", &file]);
+        assert_eq!(
+            (&grade["passed"], &grade["goals"]),
+            (&expected["grade"]["passed"], &expected["grade"]["goals"])
+        );
+    }
+}
+
+#[test]
+fn tasks_and_lectures_open() {
+    let folder = tempfile::tempdir().unwrap();
+    for file in [files("tasks"), files("lectures")]
+        .concat()
+        .iter()
+        .filter(|file| file.extension().unwrap() == "ron")
+    {
+        let screen = Screen::load(folder.path(), file.to_str().unwrap());
+        assert!(
+            screen.error().is_empty() && screen.0.scene().view.title.is_some(),
+            "{file:?}: {}",
+            screen.error()
+        );
+    }
+}
+
+#[test]
+fn automatic_saves_continue_with_their_answers() {
+    for (file, expected) in stored("state", "tar.gz") {
+        let folder = unpacked(file);
+        let mut screen = Screen::load(folder.path(), expected["load"].as_str().unwrap());
+        assert_eq!(screen.error(), "");
+        assert_shows(&shown(&mut screen, folder.path()), &expected["shows"], "");
+        let saved = fs::read_to_string(folder.path().join("shown.ron")).unwrap();
+        assert!(saved.contains(expected["answer"].as_str().unwrap_or_default()));
+    }
+}
+
+#[test]
+fn configurations_keep_their_settings_and_keys() {
+    let renamed = [
+        ("bring-back", "restart"),
+        ("power-cut", "cut-power"),
+        ("fire", "fire-timer"),
+        ("tie", "tie-timers"),
+        ("spread", "spread-timers"),
+    ];
+    for (file, expected) in stored("config", "ron") {
+        let (_, printed) = raft_play(".", &["config", "--print", "--config", &file]);
+        let own = fs::read_to_string(&file).unwrap();
+        let is_set = |line: &&str| {
+            line.split_once(':')
+                .is_some_and(|(name, _)| own.contains(name.trim()))
+        };
+        for line in expected["printed"].as_str().unwrap().lines().filter(is_set) {
+            let line = renamed.iter().fold(line.to_owned(), |line, (old, new)| {
+                line.replace(&format!("{old:?}"), &format!("{new:?}"))
+            });
+            assert!(printed.contains(&line), "{line}");
+        }
+    }
+}
+
+#[test]
+fn histories_logs_and_recordings_are_read() {
+    for (file, expected) in ["history.ron", "history.json"]
+        .into_iter()
+        .flat_map(|ending| stored("histories", ending))
+        .filter(|(file, _)| Path::new(file).exists())
+    {
+        assert_eq!(raft_play(".", &["check-history", &file]).0, expected["exit_code"]);
+    }
+    for (file, expected) in stored("logs", "log") {
+        assert_shows(
+            &report(
+                folder_of(&file),
+                &[vec!["replay"], texts(&expected["arguments"])].concat(),
+            ),
+            &expected["shows"],
+            "",
+        );
+    }
+    let folder = tempfile::tempdir().unwrap();
+    for (file, expected) in stored("recordings", "ron") {
+        let text = fs::read_to_string(file)
+            .unwrap()
+            .replacen("program:\"", "program:\"another ", 1);
+        fs::write(folder.path().join("recording.ron"), text).unwrap();
+        let (_, story) = raft_play(&folder, &["run", "recording.ron"]);
+        for line in texts(&expected["story"]) {
+            assert!(story.contains(line), "{line}");
+        }
+    }
+}
+
+#[test]
+fn experiments_keep_their_fields_and_columns() {
+    for (file, expected) in stored("experiments", "ron") {
+        let folder = tempfile::tempdir().unwrap();
+        let found = report(
+            &folder,
+            &[
+                vec!["experiment", &file, "--csv", "trials.csv"],
+                texts(&expected["arguments"]),
+            ]
+            .concat(),
+        );
+        for field in expected["shows"]["rows"][0].as_object().unwrap().keys() {
+            assert!(found["rows"][0].get(field).is_some(), "{field}");
+        }
+        assert!(
+            fs::read_to_string(folder.path().join("trials.csv"))
+                .unwrap()
+                .starts_with(expected["csv_header"].as_str().unwrap())
+        );
+    }
+}
+
+#[test]
+fn data_folders_continue() {
+    for (file, expected) in stored("data-dirs", "tar.gz") {
+        assert_shows(
+            &report(
+                unpacked(file).path(),
+                &["run", "--data-dir", "cluster", "--for", "0s"],
+            ),
+            &expected["shows"],
+            "",
+        );
+    }
+}
+
+#[test]
+fn folders_of_the_library_continue_twice() {
+    for (file, expected) in stored("library-dirs", "tar.gz") {
+        let folder = unpacked(file);
+        let start =
+            |servers| Cluster::in_directory(servers, &folder.path().join("cluster"), KeyValue::default);
+        let servers = expected["voters"].as_array().unwrap().len() as u64;
+        assert!(start(2).is_err(), "other founders");
+        for _ in 0..2 {
+            let cluster = start(servers).unwrap();
+            let done = cluster.wait_for_leader().propose_command("x=1").wait().unwrap();
+            assert!(done.index.number() > expected["last_entry_of_s1"]["index"].as_u64().unwrap());
+        }
+    }
+}
+
+#[test]
+fn options_words_and_fields_stay() {
+    for file in files("help") {
+        let text = fs::read_to_string(&file).unwrap();
+        let help = match file.file_stem().unwrap().to_str().unwrap() {
+            "palette" => {
+                let unknown: Vec<&str> = text
+                    .lines()
+                    .filter(|line| !raft_play::ui::keymap::knows(line))
+                    .collect();
+                assert_eq!(unknown, [""; 0]);
+                continue;
+            }
+            "bench-fields" => {
+                text.lines().for_each(check_benchmark);
+                continue;
+            }
+            "grade-words" => {
+                let words = raft_play(".", &["grade", "--words"]).1;
+                let examples = text
+                    .lines()
+                    .filter(|line| line.starts_with("  ") && !line.starts_with("      "));
+                for example in examples.filter_map(|line| line.trim().split("  ").next()) {
+                    assert!(words.contains(example), "{example}");
+                }
+                continue;
+            }
+            // See `service/released.rs`.
+            "metrics" | "routes" => continue,
+            "serve" | "watch" if !cfg!(feature = "serve") => continue,
+            "web" if !cfg!(feature = "web") => continue,
+            "raft-play" => raft_play(".", &["--help"]).1,
+            command => raft_play(".", &[command, "--help"]).1,
+        };
+        for option in text.split_whitespace().filter(|word| word.starts_with('-')) {
+            assert!(
+                help.contains(option.trim_end_matches([',', '.'])),
+                "{file:?}: {option}"
+            );
+        }
+    }
+}
+
+fn check_benchmark(line: &str) {
+    let (mode, fields) = line.split_once(": ").unwrap();
+    let (_, text) = raft_play(".", &["bench", "--mode", mode, "--seconds", "1", "--state", "1"]);
+    for field in fields.split(' ') {
+        assert!(text.contains(&format!("{field:?}:")), "{mode}: {field}");
+    }
+}
+
+/// With `RAFT_PLAY_STORE=NAME`, this first writes the folder `tests/released/NAME`.
+#[test]
+fn todays_formats_are_stored() {
+    if let Some(name) = std::env::var_os("RAFT_PLAY_STORE") {
+        store(&Path::new(RELEASED).join(name));
+    }
+    for (kind, version) in [
+        ("saves", raft_play::save::SAVE_VERSION),
+        ("solutions", raft_play::save::script::SCRIPT_VERSION.into()),
+    ] {
+        let has_it = |(file, _)| {
+            fs::read_to_string(file)
+                .unwrap()
+                .contains(&format!("version: {version},"))
+        };
+        assert!(
+            stored(kind, "ron").any(has_it),
+            "store {kind} of version {version}: see docs/COMPATIBILITY.md"
+        );
+    }
+}
+
+fn store(release: &Path) {
+    fs::create_dir(release).expect("stored files never change, so the name must be new");
+    let put = |name: String, text: String, expected: Value| {
+        let path = release.join(name);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(path.with_extension("json"), format!("{expected}\n")).unwrap();
+        fs::write(path, text).unwrap();
+    };
+    for (name, lines) in [
+        (
+            "branches",
+            "600; propose x=1; 100; bookmark first; crash leader; 600; undo; crash 1; 300; previous",
+        ),
+        ("scene", "open figure-8; fire-timer 5; 15"),
+        ("own-start", "open own; 600; join; 300; propose x=1; 12"),
+        (
+            "task-student-1",
+            "open task two-down; 900; crash 1; 500; answer 1 3",
+        ),
+    ] {
+        let folder = tempfile::tempdir().unwrap();
+        let read = |name: &str| fs::read_to_string(folder.path().join(name)).unwrap();
+        fs::write(folder.path().join("own.ron"), "(nodes: 2, notes: [\"Two\"])").unwrap();
+        let mut screen = Screen::new(folder.path(), 42);
+        let shows = shown(screen.does(lines), folder.path());
+        let later = report(&folder, &["run", "shown", "--for", "8ms"]);
+        put(
+            format!("saves/{name}.ron"),
+            read("shown.ron"),
+            json!({"shows": shows, "after_8ms": later}),
+        );
+        put(
+            format!("share-codes/{name}.txt"),
+            screen.code(),
+            json!({"shows": shows}),
+        );
+        if name.starts_with("task") {
+            screen.does(&format!(
+                "script {}",
+                folder.path().join("solution.ron").display()
+            ));
+            let grade = ["grade", "two-down", "solution.ron"];
+            put(
+                format!("solutions/{name}.ron"),
+                read("solution.ron"),
+                json!({"task": "two-down", "exit_code": raft_play(&folder, &grade).0, "grade": report(&folder, &grade)}),
+            );
+        }
+    }
+}
