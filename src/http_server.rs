@@ -20,6 +20,7 @@ use tokio_io_timeout::TimeoutWriter;
 
 use crate::system::process::allow_open_files;
 
+/// The most connections at once.
 const CONNECTIONS_MAX: u16 = 4096;
 /// The longest time to wait for the head of a request, and for a client that reads nothing.
 const IDLE_MAX: Duration = Duration::from_secs(30);

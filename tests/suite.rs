@@ -48,9 +48,13 @@ mod project {
     mod examples;
     #[cfg(feature = "tui")]
     mod fuzz_bodies;
+    #[cfg(feature = "tui")]
+    mod manual;
     mod public_paths;
     #[cfg(feature = "tui")]
     mod readme;
+    #[cfg(feature = "tui")]
+    mod reference;
     #[cfg(feature = "tui")]
     mod released;
 }

@@ -41,7 +41,7 @@ An experiment:
       commands: [(at: (5.0, 5.1), do: Crash(leader))],
       measure: Time(until: \"a leader\"),
   )
-docs/TEACHING.md explains the fields.
+docs/EXPERIMENTS.md explains the fields.
 
 Exit codes: 0 success; 1 a trial failed; 2 a wrong command line or file; 130 Ctrl-C.";
 

@@ -165,12 +165,12 @@ fn a_failed_trial_is_named() {
     assert!(!stopped.to_string().is_empty());
 }
 
-/// The plot and the table in docs/TEACHING.md show the current results. To update the plot, run the
+/// The plot and the table in docs/EXPERIMENTS.md show the current results. To update the plot, run the
 /// command in the error message.
 #[test]
 fn figure_16_in_the_documentation_is_current() {
     const TRIALS: u32 = 200;
-    const TEACHING: &str = include_str!("../../docs/TEACHING.md");
+    const PAGE: &str = include_str!("../../docs/PAGE.md");
     let folder = tempfile::tempdir().expect("a temporary folder");
     let plot = folder.path().join("figure-16.svg");
     let output = Command::new(env!("CARGO_BIN_EXE_raft-play"))
@@ -203,8 +203,8 @@ fn figure_16_in_the_documentation_is_current() {
         .map(|row| row + "\n")
         .collect();
     assert!(
-        TEACHING.contains(&table),
-        "docs/TEACHING.md should contain\n{table}"
+        PAGE.contains(&table),
+        "docs/PAGE.md should contain\n{table}"
     );
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/assets/figure-16.svg");
     let (shown, current) = (std::fs::read_to_string(path), std::fs::read_to_string(plot));

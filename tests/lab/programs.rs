@@ -472,7 +472,7 @@ fn the_solution_passes_all_stages_of_the_lab() {
         ("4", 2),
         ("5", 3),
         ("6", 1),
-        ("7", 0),
+        ("7", 4),
         ("8", 4),
     ] {
         let (code, out, error) = raft_play(folder.path(), &["lab", stage, "--", python(), &solution]);

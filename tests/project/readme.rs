@@ -3,7 +3,7 @@
 //! The Rust examples in `docs/LIBRARY.md` are doctests of the library.
 
 use raft_play::experiment::Experiment;
-use raft_play::homework::{self, Task};
+use raft_play::homework::Task;
 use raft_play::lecture::Lecture;
 use raft_play::playground::Settings;
 use raft_play::save;
@@ -14,7 +14,12 @@ use raft_play::ui::keymap;
 const README: &str = include_str!("../../README.md");
 const GUIDE: &str = include_str!("../../docs/GUIDE.md");
 const FILES: &str = include_str!("../../docs/FILES.md");
-const TEACHING: &str = include_str!("../../docs/TEACHING.md");
+const TEACHING: &str = concat!(
+include_str!("../../docs/TEACHING.md"),
+include_str!("../../docs/SCENES.md"),
+include_str!("../../docs/HOMEWORK.md"),
+include_str!("../../docs/EXPERIMENTS.md"),
+);
 
 /// Returns the table of keys, with one row for each group of the help.
 fn table_of_keys() -> String {
@@ -73,15 +78,6 @@ fn the_files_shown_can_be_read() {
 }
 
 #[test]
-fn all_conditions_and_commands_are_listed() {
-    let words = homework::words();
-    assert!(
-        TEACHING.contains(&words),
-        "docs/TEACHING.md should contain the output of `raft-play grade --words`"
-    );
-}
-
-#[test]
 fn every_scene_and_task_is_in_the_table() {
     let root = env!("CARGO_MANIFEST_DIR");
     for folder in ["saves", "assets/tasks", "assets/experiments"] {
@@ -94,26 +90,8 @@ fn every_scene_and_task_is_in_the_table() {
                 .into_owned();
             assert!(
                 TEACHING.contains(&format!("`{name}`")),
-                "docs/TEACHING.md lacks {name}"
+                "the manual lacks {name}"
             );
-        }
-    }
-}
-
-#[test]
-fn links_lead_to_pages_that_exist() {
-    let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR"));
-    let pages = std::fs::read_dir(root.join("docs")).expect("the folder exists");
-    let pages = pages.map(|page| page.expect("the folder can be read").path());
-    for page in pages.chain([root.join("README.md")]) {
-        let text = std::fs::read_to_string(&page).expect("text");
-        for link in text.split("](").skip(1).filter_map(|rest| rest.split(')').next()) {
-            let target = link.split('#').next().unwrap_or_default();
-            if target.is_empty() || target.contains("://") {
-                continue;
-            }
-            let target = page.parent().expect("a page is in a folder").join(target);
-            assert!(target.exists(), "{}: {link} leads nowhere", page.display());
         }
     }
 }

@@ -71,7 +71,7 @@ fn filled(task: &Task, text: &str) -> String {
 /// Returns the solution for a variant of the task. `{others}` are the servers except S{n}, and `{a}`
 /// and `{b}` the first two of them.
 fn handed_in_for(task: &Task, name: &str, kind: &str) -> Script {
-    let text = filled(task, &text(&format!("../../tests/homework/{name}.{kind}.ron")));
+    let text = filled(task, &text(&format!("tests/homework/{name}.{kind}.ron")));
     let own = task.variant.fill("{n}");
     let nodes = task.start.image.nodes.len();
     let others = (1..=nodes).map(|id| id.to_string());
@@ -99,7 +99,7 @@ fn forged(name: &str) -> Task {
     let text = text(&format!("assets/tasks/{name}.ron"));
     let start = text.find("start: ").expect("it has a start");
     let end = start + text[start..].find('\n').expect("of one line");
-    let easier = self::text(&format!("../../tests/homework/{name}.start.ron"));
+    let easier = self::text(&format!("tests/homework/{name}.start.ron"));
     let text = format!("{}start: {},{}", &text[..start], easier.trim(), &text[end..]);
     Task::parse(&text, name).unwrap_or_else(|error| panic!("{error}"))
 }
@@ -440,7 +440,7 @@ fn errors_say_where_and_what() {
     "
     );
     assert!(
-        matches!(named("assets").unwrap_err(), DocumentError::Text { .. }),
+        matches!(named("src").unwrap_err(), DocumentError::Text { .. }),
         "a folder"
     );
 }

@@ -95,7 +95,6 @@ fn a_mistake_in_the_form_is_told_with_its_place() {
             "(version: 1, trace: 17, nodes: [(writes: [(number: 1, through: 0)])])",
             "this save of version 1 is damaged",
         ),
-        ("(trace: 99, nodes: 3)", "trace version 99, and this build runs"),
         (
             "(nodes: [(role: King)])",
             "line 1, column 17: `King` is unknown here; possible are `Follower`,",

@@ -89,15 +89,21 @@ impl<T: Into<String>> From<T> for Step {
 #[derive(Serialize, Deserialize)]
 #[serde(rename = "Step", deny_unknown_fields)]
 struct Named {
+    /// The text, which can be a question.
     text: String,
+    /// The answer, which is hidden until `PgDn`. Until then, the screen also hides what is committed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     answer: Option<String>,
+    /// A condition for which the note waits.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     until: Option<Condition>,
+    /// How a lecture shows this note.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     lecture: Option<Box<LectureNote>>,
+    /// True for the note that the screen shows first.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     current: bool,
+    /// True if the screen shows what is committed although the answer is hidden.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     shows_commits: bool,
 }

@@ -1,6 +1,6 @@
 //! The structs of a save's text. A `*File` type exists only if people write the text in another form
 //! than the program's own type has. All other fields have the program's types. Their names are
-//! part of the format, and `tests/released.rs` fails if one changes.
+//! part of the format, and `tests/project/released.rs` fails if one changes.
 //!
 //! A missing field has the default that its comment states. Readable fields are first. Fields that
 //! are only necessary for an exact continuation are last, and `disk` is at the very end.
@@ -58,15 +58,21 @@ pub(super) struct SaveFile {
     pub(super) version: Option<u64>,
     /// Version of the trace, if the save continues one.
     pub(super) trace: Option<u64>,
+    /// Title on the screen.
     pub(super) title: Option<String>,
     /// Notes, which the screen shows step by step.
     pub(super) notes: List<Step, NOTES_MOST>,
+    /// Seed of all random values.
     pub(super) seed: u64,
+    /// The current time.
     pub(super) now: Seconds,
+    /// Timeouts, links, disks and extensions.
     pub(super) settings: SettingsFile,
     /// Groups of the partition. A node that is in no group is alone.
     pub(super) partition: List<List<NodeId, NODES_MOST>, NODES_MOST>,
+    /// Numbers for an exact continuation.
     pub(super) counters: CountersFile,
+    /// Hash of all events so far.
     pub(super) trace_hash: Hash,
     /// Memory of the clients between their requests.
     pub(super) clients: ClientsFile,
@@ -74,7 +80,9 @@ pub(super) struct SaveFile {
     pub(super) violations: List<Violation, PROPERTIES_MOST>,
     /// True if the last violation has stopped time.
     pub(super) stopped: bool,
+    /// Links that are cut, or that have their own settings.
     pub(super) links: List<LinkFile, LINKS_MOST>,
+    /// Messages in flight.
     pub(super) messages: List<MessageFile, MANY>,
     /// Number of nodes at the cluster's foundation. By default all nodes.
     pub(super) founders: Option<u64>,

@@ -2,7 +2,7 @@
 //!
 //! The text is written to a temporary file and synced. Then the file is renamed, and the folder is
 //! synced. So there is always a complete file, either the previous or the new one. The steps work
-//! with any [`Folder`]. The program uses the file system's. `tests/crash_points.rs` uses one that
+//! with any [`Folder`]. The program uses the file system's. `tests/crash_points` uses one that
 //! loses what a disk can lose in a power failure.
 
 use std::ffi::OsStr;

@@ -145,6 +145,12 @@ fn digit(key: Key) -> Option<NodeId> {
     }
 }
 
+/// Returns the keys of all modes, for the manual.
+#[doc(hidden)]
+pub fn reference() -> &'static [Row] {
+    rows()
+}
+
 /// Returns all keys of the main screen for simulated servers.
 pub fn help() -> Vec<KeyHint> {
     help_for(Servers::Simulated)

@@ -371,5 +371,15 @@ fn needs_more(word: &Word) -> String {
     )
 }
 
+/// Returns all commands by topic, for the manual: usage, explanation, key and other names.
+#[doc(hidden)]
+pub fn reference() -> impl Iterator<Item = (&'static str, Vec<[String; 4]>)> {
+    let row = |word: &Word| {
+        let PaletteRow { words, explanation, key } = usage(word);
+        [words, explanation, key.unwrap_or_default(), word.aliases.join(" ")]
+    };
+    words::TOPICS.iter().map(move |(topic, words)| (*topic, words.iter().map(row).collect()))
+}
+
 #[cfg(test)]
 mod tests;

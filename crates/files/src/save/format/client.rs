@@ -15,6 +15,7 @@ pub(in crate::save) struct ClientsFile {
     /// The latest command, which can be repeated.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) last: Option<LastFile>,
+    /// The open sessions.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) sessions: BTreeMap<SessionId, ClientSession>,
     /// Pending commands in sessions.
@@ -32,6 +33,7 @@ pub(in crate::save) struct ClientsFile {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename = "Last", deny_unknown_fields)]
 pub(in crate::save) struct LastFile {
+    /// The command.
     pub(in crate::save) command: Text,
     /// Session and serial number, if it was proposed in a session.
     #[serde(default, skip_serializing_if = "is_default")]

@@ -31,11 +31,14 @@ pub(in crate::save) enum PayloadFile {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename = "Guarded", deny_unknown_fields)]
 pub(in crate::save) struct GuardedFile {
+    /// Index of the entry that opened the session.
     pub(in crate::save) session: SessionId,
+    /// Number of the command in its session.
     pub(in crate::save) serial: SerialNumber,
     /// The client has received the answers to all lower serial numbers. By default none.
     #[serde(default, skip_serializing_if = "is_default")]
     pub(in crate::save) acknowledged: Option<SerialNumber>,
+    /// The command.
     pub(in crate::save) command: Text,
 }
 
@@ -43,10 +46,12 @@ pub(in crate::save) struct GuardedFile {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename = "Members", deny_unknown_fields)]
 pub(in crate::save) struct ConfigurationFile {
+    /// The voters.
     pub(in crate::save) voters: List<NodeId, NODES_MOST>,
     /// Voters before the change, in a joint configuration.
     #[serde(default, skip_serializing_if = "is_default")]
     pub(in crate::save) outgoing: Option<List<NodeId, NODES_MOST>>,
+    /// The learners.
     #[serde(default, skip_serializing_if = "is_default")]
     pub(in crate::save) learners: List<NodeId, NODES_MOST>,
     /// Highest ID ever assigned. By default the highest in the configuration.
@@ -61,15 +66,21 @@ pub(in crate::save) struct ConfigurationFile {
 #[derive(Default, Serialize, Deserialize)]
 #[serde(rename = "Entry", deny_unknown_fields)]
 struct Named {
+    /// Term of the entry.
     term: Term,
+    /// A new configuration.
     #[serde(default, skip_serializing_if = "is_default")]
     members: Option<ConfigurationFile>,
+    /// Opens a session with this timeout.
     #[serde(default, skip_serializing_if = "is_default")]
     open_session: Option<Seconds>,
+    /// Closes this session.
     #[serde(default, skip_serializing_if = "is_default")]
     close_session: Option<SessionId>,
+    /// A command in a session.
     #[serde(default, skip_serializing_if = "is_default")]
     guarded: Option<GuardedFile>,
+    /// The cluster's time, by which sessions expire.
     #[serde(default, skip_serializing_if = "is_default")]
     time: Option<Seconds>,
 }

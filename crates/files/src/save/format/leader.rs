@@ -11,6 +11,7 @@ use crate::types::{LocalTime, LogIndex, NodeId, Round};
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename = "Peer", deny_unknown_fields)]
 pub(in crate::save) struct PeerFile {
+    /// The follower.
     pub(in crate::save) node: NodeId,
     /// Match index.
     #[serde(default)]
@@ -18,6 +19,7 @@ pub(in crate::save) struct PeerFile {
     /// Next index. By default after the leader's last entry.
     #[serde(default, skip_serializing_if = "is_default")]
     pub(in crate::save) next: Option<LogIndex>,
+    /// Replication state. By default `Probe`.
     #[serde(default)]
     pub(in crate::save) flow: FlowFile,
     /// Time of the last message from the follower. By default now.

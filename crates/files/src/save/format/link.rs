@@ -12,10 +12,14 @@ use crate::types::{MessageKind, NodeId, VirtualTime};
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename = "Link", deny_unknown_fields)]
 pub(in crate::save) struct LinkFile {
+    /// The sender.
     pub(in crate::save) from: NodeId,
+    /// The receiver.
     pub(in crate::save) to: NodeId,
+    /// True if the link loses all messages.
     #[serde(default, skip_serializing_if = "is_default")]
     pub(in crate::save) cut: bool,
+    /// By default those of the cluster.
     #[serde(default, skip_serializing_if = "is_default")]
     pub(in crate::save) settings: Option<LinkSettingsFile>,
     /// Time of arrival of the last message.

@@ -17,7 +17,9 @@ pub(in crate::save) struct MessageFile {
     /// By default the next number.
     #[serde(default, skip_serializing_if = "is_default")]
     pub(in crate::save) id: Option<u64>,
+    /// The sender.
     pub(in crate::save) from: NodeId,
+    /// The receiver.
     pub(in crate::save) to: NodeId,
     /// The sender's term when the message was sent. By default its current one.
     #[serde(default, skip_serializing_if = "is_default")]
@@ -37,6 +39,7 @@ pub(in crate::save) struct MessageFile {
     /// The sender's cluster, if it is another one.
     #[serde(default, skip_serializing_if = "is_default")]
     pub(in crate::save) cluster: Option<ClusterId>,
+    /// Kind and content of the message.
     pub(in crate::save) says: MessageContentFile,
 }
 

@@ -75,6 +75,7 @@ pub(in crate::save) struct NodeFile {
     /// By default the position in the list, from 1.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) id: Option<NodeId>,
+    /// `Up`, `Frozen` or `Down`.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) state: Condition,
     /// Reason why the node stopped, if it failed by itself.
@@ -86,6 +87,7 @@ pub(in crate::save) struct NodeFile {
     /// By default none, or itself for candidates and leaders.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) vote: Option<NodeId>,
+    /// `Follower`, `PreCandidate`, `Candidate` or `Leader`.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) role: RoleName,
     /// The leader, for a follower.
@@ -150,6 +152,7 @@ pub(in crate::save) struct NodeFile {
     /// Entries after that.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) log: List<EntryFile, ENTRIES_MOST>,
+    /// Commit index.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) commit: LogIndex,
     /// By default the commit index. It is at least the last index of the snapshot.
@@ -165,6 +168,7 @@ pub(in crate::save) struct NodeFile {
     /// Full duration of the timer. By default the remaining time.
     #[serde(skip_serializing_if = "is_default", serialize_with = "plain")]
     pub(in crate::save) timer_set_for: Option<Seconds>,
+    /// Order of the timer among events at the same time.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) timer_order: Option<u64>,
     /// Number of address changes.
@@ -200,11 +204,13 @@ pub(in crate::save) struct NodeFile {
     /// Client requests without a known outcome.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) proposals: List<ProposalFile, MANY>,
+    /// Numbers for an exact continuation.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) counters: NodeCountersFile,
     /// Local clock. By default without drift.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) clock: Clock,
+    /// By default those of the cluster.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) disk_settings: Option<DiskSettingsFile>,
     /// Contents of the disk. By default a disk is created from the term, vote and log.
@@ -223,9 +229,13 @@ impl NodeFile {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename = "Held", deny_unknown_fields)]
 pub(in crate::save) struct HeldFile {
+    /// The write that must be durable first.
     pub(in crate::save) write: WriteSequence,
+    /// The receiver.
     pub(in crate::save) to: NodeId,
+    /// Term of the message.
     pub(in crate::save) term: Term,
+    /// Kind and content of the message.
     pub(in crate::save) says: MessageContentFile,
 }
 
@@ -233,8 +243,11 @@ pub(in crate::save) struct HeldFile {
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename = "Proposal", deny_unknown_fields)]
 pub(in crate::save) struct ProposalFile {
+    /// Request ID.
     pub(in crate::save) id: ProposalId,
+    /// Index of its entry.
     pub(in crate::save) index: LogIndex,
+    /// Term of its entry.
     pub(in crate::save) term: Term,
 }
 

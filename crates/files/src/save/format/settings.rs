@@ -9,15 +9,23 @@ use crate::save::scalar::{List, Millis, is_default};
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename = "Settings", deny_unknown_fields, default)]
 pub(in crate::save) struct SettingsFile {
+    /// Shortest and longest election timeout.
     pub(in crate::save) election_timeout_ms: (Millis, Millis),
+    /// Time between two heartbeats.
     pub(in crate::save) heartbeat_ms: Millis,
+    /// Settings of all links.
     pub(in crate::save) link: LinkSettingsFile,
+    /// Settings of all disks.
     pub(in crate::save) disk: DiskSettingsFile,
+    /// Sizes of messages, and when nodes take snapshots.
     pub(in crate::save) limits: LimitsFile,
+    /// Whether a node asks before it starts an election (thesis §9.6).
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) pre_vote: Switch,
+    /// Whether a leader without a majority steps down (thesis §6.2).
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) check_quorum: Switch,
+    /// Whether learners become voters when they have caught up.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) auto_promote: Switch,
     /// Whether nodes forward client requests to the leader.
@@ -26,6 +34,7 @@ pub(in crate::save) struct SettingsFile {
     /// Whether nodes exchange addresses by gossip.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) gossip: Switch,
+    /// Whether leaders answer reads with a lease (thesis §6.4.1).
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) lease: Switch,
     /// Whether time stands still and only commands execute events.
@@ -48,10 +57,15 @@ impl Default for SettingsFile {
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename = "LinkSettings", deny_unknown_fields, default)]
 pub(in crate::save) struct LinkSettingsFile {
+    /// Shortest and longest travel time.
     pub(in crate::save) latency_ms: (Millis, Millis),
+    /// Lost messages, per million.
     pub(in crate::save) loss_ppm: u32,
+    /// Messages that arrive twice, per million.
     pub(in crate::save) duplication_ppm: u32,
+    /// Messages that leave the order of the link, per million.
     pub(in crate::save) reordering_ppm: u32,
+    /// Messages with a very long delay, per million.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) straggling_ppm: u32,
 }
@@ -65,6 +79,7 @@ impl Default for LinkSettingsFile {
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename = "DiskSettings", deny_unknown_fields, default)]
 pub(in crate::save) struct DiskSettingsFile {
+    /// Shortest and longest time of a sync.
     pub(in crate::save) latency_ms: (Millis, Millis),
 }
 
@@ -79,9 +94,13 @@ impl Default for DiskSettingsFile {
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename = "Limits", deny_unknown_fields, default)]
 pub(in crate::save) struct LimitsFile {
+    /// Maximum number of entries in a request.
     pub(in crate::save) entries: u64,
+    /// Maximum size of the entries in a request.
     pub(in crate::save) bytes: u64,
+    /// Maximum number of unanswered requests to a follower.
     pub(in crate::save) in_flight: u64,
+    /// Maximum size of these requests.
     pub(in crate::save) in_flight_bytes: u64,
     /// Maximum size of uncommitted entries.
     pub(in crate::save) uncommitted_bytes: u64,

@@ -28,7 +28,9 @@ pub(in crate::save) struct SnapshotFile {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename = "Incoming", deny_unknown_fields)]
 pub(in crate::save) struct IncomingFile {
+    /// Last entry that the snapshot covers.
     pub(in crate::save) last: LogPosition,
+    /// Configuration at this entry.
     pub(in crate::save) members: ConfigurationFile,
     /// Size of the whole snapshot, in bytes.
     pub(in crate::save) total: u64,

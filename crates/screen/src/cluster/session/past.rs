@@ -10,7 +10,7 @@ use crate::save::{Fingerprint, Past};
 use crate::types::VirtualTime;
 
 /// Maximum length of a branch that is recovered, in trace records. It takes some minutes.
-const RECOVERED_MOST: u64 = 100 * REPLAY_MOST;
+const RECOVERED_MOST: u64 = 100_000_000;
 const OTHER_RUN: &str = "here its commands lead to another state";
 
 impl<W: Playable> Session<W> {

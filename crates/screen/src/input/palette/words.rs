@@ -14,7 +14,7 @@ mod table;
 mod time;
 
 use self::complete::nothing;
-pub(super) use self::table::words;
+pub(super) use self::table::{TOPICS, words};
 use super::arguments::Context;
 use crate::playground::Condition;
 use crate::state::action::Action;

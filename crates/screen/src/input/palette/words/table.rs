@@ -13,15 +13,16 @@ use super::Word;
 
 /// Returns all commands, in the order of the palette.
 pub(in crate::input::palette) fn words() -> impl Iterator<Item = &'static Word> {
-    let tables = [
-        time::WORDS,
-        node::WORDS,
-        client::WORDS,
-        network::WORDS,
-        message::WORDS,
-        cluster::WORDS,
-        screen::WORDS,
-        files::WORDS,
-    ];
-    tables.into_iter().flatten()
+    TOPICS.iter().flat_map(|(_, words)| *words)
 }
+
+pub(in crate::input::palette) static TOPICS: [(&str, &[Word]); 8] = [
+    ("Time", time::WORDS),
+    ("Servers", node::WORDS),
+    ("Clients", client::WORDS),
+    ("Links and partitions", network::WORDS),
+    ("Single messages", message::WORDS),
+    ("Members, settings and rules", cluster::WORDS),
+    ("The screen", screen::WORDS),
+    ("Files", files::WORDS),
+];
