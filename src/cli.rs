@@ -13,6 +13,7 @@ mod grade;
 #[cfg(feature = "serve")]
 mod http;
 mod lab;
+mod marks;
 #[cfg(any(feature = "serve", feature = "web"))]
 mod network;
 #[cfg(feature = "tui")]
@@ -92,7 +93,9 @@ A script:
       (at: 4.0, do: Heal),
   ])
 
-Exit codes: 0 as expected; 1 a violated guarantee, or a failure; 2 a wrong command line or file.";
+Exit codes: 0 as expected; 1 a violated guarantee, or a failure; 2 a wrong command line or file.
+
+Exit codes: 0 no guarantee is violated, or the expected one is; 1 otherwise; 2 a wrong command line or file.";
 
 const FUZZ_EXAMPLES: &str = "\
 Examples:
@@ -123,7 +126,7 @@ count-too-much, second-vote. To write your own:
       questions: [\"How did you do it?\"],
   )
 
-Exit codes: 0 every goal is met; 1 a goal is not met; 2 a file can't be read; 3 a run can't be repeated.";
+Exit codes: 0 every goal is met; 1 a goal is not met; 2 a file can't be read; 3 a person must decide.";
 
 const CHECK_EXAMPLES: &str = "\
 Examples:
@@ -336,6 +339,9 @@ pub struct ScreenArgs {
     /// The log to show, for `raft-play replay`.
     #[arg(skip)]
     pub replay: Option<Arc<Recording>>,
+    /// Notes about that log.
+    #[arg(skip)]
+    pub replay_notes: Vec<String>,
 }
 
 /// Colours.
@@ -475,8 +481,8 @@ impl FuzzArgs {
 /// Options for testing a program of the user.
 #[derive(Clone, Debug, Args)]
 pub struct LabArgs {
-    /// Number of the stage. Without it, the stages are listed
-    #[arg(value_name = "STAGE")]
+    /// Number of the stage, or `all`. Without it, the stages are listed
+    #[arg(value_name = "STAGE", value_parser = lab::stage)]
     pub stage: Option<usize>,
     /// Write a starter for your program to the current folder
     #[arg(long, value_name = "LANGUAGE", value_enum, conflicts_with = "stage")]
@@ -487,9 +493,12 @@ pub struct LabArgs {
     /// First seed. A grader can use one that students don't know
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u64).range(..=lab::SEED_MAX))]
     pub seed: u64,
-    /// Format of the result
-    #[arg(long, value_enum, default_value_t = Format::Text)]
+    /// Format of the result, unless `output` names one.
+    #[arg(skip = Format::Text)]
     pub format: Format,
+    /// Format of the result [default: text]
+    #[arg(long = "format", value_name = "FORMAT", value_enum)]
+    pub output: Option<GradeFormat>,
     /// Your program and its arguments
     #[arg(last = true, value_name = "PROGRAM")]
     pub program: Vec<String>,
@@ -501,6 +510,12 @@ pub struct ReplayArgs {
     /// The log: one line per event. `-` reads standard input
     #[arg(value_name = "TRACE")]
     pub file: PathBuf,
+    /// Logs of other servers of the same cluster
+    #[arg(value_name = "MORE")]
+    pub more: Vec<PathBuf>,
+    /// Only this run, if the log has several [default on the screen: the first with a violation]
+    #[arg(long, value_name = "N")]
+    pub run: Option<usize>,
     /// File with regular expressions that translate the lines of the log
     #[arg(long, value_name = "FILE.ron")]
     pub mapping: Option<PathBuf>,
@@ -515,7 +530,7 @@ pub struct ReplayArgs {
 /// Options for checking a history.
 #[derive(Clone, Debug, Args)]
 pub struct CheckHistoryArgs {
-    /// History of this program, Jepsen's register log, or Porcupine's key-value log
+    /// History of this program, of Jepsen, Maelstrom or Porcupine
     #[arg(value_name = "FILE")]
     pub file: PathBuf,
     /// Format of the file [default: detected]
@@ -559,8 +574,8 @@ pub struct GradeArgs {
     /// Task: a file, or the name of an included task
     #[arg(value_name = "TASK", required_unless_present = "words", value_parser = values::task_name(), hide_possible_values = true)]
     pub task: Option<String>,
-    /// Solutions: scripts that `:script` has written, or folders with them
-    #[arg(value_name = "SOLUTION.ron", required_unless_present = "words")]
+    /// Solutions: scripts that `:script` has written, or folders and zip archives with them
+    #[arg(value_name = "SOLUTION.ron", required_unless_present_any = ["words", "handout"])]
     pub submissions: Vec<PathBuf>,
     /// List all conditions and commands, to write your own tasks and scenes
     #[arg(long, exclusive = true)]
@@ -571,6 +586,12 @@ pub struct GradeArgs {
     /// Real time limit. A solution that takes longer fails
     #[arg(long, value_name = "TIME", default_value = "30s", value_parser = values::duration)]
     pub time: Duration,
+    /// The student whose solution it must be
+    #[arg(long, value_name = "NAME")]
+    pub student: Option<String>,
+    /// Print the task without its answers and comments, for students
+    #[arg(long, conflicts_with = "submissions")]
+    pub handout: bool,
 }
 
 /// Format of grades.
@@ -578,10 +599,16 @@ pub struct GradeArgs {
 pub enum GradeFormat {
     /// Text for people.
     Text,
-    /// One JSON object per solution.
+    /// One JSON object per solution or stage.
     Json,
-    /// A table with a line per solution, for spreadsheets.
+    /// A table with a line per solution or test.
     Csv,
+    /// The same table, in the form that Excel needs.
+    Excel,
+    /// The `results.json` of an autograder for Gradescope.
+    Gradescope,
+    /// A test report in XML, for CI and GitHub Classroom.
+    Junit,
 }
 
 /// File format of a history.
@@ -591,7 +618,7 @@ pub enum HistoryFormat {
     Ron,
     /// This program's, as JSON.
     Json,
-    /// Jepsen's log of a register.
+    /// A log or a `history.edn` of Jepsen or Maelstrom.
     Jepsen,
     /// Porcupine's log of a key-value store.
     Porcupine,

@@ -114,6 +114,8 @@ pub struct Programs {
     interrupted: Arc<AtomicBool>,
     /// The first reason why a process could not start.
     failed_start: Arc<OnceLock<String>>,
+    /// What the first program that failed had printed to standard error.
+    last_words: Arc<OnceLock<Vec<String>>>,
 }
 
 impl Programs {
@@ -124,7 +126,13 @@ impl Programs {
             time_travel,
             interrupted,
             failed_start: Arc::default(),
+            last_words: Arc::default(),
         }
+    }
+
+    /// Returns what the first program that failed had printed, for example a traceback.
+    pub(crate) fn last_words(&self) -> &[String] {
+        self.last_words.get().map_or(&[], Vec::as_slice)
     }
 
     /// Returns the reason if a process could not start. The simulator reports that as a failed

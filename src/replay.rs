@@ -1,24 +1,30 @@
 //! Logs of other implementations of Raft, for `raft-play replay`. `docs/REPLAY.md` describes them.
 //!
-//! A log has one line per event, in the words of the protocol for programs, or in those of
-//! etcd/raft. With a [`Mapping`], regular expressions translate the lines of any other log.
+//! A log has one line per event, in the words of the protocol for programs, or in those of a known
+//! library. With a [`Mapping`], regular expressions translate the lines of any other log.
 
 mod builder;
 mod etcd;
+mod file;
+mod libraries;
 mod mapping;
+mod names;
+mod time;
 mod words;
 
 pub use mapping::Mapping;
 
-use std::path::Path;
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
 
+use self::file::LogFile;
+use self::names::Names;
+use crate::output;
 use crate::playground::Recording;
-use crate::save::text::read_text;
-use builder::Builder;
 
-/// Maximum size of a log in bytes.
+/// Maximum size of a file, in bytes.
 const BYTES_MAX: u64 = 512 << 20;
-/// Maximum length of a quoted line in characters.
+/// Maximum length of a line that an error quotes, in characters.
 const QUOTED_MAX: usize = 200;
 
 /// Why a log can't be read.
@@ -46,72 +52,130 @@ pub enum ReplayError {
     },
 }
 
-/// Reads a log. `-` means standard input.
+/// The content of one or several files.
+pub(crate) struct Logs {
+    /// At least one run.
+    pub(crate) runs: Vec<Run>,
+    /// The name of each file, and the numbers of its lines without an event.
+    pub(crate) skipped: Vec<(String, Vec<usize>)>,
+    /// Names of fields that were ignored.
+    pub(crate) unknown_fields: BTreeSet<String>,
+}
+
+/// One run of a cluster. The output of a test suite has several.
+pub(crate) struct Run {
+    /// The line that announces it.
+    pub(crate) title: Option<String>,
+    pub(crate) recording: Recording,
+    /// The names of S1, S2 and so on in the log. Empty if they are 1, 2 and so on.
+    pub(crate) names: Vec<String>,
+}
+
+/// Reads a log with one run. `-` means standard input.
 ///
 /// # Errors
 ///
 /// Says which line is wrong, and why.
 pub fn read(path: &Path, mapping: Option<&Mapping>) -> Result<Recording, ReplayError> {
-    let name = path.display().to_string();
-    let file = |problem: String| ReplayError::File {
-        path: name.clone(),
-        problem,
-    };
-    let text = read_text(path, BYTES_MAX).map_err(|error| file(error.to_string()))?;
-    parse(&name, &text, mapping)
+    read_all(&[path.to_owned()], mapping)?.only_run()
 }
 
-/// Reads a log from its text. `name` is used in error messages.
+/// Reads a log with one run from its text. `name` is used in error messages.
 ///
 /// # Errors
 ///
 /// Says which line is wrong, and why.
 pub fn parse(name: &str, text: &str, mapping: Option<&Mapping>) -> Result<Recording, ReplayError> {
-    let mut builder = Builder::new(mapping.and_then(|mapping| mapping.unit_us));
-    let mut etcd = etcd::Reader::default();
-    for (number, line) in (1..).zip(text.lines()) {
-        let wrong = |problem: String| ReplayError::Line {
-            path: name.to_owned(),
-            line: number,
-            problem,
-            text: beginning(line),
-        };
-        let line = match mapping {
-            Some(mapping) => match mapping.translate(line) {
-                Some(line) => line,
-                None => continue,
-            },
-            None if line.trim().is_empty() => continue,
-            None => line.into(),
-        };
-        let read = match etcd.read(&line) {
-            Some(event) => event.and_then(|event| etcd.add(number, event)),
-            None => words::read(&line).map(|event| builder.add(number, event)),
-        };
-        read.map_err(|problem| {
-            let made = if mapping.is_some() {
-                format!("{problem}. The mapping made this line: {}", beginning(&line))
-            } else {
-                problem
-            };
-            wrong(made)
-        })?;
-    }
-    etcd.finish(&mut builder);
-    builder
-        .finish(name)
-        .map_err(|(line, problem)| match line.checked_sub(1) {
-            Some(before) => ReplayError::Line {
-                path: name.to_owned(),
+    parse_all(&[(name, text)], mapping)?.only_run()
+}
+
+/// Reads the logs of one cluster, and orders their events by time.
+pub(crate) fn read_all(paths: &[PathBuf], mapping: Option<&Mapping>) -> Result<Logs, ReplayError> {
+    let texts = paths.iter().map(|path| {
+        let name = path.display().to_string();
+        match output::read(path, BYTES_MAX) {
+            Ok(text) => Ok((name, text)),
+            Err(error) => Err(ReplayError::File {
+                path: name,
+                problem: error.to_string(),
+            }),
+        }
+    });
+    let texts = texts.collect::<Result<Vec<_>, _>>()?;
+    parse_all(
+        &texts
+            .iter()
+            .map(|(name, text)| (&**name, &**text))
+            .collect::<Vec<_>>(),
+        mapping,
+    )
+}
+
+fn parse_all(texts: &[(&str, &str)], mapping: Option<&Mapping>) -> Result<Logs, ReplayError> {
+    let wrong = |file: usize, (line, problem): builder::WrongLine| {
+        let (path, text) = (texts[file].0.to_owned(), texts[file].1);
+        match line.checked_sub(1).and_then(|before| text.lines().nth(before)) {
+            Some(text) => ReplayError::Line {
+                path,
                 line,
                 problem,
-                text: beginning(text.lines().nth(before).unwrap_or_default()),
+                text: beginning(text),
             },
-            None => ReplayError::File {
-                path: name.to_owned(),
-                problem,
-            },
-        })
+            None => ReplayError::File { path, problem },
+        }
+    };
+    let (mut names, mut unknown_fields, mut files) = (Names::default(), BTreeSet::new(), Vec::new());
+    for (place, (name, text)) in texts.iter().enumerate() {
+        // If each server has a file, its lines need not name it.
+        let own = (texts.len() > 1).then(|| names.number(name));
+        let file = LogFile::read((place, own), text, mapping, (&mut names, &mut unknown_fields));
+        files.push(file.map_err(|line| wrong(place, line))?);
+    }
+    let name = texts.iter().map(|(name, _)| *name).collect::<Vec<_>>().join(", ");
+    let mut runs = Vec::new();
+    while let Some((title, events)) = file::next_run(&mut files) {
+        let (recording, names) =
+            builder::build(&name, events, &names).map_err(|(file, line)| wrong(file, line))?;
+        runs.push(Run {
+            title,
+            recording,
+            names,
+        });
+    }
+    if runs.is_empty() {
+        let line = files[0].skipped.first().copied().unwrap_or_default();
+        let remedy = if mapping.is_some() {
+            "No pattern of the mapping fits"
+        } else {
+            "This is not JSON with `server`. --mapping translates other lines"
+        };
+        return Err(wrong(0, (line, format!("there are no events in it. {remedy}"))));
+    }
+    let skipped = texts
+        .iter()
+        .zip(files)
+        .map(|((name, _), file)| ((*name).to_owned(), file.skipped));
+    Ok(Logs {
+        runs,
+        skipped: skipped.collect(),
+        unknown_fields,
+    })
+}
+
+impl Logs {
+    fn only_run(mut self) -> Result<Recording, ReplayError> {
+        let first = self.runs.remove(0).recording;
+        match self.runs.first() {
+            None => Ok(first),
+            Some(second) => Err(ReplayError::File {
+                path: first.name,
+                problem: format!(
+                    "another run begins in line {}. Replay several runs one by one",
+                    second.recording.steps[0].line
+                ),
+            }),
+        }
+    }
 }
 
 /// Returns the beginning of a line, to quote it.

@@ -9,6 +9,7 @@ mod common {
     #[expect(dead_code, reason = "the tests of the simulator use the rest")]
     #[path = "../../crates/simulator/tests/common/lab.rs"]
     pub mod lab;
+    pub mod program;
     #[cfg(feature = "tui")]
     #[expect(dead_code, reason = "the tests of the simulator use the rest")]
     #[path = "../../crates/simulator/tests/common/random.rs"]
@@ -25,6 +26,8 @@ mod common {
 mod cli {
     mod check_history;
     mod experiment;
+    mod grade;
+    mod logs;
     mod replay;
     mod run;
     #[cfg(feature = "tui")]

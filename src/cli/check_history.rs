@@ -7,7 +7,7 @@ use super::CheckHistoryArgs;
 use super::error::CliError;
 use super::progress::timed;
 use crate::linear::{self, Failure, History, Limits, Report, Stretch, Verdict, judge, shorten};
-use crate::save::text::read_text;
+use crate::output;
 use crate::save::{self, Overwrite, TextError};
 
 /// Maximum number of keys whose violations are printed.
@@ -16,18 +16,32 @@ const TOLD: usize = 5;
 /// Checks a history file and prints the result. Draws the shortest violation if the user asked for
 /// an image.
 pub(super) fn check_history(args: &CheckHistoryArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
-    let text = read_text(&args.file, args.max_bytes).map_err(|error| CliError::HistoryFile {
+    let text = output::read(&args.file, args.max_bytes).map_err(|error| CliError::HistoryFile {
         path: args.file.clone(),
         problem: match error {
             TextError::TooLarge { .. } => format!("{error}. --max-bytes raises the limit"),
             error => error.to_string(),
         },
     })?;
-    let history = linear::read(&text, args.format.map(Into::into)).map_err(|source| CliError::History {
-        path: args.file.clone(),
-        source,
-    })?;
+    let mut skipped = Vec::new();
+    let history =
+        linear::read_listing_skipped(&text, args.format.map(Into::into), &mut skipped).map_err(|source| {
+            CliError::History {
+                path: args.file.clone(),
+                source,
+            }
+        })?;
     drop(text);
+    if history.operations.is_empty() && !skipped.is_empty() {
+        let problem = format!(
+            "there is nothing to check. No operation is complete, and none is in {}",
+            output::lines(&skipped)
+        );
+        return Err(CliError::HistoryFile {
+            path: args.file.clone(),
+            problem,
+        });
+    }
     let limits = Limits {
         bytes: usize::try_from(args.max_memory)
             .unwrap_or(usize::MAX)
@@ -41,6 +55,13 @@ pub(super) fn check_history(args: &CheckHistoryArgs, out: &mut impl Write) -> Re
         (report, stretch)
     });
     tell(&history, &report, stretch.as_ref(), out)?;
+    if !skipped.is_empty() {
+        writeln!(
+            out,
+            "\nskipped, without a complete event of a client: {}",
+            output::lines(&skipped)
+        )?;
+    }
     if let (Some(path), Some(stretch)) = (&args.picture, &stretch) {
         let path = save::write_text(path, &linear::svg(&history, stretch), Overwrite::Replace)?;
         writeln!(out, "picture: {}", path.display())?;

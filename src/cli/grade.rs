@@ -1,22 +1,30 @@
 //! `raft-play grade`: grades homework.
 
-use std::fs;
-use std::io::{self, Write};
-use std::path::{Path, PathBuf};
+mod json;
+mod submissions;
+mod table;
+mod text;
+
+use std::collections::BTreeMap;
+use std::io::Write;
 use std::process::ExitCode;
 use std::sync::PoisonError;
 use std::time::Instant;
 
-use rayon::iter::{IntoParallelRefIterator, ParallelIterator};
-use serde::Serialize;
+use rayon::iter::{IntoParallelIterator, ParallelIterator};
 
+use self::submissions::Submission;
 use super::error::CliError;
+use super::marks::{self, Mark, Outcome, Sheet};
 use super::progress::ProgressLine;
-use super::report::hash_text;
 use super::{GradeArgs, GradeFormat};
-use crate::homework::{self, Grade, Task, TaskText};
-use crate::playground::TimedCommand;
+use crate::digest::digest;
+use crate::homework::{self, Grade, Task, TaskText, plain_name};
 use crate::save::scalar::neutralised;
+use crate::save::script::Script;
+
+/// Number of other files that a row names as possible copies.
+const NAMED_COPIES: usize = 3;
 
 /// Runs the solutions from the start of the task, and prints their grades. A file that can't be read
 /// does not prevent the grades of the others.
@@ -29,149 +37,190 @@ pub(super) fn grade(
         write!(out, "{}", homework::words())?;
         return Ok(ExitCode::SUCCESS);
     };
-    let task = TaskText::named(task)?;
-    let args = &GradeArgs {
-        submissions: solutions_in(&args.submissions)?,
-        ..args.clone()
-    };
+    let text = TaskText::named(task)?;
     // A mistake in the task is reported once, and not for each student.
-    let questions = task.task(None)?.questions.len();
-    let mut results = grade_all(args, &task);
-    compare(&args.submissions, &mut results);
-    let is_single = results.len() == 1;
-    let mut table = csv::Writer::from_writer(Vec::new());
-    if args.format == GradeFormat::Csv {
-        let answers = (1..=questions).map(|number| format!("answer_{number}"));
-        let names = COLUMNS.iter().map(|name| (*name).to_owned()).chain(answers);
-        table.write_record(names).map_err(io::Error::from)?;
+    let task = text.task(None)?;
+    if args.handout {
+        write!(out, "{}", text.handout())?;
+        return Ok(ExitCode::SUCCESS);
     }
-    let (mut verdicts, mut are_all_read) = (Vec::new(), true);
-    for (place, (submission, result)) in args.submissions.iter().zip(results).enumerate() {
-        if args.format == GradeFormat::Csv {
-            let row = row_of(submission, result.as_ref(), questions);
-            table.write_record(row).map_err(io::Error::from)?;
-        }
-        let graded = match result {
-            Ok(read) => read,
-            Err(error) if is_single && args.format == GradeFormat::Text => return Err(error),
-            Err(error) => {
-                if args.format == GradeFormat::Json {
-                    let report = Unread {
-                        file: submission.display().to_string(),
-                        error: error.to_string(),
-                    };
-                    print_json(&report, out)?;
-                }
-                writeln!(complaints, "{error}")?;
-                are_all_read = false;
-                continue;
-            }
-        };
-        verdicts.push(graded.grade.verdict());
-        match args.format {
-            GradeFormat::Text => {
-                if place > 0 {
-                    writeln!(out)?;
-                }
-                tell(&graded, submission, out)?;
-            }
-            GradeFormat::Json => print_json(&Report::of(&graded, submission), out)?,
-            GradeFormat::Csv => {}
-        }
+    let found = submissions::find(&args.submissions);
+    for skipped in &found.skipped {
+        writeln!(complaints, "skipped {}", line_of(skipped))?;
     }
-    out.write_all(
-        &table
-            .into_inner()
-            .map_err(|error| io::Error::other(error.to_string()))?,
-    )?;
-    Ok(match (are_all_read, verdicts.into_iter().min()) {
-        (false, _) => ExitCode::from(2),
-        (true, Some(None)) => ExitCode::from(3),
-        (true, Some(Some(false))) => ExitCode::FAILURE,
-        (true, Some(Some(true)) | None) => ExitCode::SUCCESS,
+    if args.format == GradeFormat::Gradescope && found.submissions.len() > 1 {
+        let count = found.submissions.len();
+        return Err(CliError::Usage(format!(
+            "a result for Gradescope is for one solution, but there are {count}. Name one file"
+        )));
+    }
+    let mut rows = grade_all(args, &text, found.submissions);
+    compare(&mut rows);
+    if let (
+        [
+            Row {
+                result: Err(error), ..
+            },
+        ],
+        GradeFormat::Text,
+    ) = (&rows[..], args.format)
+    {
+        return Err(CliError::Usage(error.clone()));
+    }
+    for error in rows.iter().filter_map(|row| row.result.as_ref().err()) {
+        writeln!(complaints, "{error}")?;
+    }
+    let sheets = || rows.iter().map(|row| row.sheet(&task)).collect::<Vec<_>>();
+    match args.format {
+        GradeFormat::Text => text::print(&rows, out)?,
+        GradeFormat::Json => json::print(&rows, out)?,
+        GradeFormat::Csv | GradeFormat::Excel => {
+            marks::write_table(table::of(&rows, &task), args.format, out)?;
+        }
+        GradeFormat::Gradescope => marks::write_gradescope(&sheets(), out)?,
+        GradeFormat::Junit => marks::write_junit(&sheets(), out)?,
+    }
+    let verdicts = rows
+        .iter()
+        .map(|row| Some(row.result.as_ref().ok()?.grade.verdict()));
+    Ok(match verdicts.min() {
+        Some(None) | None => ExitCode::from(2),
+        Some(Some(None)) => ExitCode::from(3),
+        Some(Some(Some(false))) => ExitCode::FAILURE,
+        Some(Some(Some(true))) => ExitCode::SUCCESS,
     })
 }
 
-/// Replaces each folder by the scripts in it and in its folders, ordered by name.
-fn solutions_in(named: &[PathBuf]) -> Result<Vec<PathBuf>, CliError> {
-    let mut found = Vec::new();
-    for path in named {
-        if !path.is_dir() {
-            found.push(path.clone());
-            continue;
-        }
-        let before = found.len();
-        add_scripts(path, &mut found)
-            .map_err(|error| CliError::Usage(format!("{}: it can't be read: {error}", path.display())))?;
-        if found.len() == before {
-            return Err(CliError::Usage(format!(
-                "{}: there is no `.ron` file in it",
-                path.display()
-            )));
-        }
-        found[before..].sort();
-    }
-    Ok(found)
+/// A submission with its grade, or with the reason why it has none.
+struct Row {
+    file: String,
+    result: Result<Graded, String>,
 }
 
-fn add_scripts(folder: &Path, found: &mut Vec<PathBuf>) -> io::Result<()> {
-    for entry in fs::read_dir(folder)? {
-        let entry = entry?;
-        let path = entry.path();
-        // A link is not followed, because it can lead back to its own folder.
-        if entry.file_type()?.is_dir() {
-            add_scripts(&path, found)?;
-        } else if path
-            .extension()
-            .is_some_and(|ending| ending.eq_ignore_ascii_case("ron"))
-        {
-            found.push(path);
-        }
+impl Row {
+    fn sheet(&self, task: &Task) -> Sheet {
+        self.result.as_ref().map_or_else(
+            |error| {
+                let points = task
+                    .goals
+                    .iter()
+                    .map(|goal| goal.points)
+                    .chain(task.questions.iter().map(|it| it.points));
+                let name = "The file is a solution".to_owned();
+                let mark = Mark {
+                    name,
+                    points: points.sum(),
+                    outcome: Outcome::Unknown,
+                    output: error.clone(),
+                };
+                Sheet {
+                    name: self.file.clone(),
+                    marks: vec![mark],
+                }
+            },
+            |graded| graded.sheet(&self.file),
+        )
     }
-    Ok(())
-}
-
-fn print_json(report: &impl Serialize, out: &mut impl Write) -> io::Result<()> {
-    serde_json::to_writer(&mut *out, report).map_err(io::Error::from)?;
-    writeln!(out)
 }
 
 /// A graded solution, with the student's variant of the task.
 struct Graded {
     task: Task,
     grade: Grade,
-    commands: Vec<TimedCommand>,
+    /// Hash of the commands, if there are any.
+    commands: Option<u128>,
     /// Other files that could be copies, in one sentence each.
     alike: Vec<String>,
     /// Remarks for the teacher about the version of the task or the program.
     remarks: Vec<String>,
 }
 
-/// Grades all solutions, on all cores. The results have the order of the files.
+impl Graded {
+    /// Returns a mark for each goal and question. A script with problems gets no points for its goals.
+    fn sheet(&self, file: &str) -> Sheet {
+        let grade = &self.grade;
+        let problems = [&grade.faults[..], &self.remarks].concat().join("; ");
+        let goals = grade.goals.iter().map(|goal| Mark {
+            name: goal.goal.clone(),
+            points: goal.points,
+            outcome: match goal.is_met && grade.faults.is_empty() {
+                true => Outcome::Passed,
+                false if grade.unrepeatable.is_some() => Outcome::Unknown,
+                false => Outcome::Failed,
+            },
+            output: problems.clone(),
+        });
+        let questions = grade.questions.iter().map(|question| Mark {
+            name: question.question.clone(),
+            points: question.points,
+            outcome: match question.is_right {
+                Some(true) => Outcome::Passed,
+                None if question.is_answered() => Outcome::Unknown,
+                Some(false) | None => Outcome::Failed,
+            },
+            output: format!("The answer: {}", question.answer.trim()),
+        });
+        Sheet {
+            name: file.to_owned(),
+            marks: goals.chain(questions).collect(),
+        }
+    }
+}
+
+/// Grades all solutions, on all cores. The rows have the order of the files.
 #[expect(
     clippy::disallowed_types,
     reason = "all threads show their progress in one line"
 )]
-fn grade_all(args: &GradeArgs, task: &TaskText) -> Vec<Result<Graded, CliError>> {
+fn grade_all(args: &GradeArgs, task: &TaskText, submissions: Vec<Submission>) -> Vec<Row> {
     let line = std::sync::Mutex::new((ProgressLine::new(true), 0));
-    let all = args.submissions.len();
-    let graded = args.submissions.par_iter().map(|submission| {
-        let graded = grade_one(args, task, submission);
+    let all = submissions.len();
+    let rows = submissions.into_par_iter().map(|Submission { file, script }| {
+        let result = script
+            .and_then(|script| grade_one(args, task, &script).map_err(|error| format!("{file}: {error}")));
         let mut line = line.lock().unwrap_or_else(PoisonError::into_inner);
         line.1 += 1;
         let finished = line.1;
         line.0.show(|| format!("{finished} of {all} solutions"));
-        graded
+        Row { file, result }
     });
-    graded.collect()
+    rows.collect()
 }
 
-fn grade_one(args: &GradeArgs, task: &TaskText, submission: &Path) -> Result<Graded, CliError> {
-    let script = homework::read_solution(submission).map_err(CliError::Submission)?;
-    let (today, task) = (task.task(script.student.as_deref())?, task.task_of(&script)?);
-    let begun = Instant::now();
-    let grade = homework::grade_while(&task, &script, &mut |_| begun.elapsed() < args.time)?;
+fn grade_one(args: &GradeArgs, task: &TaskText, script: &Script) -> Result<Graded, CliError> {
+    let (today, task) = (task.task(script.student.as_deref())?, task.task_of(script)?);
+    let play = |task: &Task| {
+        let begun = Instant::now();
+        homework::grade_while(task, script, &mut |_| begun.elapsed() < args.time)
+    };
+    let mut grade = play(&task)?;
     let revision = task.revision.filter(|_| task.revision != today.revision);
+    if revision.is_some() && grade.passes() {
+        // The program has told the student that the goals are met, so this is no plain failure.
+        let missed = play(&task.with_todays_goals()?)?
+            .goals
+            .into_iter()
+            .find(|goal| !goal.is_met);
+        if let Some(missed) = missed {
+            grade.faults.push(format!(
+                "it misses a goal that was corrected later: {}",
+                missed.goal
+            ));
+            grade.unrepeatable = Some("decide yourself if the earlier goals are enough".to_owned());
+        }
+    }
+    if let Some(student) = args.student.as_deref()
+        && script.student.as_deref().map(plain_name) != Some(plain_name(student))
+    {
+        let whose = script
+            .student
+            .as_ref()
+            .map_or("no student".to_owned(), |name| format!("`{name}`"));
+        grade
+            .faults
+            .push(format!("this is the solution of {whose}, not of `{student}`"));
+        grade.unrepeatable = None;
+    }
     let title = task
         .variant
         .key
@@ -186,106 +235,52 @@ fn grade_one(args: &GradeArgs, task: &TaskText, submission: &Path) -> Result<Gra
         remarks: remarks.into_iter().flatten().collect(),
         task,
         grade,
-        commands: script.commands,
+        commands: (!script.commands.is_empty()).then(|| digest(&format!("{:?}", script.commands))),
         alike: Vec::new(),
     })
 }
 
-/// Finds solutions that are alike, and solutions without a name in a class with names.
-fn compare(files: &[PathBuf], grades: &mut [Result<Graded, CliError>]) {
-    let name = |graded: &Graded| graded.task.variant.student.clone();
-    let has_names = grades.iter().flatten().any(|graded| name(graded).is_some());
-    for place in 0..grades.len() {
-        let Ok(own) = &grades[place] else { continue };
-        let mut alike = Vec::new();
-        for (file, other) in files
-            .iter()
-            .zip(&*grades)
-            .enumerate()
-            .filter_map(|(at, pair)| (at != place).then_some(pair))
+/// Notes which solutions could be copies. That never changes a grade.
+fn compare(rows: &mut [Row]) {
+    note_equal(rows, "is of the same student", |graded| {
+        graded.task.variant.student.as_deref().map(plain_name)
+    });
+    note_equal(rows, "has the same commands", |graded| graded.commands);
+    let mut graded: Vec<_> = rows
+        .iter_mut()
+        .filter_map(|row| row.result.as_mut().ok())
+        .collect();
+    if graded.iter().any(|graded| graded.task.variant.student.is_some()) {
+        for graded in graded
+            .iter_mut()
+            .filter(|graded| graded.task.variant.student.is_none())
         {
-            let Ok(other) = other else { continue };
-            if name(own).is_some() && name(own) == name(other) {
-                alike.push(format!("{} is of the same student", file.display()));
-            }
-            if !own.commands.is_empty() && own.commands == other.commands {
-                alike.push(format!("{} has the same commands", file.display()));
-            }
-        }
-        let is_nameless = has_names && name(own).is_none();
-        if let Ok(own) = &mut grades[place] {
-            own.alike = alike;
-            if is_nameless {
-                let fault = "it names no student, but other solutions do. The line `student:` is missing";
-                own.grade.faults.push(fault.to_owned());
-            }
+            graded
+                .alike
+                .push("it names no student, but other solutions do".to_owned());
         }
     }
 }
 
-/// Names of the columns, before those for the answers.
-const COLUMNS: [&str; 11] = [
-    "file",
-    "student",
-    "passed",
-    "goals_met",
-    "goals",
-    "answers_right",
-    "answers",
-    "unanswered",
-    "problems",
-    "duplicates",
-    "error",
-];
-
-/// Returns a row of the table. A file that can't be read has only an error.
-fn row_of(submission: &Path, graded: Result<&Graded, &CliError>, questions: usize) -> Vec<String> {
-    let file = submission.display().to_string();
-    let Graded {
-        task,
-        grade,
-        alike,
-        remarks,
-        ..
-    } = match graded {
-        Ok(graded) => graded,
-        Err(error) => {
-            let mut row = vec![String::new(); COLUMNS.len() + questions];
-            (row[0], row[COLUMNS.len() - 1]) = (cell(&file), cell(&error.to_string()));
-            return row;
+fn note_equal<K: Ord>(rows: &mut [Row], what: &str, key: impl Fn(&Graded) -> Option<K>) {
+    let mut groups: BTreeMap<K, Vec<usize>> = BTreeMap::new();
+    for (place, row) in rows.iter().enumerate() {
+        if let Some(key) = row.result.as_ref().ok().and_then(&key) {
+            groups.entry(key).or_default().push(place);
         }
-    };
-    let judged = || grade.questions.iter().filter_map(|question| question.is_right);
-    let row = [
-        cell(&file),
-        cell(task.variant.student.as_deref().unwrap_or_default()),
-        grade
-            .verdict()
-            .map_or("unknown".to_owned(), |passes| passes.to_string()),
-        grade.goals.iter().filter(|goal| goal.is_met).count().to_string(),
-        grade.goals.len().to_string(),
-        judged().filter(|is_right| *is_right).count().to_string(),
-        judged().count().to_string(),
-        unanswered(grade).to_string(),
-        cell(&[&grade.faults[..], remarks].concat().join("; ")),
-        cell(&alike.join("; ")),
-        String::new(),
-    ];
-    let answers = grade
-        .questions
-        .iter()
-        .map(|question| cell(question.answer.trim()));
-    row.into_iter().chain(answers).collect()
-}
-
-/// Returns the text of a cell. Spreadsheets would execute a text of a student that begins like a
-/// formula, so an apostrophe precedes it.
-fn cell(text: &str) -> String {
-    let is_formula = text.starts_with(['=', '+', '-', '@', '\t', '\r']) && text.parse::<f64>().is_err();
-    if is_formula {
-        format!("'{text}")
-    } else {
-        text.to_owned()
+    }
+    for group in groups.values() {
+        for &own in group {
+            let others = group.iter().filter(|other| **other != own).take(NAMED_COPIES);
+            let mut alike: Vec<_> = others
+                .map(|other| format!("{} {what}", rows[*other].file))
+                .collect();
+            let more = group.len() - 1 - alike.len();
+            alike.extend((more > 0).then(|| format!("and {more} more")));
+            if let Ok(graded) = &mut rows[own].result {
+                graded.alike.extend(alike);
+            }
+        }
     }
 }
 
@@ -297,190 +292,7 @@ fn unanswered(grade: &Grade) -> usize {
         .count()
 }
 
-fn tell(graded: &Graded, submission: &Path, out: &mut impl Write) -> io::Result<()> {
-    let Graded {
-        task, grade, alike, ..
-    } = graded;
-    writeln!(
-        out,
-        "{}{}: {}, {} until {}, trace {}",
-        task.title,
-        task.variant
-            .student
-            .as_ref()
-            .map_or_else(String::new, |student| format!(" ({student})")),
-        submission.display(),
-        if grade.commands == 1 {
-            "1 command".to_owned()
-        } else {
-            format!("{} commands", grade.commands)
-        },
-        grade.end,
-        hash_text(grade.trace_hash)
-    )?;
-    for remark in &graded.remarks {
-        writeln!(out, "note  {remark}")?;
-    }
-    let of_run = |is_well: bool| {
-        if is_well || grade.verdict().is_some() {
-            word(is_well)
-        } else {
-            "?   "
-        }
-    };
-    for fault in &grade.faults {
-        writeln!(out, "{}  {}", of_run(false), line_of(fault))?;
-    }
-    for other in alike {
-        writeln!(out, "copy? {}", line_of(other))?;
-    }
-    for goal in &grade.goals {
-        let verdict = of_run(goal.is_met);
-        let when = match (goal.at, goal.is_met) {
-            (Some(at), true) => format!(": at {at}"),
-            (Some(at), false) => format!(": not at {at}"),
-            (None, _) => String::new(),
-        };
-        writeln!(
-            out,
-            "{verdict}  {}{when}   ({}: {})",
-            goal.goal, goal.aim, goal.condition
-        )?;
-    }
-    for question in &grade.questions {
-        let verdict = match question.is_right {
-            Some(is_right) => word(is_right),
-            None if question.is_answered() => "read",
-            None => "FAIL",
-        };
-        let answer = match question.answer.trim() {
-            "" => "(no answer)".to_owned(),
-            answer => line_of(answer),
-        };
-        let expected = question.expected.as_ref();
-        let expected = expected.map_or_else(String::new, |right| format!("   (expected: {right})"));
-        writeln!(out, "{verdict}  {}\n      {answer}{expected}", question.question)?;
-    }
-    writeln!(
-        out,
-        "{}: {}",
-        grade.verdict().map_or("unknown", word),
-        summary(grade)
-    )
-}
-
 /// Returns a text of a student in one line, so that it can't look like a line of the output.
 fn line_of(text: &str) -> String {
     neutralised(text).replace('\n', " ")
-}
-
-/// Summarizes the grade, so that the verdict is understandable: `4 of 4 goals met, 0 of 1 answers
-/// right`.
-fn summary(grade: &Grade) -> String {
-    let met = grade.goals.iter().filter(|goal| goal.is_met).count();
-    let judged = || grade.questions.iter().filter_map(|question| question.is_right);
-    let (right, answers) = (judged().filter(|is_right| *is_right).count(), judged().count());
-    let mut parts = vec![format!("{met} of {} goals met", grade.goals.len())];
-    if answers > 0 {
-        parts.push(format!("{right} of {answers} answers right"));
-    }
-    match unanswered(grade) {
-        0 => {}
-        1 => parts.push("1 question without an answer".to_owned()),
-        count => parts.push(format!("{count} questions without an answer")),
-    }
-    match grade.faults.len() {
-        0 => {}
-        1 => parts.push("1 problem with the script".to_owned()),
-        count => parts.push(format!("{count} problems with the script")),
-    }
-    parts.join(", ")
-}
-
-fn word(is_well: bool) -> &'static str {
-    if is_well { "pass" } else { "FAIL" }
-}
-
-/// The JSON output for a file that can't be read.
-#[derive(Serialize)]
-struct Unread {
-    file: String,
-    error: String,
-}
-
-/// The JSON output.
-#[derive(Serialize)]
-struct Report<'a> {
-    file: String,
-    task: &'a str,
-    student: Option<&'a str>,
-    passed: Option<bool>,
-    remarks: &'a [String],
-    faults: &'a [String],
-    duplicates: &'a [String],
-    goals: Vec<GoalReport<'a>>,
-    questions: Vec<QuestionReport<'a>>,
-    commands: usize,
-    end_s: f64,
-    trace_hash: String,
-}
-
-#[derive(Serialize)]
-struct GoalReport<'a> {
-    goal: &'a str,
-    aim: &'a str,
-    condition: &'a str,
-    passed: bool,
-    at_s: Option<f64>,
-}
-
-#[derive(Serialize)]
-struct QuestionReport<'a> {
-    question: &'a str,
-    answer: &'a str,
-    expected: Option<&'a str>,
-    right: Option<bool>,
-}
-
-#[expect(
-    clippy::cast_precision_loss,
-    reason = "JSON has no better number, and 2^53 ns are 104 days"
-)]
-fn seconds(at: crate::types::VirtualTime) -> f64 {
-    at.nanos() as f64 / 1e9
-}
-
-impl<'a> Report<'a> {
-    fn of(graded: &'a Graded, submission: &Path) -> Self {
-        let Graded {
-            task, grade, alike, ..
-        } = graded;
-        let goals = grade.goals.iter().map(|goal| GoalReport {
-            goal: &goal.goal,
-            aim: goal.aim,
-            condition: &goal.condition,
-            passed: goal.is_met,
-            at_s: goal.at.map(seconds),
-        });
-        let questions = grade.questions.iter().map(|question| QuestionReport {
-            question: &question.question,
-            answer: &question.answer,
-            expected: question.expected.as_deref(),
-            right: question.is_right,
-        });
-        Self {
-            file: submission.display().to_string(),
-            task: &task.title,
-            student: task.variant.student.as_deref(),
-            passed: grade.verdict(),
-            remarks: &graded.remarks,
-            faults: &grade.faults,
-            duplicates: alike,
-            goals: goals.collect(),
-            questions: questions.collect(),
-            commands: grade.commands,
-            end_s: seconds(grade.end),
-            trace_hash: hash_text(grade.trace_hash),
-        }
-    }
 }

@@ -1,6 +1,7 @@
 //! `raft-play lab`: tests a program of the user, stage by stage.
 
 mod random;
+mod situation;
 mod stages;
 mod starters;
 
@@ -13,29 +14,28 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use serde_json::json;
 
-use self::stages::{STAGES, Situation, Stage};
+use self::situation::Mistake;
+use self::stages::{STAGES, Situation, Stage, stage_of};
 pub use self::starters::Language;
 use super::error::CliError;
 use super::fuzz::failure::explanation;
-use super::start::Lab;
-use super::{Format, LabArgs};
-use crate::check::Property;
-use crate::lesson::{Condition, Watch};
-use crate::playground::{
-    HostKind, ProgramSource, Settings, StepRule, TimedCommand, World, WorldOptions, WrongStep,
-};
+use super::marks::{self, Mark, Outcome, Points, Sheet};
+use super::{Format, GradeFormat, LabArgs};
+use crate::playground::{ProgramSource, StepRule};
 use crate::programs::{NamedProgram, Programs, TimeTravel, interrupt_on_signals};
-use crate::save::script::{SCRIPT_BYTES_MAX, Script};
+use crate::save::scalar::neutralised;
+use crate::save::script::SCRIPT_BYTES_MAX;
 use crate::save::{self, Overwrite, SaveError};
 use crate::system::shell::{SHELL, with_python};
-use crate::types::{NodeId, VirtualTime};
+use crate::types::NodeId;
 
 pub(super) const EXAMPLES: &str = "\
 Examples:
   raft-play lab                                 list the stages
   raft-play lab --starter python                write the file to begin with
   raft-play lab 1 -- python3 raft.py            test the first one
-  raft-play lab 1 --seed 7204 --format json -- python3 raft.py      for graders
+  raft-play lab all -- python3 raft.py          test all stages, with points
+  raft-play lab all --seed 7204 --format gradescope -- python3 raft.py      for graders
 
 docs/PROTOCOL.md describes how a program runs as a server.
 
@@ -47,12 +47,26 @@ const SEEDS: u64 = 10;
 /// Maximum first seed.
 pub(super) const SEED_MAX: u64 = u64::MAX - 1_000;
 
+/// The stage that means all stages.
+const ALL: usize = usize::MAX;
+
+/// Reads the number of a stage, or `all`.
+pub(super) fn stage(text: &str) -> Result<usize, String> {
+    if text == "all" {
+        return Ok(ALL);
+    }
+    text.parse()
+        .map_err(|_| format!("the stages are 1 to {}, and all", STAGES.len()))
+}
+
 /// A test that the program failed.
 struct Failure {
     /// What a correct program does.
     expected: String,
     /// The mistake, in a sentence.
     sentence: String,
+    /// What the program printed before it crashed.
+    printed: Vec<String>,
     /// The first steps that broke a rule of Figure 2.
     wrong_steps: Vec<String>,
     /// The rule that decides here.
@@ -62,169 +76,314 @@ struct Failure {
     commands: PathBuf,
 }
 
-/// A run in which the program made a mistake.
-struct Mistake {
-    /// What is wrong, in a sentence.
-    sentence: String,
-    /// The steps that broke a rule of Figure 2. They led to the mistake.
-    wrong_steps: Vec<WrongStep>,
-    /// The rule that the program broke, if a check found the mistake.
-    rule: Option<String>,
-    nodes: u64,
-    seed: u64,
-    /// The commands, up to the mistake.
-    script: Script,
+impl Failure {
+    fn lines(&self) -> Vec<String> {
+        let printed = self.printed.iter().map(|line| format!("| {line}"));
+        [self.sentence.clone()]
+            .into_iter()
+            .chain(printed)
+            .chain(self.wrong_steps.clone())
+            .chain([self.rule.clone()])
+            .collect()
+    }
 }
 
-/// Lists the stages, or tests a program in one of them. Stops at the first mistake.
+/// The result of a stage.
+struct Tested {
+    number: usize,
+    sheet: Sheet,
+    /// The first failure.
+    failure: Option<Failure>,
+}
+
+/// Lists the stages, or tests a program in one or all of them.
 pub(super) fn lab(args: &LabArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
     if let Some(language) = args.starter {
         starters::write(language, out)?;
         return Ok(ExitCode::SUCCESS);
     }
-    let Some(number) = args.stage else {
-        list(out)?;
-        return Ok(ExitCode::SUCCESS);
-    };
-    let stage = number.checked_sub(1).and_then(|place| STAGES.get(place));
-    let stage = stage.ok_or_else(|| CliError::Usage(format!("the stages are 1 to {}", STAGES.len())))?;
-    if args.program.is_empty() {
-        let sentence = format!("name your program: raft-play lab {number} -- python3 raft.py");
-        return Err(CliError::Usage(with_python(&sentence)));
-    }
-    if args.format == Format::Text {
-        return test(args, number, stage, out).map(|failure| exit_code(failure.as_ref()));
-    }
-    let failure = test(args, number, stage, &mut io::sink())?;
-    let report = json!({
-        "stage": number,
-        "passed": failure.is_none(),
-        "failed": failure.as_ref().map(|failure| &failure.expected),
-        "mistake": failure.as_ref().map(|failure| &failure.sentence),
-        "wrong_steps": failure.as_ref().map(|failure| &failure.wrong_steps),
-        "rule": failure.as_ref().map(|failure| &failure.rule),
-        "seed": failure.as_ref().map(|failure| failure.seed),
-        "commands": failure.as_ref().map(|failure| &failure.commands),
-    });
-    writeln!(out, "{report}")?;
-    Ok(exit_code(failure.as_ref()))
-}
-
-fn exit_code(failure: Option<&Failure>) -> ExitCode {
-    if failure.is_some() {
-        ExitCode::FAILURE
-    } else {
-        ExitCode::SUCCESS
-    }
-}
-
-/// Tests a program in one stage, up to its first mistake.
-fn test(
-    args: &LabArgs,
-    number: usize,
-    stage: &Stage,
-    out: &mut impl Write,
-) -> Result<Option<Failure>, CliError> {
-    writeln!(out, "Stage {number}: {}\n{}\n", stage.title, stage.task)?;
-    writeln!(out, "Testing with {SEEDS} seeds. This can take a minute.")?;
-    out.flush()?;
-    let interrupted = Arc::new(AtomicBool::new(false));
-    interrupt_on_signals(&interrupted)?;
-    let programs_for = |server: Option<u64>| {
-        let named = NamedProgram {
-            server: server.map(NodeId::new),
-            words: args.program.clone(),
-        };
-        Programs::new(vec![named], TimeTravel::Impossible, Arc::clone(&interrupted))
-    };
-    for situation in stage.situations {
-        let programs = programs_for(situation.server);
-        let mut seeds = args.seed..args.seed + SEEDS;
-        let mut wrong_steps = Vec::new();
-        let mistake = seeds.find_map(|seed| situation.mistake(&programs, seed, &mut wrong_steps).transpose());
-        if interrupted.load(Ordering::Relaxed) {
-            return Err(CliError::Interrupted);
-        }
-        if let Some(mistake) = mistake.transpose()? {
-            let test = (situation.expected.to_owned(), situation.rule);
-            return failed(args, number, test, mistake, &programs, out).map(Some);
-        }
-        writeln!(out, "pass  {}", situation.expected)?;
-        let wrong_step = wrong_steps.iter().find(|step| is_needed(number, step.rule));
-        if let Some(step) = wrong_step {
-            writeln!(out, "      but a later stage can fail: {step}")?;
-        }
-    }
-    if stage.random_runs > 0 {
-        writeln!(
-            out,
-            "Testing with {} random runs. This can take some minutes.",
-            stage.random_runs
-        )?;
-        out.flush()?;
-        let programs = programs_for(None);
-        let expected = format!(
-            "No rule is broken in {} runs with random faults",
-            stage.random_runs
-        );
-        let mistake = random::mistake(&programs, args.seed, stage.random_runs, &interrupted);
-        if interrupted.load(Ordering::Relaxed) {
-            return Err(CliError::Interrupted);
-        }
-        if let Some(mistake) = mistake {
-            return failed(args, number, (expected, random::RULE), mistake, &programs, out).map(Some);
-        }
-        writeln!(out, "pass  {expected}")?;
-    }
     let program = SHELL.join(&args.program);
-    if number < STAGES.len() {
-        writeln!(out, "\nThe next stage: raft-play lab {} -- {program}", number + 1)?;
+    let numbers = match args.stage {
+        None if args.program.is_empty() => return Ok(list(out).map(|()| ExitCode::SUCCESS)?),
+        None => {
+            return Err(CliError::Usage(format!(
+                "name a stage, or all: raft-play lab all -- {program}"
+            )));
+        }
+        Some(ALL) => 1..=STAGES.len(),
+        Some(number) if (1..=STAGES.len()).contains(&number) => number..=number,
+        Some(_) => return Err(CliError::Usage(format!("the stages are 1 to {}", STAGES.len()))),
+    };
+    if args.program.is_empty() {
+        let stage = args
+            .stage
+            .filter(|stage| *stage != ALL)
+            .map_or("all".to_owned(), |stage| stage.to_string());
+        return Err(CliError::Usage(with_python(&format!(
+            "name your program: raft-play lab {stage} -- python3 raft.py"
+        ))));
+    }
+    let format = args.output.unwrap_or(if args.format == Format::Json {
+        GradeFormat::Json
     } else {
+        GradeFormat::Text
+    });
+    let mut tester = Tester {
+        args,
+        interrupted: Arc::default(),
+        // A student needs one mistake at a time, but points need all tests.
+        goes_on: args.stage == Some(ALL) || ![GradeFormat::Text, GradeFormat::Json].contains(&format),
+        out: if format == GradeFormat::Text {
+            Box::new(&mut *out)
+        } else {
+            Box::new(io::sink())
+        },
+    };
+    interrupt_on_signals(&tester.interrupted)?;
+    let stages = numbers
+        .clone()
+        .map(|number| tester.stage(number, &STAGES[number - 1]))
+        .collect::<Result<Vec<_>, _>>()?;
+    let has_passed = stages.iter().all(|stage| stage.failure.is_none());
+    if args.stage == Some(ALL) {
+        writeln!(
+            tester.out,
+            "points: {}",
+            Points::of(stages.iter().flat_map(|stage| &stage.sheet.marks))
+        )?;
+    }
+    if has_passed && *numbers.end() < STAGES.len() {
+        writeln!(
+            tester.out,
+            "The next stage: raft-play lab {} -- {program}",
+            numbers.end() + 1
+        )?;
+    } else if has_passed {
         let program = SHELL.quote(&program);
         writeln!(
-            out,
-            "\nNow test everything, with random faults: raft-play fuzz --nodes 5 --program {program}"
+            tester.out,
+            "Now test everything, with random faults: raft-play fuzz --nodes 5 --program {program}"
         )?;
     }
-    Ok(None)
+    drop(tester);
+    report(stages, format, out)?;
+    Ok(if has_passed {
+        ExitCode::SUCCESS
+    } else {
+        ExitCode::FAILURE
+    })
 }
 
-/// Explains a mistake: what a correct program does, what happened, which steps led to it, and which
-/// rule says so. Writes the file that shows it.
-fn failed(
-    args: &LabArgs,
-    stage: usize,
-    (expected, rule): (String, &str),
-    mut mistake: Mistake,
-    programs: &Programs,
-    out: &mut impl Write,
-) -> Result<Failure, CliError> {
-    programs.check_starts().map_err(CliError::Usage)?;
-    let rule = mistake.rule.clone().unwrap_or_else(|| rule.to_owned());
-    writeln!(out, "FAIL  {expected}\n      {}", mistake.sentence)?;
-    let needed = |step: &WrongStep| is_needed(stage, step.rule);
-    mistake.wrong_steps.retain(needed);
-    let wrong_steps: Vec<String> = explanation(&mistake.wrong_steps, &mistake.sentence).collect();
-    for sentence in wrong_steps.iter().chain([&rule]) {
-        writeln!(out, "      {sentence}")?;
+/// Writes the results for other programs.
+fn report(stages: Vec<Tested>, format: GradeFormat, out: &mut impl Write) -> io::Result<()> {
+    if format == GradeFormat::Json {
+        return stages
+            .iter()
+            .try_for_each(|stage| writeln!(out, "{}", json_of(stage)));
     }
-    let commands = written(args, stage, &mistake)?;
-    writeln!(
-        out,
-        "      To see it: raft-play --nodes {} --seed {} --commands {}{}",
-        mistake.nodes,
-        mistake.seed,
-        commands.display(),
-        programs.options()
-    )?;
-    Ok(Failure {
-        expected,
-        sentence: mistake.sentence,
-        wrong_steps,
-        rule,
-        seed: mistake.seed,
-        commands,
+    let sheets: Vec<Sheet> = stages.into_iter().map(|stage| stage.sheet).collect();
+    match format {
+        GradeFormat::Text | GradeFormat::Json => Ok(()),
+        GradeFormat::Gradescope => marks::write_gradescope(&sheets, out),
+        GradeFormat::Junit => marks::write_junit(&sheets, out),
+        GradeFormat::Csv | GradeFormat::Excel => {
+            let mut rows = vec![
+                ["stage", "test", "points", "points_possible", "mistake"]
+                    .map(str::to_owned)
+                    .to_vec(),
+            ];
+            for Sheet { name, marks } in &sheets {
+                rows.extend(marks.iter().map(|mark| {
+                    vec![
+                        name.clone(),
+                        mark.name.clone(),
+                        mark.cell(),
+                        mark.points.to_string(),
+                        mark.output.clone(),
+                    ]
+                }));
+            }
+            marks::write_table(rows, format, out)
+        }
+    }
+}
+
+fn json_of(stage: &Tested) -> serde_json::Value {
+    let failure = stage.failure.as_ref();
+    let marks = &stage.sheet.marks;
+    let tests = marks.iter().map(
+        |mark| json!({"test": mark.name, "passed": mark.outcome == Outcome::Passed, "output": mark.output}),
+    );
+    json!({
+        "stage": stage.number,
+        "passed": failure.is_none(),
+        "failed": failure.map(|failure| &failure.expected),
+        "mistake": failure.map(|failure| &failure.sentence),
+        "printed": failure.map(|failure| &failure.printed),
+        "wrong_steps": failure.map(|failure| &failure.wrong_steps),
+        "rule": failure.map(|failure| &failure.rule),
+        "seed": failure.map(|failure| failure.seed),
+        "commands": failure.map(|failure| &failure.commands),
+        "points": marks.iter().filter(|mark| mark.outcome == Outcome::Passed).count(),
+        "points_possible": marks.len(),
+        "tests": tests.collect::<Vec<_>>(),
     })
+}
+
+/// Tests a program, and tells the user how it goes.
+struct Tester<'a> {
+    args: &'a LabArgs,
+    interrupted: Arc<AtomicBool>,
+    /// True if a stage continues after a mistake.
+    goes_on: bool,
+    out: Box<dyn Write + 'a>,
+}
+
+impl Tester<'_> {
+    fn stage(&mut self, number: usize, stage: &Stage) -> Result<Tested, CliError> {
+        let name = format!("Stage {number}: {}", stage.title);
+        writeln!(
+            self.out,
+            "{name}\n{}\n\nTesting with {SEEDS} seeds. This can take a minute.",
+            stage.task
+        )?;
+        let (mut marks, mut first, mut is_over) = (Vec::new(), None, false);
+        // `None` means the random runs.
+        let situations = stage
+            .situations
+            .iter()
+            .map(Some)
+            .chain((stage.random_runs > 0).then_some(None));
+        for situation in situations {
+            let random = || {
+                format!(
+                    "No rule is broken in {} runs with random faults",
+                    stage.random_runs
+                )
+            };
+            let name = situation.map_or_else(random, |situation| situation.expected.to_owned());
+            let mut mark = Mark {
+                name,
+                points: 1,
+                outcome: Outcome::Failed,
+                output: "Not run, because of an earlier mistake".to_owned(),
+            };
+            if is_over && self.goes_on {
+                writeln!(self.out, "skip  {}", mark.name)?;
+            } else if !is_over {
+                let words = self.args.program.clone();
+                let server = situation.and_then(|situation| situation.server).map(NodeId::new);
+                let programs = Programs::new(
+                    vec![NamedProgram { server, words }],
+                    TimeTravel::Impossible,
+                    Arc::clone(&self.interrupted),
+                );
+                if let Some(mistake) = self.mistake((number, stage), situation, &programs, &mark.name)? {
+                    // A program that hangs would use up its time limit in each test.
+                    is_over = !self.goes_on || mistake.is_protocol && programs.last_words().is_empty();
+                    let file = first.as_ref().map_or(format!("stage-{number}.ron"), |_| {
+                        format!("stage-{number}-{}.ron", marks.len() + 1)
+                    });
+                    let rule = situation.map_or(random::RULE, |situation| situation.rule);
+                    let failure = self.explain((number, &file), (&mark.name, rule), mistake, &programs)?;
+                    mark.output = failure.lines().join("\n");
+                    first.get_or_insert(failure);
+                } else {
+                    (mark.outcome, mark.output) = (Outcome::Passed, String::new());
+                }
+            }
+            marks.push(mark);
+        }
+        writeln!(self.out)?;
+        Ok(Tested {
+            number,
+            sheet: Sheet { name, marks },
+            failure: first,
+        })
+    }
+
+    /// Runs a situation with all seeds, or the random runs. Says so if the program passes.
+    fn mistake(
+        &mut self,
+        (number, stage): (usize, &Stage),
+        situation: Option<&Situation>,
+        programs: &Programs,
+        name: &str,
+    ) -> Result<Option<Mistake>, CliError> {
+        let (first, mut wrong_steps) = (self.args.seed, Vec::new());
+        if situation.is_none() {
+            writeln!(
+                self.out,
+                "Testing with {} random runs. This can take some minutes.",
+                stage.random_runs
+            )?;
+        }
+        self.out.flush()?;
+        let mistake = match situation {
+            Some(situation) => (first..first + SEEDS).find_map(|seed| {
+                situation
+                    .mistake(programs, (number, seed), &mut wrong_steps)
+                    .transpose()
+            }),
+            None => random::mistake(programs, first, stage.random_runs, &self.interrupted).map(Ok),
+        };
+        if self.interrupted.load(Ordering::Relaxed) {
+            return Err(CliError::Interrupted);
+        }
+        if mistake.is_none() {
+            writeln!(self.out, "pass  {name}")?;
+            if let Some(step) = wrong_steps.iter().find(|step| is_told(number, step.rule)) {
+                writeln!(self.out, "      but a later stage can fail: {step}")?;
+            }
+        }
+        mistake.transpose()
+    }
+
+    /// Explains a mistake: what a correct program does, what happened, which steps led to it, and which
+    /// rule says so. Writes the file that shows it.
+    fn explain(
+        &mut self,
+        (stage, file): (usize, &str),
+        (expected, rule): (&str, &str),
+        mut mistake: Mistake,
+        programs: &Programs,
+    ) -> Result<Failure, CliError> {
+        programs.check_starts().map_err(CliError::Usage)?;
+        mistake.wrong_steps.retain(|step| is_told(stage, step.rule));
+        let printed = programs.last_words().iter().filter(|_| mistake.is_protocol);
+        let failure = Failure {
+            expected: expected.to_owned(),
+            printed: printed
+                .map(|line| neutralised(&line.replace('\t', "    ")))
+                .collect(),
+            wrong_steps: explanation(&mistake.wrong_steps, &mistake.sentence).collect(),
+            rule: mistake.rule.unwrap_or_else(|| rule.to_owned()),
+            sentence: mistake.sentence,
+            seed: mistake.seed,
+            commands: self.args.out.join(file),
+        };
+        writeln!(
+            self.out,
+            "FAIL  {expected}\n      {}",
+            failure.lines().join("\n      ")
+        )?;
+        fs::create_dir_all(&self.args.out)?;
+        let text = mistake.script.text_up_to(&failure.sentence, SCRIPT_BYTES_MAX);
+        let text = text.map_err(|error| SaveError::Unsavable(error.to_string()))?;
+        save::write_text(&failure.commands, &text, Overwrite::Replace)?;
+        let (nodes, seed, commands) = (mistake.nodes, failure.seed, failure.commands.display());
+        writeln!(
+            self.out,
+            "      To see it: raft-play --nodes {nodes} --seed {seed} --commands {commands}{}",
+            programs.options()
+        )?;
+        Ok(failure)
+    }
+}
+
+/// True if a broken rule is worth telling in a stage. Early programs have no timers yet.
+fn is_told(stage: usize, rule: StepRule) -> bool {
+    !matches!(rule, StepRule::RunElectionTimer | StepRule::RunHeartbeatTimer) || stage_of(rule) <= stage
 }
 
 fn list(out: &mut impl Write) -> io::Result<()> {
@@ -236,213 +395,4 @@ fn list(out: &mut impl Write) -> io::Result<()> {
         "\nTo begin: raft-play lab --starter python\nTo test your program: raft-play lab 1 -- {}",
         with_python("python3 raft.py")
     )
-}
-
-impl Situation {
-    /// Runs the situation. Returns the first mistake of the program, if it makes one. Adds all steps
-    /// that break a rule to `wrong_steps`.
-    fn mistake(
-        &self,
-        programs: &Programs,
-        seed: u64,
-        wrong_steps: &mut Vec<WrongStep>,
-    ) -> Result<Option<Mistake>, CliError> {
-        let script = Script::parse(&format!("(commands: [{}])", self.commands));
-        let mut commands = script.expect("the situations are valid scripts").commands;
-        let mut attempt = self.attempt(programs, seed, &commands)?;
-        wrong_steps.extend_from_slice(attempt.world.wrong_steps());
-        // A program that does not answer would use up its time limit in each attempt.
-        let shortened = attempt
-            .violated()
-            .filter(|property| *property != Property::ProgramAnswers);
-        if let Some(property) = shortened {
-            // Some commands are only necessary for other programs.
-            commands.truncate(attempt.executed);
-            let mut place = commands.len();
-            while place > 0 {
-                place -= 1;
-                let mut fewer = commands.clone();
-                fewer.remove(place);
-                let other = self.attempt(programs, seed, &fewer)?;
-                if other.violated() == Some(property) {
-                    fewer.truncate(other.executed);
-                    place = place.min(fewer.len());
-                    (attempt, commands) = (other, fewer);
-                }
-            }
-        }
-        let Attempt {
-            world,
-            executed,
-            wrong,
-        } = attempt;
-        commands.truncate(executed);
-        Ok(wrong.map(|sentence| Mistake {
-            sentence: format!("{sentence} (at {} s, seed {seed})", world.now()),
-            wrong_steps: world.wrong_steps().to_vec(),
-            rule: world.violation().map(|violation| rule_of(violation.property)),
-            nodes: self.nodes,
-            seed,
-            script: Script {
-                until: Some(world.now()),
-                after: Some(world.carried_out()),
-                commands,
-                ..Script::default()
-            },
-        }))
-    }
-
-    /// Starts a cluster with the programs, and executes the commands up to the first mistake.
-    fn attempt(
-        &self,
-        programs: &Programs,
-        seed: u64,
-        commands: &[TimedCommand],
-    ) -> Result<Attempt, CliError> {
-        let options = WorldOptions {
-            nodes: self.nodes,
-            seed,
-            settings: Settings::default(),
-            host: HostKind::Inline,
-            data_dir: None,
-        };
-        let started = programs.start(self.nodes).map_err(CliError::Usage)?;
-        let mut world = World::with_programs(options, started)?;
-        let mut executed = 0;
-        let wrong = self.play(&mut world, commands, &mut executed);
-        Ok(Attempt {
-            world,
-            executed,
-            wrong,
-        })
-    }
-
-    /// Executes the commands up to the first mistake, and counts them in `executed`. Checks the
-    /// facts. Returns what is wrong.
-    fn play(&self, world: &mut Lab, commands: &[TimedCommand], executed: &mut usize) -> Option<String> {
-        for &(millis, fact) in self.facts {
-            let at = VirtualTime::from_nanos(millis * 1_000_000);
-            while let Some(timed) = commands.get(*executed).filter(|timed| timed.at < at) {
-                world.run_into(timed.at, timed.after);
-                if world.violation().is_some() {
-                    break;
-                }
-                if let Err(error) = world.command(timed.command.clone()) {
-                    // For example, there is no leader.
-                    return Some(format!("A step of this test is impossible: {error}"));
-                }
-                *executed += 1;
-            }
-            world.run_until(at);
-            if let Some(violation) = world.violation() {
-                return Some(violation.detail.clone());
-            }
-            let condition: Condition = fact.parse().expect("the situations have valid conditions");
-            if !Watch::new(condition).is_met(&world.snapshot(), &[]) {
-                return Some(format!("This should be true now, but is not: {fact}"));
-            }
-        }
-        None
-    }
-}
-
-/// A cluster after the commands of a situation.
-struct Attempt {
-    world: Lab,
-    /// Number of commands up to the first mistake.
-    executed: usize,
-    /// The first mistake, in a sentence.
-    wrong: Option<String>,
-}
-
-impl Attempt {
-    fn violated(&self) -> Option<Property> {
-        self.world.violation().map(|violation| violation.property)
-    }
-}
-
-/// True if a program must keep a rule to pass a stage.
-fn is_needed(stage: usize, rule: StepRule) -> bool {
-    match rule {
-        StepRule::RunElectionTimer => stage >= 2,
-        StepRule::RunHeartbeatTimer => stage >= 3,
-        _ => true,
-    }
-}
-
-/// Returns the rule behind a property, in a sentence.
-fn rule_of(property: Property) -> String {
-    format!("{}: {}.", property.section(), property.sentence())
-}
-
-/// Writes the script of a mistake, and returns its path.
-fn written(args: &LabArgs, stage: usize, mistake: &Mistake) -> Result<PathBuf, CliError> {
-    fs::create_dir_all(&args.out)?;
-    let path = args.out.join(format!("stage-{stage}.ron"));
-    let text = mistake.script.text_up_to(&mistake.sentence, SCRIPT_BYTES_MAX);
-    let text = text.map_err(|error| SaveError::Unsavable(error.to_string()))?;
-    save::write_text(&path, &text, Overwrite::Replace)?;
-    Ok(path)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::tools::{lacks_python, python};
-
-    /// A correct program, and a change that is still correct.
-    type Style = (&'static str, &'static str, &'static str);
-
-    const STYLES: &[Style] = &[
-        ("eager.py", "", ""),
-        ("plain.py", "", ""),
-        // A leader sends one entry with each heartbeat, and nothing in between.
-        (
-            "plain.py",
-            "if me[\"nextIndex\"][other] <= len(me[\"log\"]):",
-            "if False:",
-        ),
-        // A leader first sends heartbeats until a follower accepts one.
-        (
-            "plain.py",
-            "me[\"log\"][previous : previous + 1]",
-            "me[\"log\"][previous : previous + 1] if me[\"matchIndex\"][other] == previous else []",
-        ),
-        // While it has a leader, a server refuses its vote, and keeps its term (§6).
-        (
-            "eager.py",
-            "and has_leader:\n                return",
-            "and has_leader:\n                result = {\"type\": \"RequestVoteResponse\", \"term\": self.term, \"voteGranted\": False}\n                self.out.append({\"to\": other, \"reply_to\": event[\"request_id\"], \"message\": result})\n                return",
-        ),
-    ];
-
-    /// The situations do not forbid what the paper allows. The last stage needs snapshots, which
-    /// these programs don't have.
-    #[test]
-    fn every_correct_style_passes_all_situations() {
-        const SEED: u64 = 1;
-        if lacks_python() {
-            return;
-        }
-        let folder = tempfile::tempdir().expect("a temporary folder");
-        let stages = &STAGES[..STAGES.len() - 1];
-        for (place, &(name, old, new)) in STYLES.iter().enumerate() {
-            let source = format!("{}/tests/lab/styles/{name}", env!("CARGO_MANIFEST_DIR"));
-            let text = fs::read_to_string(source).expect("the program");
-            assert!(text.contains(old), "{name}: {old}");
-            let program = folder.path().join(format!("{place}.py"));
-            fs::write(&program, text.replacen(old, new, 1)).expect("the folder can be written");
-            for situation in stages.iter().flat_map(|stage| stage.situations) {
-                let named = NamedProgram {
-                    server: situation.server.map(NodeId::new),
-                    words: vec![python().to_owned(), program.display().to_string()],
-                };
-                let programs = Programs::new(vec![named], TimeTravel::Impossible, Arc::default());
-                let mistake = situation.mistake(&programs, SEED, &mut Vec::new());
-                let mistake = mistake.expect("Python 3 is installed");
-                let sentence = mistake.map(|mistake| mistake.sentence);
-                assert_eq!(sentence, None, "{name} {new}: {}", situation.expected);
-            }
-        }
-    }
 }

@@ -1,15 +1,23 @@
 //! `raft-play replay`: shows the log of another implementation of Raft.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write;
 use std::process::ExitCode;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
+
+use regex::{Captures, Regex};
+use serde::Serialize;
 
 use super::error::CliError;
-use super::run::{print_line, print_report, terminal_columns};
+use super::report::Report;
+use super::run::{print_line, terminal_columns};
 use super::start::{self, Begun, Source};
 use super::{Format, ReplayArgs};
-use crate::playground::{HostKind, RecordedServers, Recording, Weight};
-use crate::replay::{self, Mapping};
+use crate::check::Property;
+use crate::machine::KeyValue;
+use crate::output;
+use crate::playground::{HostKind, RecordedServers, Recording, Unknown, Weight};
+use crate::replay::{self, Logs, Mapping, Run};
 #[cfg(feature = "tui")]
 use crate::types::VirtualTime;
 
@@ -17,6 +25,7 @@ pub(super) const EXAMPLES: &str = "\
 Examples:
   raft-play replay trace.ndjson                    on the screen
   raft-play replay trace.ndjson --format text      as text: the story, and what is wrong
+  raft-play replay n1.log n2.log n3.log            plain logs of etcd, hashicorp/raft or raft-rs
   raft-play replay test.log --mapping dprintf.ron  any other log, with regular expressions
 
 A trace has one line per event, with the words of docs/PROTOCOL.md:
@@ -26,43 +35,244 @@ Traces of etcd/raft work, too. docs/REPLAY.md describes both, and the mapping.
 
 Exit codes: 0 nothing is wrong; 1 a violated guarantee; 2 a file can't be read.";
 
+/// The guarantees that a log can show, if it is complete.
+const CHECKS: [Property; 12] = [
+    Property::ElectionSafety,
+    Property::LeaderAppendOnly,
+    Property::LogMatching,
+    Property::LeaderCompleteness,
+    Property::StateMachineSafety,
+    Property::VoteUnique,
+    Property::TermMonotonic,
+    Property::DurableBeforeSent,
+    Property::AcknowledgedDurable,
+    Property::CommitOnDurableQuorum,
+    Property::SnapshotEqualsPrefix,
+    Property::IndexOrder,
+];
+
 /// Shows a log on the screen, or prints its story.
 pub(super) fn replay(args: &ReplayArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
     let mapping = args.mapping.as_deref().map(Mapping::read).transpose()?;
-    let recording = Arc::new(replay::read(&args.file, mapping.as_ref())?);
-    match args.format {
-        Some(format) => print(args, recording, format, out),
-        None => show(args, recording),
+    let paths = [std::slice::from_ref(&args.file), &args.more].concat();
+    let mut logs = replay::read_all(&paths, mapping.as_ref())?;
+    let count = logs.runs.len();
+    let runs = (1..)
+        .zip(std::mem::take(&mut logs.runs))
+        .filter(|(number, _)| args.run.is_none_or(|run| run == *number));
+    let runs: Vec<_> = runs
+        .map(|(number, run)| Reading::of((number, count), run, &logs))
+        .collect();
+    if runs.is_empty() {
+        return Err(CliError::Usage(format!(
+            "--run: the log has {}, from 1",
+            counted(count, "run")
+        )));
+    }
+    let Some(format) = args.format else {
+        return show(args, &runs);
+    };
+    let mut is_sound = true;
+    for run in &runs {
+        is_sound &= print(args, run, format, out)?;
+    }
+    Ok(if is_sound {
+        ExitCode::SUCCESS
+    } else {
+        ExitCode::FAILURE
+    })
+}
+
+/// A run, and what could not be read or checked.
+#[derive(Serialize)]
+struct Reading<'a> {
+    #[serde(skip)]
+    recording: Arc<Recording>,
+    /// From 1.
+    run: usize,
+    runs: usize,
+    title: Option<String>,
+    /// The names of the servers 1, 2 and so on in the log, if they have others.
+    names: Vec<String>,
+    events: usize,
+    skipped_lines: BTreeMap<&'a str, &'a [usize]>,
+    unknown_fields: &'a BTreeSet<String>,
+    /// Parts of the state that are unknown at some event.
+    unknown_state: Vec<&'static str>,
+    disabled_checks: Vec<Property>,
+    /// Checks that were off for some events.
+    partial_checks: Vec<Property>,
+    compared_with_figure_2: bool,
+}
+
+impl<'a> Reading<'a> {
+    fn of(
+        (run, runs): (usize, usize),
+        Run {
+            title,
+            recording,
+            names,
+        }: Run,
+        logs: &'a Logs,
+    ) -> Self {
+        let events = recording.steps.len();
+        let checked = CHECKS.map(|check| {
+            (
+                check,
+                recording
+                    .steps
+                    .iter()
+                    .filter(|step| recording.checks(check, step))
+                    .count(),
+            )
+        });
+        let checks = |counts: std::ops::Range<usize>| {
+            checked
+                .iter()
+                .filter(|(_, count)| counts.contains(count))
+                .map(|(check, _)| *check)
+                .collect()
+        };
+        let skipped = logs.skipped.iter().filter(|(_, lines)| !lines.is_empty());
+        Self {
+            run,
+            runs,
+            title,
+            names,
+            events,
+            skipped_lines: skipped.map(|(file, lines)| (&**file, &**lines)).collect(),
+            unknown_fields: &logs.unknown_fields,
+            unknown_state: recording
+                .steps
+                .iter()
+                .map(|step| step.unknown)
+                .fold(Unknown::default(), Unknown::or)
+                .names(),
+            disabled_checks: checks(0..1),
+            partial_checks: checks(1..events),
+            compared_with_figure_2: recording.is_complete,
+            recording: Arc::new(recording),
+        }
+    }
+
+    fn heading(&self) -> Option<String> {
+        let title = self
+            .title
+            .as_ref()
+            .map_or_else(String::new, |title| format!(": {title}"));
+        (self.runs > 1).then(|| format!("run {} of {}{title}", self.run, self.runs))
+    }
+
+    /// Says what was read, what was skipped, and what was not checked.
+    fn remarks(&self) -> Vec<String> {
+        let list = |what: &str, names: Vec<&str>| {
+            (!names.is_empty()).then(|| format!("{what}: {}", names.join(", ")))
+        };
+        let titles = |checks: &[Property]| checks.iter().map(|check| check.title()).collect::<Vec<_>>();
+        let figure = (!self.compared_with_figure_2).then_some("the steps of Figure 2");
+        let fields: Vec<String> = self
+            .unknown_fields
+            .iter()
+            .map(|name| name.escape_debug().to_string())
+            .collect();
+        let mut remarks = vec![format!(
+            "read: {} of {}",
+            counted(self.events, "event"),
+            counted(self.recording.servers, "server")
+        )];
+        remarks.extend(
+            self.skipped_lines
+                .iter()
+                .map(|(file, lines)| format!("skipped in {file}: {}", output::lines(lines))),
+        );
+        remarks.extend(list(
+            "ignored fields",
+            fields.iter().map(String::as_str).collect(),
+        ));
+        remarks.extend(list(
+            "unknown, because some lines do not contain it",
+            self.unknown_state.clone(),
+        ));
+        remarks.extend(list(
+            "checked only when the facts were known",
+            titles(&self.partial_checks),
+        ));
+        remarks.extend(list(
+            "not checked",
+            titles(&self.disabled_checks).into_iter().chain(figure).collect(),
+        ));
+        remarks
+    }
+
+    /// Gives the servers in a sentence their names in the log.
+    fn named(&self, sentence: &str) -> String {
+        static SERVER: LazyLock<Regex> =
+            LazyLock::new(|| Regex::new(r"\bS([1-9][0-9]?)\b").expect("a valid pattern"));
+        let name =
+            |found: &Captures<'_>| match found[1].parse().ok().and_then(|id: usize| self.names.get(id - 1)) {
+                Some(name) if name.parse::<u64>().is_ok() => format!("S{name}"),
+                Some(name) => name.clone(),
+                None => found[0].to_owned(),
+            };
+        SERVER.replace_all(sentence, name).into_owned()
     }
 }
 
-fn print(
-    args: &ReplayArgs,
-    recording: Arc<Recording>,
-    format: Format,
-    out: &mut impl Write,
-) -> Result<ExitCode, CliError> {
+fn begin(recording: &Arc<Recording>) -> Result<Begun, CliError> {
     let source = Source::Fresh {
         nodes: Some(recording.servers),
         seed: 0,
     };
-    let end = recording.steps.last().map(|step| step.at).unwrap_or_default();
-    let unknown = recording.unknown.names();
-    let servers = RecordedServers(recording);
+    start::begin(
+        source,
+        Some(&RecordedServers(Arc::clone(recording))),
+        HostKind::Inline,
+        None,
+    )
+}
+
+/// Plays a run up to its first violation. Returns true if there is none.
+fn print(
+    args: &ReplayArgs,
+    reading: &Reading<'_>,
+    format: Format,
+    out: &mut impl Write,
+) -> Result<bool, CliError> {
+    #[derive(Serialize)]
+    struct Whole<'a> {
+        #[serde(flatten)]
+        report: Report,
+        #[serde(flatten)]
+        reading: &'a Reading<'a>,
+    }
     let Begun {
         mut world,
         mut narrator,
         ..
-    } = start::begin(source, Some(&servers), HostKind::Inline, None)?;
+    } = begin(&reading.recording)?;
+    let end = reading
+        .recording
+        .steps
+        .last()
+        .map(|step| step.at)
+        .unwrap_or_default();
     let least = if args.all { Weight::Routine } else { Weight::Step };
     let columns = terminal_columns();
+    match (format, reading.heading()) {
+        (Format::Json, _) => world.keep_no_records(),
+        (Format::Text, Some(heading)) => writeln!(out, "{heading}")?,
+        (Format::Text, None) => {}
+    }
     loop {
         let is_over = world.next_event_at().is_none_or(|at| at > end) || !world.step();
         for record in world.drain_records() {
-            if let Some(line) = narrator.tell(&record)
-                && line.weight >= least
-                && format == Format::Text
+            if let Some(mut line) = narrator
+                .tell(&record)
+                .filter(|line| line.weight >= least && format == Format::Text)
             {
+                if !reading.names.is_empty() {
+                    line.long = reading.named(&line.long);
+                }
                 print_line(out, &line, columns)?;
             }
         }
@@ -70,60 +280,71 @@ fn print(
             break;
         }
     }
-    match format {
-        Format::Json => print_report(&mut world, out)?,
-        Format::Text => {
-            let found = [
-                counted(world.violations().len(), "violated guarantee"),
-                counted(world.wrong_steps().len(), "wrong step"),
-            ];
-            writeln!(out, "{:>9}  end: {}", world.now(), found.join(", "))?;
-            if !unknown.is_empty() {
-                writeln!(
-                    out,
-                    "           unknown, because some lines do not contain it: {}",
-                    unknown.join(", ")
-                )?;
-            }
+    if format == Format::Json {
+        let snapshot = world.snapshot();
+        let report = Report::of::<KeyValue>(
+            &snapshot,
+            (world.violations(), world.wrong_steps()),
+            world.requests(),
+        );
+        serde_json::to_writer(&mut *out, &Whole { report, reading }).map_err(std::io::Error::from)?;
+        writeln!(out)?;
+    } else {
+        let found = [
+            counted(world.violations().len(), "violated guarantee"),
+            counted(world.wrong_steps().len(), "wrong step"),
+        ];
+        writeln!(out, "{:>9}  end: {}", world.now(), found.join(", "))?;
+        let later = (world.now() < end).then(|| "not checked: the events after the violation".to_owned());
+        for remark in reading.remarks().into_iter().chain(later) {
+            writeln!(out, "           {remark}")?;
         }
     }
-    Ok(if world.violations().is_empty() {
-        ExitCode::SUCCESS
-    } else {
-        ExitCode::FAILURE
-    })
+    Ok(world.violations().is_empty())
 }
 
 /// Returns a number with a noun: `2 wrong steps`.
-fn counted(count: usize, noun: &str) -> String {
-    let plural = if count == 1 { "" } else { "s" };
+fn counted(count: impl std::fmt::Display, noun: &str) -> String {
+    let plural = if count.to_string() == "1" { "" } else { "s" };
     format!("{count} {noun}{plural}")
 }
 
-/// Returns when a log first violates a guarantee, or its end.
+/// Returns when a log first violates a guarantee or ends, and whether it violates one.
 #[cfg(feature = "tui")]
-pub(super) fn first_violation(recording: &Arc<Recording>) -> Result<VirtualTime, CliError> {
-    let end = recording.steps.last().map(|step| step.at).unwrap_or_default();
-    let source = Source::Fresh {
-        nodes: Some(recording.servers),
-        seed: 0,
-    };
-    let servers = RecordedServers(Arc::clone(recording));
-    let Begun { mut world, .. } = start::begin(source, Some(&servers), HostKind::Inline, None)?;
+pub(super) fn first_violation(recording: &Arc<Recording>) -> Result<(VirtualTime, bool), CliError> {
+    let mut world = begin(recording)?.world;
+    world.keep_no_records();
     // Time stops at a violation.
-    world.run_until(end);
-    Ok(world.now())
+    world.run_until(recording.steps.last().map(|step| step.at).unwrap_or_default());
+    Ok((world.now(), world.violation().is_some()))
 }
 
 #[cfg(feature = "tui")]
-fn show(args: &ReplayArgs, recording: Arc<Recording>) -> Result<ExitCode, CliError> {
+fn show(args: &ReplayArgs, runs: &[Reading<'_>]) -> Result<ExitCode, CliError> {
     use clap::Parser as _;
 
-    let nodes = recording.servers.to_string();
+    let is_wrong = |run: &&Reading<'_>| {
+        runs.len() > 1 && first_violation(&run.recording).is_ok_and(|(_, is_wrong)| is_wrong)
+    };
+    let run = runs.iter().find(is_wrong).unwrap_or(&runs[0]);
+    let names: Vec<_> = (1..)
+        .zip(&run.names)
+        .map(|(id, name)| format!("S{id} is {name}"))
+        .collect();
+    let heading = run
+        .heading()
+        .map(|heading| format!("{heading}. --run shows another"));
+    let remarks = (!names.is_empty())
+        .then(|| names.join(", "))
+        .into_iter()
+        .chain(heading)
+        .chain(run.remarks());
+    let nodes = run.recording.servers.to_string();
     let options = super::Cli::try_parse_from(["raft-play", "--nodes", &nodes, "--seed", "0"]);
     let options = options.map_err(|error| CliError::Usage(error.to_string()))?;
     let screen = super::ScreenArgs {
-        replay: Some(recording),
+        replay: Some(Arc::clone(&run.recording)),
+        replay_notes: remarks.collect(),
         ..options.screen
     };
     super::screen(&screen).map_err(|error| match error {
@@ -136,6 +357,6 @@ fn show(args: &ReplayArgs, recording: Arc<Recording>) -> Result<ExitCode, CliErr
 }
 
 #[cfg(not(feature = "tui"))]
-fn show(_: &ReplayArgs, _: Arc<Recording>) -> Result<ExitCode, CliError> {
+fn show(_: &ReplayArgs, _: &[Reading<'_>]) -> Result<ExitCode, CliError> {
     Err(CliError::NoScreen)
 }

@@ -498,7 +498,7 @@ fn sum_up(world: &mut Lab, out: &mut impl Write) -> io::Result<()> {
     }
 }
 
-pub(super) fn print_report(world: &mut Lab, out: &mut impl Write) -> io::Result<()> {
+fn print_report(world: &mut Lab, out: &mut impl Write) -> io::Result<()> {
     let snapshot = world.snapshot();
     let report = Report::of::<KeyValue>(
         &snapshot,

@@ -171,7 +171,7 @@ fn screen_of(args: &ScreenArgs, save: Option<Save>) -> Result<ExitCode, CliError
     let Begun {
         mut world,
         narrator,
-        scene,
+        mut scene,
         then,
     } = start::begin(
         source,
@@ -179,6 +179,7 @@ fn screen_of(args: &ScreenArgs, save: Option<Save>) -> Result<ExitCode, CliError
         HostKind::Threads,
         args.data_dir.clone(),
     )?;
+    scene.notes.extend(args.replay_notes.iter().map(Into::into));
     let warning = temporary
         .as_ref()
         .and_then(|folder| mirror(&mut world, folder.as_ref()).err());
@@ -266,7 +267,7 @@ fn mirror(world: &mut start::Lab, folder: Result<&tempfile::TempDir, &std::io::E
 /// Returns the log of another implementation up to its first violation, if one is shown.
 fn replayed(args: &ScreenArgs) -> Result<Option<Repeat>, CliError> {
     let until = args.replay.as_ref().map(first_violation).transpose()?;
-    Ok(until.map(|until| Repeat {
+    Ok(until.map(|(until, _)| Repeat {
         until,
         events: u32::MAX,
         ..Repeat::default()

@@ -13,7 +13,7 @@ use crate::lesson::CommandKind;
 use crate::playground::{Command, NODES_MAX};
 use crate::save::scalar::{List, Seconds, neutralised};
 use crate::save::text::read_text;
-use crate::save::{self, DocumentError, SaveError, SyntaxError, Template, script, seconds};
+use crate::save::{self, DocumentError, SaveError, SyntaxError, Template, seconds};
 use crate::types::VirtualTime;
 
 /// The shortest valid experiment.
@@ -147,10 +147,10 @@ impl Experiment {
     ///
     /// If the text is not a valid experiment, or if a starting state is impossible.
     pub fn parse(text: &str, name: &str) -> Result<Self, DocumentError> {
-        if let Ok(Head { version }) = script::options().from_str(text) {
+        if let Ok(Head { version }) = save::ron_options().from_str(text) {
             KIND.check_version(version, name)?;
         }
-        let file: ExperimentFile<'_> = script::options()
+        let file: ExperimentFile<'_> = save::ron_options()
             .from_str(text)
             .map_err(|error| SyntaxError::of(&error, text, name, EXAMPLE))?;
         file.check().map_err(|(field, problem)| DocumentError::Part {

@@ -18,6 +18,10 @@ const SHIPPED: &[(&str, &str)] = &[
         include_str!("../../assets/experiments/election-timeout.ron"),
     ),
     (
+        "short-timeouts",
+        include_str!("../../assets/experiments/short-timeouts.ron"),
+    ),
+    (
         "split-votes",
         include_str!("../../assets/experiments/split-votes.ron"),
     ),

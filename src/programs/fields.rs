@@ -14,18 +14,31 @@ use strsim::osa_distance;
 /// that of a missing field.
 pub(crate) struct Checked<T> {
     pub(crate) value: T,
-    /// Says that there is another unknown name. Objects that can have further fields ignore it.
-    unknown: Option<String>,
+    /// The other unknown names, and the known ones. Some objects can have further fields.
+    unknown: Option<Unknown>,
 }
 
+type Unknown = (Vec<String>, &'static [&'static str]);
+
 impl<T> Checked<T> {
+    /// Returns the names of the fields that the struct does not have.
+    pub(crate) fn unknown(&self) -> &[String] {
+        self.unknown.as_ref().map_or(&[], |(names, _)| names)
+    }
+
     /// Returns the struct, if the object has no other fields.
     ///
     /// # Errors
     ///
     /// Names the first unknown field, and all known ones.
     pub(crate) fn only_known(self) -> Result<T, String> {
-        self.unknown.map_or(Ok(self.value), Err)
+        self.unknown.map_or(Ok(self.value), |(names, known)| {
+            Err(format!(
+                "there is no field `{}`. The fields are `{}`",
+                names[0],
+                known.join("`, `")
+            ))
+        })
     }
 }
 
@@ -43,7 +56,7 @@ impl<'de, T: Deserialize<'de>> Deserialize<'de> for Checked<T> {
 /// Deserializes a struct, and checks the names of its fields.
 struct Object<'a, D> {
     object: D,
-    unknown: &'a mut Option<String>,
+    unknown: &'a mut Option<Unknown>,
 }
 
 impl<'de, D: Deserializer<'de>> Deserializer<'de> for Object<'_, D> {
@@ -77,7 +90,7 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Object<'_, D> {
 struct StructVisitor<'a, V> {
     visitor: V,
     known: &'static [&'static str],
-    unknown: &'a mut Option<String>,
+    unknown: &'a mut Option<Unknown>,
 }
 
 impl<'de, V: Visitor<'de>> Visitor<'de> for StructVisitor<'_, V> {
@@ -105,10 +118,8 @@ impl<'de, V: Visitor<'de>> Visitor<'de> for StructVisitor<'_, V> {
                 let mistake = format!("there is no field `{written}`. Write `{known}`");
                 return Err(A::Error::custom(mistake));
             }
-            *self.unknown = names.unknown.first().map(|unknown| {
-                let known = known.join("`, `");
-                format!("there is no field `{unknown}`. The fields are `{known}`")
-            });
+            *self.unknown = (!names.unknown.is_empty())
+                .then(|| (names.unknown.into_iter().map(Cow::into_owned).collect(), known));
         }
         value
     }

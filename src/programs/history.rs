@@ -71,6 +71,7 @@ impl Live {
     /// error.
     fn failure(&mut self, launcher: &Launcher, what: &str) -> ProgramFailure {
         let printed = self.process.printed();
+        launcher.last_words.get_or_init(|| printed.clone());
         // Node.js, for example, prints its version after the error.
         let names_error = |line: &&String| {
             ["Error", "Exception", "panic"]

@@ -45,6 +45,7 @@ pub(super) struct Launcher {
     words: Vec<String>,
     interrupted: Arc<AtomicBool>,
     failed_start: Arc<OnceLock<String>>,
+    pub(super) last_words: Arc<OnceLock<Vec<String>>>,
 }
 
 impl Launcher {
@@ -55,6 +56,7 @@ impl Launcher {
             words,
             interrupted: Arc::clone(&programs.interrupted),
             failed_start: Arc::clone(&programs.failed_start),
+            last_words: Arc::clone(&programs.last_words),
         }
     }
 

@@ -4,15 +4,11 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
+use super::names::Names;
 use crate::consensus::RoleName;
 use crate::playground::{Cause, RecordedMessage, RecordedStep, Recording, ReportedState, Rpc, Unknown};
 use crate::types::{Configuration, Entries, Entry, LogIndex, LogPosition, NodeId, Term, VirtualTime};
 
-/// Maximum number of servers that the screen can show.
-const SERVERS_MAX: u64 = 25;
-/// Times in different threads and on different computers differ a little. A larger step back in time
-/// means that the log contains several runs.
-const STEP_BACK_MAX: f64 = 1.0;
 /// Later times are counted from 1970.
 const FIRST_MAX: f64 = 1e6;
 const NANOS: f64 = 1e9;
@@ -49,8 +45,8 @@ pub(super) enum What {
 pub(super) struct Sent {
     pub(super) from: u64,
     pub(super) to: u64,
-    /// Equal for the sender's and the receiver's line.
-    pub(super) key: String,
+    /// A hash that is equal for the sender's and the receiver's line.
+    pub(super) key: u128,
     pub(super) rpc: Rpc,
 }
 
@@ -79,11 +75,12 @@ pub(super) struct LogEnd {
     pub(super) entries: Vec<Entry>,
 }
 
-/// Collects the events of a log.
-pub(super) struct Builder {
-    /// Duration of one unit of time, in seconds.
-    unit: f64,
-    events: Vec<(usize, Event)>,
+/// An event with its place in a file, and its time.
+pub(super) struct Placed {
+    pub(super) file: usize,
+    pub(super) line: usize,
+    pub(super) seconds: f64,
+    pub(super) event: Event,
 }
 
 /// A wrong line: its number, and what is wrong.
@@ -105,89 +102,74 @@ struct Server {
     progress: BTreeMap<NodeId, (LogIndex, LogIndex)>,
 }
 
-impl Builder {
-    /// Creates an empty builder. `unit_us` is the duration of one unit of time, in microseconds.
-    pub(super) fn new(unit_us: Option<f64>) -> Self {
-        Self {
-            unit: unit_us.map_or(1.0, |unit| unit / 1e6),
-            events: Vec::new(),
+/// Makes the recording of a run, and returns it with the names of its servers. An error has the number
+/// of its file.
+pub(super) fn build(
+    name: &str,
+    events: Vec<Placed>,
+    names: &Names,
+) -> Result<(Recording, Vec<String>), (usize, WrongLine)> {
+    let numbers = events.iter().flat_map(|placed| placed.event.numbers()).collect();
+    let (ids, names) = names.ids(&numbers).map_err(|problem| (0, (0, problem)))?;
+    let has_one_clock = events.iter().all(|placed| placed.file == events[0].file);
+    let mut making = Making {
+        configuration: events.iter().find_map(|placed| placed.event.configuration(&ids)),
+        ids,
+        servers: BTreeMap::new(),
+        under_way: BTreeMap::new(),
+        arrivals: Vec::new(),
+        is_complete: true,
+        has_receipts: false,
+        unknown: Unknown::default(),
+    };
+    let begin = events
+        .first()
+        .map(|first| first.seconds)
+        .filter(|first| *first > FIRST_MAX)
+        .unwrap_or_default();
+    let mut steps = Vec::with_capacity(events.len());
+    for Placed {
+        file,
+        line,
+        seconds,
+        event,
+    } in events
+    {
+        #[expect(
+            clippy::cast_possible_truncation,
+            clippy::cast_sign_loss,
+            reason = "a run takes less than 500 years"
+        )]
+        let at = VirtualTime::from_nanos(((seconds - begin) * NANOS) as u64);
+        steps.push(
+            making
+                .step(line, at, event)
+                .map_err(|problem| (file, (line, problem)))?,
+        );
+    }
+    for message in steps.iter_mut().flat_map(|step| &mut step.sent) {
+        message.arrives = making.arrivals[message.number];
+    }
+    if !making.has_receipts {
+        // The fate of all messages is unknown, so they can't be shown.
+        for step in &mut steps {
+            step.sent.clear();
         }
     }
-
-    /// Adds the event of a line.
-    pub(super) fn add(&mut self, line: usize, event: Event) {
-        self.events.push((line, event));
-    }
-
-    /// Makes the recording.
-    pub(super) fn finish(self, name: &str) -> Result<Recording, WrongLine> {
-        let numbers: BTreeSet<u64> = self
-            .events
-            .iter()
-            .flat_map(|(_, event)| event.numbers())
-            .collect();
-        let (Some(&first), Some(&last)) = (numbers.first(), numbers.last()) else {
-            return Err((0, "there are no events in it".to_owned()));
-        };
-        // Many programs number their servers from 0, and the screen from 1.
-        let shift = u64::from(first == 0);
-        let servers = last + shift;
-        if servers > SERVERS_MAX {
-            let problem = format!("the log has a server {last}, but the servers must be 1 to {SERVERS_MAX}");
-            return Err((0, problem));
-        }
-        let named = |(_, event): &&(usize, Event)| !event.voters.is_empty();
-        let first = self.events.iter().find(named);
-        let mut making = Making {
-            shift,
-            configuration: first.and_then(|(_, event)| event.configuration(shift)),
-            servers: BTreeMap::new(),
-            under_way: BTreeMap::new(),
-            known: BTreeSet::new(),
-            arrivals: Vec::new(),
-            is_complete: true,
-            has_receipts: false,
-            unknown: Unknown::default(),
-        };
-        let mut steps = Vec::with_capacity(self.events.len());
-        let (mut begin, mut latest) = (None, 0.0_f64);
-        for (line, event) in self.events {
-            let unit = if event.has_own_unit { 1.0 } else { self.unit };
-            let seconds = event.seconds.map_or(latest, |seconds| seconds * unit);
-            let begin = *begin.get_or_insert(if seconds > FIRST_MAX { seconds } else { 0.0 });
-            let seconds = seconds - begin;
-            if seconds < latest - STEP_BACK_MAX {
-                let problem = format!(
-                    "the time goes back from {latest:.3} s to {seconds:.3} s. If the file contains several runs, replay them one by one"
-                );
-                return Err((line, problem));
-            }
-            latest = latest.max(seconds);
-            #[expect(
-                clippy::cast_possible_truncation,
-                clippy::cast_sign_loss,
-                reason = "a run takes less than 500 years"
-            )]
-            let at = VirtualTime::from_nanos((latest * NANOS) as u64);
-            steps.push(making.step(line, at, event).map_err(|problem| (line, problem))?);
-        }
-        for message in steps.iter_mut().flat_map(|step| &mut step.sent) {
-            message.arrives = making.arrivals[message.number];
-        }
-        if !making.has_receipts {
-            // The fate of all messages is unknown, so they can't be shown.
-            for step in &mut steps {
-                step.sent.clear();
-            }
-        }
-        Ok(Recording {
+    let is_complete = making.is_complete && making.has_receipts;
+    // With several clocks, only messages show which entries the other servers had at a moment.
+    making.unknown.log |= !has_one_clock && !is_complete;
+    let servers = making.ids.len() as u64;
+    Ok((
+        Recording {
             name: name.to_owned(),
             servers,
             steps,
             unknown: making.unknown,
-            is_complete: making.is_complete && making.has_receipts,
-        })
-    }
+            is_complete,
+        },
+        names,
+    ))
 }
 
 impl Event {
@@ -200,34 +182,36 @@ impl Event {
         let to = self.sent.iter().map(|message| message.to);
         let voters = self.voters.iter().chain(&self.outgoing);
         let others = to.chain(voters.copied()).chain(received);
-        others.chain([self.server])
+        // Some programs write 0 for no vote.
+        let vote = self.state.vote.flatten().filter(|vote| *vote != 0);
+        others.chain([self.server]).chain(vote)
     }
 
     /// Returns the configuration, if the line contains it.
-    fn configuration(&self, shift: u64) -> Option<Arc<Configuration>> {
-        let ids = |numbers: &[u64]| -> BTreeSet<NodeId> {
-            numbers.iter().map(|number| NodeId::new(number + shift)).collect()
-        };
+    fn configuration(&self, known: &BTreeMap<u64, NodeId>) -> Option<Arc<Configuration>> {
+        if self.voters.is_empty() {
+            return None;
+        }
+        let ids =
+            |numbers: &[u64]| -> BTreeSet<NodeId> { numbers.iter().map(|number| known[number]).collect() };
         let outgoing = Some(ids(&self.outgoing)).filter(|voters| !voters.is_empty());
         let configuration = Configuration {
             outgoing,
             ..Configuration::of_voters(ids(&self.voters))
         };
-        (!self.voters.is_empty()).then(|| Arc::new(configuration))
+        Some(Arc::new(configuration))
     }
 }
 
 /// The state while the steps are made.
 struct Making {
-    /// Difference between the numbers of servers on the screen and in the log.
-    shift: u64,
+    /// The ID on the screen for each number in the log.
+    ids: BTreeMap<u64, NodeId>,
     servers: BTreeMap<u64, Server>,
     /// The configuration of servers that have not named one. It is the latest that any server has.
     configuration: Option<Arc<Configuration>>,
-    /// Messages without a receipt, by sender, receiver and content.
-    under_way: BTreeMap<(u64, u64, String), VecDeque<usize>>,
-    /// All messages so far.
-    known: BTreeSet<(u64, u64, String)>,
+    /// The messages without a receipt, for each sender, receiver and content so far.
+    under_way: BTreeMap<(u64, u64, u128), VecDeque<usize>>,
     /// Time of arrival of each message.
     arrivals: Vec<Option<VirtualTime>>,
     is_complete: bool,
@@ -238,12 +222,12 @@ struct Making {
 
 impl Making {
     fn id(&self, number: u64) -> NodeId {
-        NodeId::new(number + self.shift)
+        self.ids.get(&number).copied().unwrap_or(NodeId::new(number))
     }
 
     fn step(&mut self, line: usize, at: VirtualTime, event: Event) -> Result<RecordedStep, String> {
         let node = self.id(event.server);
-        let named = event.configuration(self.shift);
+        let named = event.configuration(&self.ids);
         let mut sent = Vec::new();
         let cause = match event.what {
             What::Start => Cause::Start,
@@ -291,7 +275,6 @@ impl Making {
         let number = self.arrivals.len();
         self.arrivals.push(None);
         let key = (message.from, message.to, message.key);
-        self.known.insert(key.clone());
         self.under_way.entry(key).or_default().push_back(number);
         RecordedMessage {
             number,
@@ -309,15 +292,8 @@ impl Making {
         let number = self.under_way.get_mut(&key).and_then(VecDeque::pop_front);
         let number = number.unwrap_or_else(|| {
             // The network can duplicate messages.
-            self.is_complete &= self.known.contains(&key);
-            let (from, to, text) = key.clone();
-            let rpc = message.rpc;
-            let message = self.send(Sent {
-                from,
-                to,
-                key: text,
-                rpc,
-            });
+            self.is_complete &= self.under_way.contains_key(&key);
+            let message = self.send(message);
             self.under_way.get_mut(&key).and_then(VecDeque::pop_back);
             let number = message.number;
             sent.push(message);
@@ -346,8 +322,7 @@ impl Making {
         cause: &Cause,
         known: KnownState,
     ) -> Result<(ReportedState, Unknown), String> {
-        let offset = self.shift;
-        let shift = |number: u64| NodeId::new(number + offset);
+        let id_of = |number: u64| self.ids.get(&number).copied();
         let is_new = !self.servers.contains_key(&number);
         let server = self.servers.entry(number).or_insert_with(Server::new);
         let is_start = matches!(cause, Cause::Start) || server.is_stopped;
@@ -369,14 +344,15 @@ impl Making {
             (server.term, unknown.term) = (term, false);
         }
         if let Some(vote) = known.vote {
-            (server.vote, unknown.vote) = (vote.map(shift), false);
+            (server.vote, unknown.vote) = (vote.and_then(id_of), false);
         }
         if let Some(commit) = known.commit {
             (server.commit, unknown.commit) = (LogIndex::new(commit), false);
         }
         let progress = known.progress.into_iter();
-        let progress =
-            progress.map(|(id, (next, matched))| (shift(id), (LogIndex::new(next), LogIndex::new(matched))));
+        let progress = progress.filter_map(|(id, (next, matched))| {
+            Some((id_of(id)?, (LogIndex::new(next), LogIndex::new(matched))))
+        });
         server.progress = progress.collect();
         if let Some(index) = known.snapshot {
             server.begin_after(index, known.snapshot_term)?;

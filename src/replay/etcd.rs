@@ -8,8 +8,9 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 
-use super::builder::{Builder, Event, KnownState, LogEnd, Sent, What};
+use super::builder::{Event, KnownState, LogEnd, Sent, What};
 use crate::consensus::RoleName;
+use crate::digest::digest;
 use crate::playground::Rpc;
 use crate::types::{self, Entry, LogIndex, LogPosition, NodeId, Payload, Term};
 
@@ -25,7 +26,7 @@ struct Line {
 
 /// A line of the trace. The names are those of etcd/raft.
 #[derive(Deserialize)]
-pub(super) struct TracingEvent {
+struct TracingEvent {
     /// Time in seconds.
     #[serde(skip)]
     ts: Option<f64>,
@@ -102,26 +103,20 @@ struct Node {
 }
 
 impl Reader {
-    /// Reads a line. Returns `None` if it is not in this format.
-    pub(super) fn read(&self, line: &str) -> Option<Result<Option<TracingEvent>, String>> {
-        let is_trace = !self.steps.is_empty();
-        if !is_trace && !line.contains("\"nid\"") {
-            return None;
-        }
-        if is_trace && !line.contains("\"nid\"") {
-            // The logger can also write other lines.
-            return Some(Ok(None));
-        }
-        let read = serde_json::from_str::<Line>(line).map_err(|error| error.to_string());
-        Some(read.map(|line| {
-            let ts = line.ts;
-            line.event.map(|event| TracingEvent { ts, ..event })
-        }))
+    /// Reads a line. Returns false if it has no event.
+    pub(super) fn read(&mut self, number: usize, line: &str) -> Result<bool, String> {
+        let Line { ts, event } = serde_json::from_str(line).map_err(|error| error.to_string())?;
+        event.map_or(Ok(false), |event| {
+            self.add(number, &TracingEvent { ts, ..event }).map(|()| true)
+        })
+    }
+
+    pub(super) fn has_steps(&self) -> bool {
+        !self.steps.is_empty()
     }
 
     /// Adds an event to the step that it belongs to.
-    pub(super) fn add(&mut self, line: usize, event: Option<TracingEvent>) -> Result<(), String> {
-        let Some(event) = event else { return Ok(()) };
+    fn add(&mut self, line: usize, event: &TracingEvent) -> Result<(), String> {
         let node = number(&event.nid)?;
         let role = match &*event.role {
             "StateFollower" => RoleName::Follower,
@@ -139,7 +134,7 @@ impl Reader {
             _ => None,
         };
         let is_received = event.name.starts_with("Receive");
-        let changed = self.fit_log(node, &event, role);
+        let changed = self.fit_log(node, event, role);
         if is_received
             && let Some(Sent {
                 rpc: Rpc::AppendEntries {
@@ -199,9 +194,9 @@ impl Reader {
         Ok(())
     }
 
-    /// Passes all steps to the builder.
-    pub(super) fn finish(self, builder: &mut Builder) {
-        for step in self.steps {
+    /// Returns the event of each step, with its line.
+    pub(super) fn finish(self) -> impl Iterator<Item = (usize, Event)> {
+        self.steps.into_iter().map(|step| {
             let HardState { term, vote, commit } = step.state;
             let event = Event {
                 seconds: step.ts,
@@ -223,8 +218,8 @@ impl Reader {
                     ..KnownState::default()
                 },
             };
-            builder.add(step.line, event);
-        }
+            (step.line, event)
+        })
     }
 
     fn node(&mut self, id: u64) -> &mut Node {
@@ -321,7 +316,12 @@ impl Reader {
             "{} {term} {previous} {} {} {}",
             message.kind, message.entries, message.commit, message.reject
         );
-        Ok(Some(Sent { from, to, key, rpc }))
+        Ok(Some(Sent {
+            from,
+            to,
+            key: digest(&key),
+            rpc,
+        }))
     }
 }
 

@@ -105,7 +105,19 @@ impl Mapping {
         self.rules.iter().find_map(|(pattern, template)| {
             let found = pattern.captures(line)?;
             let mut translated = String::new();
-            found.expand(template, &mut translated);
+            for (place, part) in template.split_inclusive('"').enumerate() {
+                // Inside a string of JSON, the text of a group needs escapes.
+                let Some(inside) = part
+                    .strip_suffix('"')
+                    .filter(|_| place % 2 == 1 && !template.contains('\\'))
+                else {
+                    found.expand(part, &mut translated);
+                    continue;
+                };
+                let mut text = String::new();
+                found.expand(inside, &mut text);
+                translated += &serde_json::Value::from(text).to_string()[1..];
+            }
             Some(Cow::Owned(translated))
         })
     }

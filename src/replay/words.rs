@@ -1,6 +1,6 @@
 //! Lines in the words of the protocol for programs.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Deserializer};
@@ -8,7 +8,10 @@ use serde_json::Value;
 use serde_json::value::RawValue;
 
 use super::builder::{Event, KnownState, LogEnd, Sent, What};
+use super::names::Names;
+use super::time;
 use crate::consensus::RoleName;
+use crate::digest::digest;
 use crate::programs::{Checked, read_log, read_message};
 use crate::types::{LogIndex, Term};
 
@@ -34,7 +37,7 @@ impl<'de> Deserialize<'de> for Number {
 impl Number {
     /// Returns the number of a server, a term or an index.
     fn whole(self) -> Result<u64, String> {
-        const MOST: f64 = 9_007_199_254_740_992.0;
+        const MOST: f64 = 9_007_199_254_740_991.0;
         if self.0.fract() != 0.0 || !(0.0..=MOST).contains(&self.0) {
             return Err(format!(
                 "{} is not the number of a server, a term or an index",
@@ -105,12 +108,75 @@ fn present<'de, D: Deserializer<'de>>(value: D) -> Result<Option<Option<Number>>
     Option::deserialize(value).map(Some)
 }
 
-/// Reads a line.
+/// True if a line is meant as an event. Other programs print JSON, too.
+pub(super) fn is_event(line: &str) -> bool {
+    let has = |field: &str| {
+        line.split(field)
+            .skip(1)
+            .any(|rest| rest.trim_start().starts_with(':'))
+    };
+    has("\"server\"") || (has("\"event\"") || has("\"state\"")) && !has("\"level\"") && !has("\"@level\"")
+}
+
+/// Reads a line. `own` is its server if it names none.
 ///
 /// # Errors
 ///
 /// Says what is wrong with the line.
-pub(super) fn read(text: &str) -> Result<Event, String> {
+pub(super) fn read(
+    text: &str,
+    own: Option<u64>,
+    names: &mut Names,
+    unknown: &mut BTreeSet<String>,
+) -> Result<Event, String> {
+    read_plain(text, own, unknown).or_else(|problem| {
+        let mut line = serde_json::from_str(text).map_err(|_| problem)?;
+        make_plain(&mut line, names);
+        read_plain(&line.to_string(), own, unknown)
+    })
+}
+
+/// Replaces names by numbers, dates by seconds, and commands that are no strings by their JSON.
+fn make_plain(value: &mut Value, names: &mut Names) {
+    let Value::Object(fields) = value else {
+        return value
+            .as_array_mut()
+            .into_iter()
+            .flatten()
+            .for_each(|item| make_plain(item, names));
+    };
+    if let Some(seconds) = fields.get("time").and_then(Value::as_str).and_then(time::find) {
+        fields.remove("time");
+        fields.insert("time_ms".to_owned(), (seconds * 1e3).into());
+    }
+    for (field, value) in fields {
+        let mut number = |server: &mut Value| match server {
+            Value::String(name) if name.is_empty() => *server = Value::Null,
+            Value::String(name) if name != "-1" => *server = names.number(name).into(),
+            Value::Number(large) if large.is_u64() => *server = names.number(&large.to_string()).into(),
+            _ => {}
+        };
+        match (&**field, value) {
+            ("server" | "id" | "from" | "to" | "votedFor" | "candidateId" | "leaderId", server) => {
+                number(server);
+            }
+            ("servers", Value::Array(servers)) => servers.iter_mut().for_each(number),
+            ("nextIndex" | "matchIndex", Value::Object(indices)) => {
+                let old = std::mem::take(indices).into_iter();
+                *indices = old
+                    .map(|(name, index)| (names.number(&name).to_string(), index))
+                    .collect();
+            }
+            ("command", command) if !command.is_string() && !command.is_null() => {
+                *command = command.to_string().into();
+            }
+            ("state" | "log" | "send" | "message" | "entries", inner) => make_plain(inner, names),
+            _ => {}
+        }
+    }
+}
+
+fn read_plain(text: &str, own: Option<u64>, unknown: &mut BTreeSet<String>) -> Result<Event, String> {
     // A log can have more fields than those of the protocol.
     let line: Checked<Line<'_>> = serde_json::from_str(text).map_err(|error| {
         let what = error.to_string();
@@ -121,8 +187,13 @@ pub(super) fn read(text: &str) -> Result<Event, String> {
             format!("this is not JSON: {what}. --mapping translates other lines")
         }
     })?;
+    let in_state = line.value.state.iter().flat_map(Checked::unknown);
+    unknown.extend(line.unknown().iter().chain(in_state).cloned());
     let line = line.value;
-    let server = line.server.or(line.id).ok_or("there is no `server`")?.whole()?;
+    let server = line.server.or(line.id).map_or(
+        own.ok_or_else(|| "there is no `server`".to_owned()),
+        Number::whole,
+    )?;
     let what = what_of(&line, server)?;
     let sent = line.send.as_deref().unwrap_or_default().iter().map(|sent| {
         let sent = &sent.value;
@@ -181,10 +252,10 @@ fn what_of(line: &Line<'_>, server: u64) -> Result<What, String> {
     })
 }
 
-/// Returns a text that is the same for the sender's and the receiver's line.
-fn key_of(message: &RawValue) -> Result<String, String> {
+/// Returns a hash that is the same for the sender's and the receiver's line.
+fn key_of(message: &RawValue) -> Result<u128, String> {
     let value: Value = serde_json::from_str(message.get()).map_err(|error| error.to_string())?;
-    Ok(value.to_string())
+    Ok(digest(&value.to_string()))
 }
 
 fn state_of(state: State<'_>) -> Result<KnownState, String> {

@@ -202,10 +202,7 @@ fn figure_16_in_the_documentation_is_current() {
         })
         .map(|row| row + "\n")
         .collect();
-    assert!(
-        PAGE.contains(&table),
-        "docs/PAGE.md should contain\n{table}"
-    );
+    assert!(PAGE.contains(&table), "docs/PAGE.md should contain\n{table}");
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/assets/figure-16.svg");
     let (shown, current) = (std::fs::read_to_string(path), std::fs::read_to_string(plot));
     assert!(

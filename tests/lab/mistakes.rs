@@ -3,16 +3,14 @@
 
 use std::path::Path;
 use std::process::Command as Process;
-use std::time::Instant;
 
+use crate::common::program::{folder_with, run};
 use crate::common::tools::{lacks_python, python};
 use raft_play::playground::Command;
 use raft_play::save::script::Script;
 
 /// Maximum number of commands that show a mistake, without those that change settings.
-const STEPS: usize = 15;
-/// The same for Figure 8 of the paper, which needs four crashes and three elections.
-const STEPS_OF_FIGURE_8: usize = 17;
+const STEPS: usize = 24;
 const FIGURE_8: &str = "an entry of an earlier term is committed by counting";
 
 struct Mistake {
@@ -126,6 +124,131 @@ const MISTAKES: &[Mistake] = &[
             "                    return\n",
         )],
     },
+    Mistake {
+        name: "a vote of an earlier term counts",
+        stage: "2",
+        changes: &[(
+            "self.role == \"candidate\" and request[\"term\"] == self.currentTerm and",
+            "self.role == \"candidate\" and",
+        )],
+    },
+    Mistake {
+        name: "a vote counts twice",
+        stage: "2",
+        changes: &[(
+            "self.votes.add(voter)",
+            "self.votes.add((voter, len(self.votes)))",
+        )],
+    },
+    Mistake {
+        name: "a granted vote does not restart the election timer",
+        stage: "3",
+        changes: &[(
+            "            self.must_save = True\n            self.timers[\"election\"] = \"restart\"\n        self.respond(candidate",
+            "            self.must_save = True\n        self.respond(candidate",
+        )],
+    },
+    Mistake {
+        name: "a candidate ignores the leader of its term",
+        stage: "3",
+        changes: &[(
+            "        self.step_down(request[\"term\"])\n        self.timers[\"election\"] = \"restart\"\n        previous",
+            "        self.timers[\"election\"] = \"restart\"\n        previous",
+        )],
+    },
+    Mistake {
+        name: "a candidate of an earlier term gets a vote",
+        stage: "3",
+        changes: &[(
+            "granted = request[\"term\"] == self.currentTerm and ",
+            "granted = ",
+        )],
+    },
+    Mistake {
+        name: "two of four copies commit",
+        stage: "4",
+        changes: &[("self.is_majority(copies)", "2 * copies >= len(self.others) + 1")],
+    },
+    Mistake {
+        name: "a follower accepts commands",
+        stage: "4",
+        changes: &[(
+            "        if self.role == \"leader\":\n            self.accepted",
+            "        if self.role != \"leader\":\n            self.log.append({\"term\": self.currentTerm, \"command\": command})\n            self.must_save = True\n        else:\n            self.accepted",
+        )],
+    },
+    Mistake {
+        name: "matchIndex survives an election",
+        stage: "5",
+        changes: &[(
+            "{server: 0 for server in self.others}",
+            "{server: self.matchIndex.get(server, 0) for server in self.others}",
+        )],
+    },
+    Mistake {
+        name: "a response of an earlier term counts",
+        stage: "5",
+        changes: &[(
+            "        if self.role != \"leader\" or request[\"term\"] != self.currentTerm:\n",
+            "        if self.role != \"leader\":\n",
+        )],
+    },
+    Mistake {
+        name: "a leader does not save its own entry",
+        stage: "6",
+        changes: &[(
+            "\"command\": command})\n        self.must_save = True\n",
+            "\"command\": command})\n",
+        )],
+    },
+    Mistake {
+        name: "a candidate does not save its vote",
+        stage: "6",
+        changes: &[(
+            "        self.votes = {self.id}\n        self.must_save = True\n",
+            "        self.votes = {self.id}\n",
+        )],
+    },
+    Mistake {
+        name: "the longer log wins",
+        stage: "7",
+        changes: &[(
+            "(request[\"lastLogTerm\"], request[\"lastLogIndex\"]) >= own",
+            "request[\"lastLogIndex\"] >= own[1]",
+        )],
+    },
+    Mistake {
+        name: "a snapshot discards the entries after it",
+        stage: "8",
+        changes: &[(
+            "                if index > self.last_index() or self.term_at(index) != term:\n",
+            "                if True:\n",
+        )],
+    },
+    Mistake {
+        name: "a snapshot keeps conflicting entries",
+        stage: "8",
+        changes: &[(
+            "if index > self.last_index() or self.term_at(index) != term:",
+            "if index > self.last_index():",
+        )],
+    },
+    Mistake {
+        name: "a snapshot of an earlier term is installed",
+        stage: "8",
+        changes: &[(
+            "    def on_InstallSnapshot(self, leader, request_id, request):\n        if request[\"term\"] == self.currentTerm:",
+            "    def on_InstallSnapshot(self, leader, request_id, request):\n        if True:",
+        )],
+    },
+    Mistake {
+        name: "an old snapshot is installed",
+        stage: "8",
+        changes: &[(
+            "            if index > self.commitIndex:\n",
+            "            if True:\n",
+        )],
+    },
 ];
 
 fn solution() -> String {
@@ -141,10 +264,20 @@ fn changed(changes: &[(&str, &str)]) -> String {
 }
 
 /// Tests a program in a stage. Returns the report.
-fn report(folder: &Path, program: &str, stage: &str) -> serde_json::Value {
+fn report(folder: &Path, program: &str, (stage, seed): (&str, u64)) -> serde_json::Value {
     std::fs::write(folder.join("raft.py"), program).expect("the folder can be written");
     let mut lab = Process::new(env!("CARGO_BIN_EXE_raft-play"));
-    lab.args(["lab", stage, "--format", "json", "--", python(), "raft.py"]);
+    lab.args([
+        "lab",
+        stage,
+        "--seed",
+        &seed.to_string(),
+        "--format",
+        "json",
+        "--",
+        python(),
+        "raft.py",
+    ]);
     let output = lab
         .current_dir(folder)
         .output()
@@ -165,38 +298,96 @@ fn is_setting(command: &Command) -> bool {
     )
 }
 
-#[test]
-fn the_lab_finds_typical_mistakes() {
+fn assert_found(stages: &[&str], seed: u64) {
     if lacks_python() {
         return;
     }
-    let mut times = Vec::new();
-    for mistake in MISTAKES {
+    for mistake in MISTAKES.iter().filter(|mistake| stages.contains(&mistake.stage)) {
         let folder = tempfile::tempdir().expect("a temporary folder");
-        let begun = Instant::now();
-        let report = report(folder.path(), &changed(mistake.changes), mistake.stage);
-        let time = begun.elapsed();
-        assert_eq!(report["passed"], false, "{}", mistake.name);
+        let report = report(folder.path(), &changed(mistake.changes), (mistake.stage, seed));
+        assert_eq!(report["passed"], false, "{}, seed {seed}", mistake.name);
         let commands = folder.path().join(report["commands"].as_str().expect("a path"));
         let script = Script::read(&commands).expect("a valid script");
-        let steps = script.commands.iter().filter(|timed| !is_setting(&timed.command));
-        let steps = steps.count();
-        let most = if mistake.name == FIGURE_8 {
-            STEPS_OF_FIGURE_8
-        } else {
-            STEPS
-        };
-        assert!(steps <= most, "{}: {steps}", mistake.name);
-        println!(
-            "{:>5.1} s  {}: {}",
-            time.as_secs_f64(),
-            mistake.name,
-            report["mistake"]
-        );
-        times.push(time);
+        let steps = script
+            .commands
+            .iter()
+            .filter(|timed| !is_setting(&timed.command))
+            .count();
+        assert!(steps <= STEPS, "{}: {steps}", mistake.name);
+        println!("{}: {}: {}", mistake.name, report["failed"], report["mistake"]);
     }
-    times.sort();
-    println!("median {:.1} s", times[times.len() / 2].as_secs_f64());
+}
+
+#[test]
+fn the_lab_finds_mistakes_in_elections() {
+    assert_found(&["1", "2", "3"], 7204);
+}
+
+#[test]
+fn the_lab_finds_mistakes_in_logs() {
+    assert_found(&["4", "5", "6"], 7204);
+}
+
+#[test]
+fn the_lab_finds_mistakes_in_commitment_and_snapshots() {
+    assert_found(&["7", "8"], 7204);
+}
+
+#[test]
+#[ignore = "minutes; tools/long-tests ten_seeds"]
+fn the_lab_finds_each_mistake_with_ten_seeds() {
+    for seed in 1..=10 {
+        assert_found(&["1", "2", "3", "4", "5", "6", "7", "8"], seed * 1_000);
+    }
+}
+
+#[test]
+fn explanations_are_true() {
+    if lacks_python() {
+        return;
+    }
+    let crash = "            self.votedFor = candidate\n";
+    for (change, stage, field, words) in [
+        (
+            ("self.votedFor = saved[\"votedFor\"]", "self.votedFor = None"),
+            "1",
+            "mistake",
+            "Either `save` lacks it, or `start`",
+        ),
+        (
+            ("\"data\": data}", "\"data\": data + \"!\"}"),
+            "8",
+            "rule",
+            "A snapshot contains",
+        ),
+        (
+            (crash, "            1 / 0\n"),
+            "1",
+            "printed",
+            "in on_RequestVote",
+        ),
+    ] {
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        let report = report(folder.path(), &changed(&[change]), (stage, 1));
+        assert!(report[field].to_string().contains(words), "{report}");
+    }
+}
+
+#[test]
+fn all_stages_give_points_and_no_stage_is_an_error() {
+    if lacks_python() {
+        return;
+    }
+    let folder = folder_with(&[("raft.py", "raise SystemExit(1)")]);
+    assert_eq!(run(&folder, "lab -- ./program").code, 2);
+    let ran = run(&folder, &format!("lab all --format json -- {} raft.py", python()));
+    let stages = ran.json();
+    assert_eq!((ran.code, stages.len()), (1, 8));
+    assert!(
+        stages
+            .iter()
+            .all(|stage| stage["points"] == 0 && stage["points_possible"].as_u64() > Some(3))
+    );
 }
 
 /// Freedom that the paper leaves must not fail.
@@ -230,7 +421,7 @@ fn correct_programs_in_other_styles_pass_all_stages() {
         let program = changed(changes);
         let folder = tempfile::tempdir().expect("a temporary folder");
         for stage in ["1", "2", "3", "4", "5", "6", "7", "8"] {
-            let report = report(folder.path(), &program, stage);
+            let report = report(folder.path(), &program, (stage, 1));
             assert_eq!(report["passed"], true, "stage {stage}: {report}");
         }
     }

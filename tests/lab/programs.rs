@@ -467,13 +467,13 @@ fn the_solution_passes_all_stages_of_the_lab() {
     let solution = format!("{}/tests/lab/raft.py", env!("CARGO_MANIFEST_DIR"));
     for (stage, situations) in [
         ("1", 4),
-        ("2", 4),
-        ("3", 5),
-        ("4", 2),
-        ("5", 3),
-        ("6", 1),
-        ("7", 4),
-        ("8", 4),
+        ("2", 6),
+        ("3", 8),
+        ("4", 5),
+        ("5", 5),
+        ("6", 4),
+        ("7", 5),
+        ("8", 8),
     ] {
         let (code, out, error) = raft_play(folder.path(), &["lab", stage, "--", python(), &solution]);
         assert_eq!((code, &*error), (Some(0), ""), "{out}");

@@ -223,13 +223,28 @@ const CRATES: &[Crate] = &[
         never: &[],
         layers: &[
             Layer {
+                module: "output",
+                may_use: &["save"],
+                never: SCREENS,
+            },
+            Layer {
                 module: "programs",
                 may_use: &["types", "consensus", "playground", "system"],
                 never: SCREENS,
             },
             Layer {
                 module: "replay",
-                may_use: &["types", "consensus", "playground", "programs", "save", "syntax"],
+                may_use: &[
+                    "types",
+                    "consensus",
+                    "playground",
+                    "programs",
+                    "save",
+                    "syntax",
+                    "output",
+                    "digest",
+                    "check",
+                ],
                 never: SCREENS,
             },
             Layer {

@@ -10,8 +10,12 @@ const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 fn pages() -> Vec<(PathBuf, String)> {
     let folders = ["", "docs", "docs/design", "docs/reference"].into_iter();
     let files = folders.flat_map(|folder| fs::read_dir(Path::new(ROOT).join(folder)).unwrap());
-    let pages = files.map(|file| file.unwrap().path()).filter(|path| path.extension().is_some_and(|ending| ending == "md"));
-    pages.map(|page| (page.clone(), fs::read_to_string(page).unwrap())).collect()
+    let pages = files
+        .map(|file| file.unwrap().path())
+        .filter(|path| path.extension().is_some_and(|ending| ending == "md"));
+    pages
+        .map(|page| (page.clone(), fs::read_to_string(page).unwrap()))
+        .collect()
 }
 
 /// Checks that `faults` finds nothing in any page.
@@ -19,21 +23,35 @@ fn pages() -> Vec<(PathBuf, String)> {
 fn assert_none(faults: impl Fn(&Path, &str) -> Vec<String>) {
     let mut all = Vec::new();
     for (page, text) in pages() {
-        all.extend(faults(&page, &text).iter().map(|fault| format!("{}: {fault}", page.display())));
+        all.extend(
+            faults(&page, &text)
+                .iter()
+                .map(|fault| format!("{}: {fault}", page.display())),
+        );
     }
     assert!(all.is_empty(), "\n{}", all.join("\n"));
 }
 
 /// Returns the code in the prose of a page.
 fn spans(text: &str) -> impl Iterator<Item = &str> {
-    text.split("```").step_by(2).flat_map(|prose| prose.split('`').skip(1).step_by(2))
+    text.split("```")
+        .step_by(2)
+        .flat_map(|prose| prose.split('`').skip(1).step_by(2))
 }
 
 fn has_anchor(text: &str, anchor: &str) -> bool {
     let headings = text.lines().filter(|line| line.starts_with('#'));
-    headings.map(|line| line.trim_start_matches(['#', ' ']).to_lowercase()).any(|heading| {
-        heading.replace(|letter: char| !letter.is_alphanumeric() && !" -_".contains(letter), "").replace(' ', "-") == anchor
-    })
+    headings
+        .map(|line| line.trim_start_matches(['#', ' ']).to_lowercase())
+        .any(|heading| {
+            heading
+                .replace(
+                    |letter: char| !letter.is_alphanumeric() && !" -_".contains(letter),
+                    "",
+                )
+                .replace(' ', "-")
+                == anchor
+        })
 }
 
 #[test]
@@ -42,10 +60,19 @@ fn links_lead_to_pages_and_headings_that_exist() {
         let links = text.split("](").skip(1).filter_map(|rest| rest.split(')').next());
         let is_broken = |link: &&str| {
             let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
-            let target = if file.is_empty() { page.to_owned() } else { page.with_file_name(file) };
-            !target.exists() || !anchor.is_empty() && !has_anchor(&fs::read_to_string(target).unwrap(), anchor)
+            let target = if file.is_empty() {
+                page.to_owned()
+            } else {
+                page.with_file_name(file)
+            };
+            !target.exists()
+                || !anchor.is_empty() && !has_anchor(&fs::read_to_string(target).unwrap(), anchor)
         };
-        links.filter(|link| !link.contains("://")).filter(is_broken).map(str::to_owned).collect()
+        links
+            .filter(|link| !link.contains("://"))
+            .filter(is_broken)
+            .map(str::to_owned)
+            .collect()
     });
 }
 
@@ -53,36 +80,69 @@ fn links_lead_to_pages_and_headings_that_exist() {
 fn every_page_is_at_most_two_clicks_from_the_readme() {
     let map = include_str!("../../README.md").to_owned() + include_str!("../../docs/ARCHITECTURE.md");
     assert_none(|page, _| {
-        let name = page.strip_prefix(Path::new(ROOT).join("docs")).map(|name| name.display().to_string().replace('\\', "/"));
+        let name = page
+            .strip_prefix(Path::new(ROOT).join("docs"))
+            .map(|name| name.display().to_string().replace('\\', "/"));
         name.into_iter().filter(|name| !map.contains(name)).collect()
     });
 }
 
 #[test]
 fn paths_of_the_repository_exist() {
-    const FOLDERS: [&str; 9] = ["assets/", "benches/", "crates/", "docs/", "examples/", "saves/", "src/", "tests/", "tools/"];
+    const FOLDERS: [&str; 9] = [
+        "assets/",
+        "benches/",
+        "crates/",
+        "docs/",
+        "examples/",
+        "saves/",
+        "src/",
+        "tests/",
+        "tools/",
+    ];
     assert_none(|_, text| {
         let words = text.split(|letter: char| letter.is_whitespace() || "`\"()[],;:#".contains(letter));
-        let paths = words.filter(|word| FOLDERS.iter().any(|folder| word.starts_with(folder)) && !word.contains("NAME"));
+        let paths = words
+            .filter(|word| FOLDERS.iter().any(|folder| word.starts_with(folder)) && !word.contains("NAME"));
         let paths = paths.map(|path| path.trim_end_matches('.'));
-        paths.filter(|path| !Path::new(ROOT).join(path).exists()).map(str::to_owned).collect()
+        paths
+            .filter(|path| !Path::new(ROOT).join(path).exists())
+            .map(str::to_owned)
+            .collect()
     });
 }
 
 #[test]
 fn commands_of_the_palette_exist() {
     assert_none(|_, text| {
-        let commands = spans(text).filter_map(|span| span.strip_prefix(':')).filter(|line| !line.is_empty());
-        commands.filter(|line| !palette::knows(line)).map(str::to_owned).collect()
+        let commands = spans(text)
+            .filter_map(|span| span.strip_prefix(':'))
+            .filter(|line| !line.is_empty());
+        commands
+            .filter(|line| !palette::knows(line))
+            .map(str::to_owned)
+            .collect()
     });
 }
 
 /// Returns the arguments of each `$ raft-play` in a page, up to the first operator of the shell.
 fn commands(text: &str) -> Vec<Vec<String>> {
-    let text = text.replace("\\\n", "").replace("$ sudo ", "$ ").replace("$ time ", "$ ");
-    let lines = text.lines().filter_map(|line| line.trim().strip_prefix("$ raft-play"));
+    let text = text
+        .replace("\\\n", "")
+        .replace("$ sudo ", "$ ")
+        .replace("$ time ", "$ ");
+    let lines = text
+        .lines()
+        .filter_map(|line| line.trim().strip_prefix("$ raft-play"));
     let words = lines.map(|line| raft_play_system::shell::Shell::Posix.split(line).expect(line));
-    words.map(|words| words.into_iter().take_while(|word| !["|", ">"].contains(&&**word)).collect()).collect()
+    words
+        .map(|words| {
+            words
+                .into_iter()
+                .take_while(|word| !["|", ">"].contains(&&**word))
+                .collect()
+        })
+        .collect()
 }
 
 #[cfg(all(feature = "serve", feature = "web"))]
@@ -90,8 +150,12 @@ fn commands(text: &str) -> Vec<Vec<String>> {
 fn command_lines_are_accepted() {
     use clap::Parser as _;
     assert_none(|_, text| {
-        let parsed = |words| raft_play::cli::Cli::try_parse_from([vec!["raft-play".to_owned()], words].concat());
-        commands(text).into_iter().filter_map(|words| Some(parsed(words).err()?.to_string())).collect()
+        let parsed =
+            |words| raft_play::cli::Cli::try_parse_from([vec!["raft-play".to_owned()], words].concat());
+        commands(text)
+            .into_iter()
+            .filter_map(|words| Some(parsed(words).err()?.to_string()))
+            .collect()
     });
 }
 
@@ -101,13 +165,19 @@ fn commands_without_a_screen_work_in_the_order_of_their_page() {
     assert_none(|_, text| {
         let folder = tempfile::tempdir().unwrap();
         let is_short = |words: &Vec<String>| {
-            words.first().is_some_and(|word| ["run", "check-history"].contains(&&**word)) && !words.contains(&"--program".to_owned())
+            words
+                .first()
+                .is_some_and(|word| ["run", "check-history"].contains(&&**word))
+                && !words.contains(&"--program".to_owned())
         };
         let failures = commands(text).into_iter().filter(is_short).filter_map(|words| {
-            let arguments = words.iter().map(|word| word.replace("assets/", &format!("{ROOT}/assets/")));
+            let arguments = words
+                .iter()
+                .map(|word| word.replace("assets/", &format!("{ROOT}/assets/")));
             let mut program = std::process::Command::new(env!("CARGO_BIN_EXE_raft-play"));
             let output = program.args(arguments).current_dir(&folder).output().unwrap();
-            (!output.status.success()).then(|| format!("{words:?}: {}", String::from_utf8_lossy(&output.stderr)))
+            (!output.status.success())
+                .then(|| format!("{words:?}: {}", String::from_utf8_lossy(&output.stderr)))
         });
         failures.collect()
     });

@@ -15,10 +15,10 @@ const README: &str = include_str!("../../README.md");
 const GUIDE: &str = include_str!("../../docs/GUIDE.md");
 const FILES: &str = include_str!("../../docs/FILES.md");
 const TEACHING: &str = concat!(
-include_str!("../../docs/TEACHING.md"),
-include_str!("../../docs/SCENES.md"),
-include_str!("../../docs/HOMEWORK.md"),
-include_str!("../../docs/EXPERIMENTS.md"),
+    include_str!("../../docs/TEACHING.md"),
+    include_str!("../../docs/SCENES.md"),
+    include_str!("../../docs/HOMEWORK.md"),
+    include_str!("../../docs/EXPERIMENTS.md"),
 );
 
 /// Returns the table of keys, with one row for each group of the help.
@@ -88,10 +88,7 @@ fn every_scene_and_task_is_in_the_table() {
                 .expect("a file has a name")
                 .to_string_lossy()
                 .into_owned();
-            assert!(
-                TEACHING.contains(&format!("`{name}`")),
-                "the manual lacks {name}"
-            );
+            assert!(TEACHING.contains(&format!("`{name}`")), "the manual lacks {name}");
         }
     }
 }

@@ -158,9 +158,14 @@ fn new_title_of_a_task_keeps_the_grades() {
     for (file, expected) in stored("solutions", "ron").filter(|(file, _)| file.contains("student")) {
         let name = expected["task"].as_str().unwrap();
         let included = format!("{}/assets/tasks/{name}.ron", env!("CARGO_MANIFEST_DIR"));
-        let text = fs::read_to_string(included)
-            .or_else(|_| fs::read_to_string(folder_of(&file).join(name)))
-            .unwrap();
+        let text = fs::read_to_string(
+            included
+                .replace("assets/", "assets/revisions/")
+                .replace(".ron", "@2.ron"),
+        )
+        .or_else(|_| fs::read_to_string(included))
+        .or_else(|_| fs::read_to_string(folder_of(&file).join(name)))
+        .unwrap();
         fs::write(
             folder.path().join("reworded.ron"),
             text.replace("title: \"", "title: \"!"),

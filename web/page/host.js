@@ -221,11 +221,26 @@ const requests = {
     },
 };
 
+/**
+ * Decodes a file as the terminal does.
+ * @param {File} file
+ * @returns {Promise<string>}
+ */
+async function textOf(file) {
+    const bytes = new Uint8Array(await file.arrayBuffer());
+    const [first, second] = bytes;
+    const isLittle = (first === 0xff && second === 0xfe) || second === 0;
+    const isBig = (first === 0xfe && second === 0xff) || first === 0;
+    const text = new TextDecoder(isLittle ? "utf-16le" : isBig ? "utf-16be" : "utf-8").decode(bytes);
+    const isOfWindows = text.includes("\ufffd") && !/[\u0080-\ufffc]/.test(text);
+    return isOfWindows ? new TextDecoder("windows-1252").decode(bytes) : text;
+}
+
 /** Opens a file from the user's computer. Several files are a lecture and its scenes. */
 async function openFiles(files) {
-    const texts = await Promise.all(files.map((file) => file.text()));
+    const texts = await Promise.all(files.map(textOf));
     host.act((lab) => {
-        const read = files.map(({ name }, place) => [name, texts[place].replaceAll("\r\n", "\n")]);
+        const read = files.map(({ name }, place) => [name, texts[place]]);
         const lectures = read.map(([name, text]) => lab.addFile(name, text));
         const first = files[Math.max(0, lectures.indexOf(true))];
         const message = first ? lab.openFile(first.name) : "";

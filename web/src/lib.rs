@@ -257,6 +257,7 @@ impl Lab {
     /// scenes can be other added files.
     #[wasm_bindgen(js_name = addFile)]
     pub fn add_file(&mut self, name: String, text: String) -> bool {
+        let text = raft_play_files::save::text::tidy(text);
         let is_lecture = Lecture::in_text(&text, &name).is_some();
         self.uploads.borrow_mut().insert(name, text);
         is_lecture

@@ -14,7 +14,7 @@ impl FromStableHash for Digest {
 }
 
 /// Returns the hash of a text.
-pub(crate) fn digest(text: &str) -> u128 {
+pub fn digest(text: &str) -> u128 {
     use std::hash::Hasher as _;
     let mut hasher = StableSipHasher128::new();
     hasher.write(text.as_bytes());

@@ -42,6 +42,8 @@
 
 mod answer;
 mod grade;
+mod handout;
+mod question;
 mod shipped;
 mod solution;
 mod task;
@@ -49,12 +51,13 @@ mod variant;
 mod words;
 
 pub use grade::{EVENTS_MOST, GoalGrade, Grade, QuestionGrade, grade, grade_while};
+pub use question::Question;
 #[cfg(test)]
 pub(crate) use shipped::TASKS;
 pub use shipped::{TaskText, named, shipped_names};
-pub use solution::read_solution;
-pub use task::{Aim, Goal, Question, Task, file_name, is_task};
-pub use variant::Variant;
+pub use solution::{parse_solution, read_solution};
+pub use task::{Aim, Goal, Task, file_name, is_task};
+pub use variant::{Variant, plain_name};
 pub use words::{COMBINED, COMMANDS, CONDITIONS, words};
 
 #[expect(deprecated, reason = "released names stay")]

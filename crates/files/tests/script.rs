@@ -91,3 +91,32 @@ proptest! {
         prop_assert_eq!(again.trace_hash(), by_hand.trace_hash());
     }
 }
+
+#[test]
+fn commands_have_the_same_spellings_in_all_files() {
+    let others = [
+        "Workload(per_second: 10)",
+        "Workload(Some((per_second: 10)))",
+        "Workload(None)",
+        "Workload(())",
+        "Crash(leader)",
+        "Propose(to: Some(2), command: \"x=1\")",
+    ];
+    for command in raft_play_files::homework::COMMANDS
+        .iter()
+        .map(|(example, _)| *example)
+        .chain(others)
+    {
+        let script = Script::parse(&format!("(commands: [(at: 1, do: {command})])")).expect(command);
+        // Lectures use the same notes. Experiments are read like scripts.
+        let note = format!("(text: \"\", lecture: (show: \"\", do: [{command}]))");
+        let note: raft_play_files::lesson::Step = raft_play_files::save::ron_options()
+            .from_str(&note)
+            .expect(command);
+        assert_eq!(
+            note.lecture.unwrap().commands,
+            [script.commands[0].command.clone()]
+        );
+        assert_eq!(Script::parse(&script.text("")).as_ref(), Ok(&script));
+    }
+}

@@ -25,3 +25,4 @@ mod save_shipped;
 mod scenarios;
 mod scenes;
 mod script;
+mod shortcuts;

@@ -57,7 +57,7 @@ pub use model::{Certainty, Model, Part};
 pub use picture::svg;
 #[cfg(feature = "json")]
 pub use read::json_text;
-pub use read::{Form, HISTORY_VERSION, ReadError, read, ron_text};
+pub use read::{Form, HISTORY_VERSION, ReadError, read, read_listing_skipped, ron_text};
 pub use search::{Call, Finding, Limits, Stuck, search};
 pub use shrink::{Stretch, shorten};
 

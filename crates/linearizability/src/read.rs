@@ -34,12 +34,13 @@
 //! Without `until` and `answer`, the outcome is unknown. `initial` contains initial values, and
 //! `unwritten` the value of keys that were never written. Both are optional.
 //!
-//! # Jepsen's register logs
+//! # Jepsen and Maelstrom
 //!
-//! Each line contains the process, type, function and value:
-//! `INFO  jepsen.util - 0 :invoke :cas [3 0]`, separated by tabs or spaces. Types are `:invoke`,
-//! `:ok`, `:fail` (no effect) and `:info` (unknown outcome). Functions are `:read`, `:write` and
-//! `:cas`. Other lines are ignored. All operations use the same register.
+//! Each line of a log contains the process, type, function and value, after any prefix:
+//! `INFO  jepsen.util - 0 :invoke :cas [3 0]`. In `history.edn`, each map contains them. Types are
+//! `:invoke`, `:ok`, `:fail` (no effect) and `:info` (unknown outcome). Functions are `:read`,
+//! `:write` and `:cas`. All operations use the same register, unless their values are pairs of a key
+//! and a value: `:write [0 3]`. Other lines are [skipped](read_listing_skipped).
 //!
 //! # Porcupine's key-value logs
 //!
@@ -109,6 +110,19 @@ pub enum ReadError {
 ///
 /// Describes the first mistake and its position.
 pub fn read(text: &str, form: Option<Form>) -> Result<History, ReadError> {
+    read_listing_skipped(text, form, &mut Vec::new())
+}
+
+/// Like [`read`]. Adds the numbers of the lines that have no event of a client to `skipped`.
+///
+/// # Errors
+///
+/// Those of [`read`].
+pub fn read_listing_skipped(
+    text: &str,
+    form: Option<Form>,
+    skipped: &mut Vec<usize>,
+) -> Result<History, ReadError> {
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     // Every reader reports an empty text correctly.
     let form = form
@@ -121,7 +135,10 @@ pub fn read(text: &str, form: Option<Form>) -> Result<History, ReadError> {
         Some(Form::Json) => own::read_json(text),
         #[cfg(not(feature = "json"))]
         Some(Form::Json) => Err(ReadError::NoJson),
-        Some(Form::Jepsen) => jepsen::read(text),
+        Some(Form::Jepsen) if text.lines().any(jepsen::is_event) || !text.contains(":process") => {
+            jepsen::read_log(text, skipped)
+        }
+        Some(Form::Jepsen) => jepsen::read_edn(text, skipped),
         Some(Form::Porcupine) => porcupine::read(text),
     }
 }
@@ -129,13 +146,25 @@ pub fn read(text: &str, form: Option<Form>) -> Result<History, ReadError> {
 /// Selects the format by the beginning of the text.
 fn form_of(text: &str) -> Option<Form> {
     let begun = text.trim_start();
-    if begun.starts_with("{:") {
+    // A value in a history of this project can contain anything, but only after a quotation mark.
+    let is_of_jepsen = |line: &str| {
+        line.split('"')
+            .next()
+            .is_some_and(|start| start.contains("{:") || jepsen::is_event(start))
+    };
+    if begun.starts_with("{:") && porcupine::is_whole(begun) {
         Some(Form::Porcupine)
+    } else if begun
+        .lines()
+        .filter(|line| !line.trim_start().starts_with("//"))
+        .any(is_of_jepsen)
+    {
+        Some(Form::Jepsen)
     } else if begun.starts_with('{') {
         Some(Form::Json)
     } else if begun.starts_with(['(', '#']) || begun.starts_with("//") || begun.starts_with("/*") {
         Some(Form::Ron)
     } else {
-        begun.lines().any(jepsen::is_event).then_some(Form::Jepsen)
+        None
     }
 }

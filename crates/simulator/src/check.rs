@@ -83,6 +83,8 @@ pub struct Checker {
     /// True if the cluster was already running. Then entries can be committed of which the checker
     /// does not know.
     began_late: bool,
+    /// Servers that are programs. Their disks hold bytes of their own, so only their reports are known.
+    programs: BTreeSet<NodeId>,
     /// The first violation by the current fact.
     found: Option<Violation>,
 }
@@ -107,6 +109,7 @@ impl Checker {
             requests: RequestLedger::default(),
             change: None,
             began_late: false,
+            programs: BTreeSet::new(),
             found: None,
         }
     }
@@ -117,6 +120,25 @@ impl Checker {
     pub fn watching(mut self, properties: impl IntoIterator<Item = Property>) -> Self {
         self.watched = properties.into_iter().collect();
         self
+    }
+
+    /// Like [`watching`](Self::watching), for the next facts.
+    pub(crate) fn watch(&mut self, is_watched: impl Fn(Property) -> bool) {
+        if Property::ALL
+            .iter()
+            .any(|property| is_watched(*property) != self.watched.contains(property))
+        {
+            self.watched = Property::ALL
+                .iter()
+                .copied()
+                .filter(|property| is_watched(*property))
+                .collect();
+        }
+    }
+
+    /// Notes that a server is a program.
+    pub(crate) fn note_program(&mut self, node: NodeId) {
+        self.programs.insert(node);
     }
 
     /// Checks a fact, and updates the checker's copy of the cluster.

@@ -7,7 +7,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use super::{Mistake, rule_of};
+use super::situation::{Mistake, rule_of};
+use crate::check::Property;
 use crate::fuzz::{Broken, Campaign, Options, Run, shrink};
 use crate::machine::KeyValue;
 use crate::programs::{Programs, clusters_at_once};
@@ -100,6 +101,7 @@ fn mistake_of(
         _ => None,
     };
     Some(Mistake {
+        is_protocol: failure.broken == Broken::Property(Property::ProgramAnswers),
         sentence: format!("{} (at {} s, seed {})", failure.detail, failure.at, plan.seed),
         wrong_steps,
         rule,

@@ -142,7 +142,7 @@ impl Stored {
         let path = directory.join(FILE);
         let unreadable = |reason: String| CliError::Serve(format!("{}: {reason}", path.display()));
         match std::fs::read_to_string(&path) {
-            Ok(text) => ron::from_str(text.trim_start_matches('\u{feff}'))
+            Ok(text) => ron::from_str(&crate::save::text::tidy(text))
                 .map(Some)
                 .map_err(|error| unreadable(error.to_string())),
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),

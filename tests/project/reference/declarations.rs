@@ -15,9 +15,15 @@ fn declarations(file: &str) -> Vec<(String, String, String)> {
         } else if line.starts_with("#[") {
             attributes += line;
         } else {
-            let private = line.strip_prefix("pub(").and_then(|rest| Some(rest.split_once(") ")?.1));
+            let private = line
+                .strip_prefix("pub(")
+                .and_then(|rest| Some(rest.split_once(") ")?.1));
             let line = private.or(line.strip_prefix("pub ")).unwrap_or(line);
-            found.push((line.to_owned(), std::mem::take(&mut comment).join(" "), std::mem::take(&mut attributes)));
+            found.push((
+                line.to_owned(),
+                std::mem::take(&mut comment).join(" "),
+                std::mem::take(&mut attributes),
+            ));
         }
     }
     found
@@ -31,15 +37,31 @@ fn renamed(attributes: &str) -> Option<&str> {
 pub fn fields_in(file: &str) -> Vec<(String, Vec<[String; 3]>)> {
     let (mut structs, mut lines) = (Vec::new(), declarations(file).into_iter());
     while let Some((line, _, attributes)) = lines.next() {
-        let Some(name) = line.strip_prefix("struct ").filter(|_| attributes.contains("deny_unknown_fields")) else {
+        let Some(name) = line
+            .strip_prefix("struct ")
+            .filter(|_| attributes.contains("deny_unknown_fields"))
+        else {
             continue;
         };
-        let fields = lines.by_ref().take_while(|(line, ..)| line != "}").map(|(line, meaning, attributes)| {
-            let (field, kind) = line.trim_end_matches(',').split_once(": ").expect("a field");
-            assert!(!meaning.is_empty(), "{file}: `{field}` needs a comment");
-            [code(renamed(&attributes).unwrap_or(field)), code(&written(kind)), meaning]
-        });
-        structs.push((renamed(&attributes).unwrap_or(name.trim_end_matches(" {")).to_owned(), fields.collect()));
+        let fields =
+            lines
+                .by_ref()
+                .take_while(|(line, ..)| line != "}")
+                .map(|(line, meaning, attributes)| {
+                    let (field, kind) = line.trim_end_matches(',').split_once(": ").expect("a field");
+                    assert!(!meaning.is_empty(), "{file}: `{field}` needs a comment");
+                    [
+                        code(renamed(&attributes).unwrap_or(field)),
+                        code(&written(kind)),
+                        meaning,
+                    ]
+                });
+        structs.push((
+            renamed(&attributes)
+                .unwrap_or(name.trim_end_matches(" {"))
+                .to_owned(),
+            fields.collect(),
+        ));
     }
     structs
 }
@@ -61,8 +83,15 @@ pub fn limits_in(file: &str) -> Vec<[String; 2]> {
     let limits = declarations(file).into_iter().filter_map(|(line, meaning, _)| {
         let (name, rest) = line.strip_prefix("const ")?.split_once(':')?;
         let value = rest.split_once("= ")?.1.trim_end_matches(';');
-        let seconds = value.strip_prefix("Duration::from_secs(").map(|rest| rest.replace(')', " s"));
-        let value = seconds.unwrap_or(value.replace(" << 10", " KiB").replace(" << 20", " MiB").replace(" << 30", " GiB"));
+        let seconds = value
+            .strip_prefix("Duration::from_secs(")
+            .map(|rest| rest.replace(')', " s"));
+        let value = seconds.unwrap_or(
+            value
+                .replace(" << 10", " KiB")
+                .replace(" << 20", " MiB")
+                .replace(" << 30", " GiB"),
+        );
         (name.ends_with("_MAX") || name.ends_with("_MOST")).then(|| [meaning, value.replace('_', ",")])
     });
     limits.collect()

@@ -1,5 +1,16 @@
 //! Compares the answer of a student with the correct one.
 
+use crate::nearest::nearest;
+
+/// Words that can precede an answer without changing it.
+const FILLERS: &[&str] = &[
+    "a", "an", "answer", "at", "be", "exactly", "has", "i", "is", "it", "just", "majority", "need", "needs",
+    "of", "only", "s", "term", "the", "think", "to", "we", "you",
+];
+/// Words that make a number a lower bound.
+const LEAST: &[&str] = &["least", "min", "minimum", "more"];
+/// Words that make a number an upper bound.
+const MOST: &[&str] = &["most", "max", "maximum", "up", "fewer", "less"];
 /// Punctuation that ends a clause. What follows explains the answer.
 const CLAUSE_ENDS: &str = ",;:.!?()\n";
 /// Numbers in words, from 0.
@@ -46,52 +57,111 @@ pub(super) fn is_number(text: &str) -> bool {
     matches!(words(text).as_slice(), [word] if word.is_number())
 }
 
-/// Returns true if the answer begins with the correct one. Case and punctuation are ignored, and
-/// numbers can be words: `Three, because …` is right if `3` is. An answer that leaves a choice is
-/// wrong: `3 or 4`.
-pub(super) fn is_right(right: &str, answer: &str) -> bool {
-    let plain = |text: &str| text.trim().to_lowercase();
-    if plain(right) == plain(answer) {
-        return true;
-    }
-    // A sign before a number would change its meaning.
-    let answer =
-        answer.trim_start_matches(|letter: char| letter.is_whitespace() || "\"'`([*=".contains(letter));
-    if !answer.starts_with(char::is_alphanumeric) {
-        return false;
-    }
-    let (right, answer) = (words(right), words(answer));
-    let answer = match answer.as_slice() {
-        [article, rest @ ..] if ["the", "a", "an"].contains(&article.text.as_str()) => rest,
-        answer => answer,
-    };
-    let wanted = joined(&right);
-    let length =
-        (1..=answer.len().min(2 * right.len() + 2)).find(|length| joined(&answer[..*length]) == wanted);
-    length.is_some_and(|length| !leaves_choice(&answer[length - 1], &answer[length..]))
+/// Returns true if two texts have the same words.
+pub(super) fn is_same(one: &str, other: &str) -> bool {
+    joined(&words(one)) == joined(&words(other))
 }
 
-/// Returns true if the words after the right answer name another one.
-fn leaves_choice(matched: &Word, rest: &[Word]) -> bool {
-    let is_other = |word: &Word| word.text != matched.text && word.is_number() == matched.is_number();
-    let is_joint = |word: &Word| ["or", "to", "and"].contains(&word.text.as_str());
-    if matched.ends_clause {
-        return match rest {
-            [other] => matched.is_number() && is_other(other),
-            [joint, other, ..] => joint.text == "or" && is_other(other),
-            [] => false,
+/// Returns whether an answer is right, or `None` if a person must decide. Case and punctuation are
+/// ignored, and numbers can be words. An answer that leaves a choice is wrong: `3 or 4`.
+pub(super) fn judge(right: &str, answer: &str, is_maximum: bool) -> Option<bool> {
+    let plain = |text: &str| text.trim().to_lowercase();
+    if plain(right) == plain(answer) || answer.trim().is_empty() {
+        return Some(!answer.trim().is_empty());
+    }
+    let (wanted, given) = (words(right), words(answer));
+    if is_number(right) {
+        let is_negative = |text: &str| text.trim_start().starts_with(['-', '−']);
+        let number = number_in(answer, is_maximum);
+        let is_right =
+            number.map(|number| number == wanted[0].text && is_negative(right) == is_negative(answer));
+        return is_right.or(lists_numbers(&given).then_some(false));
+    }
+    let (length, wanted) = (2 * wanted.len() + 2, joined(&wanted));
+    let fillers = given
+        .iter()
+        .take_while(|word| FILLERS.contains(&&*word.text))
+        .count();
+    let mut places = (0..=fillers)
+        .flat_map(|start| (start + 1..=given.len().min(start + length)).map(move |end| (start, end)));
+    if let Some((_, end)) = places.find(|&(start, end)| joined(&given[start..end]) == wanted) {
+        let rest = &given[end..];
+        let clause = if given[end - 1].ends_clause {
+            rest.get(..1).unwrap_or_default()
+        } else {
+            first_clause(rest)
+        };
+        let has = |words: &[&str]| clause.iter().any(|word| words.contains(&&*word.text));
+        // A single word after a comma can be a second answer.
+        let is_unclear = has(&["and", "not"]) || given[end - 1].ends_clause && rest.len() == 1;
+        return if has(&["or"]) {
+            Some(false)
+        } else {
+            (!is_unclear).then_some(true)
         };
     }
-    let clause = rest.iter().position(|word| word.ends_clause);
-    let clause = &rest[..clause.map_or(rest.len(), |end| end + 1)];
-    if matched.is_number() {
-        clause.first().is_some_and(is_other)
-            || clause
-                .windows(2)
-                .any(|pair| is_joint(&pair[0]) && is_other(&pair[1]))
+    // One other word is wrong, unless it can be a typing error. More words can mean the same.
+    let name = joined(&given[fillers..]);
+    let is_other = given.len() == fillers + 1 && nearest(&name, [wanted.as_str()]).is_none();
+    is_other.then_some(false)
+}
+
+/// Returns the one number with which an answer begins. `is_maximum` is true if "at most" fits it, and
+/// false if "at least" does.
+pub(super) fn number_in(answer: &str, is_maximum: bool) -> Option<String> {
+    let signs = [
+        (">=", " least "),
+        ("≥", " least "),
+        ("<=", " most "),
+        ("≤", " most "),
+        (">", " above "),
+        ("<", " below "),
+    ];
+    let words = words(
+        &signs
+            .iter()
+            .fold(answer.to_owned(), |text, (sign, word)| text.replace(sign, word)),
+    );
+    let (bounds, others) = if is_maximum { (MOST, LEAST) } else { (LEAST, MOST) };
+    let place = words.iter().position(Word::is_number)?;
+    let is_filler = |word: &Word| FILLERS.contains(&&*word.text) || bounds.contains(&&*word.text);
+    let changes = |word: &Word| others.contains(&&*word.text) || ["not", "than", "t"].contains(&&*word.text);
+    let is_plain = words[..place].iter().all(is_filler) && !first_clause(&words[place..]).iter().any(changes);
+    let is_digits = words[place]
+        .text
+        .chars()
+        .all(|letter| letter.is_ascii_digit() || letter == '.');
+    (is_plain && is_digits && !lists_numbers(&words)).then(|| words[place].text.clone())
+}
+
+/// Returns true if another number follows the first one as an alternative: `3, 4, 5` or `3 to 5`.
+fn lists_numbers(words: &[Word]) -> bool {
+    let Some(place) = words.iter().position(Word::is_number) else {
+        return false;
+    };
+    let (first, rest) = (&words[place], &words[place + 1..]);
+    let is_other = |word: &Word| word.is_number() && word.text != first.text;
+    let is_joint = |word: &Word| ["or", "to", "and", "maybe", "perhaps"].contains(&&*word.text);
+    let clause = first_clause(rest);
+    // After `3.`, a sentence can begin with a number.
+    let is_next =
+        clause.first().is_some_and(is_other) && (!first.ends_clause || clause.get(1).is_none_or(is_joint));
+    let joints = if first.ends_clause {
+        clause.get(..2).unwrap_or_default()
     } else {
-        clause.iter().any(|word| word.text == "or")
-    }
+        clause
+    };
+    is_next
+        || joints
+            .windows(2)
+            .any(|pair| is_joint(&pair[0]) && is_other(&pair[1]))
+}
+
+fn first_clause(words: &[Word]) -> &[Word] {
+    words
+        .split_inclusive(|word| word.ends_clause)
+        .next()
+        .unwrap_or_default()
 }
 
 /// Joins words, so that `Pre-Vote` and `PreVote` are equal. Numbers stay separate.
@@ -164,6 +234,9 @@ mod tests {
                     "3: a majority of 5",
                     "3 (three)",
                     "3 or more",
+                    "At least 3",
+                    ">= 3",
+                    "It needs three votes",
                     "3 - a majority",
                     "3. Two of five may be down.",
                 ][..],
@@ -185,7 +258,7 @@ mod tests {
             ("no", &["No, because S1 leads."]),
         ] {
             for answer in answers {
-                assert!(is_right(right, answer), "{right}: {answer}");
+                assert_eq!(judge(right, answer, false), Some(true), "{right}: {answer}");
             }
         }
     }
@@ -200,10 +273,8 @@ mod tests {
                     "2",
                     "30",
                     "-3",
-                    "> 3",
                     "3.5",
                     "13",
-                    "3rd",
                     "2 or 3",
                     "3 or 4",
                     "3 servers or 4",
@@ -211,30 +282,46 @@ mod tests {
                     "3-4",
                     "3/4",
                     "3, 4",
+                    "3, 4, 5",
+                    "3, maybe 4",
+                    "at least 2",
                     "3, or 4",
                     "3 4",
-                    "not 3",
                     "two, because 3 are up",
                 ][..],
             ),
             (
                 "PreVote",
-                &[
-                    "",
-                    "Pre",
-                    "vote",
-                    "CheckQuorum",
-                    "PreVote or CheckQuorum",
-                    "not PreVote",
-                ],
+                &["", "Pre", "vote", "CheckQuorum", "PreVote or CheckQuorum"],
             ),
             ("3.5", &["35", "3", "5"]),
             ("12", &["1 2", "1"]),
         ] {
             for answer in answers {
-                assert!(!is_right(right, answer), "{right}: {answer}");
+                assert_eq!(judge(right, answer, false), Some(false), "{right}: {answer}");
             }
         }
+    }
+
+    #[test]
+    fn unclear_answers_are_for_a_person() {
+        for answer in [
+            "> 2",
+            "more than half",
+            "a majority",
+            "drei",
+            "3rd",
+            "not 3",
+            "at most 3",
+            "3 is not enough",
+        ] {
+            assert_eq!(judge("3", answer, false), None, "{answer}");
+        }
+        for answer in ["not PreVote", "PreVotte", "asking first", "PreVote, CheckQuorum"] {
+            assert_eq!(judge("PreVote", answer, false), None, "{answer}");
+        }
+        assert_eq!(judge("4", "up to four", true), Some(true));
+        assert_eq!(judge("4", "at least 4", true), None);
     }
 
     #[test]

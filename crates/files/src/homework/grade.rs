@@ -1,6 +1,6 @@
 //! Grades a script as the solution of a task.
 
-use super::answer;
+use super::plain_name;
 use super::task::{Aim, Task};
 use crate::lesson::Watch;
 use crate::machine::KeyValue;
@@ -46,6 +46,8 @@ pub struct GoalGrade {
     pub is_met: bool,
     /// Time at which the condition was first met, or first failed for `keep`.
     pub at: Option<VirtualTime>,
+    /// Points for meeting it.
+    pub points: u32,
 }
 
 /// Result of a question.
@@ -59,6 +61,8 @@ pub struct QuestionGrade {
     pub expected: Option<String>,
     /// Whether the answer is correct. `None` if a person must decide that.
     pub is_right: Option<bool>,
+    /// Points for a right answer.
+    pub points: u32,
 }
 
 impl QuestionGrade {
@@ -69,15 +73,21 @@ impl QuestionGrade {
 }
 
 impl Grade {
-    /// Returns whether the solution passes. Returns `None` if it does not, but its run could not be
-    /// repeated.
+    /// Returns whether the solution passes. Returns `None` if its run could not be repeated, or if it
+    /// depends on an answer that the program can't compare with the right one.
     pub fn verdict(&self) -> Option<bool> {
-        Some(self.passes()).filter(|passes| *passes || self.unrepeatable.is_none())
+        let is_open = self.unrepeatable.is_some() || self.has_no_mistake();
+        Some(self.passes()).filter(|passes| *passes || !is_open)
     }
 
-    /// True if all goals are met, all questions are answered, no answer is wrong, and the script has
-    /// no problems.
+    /// True if all goals are met, all questions are answered, those with a right answer are right, and
+    /// the script has no problems.
     pub fn passes(&self) -> bool {
+        let is_clear = |question: &QuestionGrade| question.expected.is_none() || question.is_right.is_some();
+        self.has_no_mistake() && self.questions.iter().all(is_clear)
+    }
+
+    fn has_no_mistake(&self) -> bool {
         self.faults.is_empty()
             && self.goals.iter().all(|goal| goal.is_met)
             && self
@@ -199,7 +209,7 @@ fn faults_of(task: &Task, script: &Script) -> Vec<String> {
         ));
     }
     let own = task.variant.student.as_deref();
-    if own != script.student.as_deref().map(str::trim) {
+    if own.map(plain_name) != script.student.as_deref().map(plain_name) {
         let whose = own.map_or("no student".to_owned(), |own| format!("`{own}`"));
         faults.push(format!("the script is for another variant than that of {whose}"));
     }
@@ -353,6 +363,7 @@ impl Play<'_> {
                 aim: goal.aim.word(),
                 is_met,
                 at,
+                points: goal.points,
             }
         });
         Grade {
@@ -379,10 +390,8 @@ fn questions_of(task: &Task, script: &Script) -> Vec<QuestionGrade> {
         QuestionGrade {
             question: question.text.clone(),
             expected: question.right.clone(),
-            is_right: question
-                .right
-                .as_deref()
-                .map(|right| answer::is_right(right, &answer)),
+            is_right: question.judge(&answer),
+            points: question.points,
             answer,
         }
     });

@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::path::Path;
 
 use super::task::Task;
+use super::variant::{Spelling, placeholder_in};
 use crate::included;
 use crate::save::document::{DocumentKind, path_named};
 use crate::save::revision::{Included, earlier};
@@ -33,7 +34,7 @@ const SHIPPED: &[(&str, &str)] = &[
 /// The same tasks, with their earlier revisions.
 pub(crate) const TASKS: Included = Included {
     current: SHIPPED,
-    earlier: earlier!("tasks": 1 => ["count-too-much", "lost-value", "no-quorum"]),
+    earlier: earlier!("tasks": 1 => ["count-too-much", "lost-value", "no-quorum"], 2 => ["grow", "high-term", "second-vote", "split-twice", "two-down"]),
 };
 
 /// Returns the names of the tasks that are part of the program.
@@ -99,16 +100,22 @@ impl TaskText {
         }
     }
 
+    /// Returns the text without the right answers and without comments, for students. A solution of it
+    /// is graded with the whole task.
+    pub fn handout(&self) -> String {
+        super::handout::of(&self.text)
+    }
+
     /// Returns the variant of a student. `None` returns the task as its author wrote it.
     ///
     /// # Errors
     ///
     /// If the text is not a valid task.
     pub fn task(&self, student: Option<&str>) -> Result<Task, DocumentError> {
-        self.variant(student, None)
+        self.variant(student.map(|name| (name, Spelling::Any)), None)
     }
 
-    fn variant(&self, student: Option<&str>, key: Option<&str>) -> Result<Task, DocumentError> {
+    fn variant(&self, student: Option<(&str, Spelling)>, key: Option<&str>) -> Result<Task, DocumentError> {
         // The title of a revision never changes, so it is the key.
         let key = key.filter(|_| self.own_text().is_some());
         Task::parse_with(&self.text, &self.name, student, key)
@@ -124,6 +131,7 @@ impl TaskText {
         let revised = solution
             .recorded_revision()
             .filter(|_| is_it)
+            .map(|revision| TASKS.stored(&self.name, revision))
             .map(|revision| (revision, Self::included(&TASKS.name_of(&self.name, revision))));
         let latest = TASKS.split(&self.name).1;
         let text = match &revised {
@@ -138,8 +146,51 @@ impl TaskText {
             }
             Some((_, None)) | None => self,
         };
-        let task = text.variant(solution.student.as_deref(), solution.variant.as_deref())?;
-        Ok(task.with_start_of(solution))
+        let (student, key) = (solution.student.as_deref(), solution.variant.as_deref());
+        let spelled = |spelling| {
+            Ok::<_, DocumentError>(
+                text.variant(student.map(|name| (name, spelling)), key)?
+                    .with_start_of(solution),
+            )
+        };
+        // The releases drew variants from the name as it was typed.
+        if solution.is_of_first_release() {
+            return spelled(Spelling::Typed);
+        }
+        let task = spelled(Spelling::Any)?;
+        if task.is_start_of(solution) != Some(false) {
+            return Ok(task);
+        }
+        let typed = spelled(Spelling::Typed)?;
+        Ok(if typed.is_start_of(solution) == Some(true) {
+            typed
+        } else {
+            task
+        })
+    }
+}
+
+impl Task {
+    /// Returns an earlier revision of an included task with the goals of the latest one, if only those
+    /// differ.
+    ///
+    /// # Errors
+    ///
+    /// Those of [`TaskText::task`].
+    pub fn with_todays_goals(&self) -> Result<Self, DocumentError> {
+        let Some(text) = self.revision.and_then(|_| TASKS.text(&self.name)) else {
+            return Ok(self.clone());
+        };
+        let has_variant =
+            self.variant.unused(text).is_none() && placeholder_in(&self.variant.fill(text)).is_none();
+        let today = has_variant
+            .then(|| Self::filled(text, &self.name, self.variant.clone()))
+            .transpose()?;
+        let today = today.filter(|today| today.start.image == self.start.image && today.notes == self.notes);
+        Ok(Self {
+            goals: today.map_or_else(|| self.goals.clone(), |today| today.goals),
+            ..self.clone()
+        })
     }
 }
 

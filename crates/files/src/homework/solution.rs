@@ -18,13 +18,22 @@ pub fn read_solution(path: &Path) -> Result<Script, ScriptError> {
         path: path.to_owned(),
         source,
     })?;
-    if !save::place_of(&text, "solution").is_empty()
-        && let Ok(save) = save::parse(&text, &path.display().to_string())
+    parse_solution(&text, path)
+}
+
+/// Like [`read_solution`], for a text. Errors use `path` for the file.
+///
+/// # Errors
+///
+/// If the text contains no solution.
+pub fn parse_solution(text: &str, path: &Path) -> Result<Script, ScriptError> {
+    if !save::place_of(text, "solution").is_empty()
+        && let Ok(save) = save::parse(text, &path.display().to_string())
         && let Some(solution) = save.solution
     {
         return Ok(*solution);
     }
-    let mut script = Script::parse(&text).map_err(|source| ScriptError::Format {
+    let mut script = Script::parse(text).map_err(|source| ScriptError::Format {
         path: path.to_owned(),
         source,
     })?;

@@ -9,10 +9,10 @@ use ron::value::RawValue;
 use serde::de::{Error as _, IgnoredAny};
 use serde::{Deserialize, Deserializer};
 
-use super::answer;
+use super::question::Question;
 use super::shipped::KIND;
 use super::shipped::TASKS;
-use super::variant::{Variant, placeholder_in};
+use super::variant::{Spelling, Variant, placeholder_in};
 use crate::consensus::Rule;
 use crate::digest::digest;
 use crate::lesson::{CommandKind, Condition, Step, text_or_fields};
@@ -74,6 +74,8 @@ pub struct Goal {
     pub text: String,
     /// Condition, and when it must be met.
     pub aim: Aim,
+    /// Points for meeting it.
+    pub points: u32,
 }
 
 /// A condition, and when it must be met.
@@ -85,16 +87,6 @@ pub enum Aim {
     Keep(Condition),
     /// At the end.
     End(Condition),
-}
-
-/// A question of a task.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Question {
-    /// Text of the question.
-    pub text: String,
-    /// The correct answer, if the program can check it. A student's answer must begin with it. Its
-    /// form does not matter: `3 servers` and `Three.` are equal to `3`.
-    pub right: Option<String>,
 }
 
 /// The fields that are read before the placeholders are replaced.
@@ -158,14 +150,14 @@ impl Task {
     ///
     /// Those of [`parse`](Self::parse).
     pub fn parse_for(text: &str, name: &str, student: Option<&str>) -> Result<Self, DocumentError> {
-        Self::parse_with(text, name, student, None)
+        Self::parse_with(text, name, student.map(|name| (name, Spelling::Any)), None)
     }
 
     /// Like [`parse_for`](Self::parse_for). `key` selects the variant in place of the title.
     pub(super) fn parse_with(
         text: &str,
         name: &str,
-        student: Option<&str>,
+        student: Option<(&str, Spelling)>,
         key: Option<&str>,
     ) -> Result<Self, DocumentError> {
         let head = Head::of(text, name)?;
@@ -195,7 +187,7 @@ impl Task {
     }
 
     /// Reads a variant.
-    fn filled(text: &str, name: &str, variant: Variant) -> Result<Self, DocumentError> {
+    pub(super) fn filled(text: &str, name: &str, variant: Variant) -> Result<Self, DocumentError> {
         if let Some(unused) = variant.unused(text) {
             let problem = format!("the text does not contain `{unused}`");
             return Err(problem_in(text, name, "variants", problem));
@@ -417,17 +409,6 @@ impl Head {
     }
 }
 
-impl Question {
-    /// Says what the answer must begin with.
-    fn expects(&self) -> &'static str {
-        match &self.right {
-            Some(right) if answer::is_number(right) => "A number",
-            Some(_) => "A name or a word",
-            None => "In your own words",
-        }
-    }
-}
-
 impl TaskFile<'_> {
     /// Creates the task, or returns the invalid field and the reason.
     fn with(self, start: Save, variant: Variant, name: String) -> Result<Task, (&'static str, String)> {
@@ -563,6 +544,8 @@ struct GoalFile {
     keep: Option<Condition>,
     #[serde(default)]
     end: Option<Condition>,
+    #[serde(default)]
+    points: Option<u16>,
 }
 
 impl<'de> Deserialize<'de> for Goal {
@@ -573,6 +556,7 @@ impl<'de> Deserialize<'de> for Goal {
             |text| {
                 Ok(Self {
                     text: String::new(),
+                    points: 1,
                     aim: Aim::Reach(text.parse::<Condition>().map_err(|error| error.to_string())?),
                 })
             },
@@ -581,6 +565,7 @@ impl<'de> Deserialize<'de> for Goal {
                  reach,
                  keep,
                  end,
+                 points,
              }| {
                 let aim = match (reach, keep, end) {
                     (Some(condition), None, None) => Aim::Reach(condition),
@@ -589,35 +574,10 @@ impl<'de> Deserialize<'de> for Goal {
                     _ => return Err("a goal has one of reach, keep and end"),
                 };
                 let text = neutralised(&text);
-                Ok(Self { text, aim })
-            },
-        )
-    }
-}
-
-/// Structure of a question with a correct answer.
-#[derive(Deserialize)]
-#[serde(rename = "Question", deny_unknown_fields)]
-struct QuestionFile {
-    text: String,
-    right: String,
-}
-
-impl<'de> Deserialize<'de> for Question {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        text_or_fields(
-            deserializer,
-            "a question: a text, or (text: \"…\", right: \"…\")",
-            |text| {
                 Ok(Self {
-                    text: neutralised(text),
-                    right: None,
-                })
-            },
-            |QuestionFile { text, right }| {
-                Ok(Self {
-                    text: neutralised(&text),
-                    right: Some(right),
+                    text,
+                    aim,
+                    points: points.map_or(1, u32::from),
                 })
             },
         )

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use unicode_normalization::UnicodeNormalization as _;
+
 use crate::digest::number_below;
 
 /// Upper limit of seeds, so that they are easy to read out and to type.
@@ -24,6 +26,27 @@ pub struct Variant {
     values: Vec<(String, String)>,
 }
 
+/// The form of a name that selects a variant.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Spelling {
+    /// All names with the same [`plain_name`] have the same variant.
+    Any,
+    /// The exact letters.
+    Typed,
+}
+
+/// Returns a text that is equal for all Unicode forms, cases and spacings of a name.
+pub fn plain_name(name: &str) -> String {
+    // The way through capitals makes `ß` equal to `ss`.
+    let letters: String = name
+        .nfkd()
+        .flat_map(char::to_uppercase)
+        .flat_map(char::to_lowercase)
+        .nfkc()
+        .collect();
+    letters.split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
 impl Variant {
     /// Selects the values of a student. `variants` contains the possible values of each placeholder.
     ///
@@ -33,9 +56,14 @@ impl Variant {
     pub(super) fn of(
         key: &str,
         variants: &BTreeMap<String, Vec<String>>,
-        student: Option<&str>,
+        student: Option<(&str, Spelling)>,
     ) -> Result<Self, String> {
-        let student = student.map(str::trim);
+        let name = student.map(|(name, _)| name.trim().to_owned());
+        let student = student.map(|(name, spelling)| match spelling {
+            Spelling::Any => plain_name(name),
+            Spelling::Typed => name.trim().to_owned(),
+        });
+        let student = student.as_deref();
         let place = |name: &str, count: usize| {
             let place = student.map_or(0, |student| {
                 number_below(count as u64, &format!("{key}\n{student}\n{name}"))
@@ -43,7 +71,7 @@ impl Variant {
             usize::try_from(place).unwrap_or_default()
         };
         Ok(Self {
-            student: student.map(str::to_owned),
+            student: name,
             key: student.map(|_| key.to_owned()),
             seed: student.map(|student| number_below(SEEDS, &format!("{key}\n{student}"))),
             values: values(variants, place)?,
@@ -131,10 +159,16 @@ mod tests {
             ("n".to_owned(), ["1", "2", "3"].map(str::to_owned).to_vec()),
             ("v".to_owned(), ["7", "8"].map(str::to_owned).to_vec()),
         ]);
-        let of = |student: Option<&str>| Variant::of("A task", &variants, student).unwrap();
+        let of = |student: Option<&str>| {
+            Variant::of("A task", &variants, student.map(|name| (name, Spelling::Any))).unwrap()
+        };
         assert_eq!(of(None).fill("S{n} has {v}, {other}"), "S1 has 7, {other}");
         assert_eq!(of(None).seed, None);
         assert_eq!(of(Some("anna")), of(Some(" anna ")));
+        assert_eq!(
+            of(Some("Jörg  Weiß")).seed,
+            of(Some("jo\u{308}rg\u{a0}WEISS")).seed
+        );
         assert_ne!(of(Some("anna")).seed, of(Some("ben")).seed);
         // Variants must not change in later versions: students would lose their solutions.
         assert_eq!(

@@ -16,7 +16,13 @@ pub const CONDITIONS: &[(&str, &str)] = &[
     ),
     ("S3 leads", "S3 is a leader"),
     ("S3 leads term 4", "S3 is the leader of term 4"),
+    ("a leader before term 4", "a server leads an earlier term"),
+    (
+        "2 candidates",
+        "at least two running servers are candidates in one term",
+    ),
     ("term 4", "some server has reached term 4"),
+    ("term 4 at S3", "S3 has reached term 4"),
     (
         "entry x=4 committed",
         "a running server knows that this entry is committed",
@@ -46,6 +52,11 @@ pub const COMBINED: &[(&str, &str)] = &[
     ("a leader and S3 is down", "both are met at the same time"),
     ("S1 leads or S2 leads", "at least one is met"),
     ("not S3 leads", "it is not met"),
+    ("S3 leads earlier", "it is met now, or was at some time"),
+    (
+        "S3 leads for the first time",
+        "it is met now, and never was before",
+    ),
     (
         "S1 leads and S2 is up or term 9",
         "`and` comes before `or`: (S1 leads and S2 is up) or term 9",
@@ -211,7 +222,7 @@ pub fn words() -> String {
 
 /// Returns the kind of an example.
 fn kind_of(example: &str) -> Option<CommandKind> {
-    let command = crate::save::script::options().from_str(example);
+    let command = crate::save::ron_options().from_str(example);
     command.ok().as_ref().map(CommandKind::of)
 }
 
@@ -244,7 +255,7 @@ mod tests {
 
     #[test]
     fn every_command_has_an_example() {
-        let unknown = crate::save::script::options()
+        let unknown = crate::save::ron_options()
             .from_str::<Command>("Nothing")
             .unwrap_err();
         let ron::Error::NoSuchEnumVariant { expected, .. } = unknown.code else {

@@ -1,26 +1,7 @@
 //! Conditions as text, for waiting steps and for the goals of tasks.
 //!
 //! A condition is a fact, or facts joined by `and`, `or` and `not`. `and` comes before `or`. All
-//! facts are about the same moment:
-//!
-//! | | |
-//! |---|---|
-//! | `violation LeaderCompleteness` | this property was violated |
-//! | `no violation` | no property was violated |
-//! | `a leader`, `no leader`, `2 leaders` | number of leaders |
-//! | `no leader for 2 s while 3 of 5 are up` | during the whole time |
-//! | `S3 leads`, `S3 leads term 4` | |
-//! | `term 4` | some node has reached term 4 |
-//! | `entry x=4 committed` | a running node knows that the entry is committed |
-//! | `entry x=4 at S3`, `entry x=4 nowhere` | the entry is in S3's log, or in no log |
-//! | `commit 3 at S2` | the commit index of S2 is at least 3 |
-//! | `x is 4 at S3` | in the state machine |
-//! | `all are up` | all nodes run |
-//! | `S3 is up`, `S3 is down`, `S3 is frozen` | |
-//! | `the leader is down`, `the leader is up`, `the leader is frozen` | the leader of the highest term so far |
-//! | `snapshot at S3` | S3 has a snapshot |
-//! | `voters 1,2,3` | the configuration has exactly these voters and is not joint |
-//! | `you crash` | the user did this since the step began. The words are those of [`CommandKind`] |
+//! facts are about the same moment, unless they end with `earlier`. `homework::CONDITIONS` lists them.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -98,6 +79,26 @@ pub enum Fact {
     Voters(BTreeSet<NodeId>),
     /// The user did this.
     You(CommandKind),
+    /// At least this number of running nodes are candidates in one term.
+    Candidates(usize),
+    /// This node has reached this term.
+    ReachedAt(Term, NodeId),
+    /// A node leads a term before this one.
+    LeaderBefore(Term),
+    /// The fact is true now, and was never true before.
+    FirstTime(Box<Fact>),
+    /// The fact is true now, or was at some time.
+    Earlier(Box<Fact>),
+}
+
+impl Fact {
+    /// Returns the fact without `earlier` and `for the first time`.
+    pub(super) fn plain(&self) -> &Self {
+        match self {
+            Self::FirstTime(fact) | Self::Earlier(fact) => fact,
+            fact => fact,
+        }
+    }
 }
 
 /// Location of an entry. Entries that only a snapshot covers are not found.
@@ -128,7 +129,7 @@ impl Condition {
 
     /// Returns all facts in the condition.
     pub fn facts(&self) -> impl Iterator<Item = &Fact> {
-        self.alternatives.iter().flatten().map(|claim| &claim.fact)
+        self.alternatives.iter().flatten().map(|claim| claim.fact.plain())
     }
 
     /// Describes a part that can't be true, because a server does not exist. `nodes` are the possible
@@ -147,6 +148,7 @@ impl Condition {
             | Fact::Commit(_, id)
             | Fact::Value { node: id, .. }
             | Fact::Is(id, _)
+            | Fact::ReachedAt(_, id)
             | Fact::Snapshot(id) => missing(id),
             Fact::Voters(voters) => voters.iter().find_map(missing),
             Fact::NoLeader {
@@ -163,6 +165,10 @@ impl Condition {
             | Fact::Entry(_, EntryPlace::Committed | EntryPlace::Nowhere)
             | Fact::AllUp
             | Fact::LeaderIs(_)
+            | Fact::Candidates(_)
+            | Fact::LeaderBefore(_)
+            | Fact::FirstTime(_)
+            | Fact::Earlier(_)
             | Fact::You(_) => None,
         })
     }
@@ -191,12 +197,13 @@ impl FromStr for Condition {
         let claim = |part: &str| {
             let part = part.trim();
             let negated = part.strip_prefix("not ").map(str::trim);
-            let fact = fact(negated.unwrap_or(part)).ok_or_else(|| ConditionError(part.to_owned()))?;
+            let fact = timed_fact(negated.unwrap_or(part)).ok_or_else(|| ConditionError(part.to_owned()))?;
             Ok(Claim {
                 fact,
                 is_negated: negated.is_some(),
             })
         };
+        let text = text.replace(|letter: char| letter.is_whitespace(), " ");
         let alternatives = text
             .split(" or ")
             .map(|alternative| alternative.split(" and ").map(claim).collect());
@@ -204,6 +211,14 @@ impl FromStr for Condition {
             alternatives: alternatives.collect::<Result<_, _>>()?,
         })
     }
+}
+
+fn timed_fact(text: &str) -> Option<Fact> {
+    let inner = |suffix| text.strip_suffix(suffix).and_then(fact).map(Box::new);
+    let first = inner(" for the first time").map(Fact::FirstTime);
+    first
+        .or_else(|| inner(" earlier").map(Fact::Earlier))
+        .or_else(|| fact(text))
 }
 
 fn fact(text: &str) -> Option<Fact> {
@@ -237,6 +252,9 @@ fn fact(text: &str) -> Option<Fact> {
         [id, "leads"] => Fact::Leads(node(id)?, None),
         [id, "leads", "term", term] => Fact::Leads(node(id)?, Some(Term::new(term.parse().ok()?))),
         ["term", term] => Fact::Reached(Term::new(term.parse().ok()?)),
+        ["term", term, "at", id] => Fact::ReachedAt(Term::new(term.parse().ok()?), node(id)?),
+        ["a", "leader", "before", "term", term] => Fact::LeaderBefore(Term::new(term.parse().ok()?)),
+        [count, "candidates"] => Fact::Candidates(count.parse().ok()?),
         ["all", "are", "up"] => Fact::AllUp,
         ["the", "leader", "is", condition] => Fact::LeaderIs(node_condition(condition)?),
         [id, "is", condition] => Fact::Is(node(id)?, node_condition(condition)?),
@@ -360,6 +378,11 @@ impl fmt::Display for Fact {
                 write!(formatter, "voters {}", numbers.join(","))
             }
             Self::You(deed) => write!(formatter, "you {deed}"),
+            Self::Candidates(count) => write!(formatter, "{count} candidates"),
+            Self::ReachedAt(term, node) => write!(formatter, "term {term} at {node}"),
+            Self::LeaderBefore(term) => write!(formatter, "a leader before term {term}"),
+            Self::FirstTime(fact) => write!(formatter, "{fact} for the first time"),
+            Self::Earlier(fact) => write!(formatter, "{fact} earlier"),
         }
     }
 }

@@ -4,15 +4,16 @@ use std::time::Duration;
 
 use super::command_kind::CommandKind;
 use super::condition::{Claim, Condition, EntryPlace, Fact};
-use crate::playground::{NodeView, Snapshot, TimedCommand};
+use crate::machine::KeyValueCommand;
+use crate::playground::{NodeView, RoleView, Snapshot, TimedCommand};
 use crate::types::{LogIndex, NodeId, Term, VirtualTime};
 
 /// A condition, with the state that facts about durations need.
 #[derive(Clone, Debug)]
 pub struct Watch {
     condition: Condition,
-    /// Time since when each fact is true without interruption.
-    since: Vec<Option<VirtualTime>>,
+    /// For each fact: since when it is true without interruption, and whether it ever was.
+    since: Vec<(Option<VirtualTime>, bool)>,
     /// Leader of the highest term so far.
     leader: Option<(Term, NodeId)>,
 }
@@ -20,7 +21,7 @@ pub struct Watch {
 impl Watch {
     /// Creates a watch without previous observations.
     pub fn new(condition: Condition) -> Self {
-        let since = vec![None; condition.facts().count()];
+        let since = vec![(None, false); condition.facts().count()];
         Self {
             condition,
             since,
@@ -46,25 +47,33 @@ impl Watch {
         let leader = self.leader.map(|(_, id)| id);
         let mut since = self.since.iter_mut();
         let mut is_true = |claim: &Claim| {
-            let holds = match &claim.fact {
+            let holds = match claim.fact.plain() {
                 Fact::LeaderIs(condition) => {
                     leader.is_some_and(|id| holds(&Fact::Is(id, *condition), snapshot, commands))
                 }
                 fact => holds(fact, snapshot, commands),
             };
-            let since = since.next().expect("there is a time for each fact");
+            let (since, was_true) = since.next().expect("there is a time for each fact");
             let begun = if holds {
                 Some(*since.get_or_insert(snapshot.now))
             } else {
                 *since = None;
                 None
             };
-            let lasting = if let Fact::NoLeader { lasting, .. } = &claim.fact {
+            let lasting = if let Fact::NoLeader { lasting, .. } = claim.fact.plain() {
                 *lasting
             } else {
                 Duration::ZERO
             };
-            begun.is_some_and(|begun| snapshot.now.since(begun) >= lasting) != claim.is_negated
+            let is_true = begun.is_some_and(|begun| snapshot.now.since(begun) >= lasting);
+            let is_first = is_true && !*was_true;
+            *was_true |= is_true;
+            let is_true = match claim.fact {
+                Fact::FirstTime(_) => is_first,
+                Fact::Earlier(_) => *was_true,
+                _ => is_true,
+            };
+            is_true != claim.is_negated
         };
         // Every fact is checked each time, because some depend on how long they have been true.
         let mut is_met = false;
@@ -114,8 +123,23 @@ fn holds(fact: &Fact, snapshot: &Snapshot, commands: &[TimedCommand]) -> bool {
         }),
         Fact::AllUp => snapshot.nodes.iter().all(NodeView::is_up),
         Fact::Is(id, condition) => of(snapshot, *id).is_some_and(|node| node.condition == *condition),
-        // `is_met` replaces this fact with one about the leader's ID.
-        Fact::LeaderIs(_) => false,
+        // These need the past, so `is_met` handles them.
+        Fact::LeaderIs(_) | Fact::FirstTime(_) | Fact::Earlier(_) => false,
+        Fact::ReachedAt(term, id) => of(snapshot, *id).is_some_and(|node| node.term >= *term),
+        Fact::LeaderBefore(term) => leaders().iter().any(|leader| leader.term < *term),
+        Fact::Candidates(count) => {
+            let is_candidate =
+                |node: &&NodeView| node.is_up() && matches!(node.role, RoleView::Candidate { .. });
+            let terms: Vec<Term> = snapshot
+                .nodes
+                .iter()
+                .filter(is_candidate)
+                .map(|node| node.term)
+                .collect();
+            terms
+                .iter()
+                .any(|term| terms.iter().filter(|other| *other == term).count() >= *count)
+        }
         Fact::Snapshot(id) => of(snapshot, *id).is_some_and(|node| node.snapshot.is_some()),
         Fact::Voters(voters) => snapshot
             .configuration()
@@ -135,10 +159,14 @@ fn of(snapshot: &Snapshot, id: NodeId) -> Option<&NodeView> {
     snapshot.node(id)
 }
 
-/// Returns the indices of a command in a node's log.
+/// Returns the indices of a command in a node's log. `set x 1` and `x=1` are the same command.
 fn indices<'a>(node: &'a NodeView, command: &'a str) -> impl Iterator<Item = LogIndex> + 'a {
     let entries = node.log.iter();
-    let is_it = |carried: &[u8]| carried == command.as_bytes();
+    let meaning = KeyValueCommand::parse(command.as_bytes()).ok();
+    let is_it = move |carried: &[u8]| match &meaning {
+        Some(meaning) => KeyValueCommand::parse(carried).is_ok_and(|carried| carried == *meaning),
+        None => carried == command.as_bytes(),
+    };
     entries
         .filter(move |(_, entry)| entry.payload.command().is_some_and(|carried| is_it(carried)))
         .map(|(index, _)| index)

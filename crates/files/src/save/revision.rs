@@ -63,6 +63,19 @@ impl Included {
             .map(|file| file.2)
     }
 
+    /// Returns the revision that has the text of this one. Many files were equal in the first two.
+    pub(crate) fn stored(&self, name: &str, revision: u32) -> u32 {
+        let is_stored = self
+            .earlier
+            .iter()
+            .any(|file| (file.0, file.1) == (name, revision));
+        if revision == FIRST && !is_stored {
+            SECOND
+        } else {
+            revision
+        }
+    }
+
     fn latest(&self, name: &str) -> u32 {
         let earlier = self.earlier.iter().filter(|file| file.0 == name);
         earlier.map(|file| file.1 + 1).fold(SECOND, u32::max)

@@ -205,9 +205,8 @@ struct VersionFile {
     version: Option<u32>,
 }
 
-/// Returns RON options that make scripts easier to write by hand: `to: 3` instead of `to: Some(3)`.
-#[doc(hidden)]
-pub fn options() -> Options {
+/// Returns the RON options with which scripts are written: `to: 3` instead of `to: Some(3)`.
+fn options() -> Options {
     Options::default().with_default_extension(Extensions::IMPLICIT_SOME | Extensions::UNWRAP_NEWTYPES)
 }
 
@@ -235,12 +234,12 @@ impl Script {
             return Err(FormatError::Large(SCRIPT_BYTES_MAX));
         }
         // A later version can contain unknown fields, so the version is checked first.
-        if let Ok(VersionFile { version: Some(found) }) = options().from_str(text)
+        if let Ok(VersionFile { version: Some(found) }) = super::ron_options().from_str(text)
             && !(1..=SCRIPT_VERSION).contains(&found)
         {
             return Err(FormatError::Version { found });
         }
-        let file: ScriptFile = options().from_str(text).map_err(|error| {
+        let file: ScriptFile = super::ron_options().from_str(text).map_err(|error| {
             let Problem { line, column, what } = Problem::in_ron(&error, text, "(commands: [])");
             FormatError::Syntax {
                 line,

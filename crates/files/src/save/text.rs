@@ -4,6 +4,10 @@ use std::fs::File;
 use std::io::{self, Read};
 use std::path::Path;
 
+use encoding_rs::{Encoding, UTF_16BE, UTF_16LE, WINDOWS_1252};
+
+use crate::syntax::past;
+
 /// Path that means standard input.
 pub const STDIN: &str = "-";
 
@@ -22,10 +26,10 @@ pub enum TextError {
         /// The limit, in bytes.
         most: u64,
     },
-    /// The text is encoded in UTF-16.
-    #[error("it is text in UTF-16. Save it as UTF-8")]
+    /// The text is in UTF-16, but is cut or damaged.
+    #[error("it is damaged text in UTF-16. Save it as UTF-8")]
     Utf16,
-    /// The file is not valid UTF-8.
+    /// The file is no text, or mixes encodings.
     #[error("it is not a text file in UTF-8 (byte {at}). Save it as UTF-8")]
     NotText {
         /// Position of the first invalid byte, from 0.
@@ -44,11 +48,23 @@ pub(crate) fn size(bytes: u64) -> String {
 
 /// Reads a text of up to `most` bytes from a file, a pipe, or standard input if the path is `-`.
 ///
-/// The result has no byte order mark, and its lines end with `\n`. A pipe is read until its writer
-/// closes it, so callers must be able to wait.
+/// The result is that of [`text_of`]. A pipe is read until its writer closes it, so callers must be
+/// able to wait.
 pub fn read_text(path: &Path, most: u64) -> Result<String, TextError> {
-    let bytes = if path == Path::new(STDIN) {
-        bytes_of(io::stdin().lock(), most)?
+    text_of(read_bytes(path, most)?)
+}
+
+/// Like [`read_text`], for the output of a program. Stray bytes become `U+FFFD`.
+pub fn read_output(path: &Path, most: u64) -> Result<String, TextError> {
+    let text =
+        decoded(read_bytes(path, most)?).unwrap_or_else(|bytes| String::from_utf8_lossy(&bytes).into());
+    Ok(with_plain_lines(text))
+}
+
+/// Like [`read_text`], without decoding.
+pub fn read_bytes(path: &Path, most: u64) -> Result<Vec<u8>, TextError> {
+    if path == Path::new(STDIN) {
+        bytes_of(io::stdin().lock(), most)
     } else {
         let file = File::open(path)?;
         let metadata = file.metadata()?;
@@ -59,12 +75,12 @@ pub fn read_text(path: &Path, most: u64) -> Result<String, TextError> {
         if metadata.len() > most {
             return Err(TextError::TooLarge { most });
         }
-        bytes_of(file, most)?
-    };
-    text_of(bytes)
+        bytes_of(file, most)
+    }
 }
 
-fn bytes_of(source: impl Read, most: u64) -> Result<Vec<u8>, TextError> {
+/// Reads up to `most` bytes, and fails if there are more.
+pub fn bytes_of(source: impl Read, most: u64) -> Result<Vec<u8>, TextError> {
     let mut bytes = Vec::new();
     source.take(most.saturating_add(1)).read_to_end(&mut bytes)?;
     if bytes.len() as u64 > most {
@@ -73,24 +89,84 @@ fn bytes_of(source: impl Read, most: u64) -> Result<Vec<u8>, TextError> {
     Ok(bytes)
 }
 
-/// Decodes UTF-8, and removes byte order marks and Windows line ends.
-fn text_of(bytes: Vec<u8>) -> Result<String, TextError> {
-    if bytes.starts_with(&[0xff, 0xfe]) || bytes.starts_with(&[0xfe, 0xff]) {
-        return Err(TextError::Utf16);
-    }
-    let mut text = String::from_utf8(bytes).map_err(|error| TextError::NotText {
-        at: error.utf8_error().valid_up_to(),
+/// Decodes UTF-8, UTF-16 or Windows-1252. The result is [`tidy`].
+pub fn text_of(bytes: Vec<u8>) -> Result<String, TextError> {
+    let text = decoded(bytes).map_err(|bytes| match str::from_utf8(&bytes) {
+        _ if utf16_of(&bytes).is_some() => TextError::Utf16,
+        text => TextError::NotText {
+            at: text.map_or_else(|error| error.valid_up_to(), str::len),
+        },
     })?;
-    if let Some(at) = text.find('\0') {
-        return Err(TextError::NotText { at });
+    match text.find('\0') {
+        Some(at) => Err(TextError::NotText { at }),
+        None => Ok(tidy(text)),
     }
-    if text.starts_with('\u{feff}') {
-        text.remove(0);
+}
+
+/// Returns the byte order if the bytes are UTF-16. Without a mark, the text must begin in ASCII.
+fn utf16_of(bytes: &[u8]) -> Option<&'static Encoding> {
+    match bytes {
+        [0xff, 0xfe, ..] | [1..=127, 0, 1..=127, 0, ..] => Some(UTF_16LE),
+        [0xfe, 0xff, ..] | [0, 1..=127, 0, 1..=127, ..] => Some(UTF_16BE),
+        _ => None,
     }
-    if text.contains("\r\n") {
-        text = text.replace("\r\n", "\n");
+}
+
+/// Returns the text, or the bytes if no encoding fits.
+fn decoded(bytes: Vec<u8>) -> Result<String, Vec<u8>> {
+    let (encoding, bytes) = match utf16_of(&bytes) {
+        Some(encoding) => (encoding, bytes),
+        None => match String::from_utf8(bytes) {
+            Ok(text) => return Ok(text),
+            // Windows-1252 accepts all bytes, so it would garble damaged UTF-8 in silence.
+            Err(error)
+                if error
+                    .as_bytes()
+                    .utf8_chunks()
+                    .all(|chunk| chunk.valid().is_ascii()) =>
+            {
+                (WINDOWS_1252, error.into_bytes())
+            }
+            Err(error) => return Err(error.into_bytes()),
+        },
+    };
+    let text = encoding.decode_without_bom_handling_and_without_replacement(&bytes);
+    text.map(String::from).ok_or(bytes)
+}
+
+fn with_plain_lines(mut text: String) -> String {
+    // A pipe on Windows can double the `\r`.
+    for end in ["\r\r\n", "\r\n", "\r"] {
+        if text.contains(end) {
+            text = text.replace(end, "\n");
+        }
     }
-    Ok(text)
+    // DOS ends files with Ctrl-Z.
+    text.truncate(text.trim_end_matches('\x1a').len());
+    text.drain(..text.len() - text.trim_start_matches('\u{feff}').len());
+    text
+}
+
+/// Removes the byte order mark, and ends lines with `\n`. Outside of quotation marks and comments,
+/// no-break spaces and other blanks become plain ones.
+pub fn tidy(text: String) -> String {
+    let text = with_plain_lines(text);
+    let is_odd =
+        |letter: char| !letter.is_ascii() && letter.is_whitespace() || "\u{200b}\u{feff}".contains(letter);
+    if text.is_ascii() || !text.contains(is_odd) {
+        return text;
+    }
+    let (mut tidy, mut rest) = (String::with_capacity(text.len()), text.as_str());
+    while let Some(letter) = rest.chars().next() {
+        let after = past(rest, letter);
+        tidy += if is_odd(letter) {
+            " "
+        } else {
+            &rest[..rest.len() - after.len()]
+        };
+        rest = after;
+    }
+    tidy
 }
 
 #[cfg(test)]
@@ -98,13 +174,28 @@ mod tests {
     use super::*;
 
     #[test]
-    fn marks_and_line_ends_of_other_systems_are_removed() {
-        let text = |bytes: &[u8]| text_of(bytes.to_vec()).map_err(|error| error.to_string());
-        assert_eq!(text(b"\xef\xbb\xbfa\r\nb\rc\n"), Ok("a\nb\rc\n".to_owned()));
-        assert_eq!(text(b""), Ok(String::new()));
-        assert!(text(b"\xff\xfe(\0").unwrap_err().contains("UTF-16"));
-        assert!(text(b"\x7fELF\0").unwrap_err().contains("byte 4"));
-        assert!(text(b"a\xff").unwrap_err().contains("byte 1"));
+    fn every_encoding_and_line_end_gives_the_clean_text() {
+        let clean = "(a: \"grün\u{a0}€\", // \"\n b: 1)\n";
+        for end in ["\n", "\r\n", "\r", "\r\r\n"] {
+            let text = clean.replace('\n', end).replace(": ", ":\u{a0}");
+            let mut forms = vec![WINDOWS_1252.encode(&text).0.into_owned()];
+            for text in [format!("\u{feff}{text}"), text.clone()] {
+                forms.push(text.encode_utf16().flat_map(u16::to_le_bytes).collect());
+                forms.push(text.encode_utf16().flat_map(u16::to_be_bytes).collect());
+                forms.push(text.into_bytes());
+            }
+            for bytes in forms {
+                assert_eq!(text_of(bytes).unwrap(), clean, "{end:?}");
+            }
+        }
+    }
+
+    #[test]
+    fn damaged_text_is_refused_with_its_cause() {
+        let error = |bytes: &[u8]| text_of(bytes.to_vec()).unwrap_err().to_string();
+        assert!(error(b"\xff\xfe(\0)").contains("UTF-16"));
+        assert!(error(b"\x7fELF\0").contains("byte 4"));
+        assert!(error(b"\xc3\xbc\xff").contains("byte 2"));
     }
 
     #[test]

@@ -1,115 +1,270 @@
-//! Reads Jepsen's register logs.
+//! Reads the histories of Jepsen and Maelstrom: their logs, and `history.edn`.
+
+use std::collections::BTreeMap;
+
+use clojure_reader::edn::{self, Edn};
 
 use super::super::history::{Action, History};
+use super::super::words::quoted;
 use super::ReadError;
 use super::events::{Ended, Event, Events};
 
 /// Key of the register, which has no name in the log.
 const KEY: &str = "register";
+const KINDS: [&str; 4] = ["invoke", "ok", "fail", "info"];
+static NIL: Edn<'static> = Edn::Nil;
+const ONE_VALUE: &str =
+    "a register is written and read one value at a time, as in `:write 3`, or `:write [0 3]` for the key 0";
 
-/// An event of a process.
+/// An event of a client.
 struct Line<'a> {
     process: u64,
     kind: &'a str,
     function: &'a str,
-    value: &'a str,
+    key: Option<&'a Edn<'a>>,
+    value: &'a Edn<'a>,
 }
 
-impl<'a> Line<'a> {
-    /// Splits a line into its parts, or returns `None` if it contains no event.
-    fn of(line: &'a str) -> Option<Self> {
-        let words = line.rsplit_once(" - ").map_or(line, |(_, words)| words).trim();
-        let (process, rest) = words.split_once(char::is_whitespace)?;
-        let (kind, rest) = rest.trim_start().split_once(char::is_whitespace)?;
-        let rest = rest.trim_start();
-        let (function, value) = rest.split_once(char::is_whitespace).unwrap_or((rest, ""));
-        Some(Self {
-            process: process.parse().ok()?,
-            kind: [":invoke", ":ok", ":fail", ":info"]
-                .contains(&kind)
-                .then_some(kind)?,
-            function,
-            value: value.trim(),
-        })
+/// Combines events, whatever their form in the file.
+#[derive(Default)]
+struct Reader {
+    events: Events,
+    /// The key of each pending operation, and whether its values are pairs of a key and a value.
+    keys: BTreeMap<u64, (String, bool)>,
+    /// Whether the first call had such a pair. All others must be the same.
+    has_pairs: Option<bool>,
+}
+
+impl Reader {
+    fn take(&mut self, at: u64, line: &Line<'_>) -> Result<(), String> {
+        let function = ["read", "write", "cas", "get", "put", "append"]
+            .into_iter()
+            .find(|name| *name == line.function);
+        let function = function.ok_or_else(|| {
+            format!(
+                "{} is no function of a register; there are :read, :write and :cas",
+                quoted(&format!(":{}", line.function))
+            )
+        })?;
+        let event = if line.kind == "invoke" {
+            self.call(function, line)?
+        } else {
+            self.end(function, line)?
+        };
+        self.events.take(at, line.process, function, event)
     }
 
-    fn event(&self) -> Result<(&'static str, Event), String> {
-        let (function, action) = match self.function {
-            ":read" => ("read", (self.kind == ":invoke").then_some(Action::Get)),
-            ":write" => (
-                "write",
-                self.called(|value| Ok(Action::Set(atom(value)?.to_owned())))?,
-            ),
-            ":cas" => ("cas", self.called(swap)?),
-            other => {
-                return Err(format!(
-                    "{} is no function of a register; there are :read, :write and :cas",
-                    super::super::words::quoted(other)
-                ));
+    fn call(&mut self, function: &str, line: &Line<'_>) -> Result<Event, String> {
+        let keyed = pair(line.value)
+            .filter(|(_, value)| line.key.is_none() && (function != "cas" || pair(value).is_some()));
+        if *self.has_pairs.get_or_insert(keyed.is_some()) != keyed.is_some() {
+            return Err(format!(
+                "some calls have a key, and others have none; {ONE_VALUE}"
+            ));
+        }
+        let (key, value) = keyed.map_or((line.key, line.value), |(key, value)| (Some(key), value));
+        let key = key.map_or(Ok(KEY.to_owned()), atom)?;
+        let action = match function {
+            "read" | "get" => Action::Get,
+            "write" | "put" => Action::Set(atom(value)?),
+            "append" => Action::Append(atom(value)?),
+            _cas => {
+                let (expected, new) =
+                    pair(value).ok_or("a :cas has the expected value and the new one, as in `[3 0]`")?;
+                Action::CompareAndSet {
+                    expected: atom(expected)?,
+                    new: atom(new)?,
+                }
             }
         };
-        if let Some(action) = action {
-            return Ok((function, Event::Invoke(KEY.to_owned(), action)));
-        }
-        let is_read = function == "read" && self.kind == ":ok" && self.value != "nil";
-        let value = is_read.then(|| atom(self.value).map(str::to_owned)).transpose()?;
-        let ended = Ended {
-            function,
-            key: KEY.to_owned(),
-            value,
-        };
-        let event = match self.kind {
-            ":ok" => Event::Ok(ended),
-            ":fail" => Event::Fail(ended),
-            _info => Event::Info(ended),
-        };
-        Ok((function, event))
+        self.keys.insert(line.process, (key.clone(), keyed.is_some()));
+        Ok(Event::Invoke(key, action))
     }
 
-    fn called(&self, read: impl Fn(&str) -> Result<Action, String>) -> Result<Option<Action>, String> {
-        (self.kind == ":invoke").then(|| read(self.value)).transpose()
+    fn end(&mut self, function: &'static str, line: &Line<'_>) -> Result<Event, String> {
+        // After a failure, the value can be the error.
+        let (mut key, is_pair) = self.keys.remove(&line.process).unwrap_or_default();
+        let mut value = None;
+        if line.kind == "ok" && ["read", "get"].contains(&function) {
+            let mut read = line.value;
+            if is_pair && *read != Edn::Nil {
+                let (named, value) = pair(read).ok_or(ONE_VALUE)?;
+                (key, read) = (atom(named)?, value);
+            }
+            // In Porcupine's stores, a key that was never written has the empty text.
+            let is_missing = *read == Edn::Nil || function == "get" && *read == Edn::Str("".into());
+            value = (!is_missing).then(|| atom(read)).transpose()?;
+        }
+        let ended = Ended { function, key, value };
+        Ok(match line.kind {
+            "ok" => Event::Ok(ended),
+            "fail" => Event::Fail(ended),
+            _info => Event::Info(ended),
+        })
+    }
+}
+
+fn pair<'a>(value: &'a Edn<'a>) -> Option<(&'a Edn<'a>, &'a Edn<'a>)> {
+    match value {
+        Edn::Vector(items) | Edn::List(items) if items.len() == 2 => Some((&items[0], &items[1])),
+        _ => None,
     }
 }
 
 /// Returns the value if it is a single one.
-fn atom(value: &str) -> Result<&str, String> {
-    let is_atom = !value.is_empty() && value != "nil" && !value.contains([' ', '\t', '[', ']', '{', '}']);
-    is_atom
-        .then_some(value)
-        .ok_or_else(|| "a register is written and read one value at a time, as in `:write 3`".to_owned())
+fn atom(value: &Edn<'_>) -> Result<String, String> {
+    match value {
+        Edn::Str(text) => Ok(text.to_string()),
+        Edn::Nil | Edn::Vector(_) | Edn::List(_) | Edn::Map(_) | Edn::Set(_) => Err(ONE_VALUE.to_owned()),
+        other => Ok(other.to_string()),
+    }
 }
 
-fn swap(value: &str) -> Result<Action, String> {
-    let inner = value.strip_prefix('[').and_then(|value| value.strip_suffix(']'));
-    let words: Vec<&str> = inner.unwrap_or_default().split_whitespace().collect();
-    match words[..] {
-        [expected, new] => Ok(Action::CompareAndSet {
-            expected: atom(expected)?.to_owned(),
-            new: atom(new)?.to_owned(),
-        }),
-        [] | [..] => Err("a :cas has the expected value and the new one, as in `[3 0]`".to_owned()),
-    }
+/// Splits a line of a log into its process, its type, and the rest. A logger can write anything
+/// before them. Returns `None` if the line has no event.
+fn parts_of(line: &str) -> Option<(&str, &str, &str)> {
+    line.match_indices(':').find_map(|(at, _)| {
+        let (kind, rest) = line[at + 1..]
+            .split_once(char::is_whitespace)
+            .unwrap_or((&line[at + 1..], ""));
+        let before = line[..at]
+            .strip_suffix(char::is_whitespace)
+            .filter(|_| KINDS.contains(&kind))?;
+        let process = before.split_whitespace().next_back()?;
+        (process == ":nemesis" || process.parse::<u64>().is_ok()).then_some((process, kind, rest))
+    })
 }
 
 /// True if the line contains an event.
 pub(super) fn is_event(line: &str) -> bool {
-    Line::of(line).is_some()
+    parts_of(line).is_some()
 }
 
-pub(super) fn read(text: &str) -> Result<History, ReadError> {
-    let mut events = Events::reading(None);
-    for (number, line) in (1..).zip(text.lines()) {
-        let Some(parts) = Line::of(line) else { continue };
-        let taken = parts
-            .event()
-            .and_then(|(function, event)| events.take(number, parts.process, function, event));
+/// Reads a log. Adds the numbers of the lines without an event of a client to `skipped`.
+pub(super) fn read_log(text: &str, skipped: &mut Vec<usize>) -> Result<History, ReadError> {
+    let mut reader = Reader::default();
+    for (number, whole) in (1..)
+        .zip(text.split_inclusive('\n'))
+        .filter(|(_, line)| !line.trim().is_empty())
+    {
+        let Some((Ok(process), kind, rest)) =
+            parts_of(whole).map(|(process, kind, rest)| (process.parse(), kind, rest))
+        else {
+            skipped.push(number);
+            continue;
+        };
+        // The text of an error can follow the value.
+        let forms = edn::read(rest).and_then(|(function, rest)| {
+            let has_value = !rest.trim().is_empty() && ["invoke", "ok"].contains(&kind);
+            Ok((function, if has_value { Some(edn::read(rest)?.0) } else { None }))
+        });
+        let taken = match &forms {
+            Ok((Edn::Key(function), value)) if value.is_some() || whole.ends_with('\n') => {
+                let value = value.as_ref().unwrap_or(&NIL);
+                reader.take(
+                    number as u64,
+                    &Line {
+                        process,
+                        kind,
+                        function,
+                        key: None,
+                        value,
+                    },
+                )
+            }
+            Ok((Edn::Key(function), None))
+                if ["fail", "info"].contains(&kind) && ["read", "write", "cas"].contains(&&**function) =>
+            {
+                reader.take(
+                    number as u64,
+                    &Line {
+                        process,
+                        kind,
+                        function,
+                        key: None,
+                        value: &NIL,
+                    },
+                )
+            }
+            // The last line can be cut.
+            _ if !whole.ends_with('\n') => {
+                skipped.push(number);
+                Ok(())
+            }
+            _ => Err("a function and a value follow the type, as in `0 :invoke :write 3`".to_owned()),
+        };
         taken.map_err(|problem| ReadError::At {
-            line: usize::try_from(number).unwrap_or(usize::MAX),
-            column: line
-                .find(parts.kind)
-                .map_or(1, |at| line[..at].chars().count() + 1),
+            line: number,
+            column: whole[..whole.len() - rest.len()].trim_end().chars().count() - kind.len(),
             problem,
         })?;
     }
-    Ok(events.finish())
+    Ok(reader.events.finish())
+}
+
+/// Reads `history.edn`: a map for each event, all of which can be in a vector.
+pub(super) fn read_edn(text: &str, skipped: &mut Vec<usize>) -> Result<History, ReadError> {
+    let blank = |letter: char| letter.is_whitespace() || ",[]()".contains(letter);
+    let (mut reader, mut rest, mut line) = (Reader::default(), text, 1);
+    for at in 1.. {
+        let start = rest.trim_start_matches(blank);
+        line += rest[..rest.len() - start.len()].matches('\n').count();
+        if start.is_empty() {
+            break;
+        }
+        let wrong = |problem: String| ReadError::At {
+            line,
+            column: 1,
+            problem,
+        };
+        if !start.starts_with(['{', '#']) {
+            skipped.push(line);
+            rest = start.find('\n').map_or("", |end| &start[end..]);
+            continue;
+        }
+        let (form, after) = match edn::read(start) {
+            Ok(read) => read,
+            // The last line can be cut.
+            Err(_) if !start.contains('\n') => {
+                skipped.push(line);
+                break;
+            }
+            Err(error) => return Err(wrong(format!("this is no map in EDN ({:?})", error.code))),
+        };
+        let map = if let Edn::Tagged(_, map) = &form {
+            map
+        } else {
+            &form
+        };
+        let field = |name: &'static str| map.get(&Edn::Key(name.into()));
+        match (field("process"), field("type"), field("f")) {
+            (Some(Edn::Int(process @ 0..)), Some(Edn::Key(kind)), Some(Edn::Key(function)))
+                if KINDS.contains(&&**kind) =>
+            {
+                let (process, value) = (process.unsigned_abs(), field("value").unwrap_or(&NIL));
+                reader
+                    .take(
+                        at,
+                        &Line {
+                            process,
+                            kind,
+                            function,
+                            key: field("key"),
+                            value,
+                        },
+                    )
+                    .map_err(wrong)?;
+            }
+            (Some(Edn::Key(_nemesis)), ..) => skipped.push(line),
+            _ => {
+                return Err(wrong(
+                    "each map has a number as :process, an :f, and :invoke, :ok, :fail or :info as :type"
+                        .to_owned(),
+                ));
+            }
+        }
+        line += start[..start.len() - after.len()].matches('\n').count();
+        rest = after;
+    }
+    Ok(reader.events.finish())
 }

@@ -221,3 +221,9 @@ pub(super) fn read(text: &str) -> Result<History, ReadError> {
     }
     Ok(events.finish())
 }
+
+/// True if each line has only the fields of this format. Jepsen's maps have others.
+pub(super) fn is_whole(text: &str) -> bool {
+    let mut lines = text.lines().filter(|line| !line.trim().is_empty());
+    lines.all(|line| Reader { line, at: 0 }.line().and_then(Line::event).is_ok())
+}

@@ -375,10 +375,21 @@ fn needs_more(word: &Word) -> String {
 #[doc(hidden)]
 pub fn reference() -> impl Iterator<Item = (&'static str, Vec<[String; 4]>)> {
     let row = |word: &Word| {
-        let PaletteRow { words, explanation, key } = usage(word);
-        [words, explanation, key.unwrap_or_default(), word.aliases.join(" ")]
+        let PaletteRow {
+            words,
+            explanation,
+            key,
+        } = usage(word);
+        [
+            words,
+            explanation,
+            key.unwrap_or_default(),
+            word.aliases.join(" "),
+        ]
     };
-    words::TOPICS.iter().map(move |(topic, words)| (*topic, words.iter().map(row).collect()))
+    words::TOPICS
+        .iter()
+        .map(move |(topic, words)| (*topic, words.iter().map(row).collect()))
 }
 
 #[cfg(test)]

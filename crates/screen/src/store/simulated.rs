@@ -695,6 +695,7 @@ impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
             ..Script::default()
         };
         given.check().map_err(|error| error.to_string())?;
+        homework.task.questions[question - 1].check(text)?;
         text.clone_into(answer);
         Ok(format!("Answer {question} is stored. :grade shows your answers"))
     }

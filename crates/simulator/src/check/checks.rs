@@ -79,12 +79,21 @@ impl Checker {
         let is_vote_lost = on_disk.vote.is_some() && recovered.vote != on_disk.vote;
         if recovered.term < on_disk.term || (recovered.term == on_disk.term && is_vote_lost) {
             let detail = format!(
-                "{node} restarted with {}, but {} was on its disk",
+                "{node} restarted with {}, but {} {}",
                 describe(recovered),
-                describe(on_disk)
+                describe(on_disk),
+                self.was_saved(node)
             );
             let violation = Violation::new(Property::SyncedSurvives, node, detail);
             self.report(violation.in_term(recovered.term).in_term(on_disk.term));
+        }
+    }
+
+    fn was_saved(&self, node: NodeId) -> &'static str {
+        if self.programs.contains(&node) {
+            "was its state at its last `save`. Either `save` lacks it, or `start` does not restore it"
+        } else {
+            "was on its disk"
         }
     }
 
@@ -97,7 +106,10 @@ impl Checker {
         }
         let missing = before.disk.log.first_missing_in(recovered, safe.index);
         let missing = missing.unwrap_or(safe);
-        let detail = format!("{node} restarted without entry {missing}, which was on its disk");
+        let detail = format!(
+            "{node} restarted without entry {missing}, which {}",
+            self.was_saved(node)
+        );
         let violation = Violation::new(Property::SyncedSurvives, node, detail);
         self.report(violation.at(missing.index).in_term(missing.term));
     }

@@ -294,7 +294,7 @@ pub enum Command {
     GossipNow(NodeId) = 59,
     /// Sets the workload of simulated clients. `None` stops it.
     #[serde(rename = "Workload", alias = "Load")]
-    Load(Option<Load>) = 60,
+    Load(#[serde(deserialize_with = "super::load::in_any_brackets")] Option<Load>) = 60,
     /// Makes a learner a voter, even if it is stopped or far behind.
     ForcePromote(NodeId) = 61,
     /// Changes the configuration, even if a new voter is stopped or far behind.

@@ -1,8 +1,11 @@
 //! The workload: simulated clients that send requests at random times.
 
+use std::fmt;
 use std::time::Duration;
 
-use serde::{Deserialize, Serialize};
+use serde::de::value::MapAccessDeserializer;
+use serde::de::{Error, MapAccess, Visitor};
+use serde::{Deserialize, Deserializer, Serialize};
 
 use super::settings::Span;
 use crate::types::NodeId;
@@ -67,5 +70,41 @@ impl Load {
     pub(super) fn pause(&self) -> Span {
         let longest = Duration::from_secs(2) / self.per_second.max(1);
         Span::new(Duration::ZERO, longest).expect("two seconds are less than the hour that a span can last")
+    }
+}
+
+/// Reads `Workload(keys: 1)`, `Workload((keys: 1))` and `Workload(Some((keys: 1)))`. Each of them is the
+/// form of some file.
+pub(super) fn in_any_brackets<'de, D: Deserializer<'de>>(source: D) -> Result<Option<Load>, D::Error> {
+    if source.is_human_readable() {
+        source.deserialize_any(AnyBrackets)
+    } else {
+        Option::deserialize(source)
+    }
+}
+
+struct AnyBrackets;
+
+impl<'de> Visitor<'de> for AnyBrackets {
+    type Value = Option<Load>;
+
+    fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str("a workload such as (per_second: 10), or None")
+    }
+
+    fn visit_none<E: Error>(self) -> Result<Self::Value, E> {
+        Ok(None)
+    }
+
+    fn visit_some<D: Deserializer<'de>>(self, source: D) -> Result<Self::Value, D::Error> {
+        source.deserialize_any(self)
+    }
+
+    fn visit_unit<E: Error>(self) -> Result<Self::Value, E> {
+        Ok(Some(Load::default()))
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<Self::Value, A::Error> {
+        Load::deserialize(MapAccessDeserializer::new(map)).map(Some)
     }
 }

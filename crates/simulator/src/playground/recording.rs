@@ -9,6 +9,7 @@ use std::sync::Arc;
 use super::program::{
     EventId, Program, ProgramAnswer, ProgramEvent, ProgramFailure, ProgramSource, ReportedState, Rpc,
 };
+use crate::check::Property;
 use crate::consensus::RoleName;
 use crate::types::{Configuration, Entries, LogIndex, LogPosition, NodeId, Term, VirtualTime};
 
@@ -21,11 +22,34 @@ pub struct Recording {
     pub servers: u64,
     /// All steps, in order of time.
     pub steps: Vec<RecordedStep>,
-    /// The parts of the states that some line does not contain.
+    /// The parts of the states that are unknown for some server at some step.
     pub unknown: Unknown,
     /// True if the log contains everything that a comparison with our algorithm needs: each state
     /// from the start on, and each message.
     pub is_complete: bool,
+}
+
+impl Recording {
+    /// True if the log contains the facts that the check of a property needs, at one of its steps.
+    pub fn checks(&self, property: Property, step: &RecordedStep) -> bool {
+        let (own, any) = (step.unknown, self.unknown);
+        let needed: &[bool] = match property {
+            Property::ElectionSafety => &[own.role, own.term],
+            Property::VoteUnique => &[own.term, own.vote],
+            Property::TermMonotonic => &[own.term],
+            Property::LogMatching => &[own.log],
+            Property::LeaderAppendOnly => &[own.role, own.term, own.log],
+            Property::StateMachineSafety | Property::IndexOrder | Property::SnapshotEqualsPrefix => {
+                &[own.log, own.commit]
+            }
+            Property::LeaderCompleteness => &[own.term, own.log],
+            Property::CommitOnDurableQuorum => &[own.commit, any.term, any.log],
+            Property::DurableBeforeSent | Property::AcknowledgedDurable => &[!self.is_complete],
+            // Logs say nothing about clients and disks, and can begin at any moment.
+            _ => &[true],
+        };
+        !needed.contains(&true)
+    }
 }
 
 /// A step of a server.

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::run::WorkLimit;
-use super::{Playable, REPLAY_MOST, Session};
+use super::{Playable, Session};
 use crate::playground::{Branch, BranchId, HostKind, Moment};
 use crate::save::past::{PastBranch, Position};
 use crate::save::{Fingerprint, Past};

@@ -181,7 +181,8 @@ impl Homework {
 
     /// Returns true if a script is an earlier solution of this task by the same student.
     pub(super) fn replaces(&self, earlier: &Script) -> bool {
-        earlier.task.as_ref() == Some(&self.task.name) && earlier.student == self.task.variant.student
+        let whose = earlier.student.as_deref().map(homework::plain_name);
+        earlier.task.as_ref() == Some(&self.task.name) && whose == self.student().map(homework::plain_name)
     }
 
     /// Grades the solution. The result does not contain whether an answer is right, because the user

@@ -45,10 +45,10 @@ impl ProgramState {
         }
         let snapshot = self.given.iter().find(|given| given.last == base).cloned();
         let snapshot = snapshot.ok_or_else(|| {
-            format!(
+            self.wrong_snapshot(format!(
                 "{id} reported a snapshot up to {base}, but did not get one. `lastIncludedIndex` and \
                  `lastIncludedTerm` must be those of a `snapshot` event or of `InstallSnapshot`"
-            )
+            ))
         })?;
         self.log.compact(base, Arc::clone(&self.founders));
         self.snapshot = Some(snapshot.clone());

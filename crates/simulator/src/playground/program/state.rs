@@ -9,7 +9,7 @@ use super::events::Before;
 use super::translation::{OriginalMessage, request_of, response_to};
 use super::tutor::{self, Difference, Evidence, Step};
 use super::{EventId, MessageBody, ProgramAnswer, ProgramEvent, ProgramMessage, Rpc};
-use crate::check::Ballot;
+use crate::check::{Ballot, Property};
 use crate::consensus::durable::{Metadata, Write};
 use crate::consensus::{Log, Persistent, RoleName, TimerChange};
 use crate::playground::recording::Unknown;
@@ -67,6 +67,8 @@ pub(in crate::playground) struct ProgramState {
     pub(super) unknown: Unknown,
     /// True if the program can take snapshots.
     pub(super) takes_snapshots: bool,
+    /// The property that the program violates if its answer is refused now.
+    pub(super) at_stake: Property,
     /// Snapshots that the program got, and can report.
     pub(super) given: VecDeque<Snapshot>,
     /// Last entry of the last snapshot that the program was asked to take.
@@ -150,6 +152,7 @@ impl ProgramState {
             evidence: Evidence::default(),
             unknown: Unknown::default(),
             takes_snapshots: false,
+            at_stake: Property::ProgramAnswers,
             given: VecDeque::new(),
             offered: LogIndex::GENESIS,
             incoming: None,
@@ -184,6 +187,27 @@ impl ProgramState {
 
     pub(in crate::playground) fn term_and_role(&self) -> (Term, RoleName) {
         (self.ballot.term, self.role)
+    }
+
+    /// False if the log of another implementation has not named the term yet.
+    pub(in crate::playground) fn knows_term(&self) -> bool {
+        !self.unknown.term
+    }
+
+    /// True if the server leads, but the log of another implementation has not named its entries yet.
+    pub(in crate::playground) fn leads_without_log(&self) -> bool {
+        self.role == RoleName::Leader && self.unknown.log
+    }
+
+    /// Returns the property that a refused answer violates.
+    pub(in crate::playground) fn failed_property(&self) -> Property {
+        self.at_stake
+    }
+
+    /// Notes that a mistake concerns the content of a snapshot, and not the protocol.
+    pub(super) fn wrong_snapshot(&mut self, mistake: String) -> String {
+        self.at_stake = Property::SnapshotEqualsPrefix;
+        mistake
     }
 
     /// Forgets what a crash destroys.
@@ -233,7 +257,7 @@ impl ProgramState {
         if let Some(from) = truncate {
             self.log.truncate_from(from);
         }
-        self.log.extend(append.clone());
+        self.extend_log(append.clone());
         let ballot = Ballot {
             term: answer.state.term,
             vote: answer.state.vote,
@@ -251,6 +275,23 @@ impl ProgramState {
             truncate,
             append,
         }))
+    }
+
+    /// Appends entries. Each step clones the log, which takes time for each of its runs. So full blocks
+    /// become one run, and a long log has few of them.
+    fn extend_log(&mut self, entries: Entries) {
+        let before = self.log.last_index().number();
+        self.log.extend(entries);
+        let after = self.log.last_index().number();
+        if let Some(block) = [1 << 22, 1 << 18, 1 << 14, 1 << 10]
+            .into_iter()
+            .find(|block| before / block < after / block)
+        {
+            let from = LogIndex::new(before / block * block + 1).max(self.log.first_index());
+            let run = self.log.slice(from, usize::MAX, u64::MAX);
+            self.log.truncate_from(from);
+            self.log.extend(run);
+        }
     }
 
     /// Checks that the end of a log fits to the entries before it.
@@ -327,7 +368,7 @@ impl ProgramState {
             if let Rpc::InstallSnapshot { last, data, .. } = &message.rpc
                 && let Some(mistake) = self.mistake_in_snapshot(*last, data)
             {
-                return Err(mistake);
+                return Err(self.wrong_snapshot(mistake));
             }
             self.rounds += 1;
             let round = Round::new(self.rounds);

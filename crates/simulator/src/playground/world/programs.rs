@@ -13,7 +13,7 @@ use super::super::record::{Stop, Timer, TraceEvent};
 use super::super::snapshot::{Condition, MessageId};
 use super::recorded::Replay;
 use super::{BacklogEvent, RunningTimer, ScheduledEvent, Server, Slot, World};
-use crate::check::{Property, Violation};
+use crate::check::Violation;
 use crate::consensus::{ChangeRefusal, ProposalRefusal, RoleName, TimerChange, TransferRefusal};
 use crate::machine::Inspect;
 use crate::node::{ClientAnswer, NodeSettings};
@@ -190,10 +190,11 @@ impl<M: Inspect + Default> World<M> {
         let ProgramFailure { reason, printed } = failure;
         self.record_printed(id, printed);
         self.program(id).end_process();
+        let property = self.program(id).state().failed_property();
         self.stop(id, |unsynced_from| Stop::Crash { unsynced_from });
         self.server(id).failure = Some("its program failed".to_owned());
         self.watch.report(Violation {
-            property: Property::ProgramAnswers,
+            property,
             nodes: vec![id],
             terms: Vec::new(),
             indices: Vec::new(),
@@ -227,14 +228,17 @@ impl<M: Inspect + Default> World<M> {
 
     pub(super) fn process_program_step(&mut self, id: NodeId, step: ProgramStep) {
         let (term, role) = self.program(id).state().term_and_role();
+        let is_known = self.program(id).state().knows_term();
+        self.watch.note_program(id);
         self.record_printed(id, step.printed);
         if let Some(through) = step.durable {
             self.watch.flushed(id, through);
         }
         // The checks also read the match index from events. A program may report it later, so they
         // get none.
+        let known_role = if is_known { role } else { RoleName::Follower };
         self.watch
-            .stepped::<M>(id, term, role, step.change.as_ref(), step.commit, &[]);
+            .stepped::<M>(id, term, known_role, step.change.as_ref(), step.commit, &[]);
         let snapshot = step.change.as_ref().and_then(|change| change.snapshot.as_ref());
         if let Some(snapshot) = snapshot {
             self.reference_machine.installed(snapshot);

@@ -13,7 +13,7 @@ use super::super::recording::{Cause, RecordedMessage, RecordedStep, Recording};
 use super::super::snapshot::{Condition, MessageId};
 use super::{ScheduledEvent, Slot, World};
 use crate::check::{Property, Violation};
-use crate::consensus::Event;
+use crate::consensus::{Event, Follower, Role};
 use crate::machine::Inspect;
 use crate::types::{Envelope, LogPosition, NodeId, ProposalId};
 
@@ -106,6 +106,12 @@ impl<M: Inspect + Default> World<M> {
             }
             return Ok(());
         }
+        // A commitment is compared with the logs of all leaders.
+        let mut others = self.host.programs.iter().filter(|(other, _)| **other != id);
+        let lacks_log = others.any(|(_, program)| program.state().leads_without_log());
+        self.watch.restrict(|property| {
+            recording.checks(property, step) && !(lacks_log && property == Property::LeaderCompleteness)
+        });
         let is_start = matches!(step.cause, Cause::Start);
         if !is_first && is_up && is_start {
             self.stop(id, |_| Stop::Crash { unsynced_from: None });
@@ -132,10 +138,8 @@ impl<M: Inspect + Default> World<M> {
         } = self.program(id).replay(step, received)?;
         // The log contains all timeouts.
         (effects.election, effects.heartbeat) = (None, None);
-        let unknown = recording.unknown;
-        if unknown.term || unknown.log || unknown.commit {
-            // The checks would draw wrong conclusions from incomplete logs.
-            (effects.change, effects.commit) = (None, None);
+        if step.unknown.log {
+            effects.commit = None;
         }
         if let Cause::Propose(command) = &step.cause {
             self.record(TraceEvent::ClientAsked(Command::Propose {
@@ -188,7 +192,10 @@ impl<M: Inspect + Default> World<M> {
     /// did before is unknown, so the checks trust this state.
     fn adopt_server(&mut self, step: &RecordedStep, is_restart: bool) -> Result<(), String> {
         let id = step.node;
-        let (effects, state) = self.program(id).adopt(step)?;
+        let (effects, mut state) = self.program(id).adopt(step)?;
+        if step.unknown.term {
+            state.role = Role::Follower(Follower::default());
+        }
         self.watch.found::<M>(id, &state);
         let last = state.persistent.log.last_position();
         let term = state.persistent.metadata.term;

@@ -77,6 +77,15 @@ impl Watch {
         self.checker.committed()
     }
 
+    /// Selects the properties that the next facts can violate.
+    pub(super) fn restrict(&mut self, is_watched: impl Fn(Property) -> bool) {
+        self.checker.watch(is_watched);
+    }
+
+    pub(super) fn note_program(&mut self, node: NodeId) {
+        self.checker.note_program(node);
+    }
+
     /// Turns all checks off.
     pub(super) fn turn_off(&mut self) {
         self.is_off = true;

@@ -1,0 +1,136 @@
+//! The questions of a task.
+
+use serde::{Deserialize, Deserializer};
+
+use super::answer;
+use crate::lesson::text_or_fields;
+use crate::save::scalar::{List, neutralised};
+
+/// A question of a task.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Question {
+    /// Text of the question.
+    pub text: String,
+    /// The correct answer, if the program can check it. Its form does not matter: `3 servers` and
+    /// `Three.` are equal to `3`.
+    pub right: Option<String>,
+    /// The possible answers, which have the letters `a`, `b` and so on. Empty for a free answer.
+    pub choices: Vec<String>,
+    /// Points for a right answer.
+    pub points: u32,
+    /// Whether the answer is a number, if it is not in the student's own words.
+    is_number: Option<bool>,
+    /// True if "at most" fits the number. Otherwise "at least" does.
+    is_maximum: bool,
+}
+
+impl Question {
+    /// Says what kind of answer the student must give.
+    pub(super) fn expects(&self) -> String {
+        let choices = ('a'..='z')
+            .zip(&self.choices)
+            .map(|(letter, choice)| format!("{letter}) {choice}"));
+        match self.is_number {
+            _ if !self.choices.is_empty() => choices.collect::<Vec<_>>().join(", "),
+            Some(true) => "A number".to_owned(),
+            Some(false) => "A name or a word".to_owned(),
+            None => "In your own words".to_owned(),
+        }
+    }
+
+    /// Checks the form of an answer, and not whether it is right.
+    ///
+    /// # Errors
+    ///
+    /// Says what the question expects.
+    pub fn check(&self, given: &str) -> Result<(), String> {
+        if given.trim().is_empty() {
+            Ok(())
+        } else if !self.choices.is_empty() {
+            self.chosen(given)
+                .map(drop)
+                .ok_or_else(|| format!("Choose one of {}", self.expects()))
+        } else if self.is_number == Some(true) && answer::number_in(given, self.is_maximum).is_none() {
+            Err("This question asks for one number. Begin your answer with it".to_owned())
+        } else {
+            Ok(())
+        }
+    }
+
+    /// Returns whether an answer is right, or `None` if a person must decide.
+    pub(super) fn judge(&self, given: &str) -> Option<bool> {
+        let right = self.right.as_deref()?;
+        if self.choices.is_empty() || given.trim().is_empty() {
+            return answer::judge(right, given, self.is_maximum);
+        }
+        Some(self.chosen(given)? == self.chosen(right)?)
+    }
+
+    /// Returns the choice that an answer names by its text or its letter.
+    fn chosen(&self, given: &str) -> Option<usize> {
+        let by_text = self
+            .choices
+            .iter()
+            .position(|choice| answer::is_same(choice, given));
+        by_text.or_else(|| {
+            let mut choices = ('a'..='z').zip(&self.choices);
+            choices.position(|(letter, choice)| {
+                answer::is_same(&letter.to_string(), given)
+                    || answer::is_same(&format!("{letter} {choice}"), given)
+            })
+        })
+    }
+}
+
+/// Structure of a question with fields.
+#[derive(Default, Deserialize)]
+#[serde(rename = "Question", deny_unknown_fields)]
+struct QuestionFile {
+    text: String,
+    #[serde(default)]
+    right: Option<String>,
+    #[serde(default)]
+    choices: List<String, 26>,
+    #[serde(default)]
+    points: Option<u16>,
+    #[serde(default)]
+    number: Option<bool>,
+    #[serde(default)]
+    maximum: bool,
+}
+
+impl QuestionFile {
+    fn question(self) -> Result<Question, &'static str> {
+        let question = Question {
+            text: neutralised(&self.text),
+            is_number: self.number.or(self.right.as_deref().map(answer::is_number)),
+            right: self.right,
+            choices: self.choices.iter().map(|choice| neutralised(choice)).collect(),
+            points: self.points.map_or(1, u32::from),
+            is_maximum: self.maximum,
+        };
+        match &question.right {
+            Some(right) if !question.choices.is_empty() && question.chosen(right).is_none() => {
+                Err("`right` must be one of the `choices`")
+            }
+            Some(_) | None => Ok(question),
+        }
+    }
+}
+
+impl<'de> Deserialize<'de> for Question {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        text_or_fields(
+            deserializer,
+            "a question: a text, or (text: \"…\", right: \"…\")",
+            |text| {
+                Ok(QuestionFile {
+                    text: text.to_owned(),
+                    ..QuestionFile::default()
+                }
+                .question()?)
+            },
+            QuestionFile::question,
+        )
+    }
+}

@@ -1,0 +1,63 @@
+//! Scripts that miss the point of an included task must not meet its goals.
+
+use raft_play_files::homework::{Task, TaskText, grade, shipped_names};
+use raft_play_files::save::script::Script;
+
+fn meets_goals(task: &Task, commands: &str) -> bool {
+    let script = Script::parse(&task.variant.fill(&format!("(until: 4, commands: [{commands}])"))).unwrap();
+    grade(task, &script).unwrap().goals.iter().all(|goal| goal.is_met)
+}
+
+fn task(name: &str) -> Task {
+    TaskText::included(name).unwrap().task(None).unwrap()
+}
+
+#[test]
+fn waiting_solves_no_variant() {
+    for name in shipped_names() {
+        for student in 0..8 {
+            let task = TaskText::included(name)
+                .unwrap()
+                .task(Some(&student.to_string()))
+                .unwrap();
+            assert!(!meets_goals(&task, ""), "{name}, {student}");
+        }
+    }
+}
+
+#[test]
+fn shortcuts_meet_only_the_goals_of_earlier_revisions() {
+    for (name, commands) in [
+        (
+            "split-twice",
+            "(at: 0, do: FireTimer(1)), (at: 0, do: FireTimer(1)), (at: 0, do: FireTimer(1))",
+        ),
+        (
+            "high-term",
+            "(at: 0, do: Partition([[1], [2, 3, 4, 5]])), (at: 2, do: Heal)",
+        ),
+        (
+            "two-down",
+            "(at: 0, do: Crash(1)), (at: 1, do: Propose(command: \"x=7\")), (at: 2, do: Crash(4)), (at: 2, do: Restart(4)), (at: 2, do: Restart(1))",
+        ),
+    ] {
+        assert!(meets_goals(&task(&format!("{name}@2")), commands), "{name}");
+        assert!(!meets_goals(&task(name), commands), "{name}");
+    }
+}
+
+#[test]
+fn two_down_needs_both_crashes_before_the_command() {
+    let commands = ["Crash(1)", "Crash(4)", "Propose(command: \"set x 7\")"];
+    for order in [[0, 1, 2], [1, 0, 2], [0, 2, 1], [1, 2, 0], [2, 0, 1], [2, 1, 0]] {
+        let [first, second, third] = order.map(|place| commands[place]);
+        let script = format!(
+            "(at: 0.5, do: {first}), (at: 1.2, do: {second}), (at: 1.9, do: {third}), (at: 2.5, do: Restart(1)), (at: 2.5, do: Restart(4))"
+        );
+        assert_eq!(
+            meets_goals(&task("two-down"), &script),
+            order[2] == 2,
+            "{order:?}"
+        );
+    }
+}

@@ -1,0 +1,105 @@
+//! Grades as JSON, with one object in each line.
+
+use std::io::{self, Write};
+
+use serde::Serialize;
+use serde_json::json;
+
+use super::{Graded, Row};
+use crate::cli::marks::Points;
+use crate::cli::report::hash_text;
+
+pub(super) fn print(rows: &[Row], out: &mut impl Write) -> io::Result<()> {
+    for Row { file, result } in rows {
+        match result {
+            Ok(graded) => serde_json::to_writer(&mut *out, &Report::of(graded, file))?,
+            Err(error) => serde_json::to_writer(&mut *out, &json!({"file": file, "error": error}))?,
+        }
+        writeln!(out)?;
+    }
+    Ok(())
+}
+
+/// The JSON output.
+#[derive(Serialize)]
+struct Report<'a> {
+    file: String,
+    task: &'a str,
+    student: Option<&'a str>,
+    passed: Option<bool>,
+    remarks: &'a [String],
+    faults: &'a [String],
+    duplicates: &'a [String],
+    goals: Vec<GoalReport<'a>>,
+    questions: Vec<QuestionReport<'a>>,
+    commands: usize,
+    end_s: f64,
+    trace_hash: String,
+    #[serde(flatten)]
+    points: Points,
+}
+
+#[derive(Serialize)]
+struct GoalReport<'a> {
+    goal: &'a str,
+    aim: &'a str,
+    condition: &'a str,
+    passed: bool,
+    at_s: Option<f64>,
+    points_possible: u32,
+}
+
+#[derive(Serialize)]
+struct QuestionReport<'a> {
+    question: &'a str,
+    answer: &'a str,
+    expected: Option<&'a str>,
+    right: Option<bool>,
+    points_possible: u32,
+}
+
+#[expect(
+    clippy::cast_precision_loss,
+    reason = "JSON has no better number, and 2^53 ns are 104 days"
+)]
+fn seconds(at: crate::types::VirtualTime) -> f64 {
+    at.nanos() as f64 / 1e9
+}
+
+impl<'a> Report<'a> {
+    fn of(graded: &'a Graded, file: &str) -> Self {
+        let Graded {
+            task, grade, alike, ..
+        } = graded;
+        let goals = grade.goals.iter().map(|goal| GoalReport {
+            goal: &goal.goal,
+            aim: goal.aim,
+            condition: &goal.condition,
+            passed: goal.is_met,
+            at_s: goal.at.map(seconds),
+            points_possible: goal.points,
+        });
+        let questions = grade.questions.iter().map(|question| QuestionReport {
+            question: &question.question,
+            answer: &question.answer,
+            expected: question.expected.as_deref(),
+            right: question.is_right,
+            points_possible: question.points,
+        });
+        Self {
+            file: file.to_owned(),
+            points: graded.sheet(file).points(),
+            task: &task.title,
+            student: task.variant.student.as_deref(),
+            passed: grade.verdict(),
+            remarks: &graded.remarks,
+            faults: &grade.faults,
+            duplicates: alike,
+            goals: goals.collect(),
+            questions: questions.collect(),
+            commands: grade.commands,
+            end_s: seconds(grade.end),
+            trace_hash: hash_text(grade.trace_hash),
+        }
+    }
+}

@@ -1,0 +1,253 @@
+//! Finds the submissions in files, folders and zip archives, as Moodle and Canvas produce them.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::io::{Cursor, Read, Seek};
+use std::path::{Path, PathBuf};
+
+use zip::ZipArchive;
+
+use crate::homework::{SUBMISSION_BYTES_MAX, parse_solution};
+use crate::save::script::Script;
+use crate::save::text::{bytes_of, read_bytes, text_of};
+
+/// Maximum number of zip archives inside each other.
+const NESTING_MAX: usize = 3;
+/// Maximum number of files and folders in an archive, with those in its archives.
+const ENTRIES_MAX: usize = 20_000;
+/// Maximum size of what is unpacked from an archive and its archives, in bytes.
+const UNPACKED_MAX: u64 = 512 << 20;
+/// Maximum size of an archive inside another one, in bytes.
+const INNER_ARCHIVE_MAX: u64 = 32 << 20;
+
+/// A file that gets a row.
+pub(super) struct Submission {
+    pub(super) file: String,
+    /// The solution, or a sentence with the name of the file that says why there is none.
+    pub(super) script: Result<Script, String>,
+}
+
+#[derive(Default)]
+pub(super) struct Found {
+    pub(super) submissions: Vec<Submission>,
+    /// The files without a row, each with the reason.
+    pub(super) skipped: Vec<String>,
+    /// Number of entries and bytes that were taken from the current archive.
+    unpacked: (usize, u64),
+}
+
+/// Returns the submissions in the order of the arguments, and in each of them by name.
+pub(super) fn find(named: &[PathBuf]) -> Found {
+    let mut found = Found::default();
+    for path in named {
+        let before = found.submissions.len();
+        if path.is_dir() {
+            found.add_folder(path);
+        } else {
+            found.add_file(path);
+        }
+        found.submissions[before..].sort_by(|left, right| left.file.cmp(&right.file));
+        found.skip_attachments(before, path);
+    }
+    found
+}
+
+/// True for files that systems and editors leave in folders.
+fn is_litter(path: &Path) -> bool {
+    path.iter()
+        .map(|part| part.to_string_lossy().to_lowercase())
+        .any(|name| {
+            name.starts_with("._")
+                || name.starts_with("~$")
+                || [
+                    "__macosx",
+                    ".ds_store",
+                    ".git",
+                    ".gitignore",
+                    "thumbs.db",
+                    "desktop.ini",
+                ]
+                .contains(&&*name)
+        })
+}
+
+impl Found {
+    fn refuse(&mut self, path: &Path, reason: impl std::fmt::Display) {
+        let file = path.display().to_string();
+        let script = Err(format!("{file}: {reason}"));
+        self.submissions.push(Submission { file, script });
+    }
+
+    fn skip_litter(&mut self, path: &Path) {
+        self.skipped
+            .push(format!("{}: it belongs to the system", path.display()));
+    }
+
+    fn add_folder(&mut self, folder: &Path) {
+        let before = self.submissions.len();
+        let mut entries = match fs::read_dir(folder).and_then(Iterator::collect::<Result<Vec<_>, _>>) {
+            Ok(entries) => entries,
+            Err(error) => return self.refuse(folder, format_args!("it can't be read: {error}")),
+        };
+        entries.sort_by_key(fs::DirEntry::file_name);
+        for entry in entries {
+            let path = entry.path();
+            if is_litter(entry.file_name().as_ref()) {
+                self.skip_litter(&path);
+            } else if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
+                self.add_folder(&path);
+            } else if path.is_file() {
+                self.add_file(&path);
+            } else {
+                // A link can lead back to its own folder, and a pipe would block.
+                self.refuse(
+                    &path,
+                    "it is no plain file or folder. Name it on the command line",
+                );
+            }
+        }
+        if self.submissions.len() == before {
+            self.refuse(folder, "there is no file in it");
+        }
+    }
+
+    fn add_file(&mut self, path: &Path) {
+        self.unpacked = (0, 0);
+        // Only a plain file can be read twice. An archive can be large, so it is not read at once.
+        let file = path.is_file().then(|| fs::File::open(path).ok()).flatten();
+        let mut start = [0; 2];
+        if let Some(file) = file.filter(|mut file| file.read_exact(&mut start).is_ok() && start == *b"PK") {
+            return self.add_archive(path, file, 1);
+        }
+        match read_bytes(path, SUBMISSION_BYTES_MAX) {
+            Ok(bytes) => self.add_bytes(path, bytes, 0),
+            Err(error) => self.refuse(path, error),
+        }
+    }
+
+    fn add_bytes(&mut self, path: &Path, bytes: Vec<u8>, nesting: usize) {
+        if bytes.starts_with(b"PK") {
+            return self.add_archive(path, Cursor::new(bytes), nesting + 1);
+        }
+        match text_of(bytes) {
+            Ok(text) => self.submissions.push(Submission {
+                file: path.display().to_string(),
+                script: parse_solution(&text, path).map_err(|error| error.to_string()),
+            }),
+            Err(error) => self.refuse(path, error),
+        }
+    }
+
+    fn add_archive(&mut self, path: &Path, source: impl Read + Seek, nesting: usize) {
+        if nesting > NESTING_MAX {
+            return self.refuse(
+                path,
+                format_args!("more than {NESTING_MAX} archives are inside each other. Unpack it"),
+            );
+        }
+        let mut archive = match ZipArchive::new(source) {
+            Ok(archive) => archive,
+            Err(error) => return self.refuse(path, format_args!("the archive is damaged: {error}")),
+        };
+        if ["[Content_Types].xml", "mimetype"]
+            .iter()
+            .any(|name| archive.index_for_name(name).is_some())
+        {
+            return self.refuse(
+                path,
+                "it is an office document. Hand in the file that `:script` writes",
+            );
+        }
+        self.unpacked.0 += archive.len();
+        if self.unpacked.0 > ENTRIES_MAX {
+            return self.refuse(
+                path,
+                format_args!("the archive has more than {ENTRIES_MAX} files, the limit"),
+            );
+        }
+        let (before, mut folders) = (self.submissions.len(), BTreeSet::new());
+        for place in 0..archive.len() {
+            // The name is only shown. Archives of PowerShell have backslashes.
+            let name = archive
+                .name_for_index(place)
+                .and_then(Result::ok)
+                .unwrap_or_default()
+                .replace('\\', "/");
+            let inner = PathBuf::from(format!("{}/{}", path.display(), name.trim_end_matches('/')));
+            if is_litter(name.as_ref()) {
+                self.skip_litter(&inner);
+            } else if name.ends_with('/') {
+                folders.insert(inner);
+            } else {
+                match archive
+                    .by_index(place)
+                    .map_err(|error| error.to_string())
+                    .and_then(|file| self.unpack(file))
+                {
+                    Ok(bytes) => self.add_bytes(&inner, bytes, nesting),
+                    Err(reason) => self.refuse(&inner, reason),
+                }
+            }
+        }
+        folders.insert(path.to_owned());
+        let files = self.submissions[before..]
+            .iter()
+            .map(|found| Path::new(&found.file));
+        let parents = folders.iter().filter_map(|folder| folder.parent());
+        let filled: BTreeSet<PathBuf> = files
+            .chain(parents)
+            .flat_map(Path::ancestors)
+            .map(Path::to_owned)
+            .collect();
+        for folder in folders.difference(&filled) {
+            self.refuse(folder, "there is no file in it");
+        }
+    }
+
+    /// Reads a file of an archive. The size that the archive states can be wrong.
+    fn unpack(&mut self, mut file: impl Read) -> Result<Vec<u8>, String> {
+        if self.unpacked.1 > UNPACKED_MAX {
+            return Err(format!(
+                "the archive has more than {} MiB, the limit. Unpack it",
+                UNPACKED_MAX >> 20
+            ));
+        }
+        let start = bytes_of(file.by_ref().take(2), 2).map_err(|error| error.to_string())?;
+        let most = if start == b"PK" {
+            INNER_ARCHIVE_MAX
+        } else {
+            SUBMISSION_BYTES_MAX
+        };
+        let bytes = bytes_of(start.chain(file), most);
+        self.unpacked.1 += bytes.as_ref().map_or(most, |bytes| bytes.len() as u64);
+        bytes.map_err(|error| error.to_string())
+    }
+
+    /// Takes the rows from other files beside the only solution in a student's folder.
+    fn skip_attachments(&mut self, from: usize, named: &Path) {
+        let found = self.submissions.split_off(from);
+        let folder_of = |found: &Submission| Path::new(&found.file).parent().map(Path::to_owned);
+        let mut solutions = BTreeMap::new();
+        for solution in found.iter().filter(|found| found.script.is_ok()) {
+            *solutions.entry(folder_of(solution)).or_insert(0) += 1;
+        }
+        // If all solutions are in one folder, that is the folder of the class.
+        let has_students = solutions.len() > 1;
+        for submission in found {
+            let folder = folder_of(&submission);
+            let is_beside =
+                has_students && folder.as_deref() != Some(named) && solutions.get(&folder) == Some(&1);
+            let name = Path::new(&submission.file)
+                .file_name()
+                .unwrap_or_default()
+                .to_string_lossy()
+                .to_lowercase();
+            if is_beside && submission.script.is_err() && !name.contains(".ron") {
+                self.skipped
+                    .push(format!("{}: its folder has a solution", submission.file));
+            } else {
+                self.submissions.push(submission);
+            }
+        }
+    }
+}

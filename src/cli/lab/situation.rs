@@ -1,0 +1,244 @@
+//! Runs a program in a situation, and finds its first mistake.
+
+use super::stages::{Situation, stage_of};
+use crate::check::Property;
+use crate::cli::error::CliError;
+use crate::cli::start::Lab;
+use crate::lesson::{Condition, Watch};
+use crate::playground::{HostKind, ProgramSource, Settings, TimedCommand, World, WorldOptions, WrongStep};
+use crate::programs::Programs;
+use crate::save::script::Script;
+use crate::types::VirtualTime;
+
+/// A run in which the program made a mistake.
+pub(super) struct Mistake {
+    /// What is wrong, in a sentence.
+    pub(super) sentence: String,
+    /// The steps that broke a rule of Figure 2. They led to the mistake.
+    pub(super) wrong_steps: Vec<WrongStep>,
+    /// The rule that the program broke, if a check found the mistake.
+    pub(super) rule: Option<String>,
+    /// True if the program crashed, hung, or gave an answer that the protocol does not have.
+    pub(super) is_protocol: bool,
+    pub(super) nodes: u64,
+    pub(super) seed: u64,
+    /// The commands, up to the mistake.
+    pub(super) script: Script,
+}
+
+impl Situation {
+    /// Runs the situation. Returns the first mistake of the program, if it makes one. Adds the steps
+    /// that break a rule of a later stage to `wrong_steps`.
+    pub(super) fn mistake(
+        &self,
+        programs: &Programs,
+        (stage, seed): (usize, u64),
+        wrong_steps: &mut Vec<WrongStep>,
+    ) -> Result<Option<Mistake>, CliError> {
+        let script = Script::parse(&format!("(commands: [{}])", self.commands));
+        let mut commands = script.expect("the situations are valid scripts").commands;
+        let mut attempt = self.attempt(programs, seed, &commands)?;
+        wrong_steps.extend_from_slice(attempt.world.wrong_steps());
+        // A program that does not answer would use up its time limit in each attempt.
+        let shortened = attempt
+            .violated()
+            .filter(|property| *property != Property::ProgramAnswers);
+        if let Some(property) = shortened {
+            // Some commands are only necessary for other programs.
+            commands.truncate(attempt.executed);
+            let mut place = commands.len();
+            while place > 0 {
+                place -= 1;
+                let mut fewer = commands.clone();
+                fewer.remove(place);
+                let other = self.attempt(programs, seed, &fewer)?;
+                if other.violated() == Some(property) {
+                    fewer.truncate(other.executed);
+                    place = place.min(fewer.len());
+                    (attempt, commands) = (other, fewer);
+                }
+            }
+        }
+        let Attempt {
+            world,
+            executed,
+            wrong,
+        } = attempt;
+        commands.truncate(executed);
+        // A wrong step can be harmless in this run, and harmful with another seed.
+        let step = world
+            .wrong_steps()
+            .iter()
+            .find(|step| wrong.is_none() && stage_of(step.rule) <= stage);
+        let rule = step.map(|step| format!("{}: {}.", step.rule.section(), step.rule.sentence()));
+        let at = step.map_or(world.now(), |step| step.at);
+        Ok(wrong.or(step.map(ToString::to_string)).map(|sentence| Mistake {
+            is_protocol: world
+                .violation()
+                .is_some_and(|found| found.property == Property::ProgramAnswers),
+            sentence: format!("{sentence} (at {at} s, seed {seed})"),
+            wrong_steps: world.wrong_steps().to_vec(),
+            rule: world
+                .violation()
+                .map(|violation| rule_of(violation.property))
+                .or(rule),
+            nodes: self.nodes,
+            seed,
+            script: Script {
+                until: Some(world.now()),
+                after: Some(world.carried_out()),
+                commands,
+                ..Script::default()
+            },
+        }))
+    }
+
+    /// Starts a cluster with the programs, and executes the commands up to the first mistake.
+    fn attempt(
+        &self,
+        programs: &Programs,
+        seed: u64,
+        commands: &[TimedCommand],
+    ) -> Result<Attempt, CliError> {
+        let options = WorldOptions {
+            nodes: self.nodes,
+            seed,
+            settings: Settings::default(),
+            host: HostKind::Inline,
+            data_dir: None,
+        };
+        let started = programs.start(self.nodes).map_err(CliError::Usage)?;
+        let mut world = World::with_programs(options, started)?;
+        let mut executed = 0;
+        let wrong = self.play(&mut world, commands, &mut executed);
+        Ok(Attempt {
+            world,
+            executed,
+            wrong,
+        })
+    }
+
+    /// Executes the commands up to the first mistake, and counts them in `executed`. Checks the
+    /// facts. Returns what is wrong.
+    fn play(&self, world: &mut Lab, commands: &[TimedCommand], executed: &mut usize) -> Option<String> {
+        for &(millis, fact) in self.facts {
+            let at = VirtualTime::from_nanos(millis * 1_000_000);
+            while let Some(timed) = commands.get(*executed).filter(|timed| timed.at < at) {
+                world.run_into(timed.at, timed.after);
+                if world.violation().is_some() {
+                    break;
+                }
+                if let Err(error) = world.command(timed.command.clone()) {
+                    // For example, there is no leader.
+                    return Some(format!("A step of this test is impossible: {error}"));
+                }
+                *executed += 1;
+            }
+            world.run_until(at);
+            if let Some(violation) = world.violation() {
+                return Some(violation.detail.clone());
+            }
+            let condition: Condition = fact.parse().expect("the situations have valid conditions");
+            if !Watch::new(condition).is_met(&world.snapshot(), &[]) {
+                return Some(format!("This should be true now, but is not: {fact}"));
+            }
+        }
+        None
+    }
+}
+
+/// A cluster after the commands of a situation.
+struct Attempt {
+    world: Lab,
+    /// Number of commands up to the first mistake.
+    executed: usize,
+    /// The first mistake, in a sentence.
+    wrong: Option<String>,
+}
+
+impl Attempt {
+    fn violated(&self) -> Option<Property> {
+        self.world.violation().map(|violation| violation.property)
+    }
+}
+
+/// Returns the rule behind a property, in a sentence.
+pub(super) fn rule_of(property: Property) -> String {
+    match property {
+        Property::SyncedSurvives => {
+            "Figure 2: currentTerm, votedFor and log are saved, and restored after a restart.".to_owned()
+        }
+        Property::ProgramAnswers => "docs/PROTOCOL.md describes what a program must answer.".to_owned(),
+        _ => format!("{}: {}.", property.section(), property.sentence()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+    use std::sync::Arc;
+
+    use super::super::stages::STAGES;
+    use crate::programs::{NamedProgram, Programs, TimeTravel};
+    use crate::tools::{lacks_python, python};
+    use crate::types::NodeId;
+
+    /// A correct program, and a change that is still correct.
+    type Style = (&'static str, &'static str, &'static str);
+
+    const STYLES: &[Style] = &[
+        ("eager.py", "", ""),
+        ("plain.py", "", ""),
+        // A leader sends one entry with each heartbeat, and nothing in between.
+        (
+            "plain.py",
+            "if me[\"nextIndex\"][other] <= len(me[\"log\"]):",
+            "if False:",
+        ),
+        // A leader first sends heartbeats until a follower accepts one.
+        (
+            "plain.py",
+            "me[\"log\"][previous : previous + 1]",
+            "me[\"log\"][previous : previous + 1] if me[\"matchIndex\"][other] == previous else []",
+        ),
+        // While it has a leader, a server refuses its vote, and keeps its term (§6).
+        (
+            "eager.py",
+            "and has_leader:\n                return",
+            "and has_leader:\n                result = {\"type\": \"RequestVoteResponse\", \"term\": self.term, \"voteGranted\": False}\n                self.out.append({\"to\": other, \"reply_to\": event[\"request_id\"], \"message\": result})\n                return",
+        ),
+    ];
+
+    /// The situations do not forbid what the paper allows. The last stage needs snapshots, which
+    /// these programs don't have.
+    #[test]
+    fn every_correct_style_passes_all_situations() {
+        const SEED: u64 = 1;
+        if lacks_python() {
+            return;
+        }
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        let stages = &STAGES[..STAGES.len() - 1];
+        for (place, &(name, old, new)) in STYLES.iter().enumerate() {
+            let source = format!("{}/tests/lab/styles/{name}", env!("CARGO_MANIFEST_DIR"));
+            let text = fs::read_to_string(source).expect("the program");
+            assert!(text.contains(old), "{name}: {old}");
+            let program = folder.path().join(format!("{place}.py"));
+            fs::write(&program, text.replacen(old, new, 1)).expect("the folder can be written");
+            for (stage, situation) in (1..)
+                .zip(stages)
+                .flat_map(|(number, stage)| stage.situations.iter().map(move |it| (number, it)))
+            {
+                let named = NamedProgram {
+                    server: situation.server.map(NodeId::new),
+                    words: vec![python().to_owned(), program.display().to_string()],
+                };
+                let programs = Programs::new(vec![named], TimeTravel::Impossible, Arc::default());
+                let mistake = situation.mistake(&programs, (stage, SEED), &mut Vec::new());
+                let mistake = mistake.expect("Python 3 is installed");
+                let sentence = mistake.map(|mistake| mistake.sentence);
+                assert_eq!(sentence, None, "{name} {new}: {}", situation.expected);
+            }
+        }
+    }
+}

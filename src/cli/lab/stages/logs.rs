@@ -1,0 +1,239 @@
+//! Stages 4 to 6: replication, repair, and the disk.
+
+use super::{Situation, Stage};
+
+pub(super) const REPLICATE: Stage = Stage {
+    title: "Replicate the log (§5.3)",
+    task: "Append commands, send them to the others, and commit what a majority has.",
+    random_runs: 0,
+    situations: &[
+        Situation {
+            expected: "All servers apply three commands in the same order",
+            rule: "§5.3: the leader appends each command to its log, sends it to the others, and commits it \
+                when a majority has it. Followers learn the commit index from the next AppendEntries.",
+            nodes: 3,
+            server: None,
+            commands: "(at: 0.02, do: FireTimer(1)), (at: 0.2, do: Propose(command: \"append x a\")), \
+                (at: 0.201, do: Propose(command: \"append x b\")), \
+                (at: 0.202, do: Propose(command: \"append x c\"))",
+            facts: &[
+                (150, "S1 leads term 1"),
+                (1_500, "x is abc at S1 and x is abc at S2 and x is abc at S3"),
+            ],
+        },
+        Situation {
+            expected: "A leader without a majority keeps a command, but does not commit it",
+            rule: "§5.3: an entry is committed when the leader has replicated it on a majority of the servers.",
+            nodes: 3,
+            server: None,
+            commands: "(at: 0.02, do: FireTimer(1)), (at: 0.3, do: Partition([[1], [2, 3]])), \
+                (at: 0.31, do: Propose(to: Some(1), command: \"x=1\"))",
+            facts: &[(250, "S1 leads term 1"), (800, "entry x=1 at S1")],
+        },
+        Situation {
+            expected: "Two servers of four do not commit",
+            rule: "§5.3: a majority is more than half of all servers.",
+            nodes: 4,
+            server: None,
+            commands: "(at: 0.02, do: FireTimer(1)), (at: 0.3, do: Crash(3)), (at: 0.3, do: Crash(4)), \
+                (at: 0.35, do: Propose(to: 1, command: \"x=1\"))",
+            facts: &[
+                (250, "S1 leads term 1"),
+                (800, "entry x=1 at S2 and not entry x=1 committed"),
+            ],
+        },
+        Situation {
+            expected: "An acknowledgement that arrives twice counts once",
+            rule: "Figure 2, leaders: count the servers whose matchIndex has reached the entry.",
+            nodes: 5,
+            server: None,
+            commands: "(at: 0.02, do: FireTimer(1)), (at: 0.3, do: Crash(3)), (at: 0.3, do: Crash(4)), \
+                (at: 0.3, do: Crash(5)), (at: 0.3, do: Link(settings: (duplication_ppm: 1000000))), \
+                (at: 0.35, do: Propose(to: 1, command: \"x=1\"))",
+            facts: &[(250, "S1 leads term 1"), (500, "not entry x=1 committed")],
+        },
+        Situation {
+            expected: "A follower does not accept commands",
+            rule: "§5.3: only the leader appends commands of clients to its log.",
+            nodes: 3,
+            server: None,
+            commands: "(at: 0.02, do: FireTimer(1)), (at: 0.3, do: Propose(to: 2, command: \"x=1\"))",
+            facts: &[(250, "S1 leads term 1"), (500, "entry x=1 nowhere")],
+        },
+    ],
+};
+
+pub(super) const REPAIR: Stage = Stage {
+    title: "Repair logs (§5.3, Figure 7)",
+    task: "Find the last entry that a follower shares with the leader, and replace what comes after it.",
+    random_runs: 0,
+    situations: &[
+        Situation {
+            expected: "A new leader finds out where another log ends, and sends the rest",
+            rule: "Figure 2, leaders: if AppendEntries fails because of log inconsistency, decrement \
+                nextIndex and retry.",
+            nodes: 3,
+            server: None,
+            commands: "(at: 0.02, do: FireTimer(1)), (at: 0.3, do: Crash(3)), \
+                (at: 0.4, do: Propose(command: \"x=1\")), (at: 0.5, do: Propose(command: \"y=2\")), \
+                (at: 1, do: Crash(1)), (at: 1, do: Restart(3)), (at: 1.05, do: FireTimer(2)), \
+                (at: 3, do: Propose(command: \"z=3\"))",
+            facts: &[(250, "S1 leads term 1"), (5_000, "x is 1 at S3 and y is 2 at S3")],
+        },
+        Situation {
+            expected: "A leader that was disconnected gives up what it could not commit",
+            rule: "Figure 2, AppendEntries 3: if an existing entry conflicts with a new one, delete the \
+                existing entry and all that follow it.",
+            nodes: 3,
+            server: None,
+            commands: "(at: 0.02, do: FireTimer(1)), (at: 0.3, do: Partition([[1], [2, 3]])), \
+                (at: 0.31, do: Propose(to: Some(1), command: \"x=1\")), \
+                (at: 3, do: Propose(command: \"x=2\")), (at: 3.5, do: Heal)",
+            facts: &[
+                (250, "S1 leads term 1"),
+                (6_000, "x is 2 at S1 and entry x=1 nowhere"),
+            ],
+        },
+        Situation {
+            expected: "Late and duplicated messages delete nothing",
+            rule: "Figure 2, AppendEntries 3: only a conflict deletes entries. A late message can end before \
+                the follower's log does.",
+            nodes: 3,
+            server: None,
+            commands: "(at: 0.02, do: FireTimer(1)), \
+                (at: 0.2, do: ElectionTimeout(min_ms: 2000, max_ms: 3000)), \
+                (at: 0.3, do: Link(settings: (latency: (5000, 60000), duplication_ppm: 300000, \
+                reordering_ppm: 500000))), \
+                (at: 0.31, do: Propose(command: \"append x a\")), (at: 0.33, do: Propose(command: \"append x b\")), \
+                (at: 0.35, do: Propose(command: \"append x c\")), (at: 0.37, do: Propose(command: \"append x d\")), \
+                (at: 0.39, do: Propose(command: \"append x e\")), (at: 0.41, do: Propose(command: \"append x f\"))",
+            facts: &[
+                (250, "S1 leads term 1"),
+                (
+                    3_000,
+                    "x is abcdef at S1 and x is abcdef at S2 and x is abcdef at S3",
+                ),
+            ],
+        },
+        Situation {
+            expected: "A leader that is elected again begins with new match indices",
+            rule: "Figure 2, state of leaders: nextIndex and matchIndex are initialized after each \
+                election.",
+            nodes: 5,
+            server: None,
+            // S2 acknowledges six entries that S3 then replaces at S1. In term 3, only S1 and S4 get
+            // c=1.
+            commands: "(at: 0, do: ElectionTimeout(min_ms: 9000, max_ms: 9000)), (at: 0.02, do: FireTimer(1)), \
+                (at: 0.3, do: Partition([[1, 2], [3, 4, 5]])), \
+                (at: 0.31, do: Propose(to: 1, command: \"a=1\")), \
+                (at: 0.31, do: Propose(to: 1, command: \"a=2\")), \
+                (at: 0.31, do: Propose(to: 1, command: \"a=3\")), \
+                (at: 0.31, do: Propose(to: 1, command: \"a=4\")), \
+                (at: 0.31, do: Propose(to: 1, command: \"a=5\")), \
+                (at: 0.31, do: Propose(to: 1, command: \"a=6\")), (at: 0.8, do: Crash(4)), \
+                (at: 0.8, do: Restart(4)), (at: 0.8, do: Crash(5)), (at: 0.8, do: Restart(5)), \
+                (at: 0.9, do: FireTimer(3)), (at: 1, do: Propose(to: 3, command: \"b=1\")), \
+                (at: 1.1, do: CutOnly([(2, 3), (3, 2), (2, 4), (4, 2), (2, 5), (5, 2)])), \
+                (at: 1.6, do: Crash(2)), (at: 1.6, do: Crash(3)), (at: 1.6, do: Crash(4)), \
+                (at: 1.6, do: Restart(4)), (at: 1.6, do: Crash(5)), (at: 1.6, do: Restart(5)), \
+                (at: 1.65, do: FireTimer(1)), (at: 2.1, do: Crash(5)), \
+                (at: 2.2, do: Propose(to: 1, command: \"c=1\"))",
+            facts: &[
+                (250, "S1 leads term 1"),
+                (1_550, "S3 leads term 2 and entry b=1 at S1"),
+                (2_050, "S1 leads term 3"),
+                (3_500, "not entry c=1 committed"),
+            ],
+        },
+        Situation {
+            expected: "A leader ignores responses of its earlier terms",
+            rule: "§5.1: a response says something only about the term of its request.",
+            nodes: 5,
+            server: None,
+            // The same, but the acknowledgements of S2 arrive in term 3.
+            commands: "(at: 0, do: ElectionTimeout(min_ms: 9000, max_ms: 9000)), (at: 0.02, do: FireTimer(1)), \
+                (at: 0.3, do: Partition([[1, 2], [3, 4, 5]])), \
+                (at: 0.3, do: Link(from: 2, to: 1, settings: (latency: (2100000, 2100000)))), \
+                (at: 0.31, do: Propose(to: 1, command: \"a=1\")), \
+                (at: 0.31, do: Propose(to: 1, command: \"a=2\")), \
+                (at: 0.31, do: Propose(to: 1, command: \"a=3\")), \
+                (at: 0.31, do: Propose(to: 1, command: \"a=4\")), \
+                (at: 0.31, do: Propose(to: 1, command: \"a=5\")), \
+                (at: 0.31, do: Propose(to: 1, command: \"a=6\")), (at: 0.8, do: Crash(4)), \
+                (at: 0.8, do: Restart(4)), (at: 0.8, do: Crash(5)), (at: 0.8, do: Restart(5)), \
+                (at: 0.9, do: FireTimer(3)), (at: 1, do: Propose(to: 3, command: \"b=1\")), \
+                (at: 1.1, do: CutOnly([(2, 3), (3, 2), (2, 4), (4, 2), (2, 5), (5, 2)])), \
+                (at: 1.6, do: Crash(2)), (at: 1.6, do: Crash(3)), (at: 1.6, do: Crash(4)), \
+                (at: 1.6, do: Restart(4)), (at: 1.6, do: Crash(5)), (at: 1.6, do: Restart(5)), \
+                (at: 1.65, do: FireTimer(1)), (at: 2.1, do: Crash(5)), \
+                (at: 2.2, do: Propose(to: 1, command: \"c=1\"))",
+            facts: &[
+                (250, "S1 leads term 1"),
+                (1_550, "S3 leads term 2 and entry b=1 at S1"),
+                (2_050, "S1 leads term 3"),
+                (3_500, "not entry c=1 committed"),
+            ],
+        },
+    ],
+};
+
+pub(super) const SURVIVE: Stage = Stage {
+    title: "Survive power failures (Figure 2)",
+    task: "Save the term, the vote and the log before you answer.",
+    random_runs: 0,
+    situations: &[
+        Situation {
+            expected: "A committed command survives a power failure of all servers",
+            rule: "Figure 2: currentTerm, votedFor and log are saved before the server responds.",
+            nodes: 3,
+            server: None,
+            commands: "(at: 0.02, do: FireTimer(1)), (at: 0.2, do: Propose(command: \"x=1\")), \
+            (at: 1, do: CutPower(1)), (at: 1, do: CutPower(2)), (at: 1, do: CutPower(3)), \
+            (at: 1.1, do: Restart(1)), (at: 1.1, do: Restart(2)), (at: 1.1, do: Restart(3)), \
+            (at: 4, do: Propose(command: \"y=2\"))",
+            facts: &[
+                (900, "x is 1 at S1"),
+                (6_000, "x is 1 at S1 and x is 1 at S2 and x is 1 at S3"),
+            ],
+        },
+        Situation {
+            expected: "A leader saves its own entries",
+            rule: "Figure 2: the log is saved before the server responds. A leader counts its own copy, \
+                too.",
+            nodes: 3,
+            server: None,
+            commands: "(at: 0.02, do: FireTimer(1)), (at: 0.3, do: Crash(3)), \
+                (at: 0.35, do: Propose(to: 1, command: \"x=1\")), (at: 0.7, do: CutPower(1)), \
+                (at: 0.7, do: Crash(2)), (at: 0.8, do: Restart(1)), (at: 0.8, do: Restart(3))",
+            facts: &[(650, "x is 1 at S1"), (900, "entry x=1 at S1")],
+        },
+        Situation {
+            expected: "A candidate saves its term and its vote",
+            rule: "Figure 2: currentTerm and votedFor are saved before the server sends a message.",
+            nodes: 3,
+            server: None,
+            commands: "(at: 0, do: Crash(2)), (at: 0, do: Crash(3)), (at: 0.02, do: FireTimer(1)), \
+                (at: 0.06, do: CutPower(1)), (at: 0.07, do: Restart(1))",
+            facts: &[(100, "term 1 at S1")],
+        },
+        Situation {
+            expected: "Replaced entries stay replaced after a power failure",
+            rule: "Figure 2: the log is saved before the server responds, also if its length stays the \
+                same.",
+            nodes: 3,
+            server: None,
+            commands: "(at: 0, do: ElectionTimeout(min_ms: 9000, max_ms: 9000)), (at: 0.02, do: FireTimer(1)), \
+                (at: 0.3, do: Partition([[1], [2, 3]])), \
+                (at: 0.31, do: Propose(to: 1, command: \"a=1\")), \
+                (at: 0.31, do: Propose(to: 1, command: \"a=2\")), (at: 0.35, do: Crash(3)), \
+                (at: 0.35, do: Restart(3)), (at: 0.4, do: FireTimer(2)), \
+                (at: 0.6, do: Propose(to: 2, command: \"b=1\")), (at: 0.8, do: Heal), \
+                (at: 1.5, do: CutPower(1)), (at: 1.5, do: Partition([[1], [2, 3]])), \
+                (at: 1.6, do: Restart(1))",
+            facts: &[
+                (1_450, "b is 1 at S1"),
+                (1_700, "entry b=1 at S1 and entry a=1 nowhere"),
+            ],
+        },
+    ],
+};

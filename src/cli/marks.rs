@@ -1,0 +1,206 @@
+//! Points, and the formats in which `grade` and `lab` pass them to other programs.
+
+use std::fmt;
+use std::io::{self, Write};
+
+use html_escape::encode_double_quoted_attribute;
+use serde::Serialize;
+use serde_json::json;
+
+use super::GradeFormat;
+use crate::save::scalar::neutralised;
+
+/// Maximum length of a cell in Excel, in characters.
+const CELL_MAX: usize = 32_000;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Outcome {
+    Passed,
+    Failed,
+    /// A person must decide.
+    Unknown,
+}
+
+/// The result of a goal, a question or a test.
+pub(super) struct Mark {
+    pub(super) name: String,
+    /// Points for passing.
+    pub(super) points: u32,
+    pub(super) outcome: Outcome,
+    /// An explanation for the student.
+    pub(super) output: String,
+}
+
+impl Mark {
+    /// Returns the points that were earned, if that is known.
+    fn earned(&self) -> Option<u32> {
+        match self.outcome {
+            Outcome::Passed => Some(self.points),
+            Outcome::Failed => Some(0),
+            Outcome::Unknown => None,
+        }
+    }
+
+    pub(super) fn cell(&self) -> String {
+        self.earned()
+            .map_or_else(String::new, |points| points.to_string())
+    }
+}
+
+/// The marks of a solution or a stage.
+pub(super) struct Sheet {
+    pub(super) name: String,
+    pub(super) marks: Vec<Mark>,
+}
+
+impl Sheet {
+    pub(super) fn points(&self) -> Points {
+        Points::of(&self.marks)
+    }
+}
+
+#[derive(Clone, Copy, Serialize)]
+pub(super) struct Points {
+    #[serde(rename = "points")]
+    earned: u32,
+    /// Points about which a person must decide.
+    #[serde(rename = "points_open")]
+    open: u32,
+    #[serde(rename = "points_possible")]
+    possible: u32,
+}
+
+impl Points {
+    pub(super) const COLUMNS: [&str; 3] = ["points", "points_open", "points_possible"];
+
+    pub(super) fn of<'a>(marks: impl IntoIterator<Item = &'a Mark>) -> Self {
+        let mut sum = Self {
+            earned: 0,
+            open: 0,
+            possible: 0,
+        };
+        for mark in marks {
+            sum.possible += mark.points;
+            match mark.earned() {
+                Some(earned) => sum.earned += earned,
+                None => sum.open += mark.points,
+            }
+        }
+        sum
+    }
+
+    pub(super) fn cells(self) -> [String; 3] {
+        [self.earned, self.open, self.possible].map(|points| points.to_string())
+    }
+}
+
+impl fmt::Display for Points {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "{} of {}", self.earned, self.possible)?;
+        match self.open {
+            0 => Ok(()),
+            open => write!(formatter, ", and {open} for you to decide"),
+        }
+    }
+}
+
+/// Writes rows as CSV. Excel needs a byte order mark to recognise UTF-8.
+pub(super) fn write_table(
+    rows: Vec<Vec<String>>,
+    format: GradeFormat,
+    out: &mut impl Write,
+) -> io::Result<()> {
+    let is_for_excel = format == GradeFormat::Excel;
+    let mut builder = csv::WriterBuilder::new();
+    if is_for_excel {
+        out.write_all("\u{feff}".as_bytes())?;
+        builder.terminator(csv::Terminator::CRLF);
+    }
+    let mut table = builder.from_writer(out);
+    for row in rows {
+        table.write_record(row.into_iter().map(|text| cell(text, is_for_excel)))?;
+    }
+    table.flush()
+}
+
+/// Puts an apostrophe before a text that spreadsheets would execute, or that Excel would change: it
+/// turns `3/5` into a date, and `007` into 7.
+fn cell(text: String, is_for_excel: bool) -> String {
+    let is_formula = text.starts_with(['=', '+', '-', '@', '\t', '\r']) && text.parse::<f64>().is_err();
+    let is_like_number =
+        text.starts_with(|first: char| first.is_ascii_digit()) && !text.contains(char::is_alphabetic);
+    let is_changed = is_like_number
+        && text
+            .parse::<u32>()
+            .ok()
+            .is_none_or(|number| number.to_string() != text);
+    let text = if is_for_excel {
+        text.chars().take(CELL_MAX).collect()
+    } else {
+        text
+    };
+    if is_formula || is_for_excel && is_changed {
+        format!("'{text}")
+    } else {
+        text
+    }
+}
+
+/// Writes the `results.json` of an autograder. Unknown marks have no score, and are not "passed".
+pub(super) fn write_gradescope(sheets: &[Sheet], out: &mut impl Write) -> io::Result<()> {
+    let marks = || sheets.iter().flat_map(|sheet| &sheet.marks);
+    let tests = marks().map(|mark| match mark.earned() {
+        Some(score) => {
+            let status = if mark.outcome == Outcome::Passed { "passed" } else { "failed" };
+            json!({"name": mark.name, "score": score, "max_score": mark.points, "status": status, "output": mark.output})
+        }
+        None => json!({"name": format!("Not graded automatically: {}", mark.name), "output": mark.output}),
+    });
+    let points = Points::of(marks());
+    let output = format!(
+        "{} of {} points. Your teacher decides about {} more.",
+        points.earned, points.possible, points.open
+    );
+    let results = json!({"score": points.earned, "output": output, "test_output_format": "text", "tests": tests.collect::<Vec<_>>()});
+    writeln!(out, "{results}")
+}
+
+/// Writes a report in the XML of `JUnit`, with a suite for each sheet. Unknown marks are skipped tests.
+pub(super) fn write_junit(sheets: &[Sheet], out: &mut impl Write) -> io::Result<()> {
+    let xml = |text: &str| {
+        encode_double_quoted_attribute(&neutralised(text).replace(['\u{fffe}', '\u{ffff}'], ""))
+            .replace('\n', "&#10;")
+    };
+    writeln!(out, "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites>")?;
+    for Sheet { name, marks } in sheets {
+        let count = |outcome| marks.iter().filter(|mark| mark.outcome == outcome).count();
+        let (suite, tests, failures, skipped) = (
+            xml(name),
+            marks.len(),
+            count(Outcome::Failed),
+            count(Outcome::Unknown),
+        );
+        writeln!(
+            out,
+            r#"  <testsuite name="{suite}" tests="{tests}" failures="{failures}" errors="0" skipped="{skipped}">"#
+        )?;
+        for mark in marks {
+            let result = match mark.outcome {
+                Outcome::Passed => String::new(),
+                Outcome::Failed => format!(r#"<failure message="{}"/>"#, xml(&mark.output)),
+                Outcome::Unknown => format!(r#"<skipped message="{}"/>"#, xml(&mark.output)),
+            };
+            let points = format!(
+                r#"<properties><property name="points" value="{}"/></properties>"#,
+                mark.cell()
+            );
+            writeln!(
+                out,
+                r#"    <testcase classname="{suite}" name="{}">{points}{result}</testcase>"#,
+                xml(&mark.name)
+            )?;
+        }
+        writeln!(out, "  </testsuite>")?;
+    }
+    writeln!(out, "</testsuites>")
+}

@@ -1,0 +1,208 @@
+//! `raft-play grade` with files as they arrive from a class.
+
+use std::io::{Cursor, Write as _};
+
+use raft_play::homework::TaskText;
+use raft_play::save::script::Script;
+use serde_json::{Value, json};
+use zip::write::{SimpleFileOptions, ZipWriter};
+
+use crate::common::program::{folder_with, run, utf16};
+
+const RIGHT: &str = include_str!("../cases/two-down-right.ron");
+const WRONG: &str = include_str!("../cases/two-down-wrong.ron");
+
+fn zip(files: &[(impl AsRef<str>, impl AsRef<[u8]>)]) -> Vec<u8> {
+    let mut archive = ZipWriter::new(Cursor::new(Vec::new()));
+    for (name, content) in files {
+        archive
+            .start_file(name.as_ref(), SimpleFileOptions::default())
+            .unwrap();
+        archive.write_all(content.as_ref()).unwrap();
+    }
+    archive.finish().unwrap().into_inner()
+}
+
+#[test]
+fn sixty_untidy_submissions_get_sixty_right_rows() {
+    let (mut files, mut expected) = (Vec::new(), Vec::new());
+    for student in 0..60 {
+        let (text, folder) = (
+            [RIGHT, WRONG, RIGHT][student % 3],
+            format!("Jürgen {student:02}_17_assignsubmission_file_"),
+        );
+        let (name, content) = match student % 10 {
+            0 => ("s.ron.txt", text.into()),
+            1 => ("solution", utf16(text)),
+            2 => (
+                "S.RON",
+                text.replace(", ", ",\u{a0}")
+                    .replace("\",\u{a0}\"", "\", \"")
+                    .into(),
+            ),
+            3 => (
+                "s.zip",
+                zip(&[("work/s.ron", text), ("__MACOSX/work/._s.ron", "\0")]),
+            ),
+            4 => ("s.ron", [b"// gr\xfcn\r", text.as_bytes()].concat()),
+            5 => ("s.docx", zip(&[("[Content_Types].xml", "")])),
+            6 => ("s.ron", text[..40].into()),
+            7 => ("", Vec::new()),
+            _ => {
+                files.push((format!("{folder}/notes.pdf"), b"%PDF\0".to_vec()));
+                ("s.ron", text.into())
+            }
+        };
+        files.push((format!("{folder}/{name}"), content));
+        files.push((format!("__MACOSX/{folder}/._{name}"), vec![0]));
+        expected.push(if (5..=7).contains(&(student % 10)) {
+            Value::Null
+        } else {
+            json!(text == RIGHT)
+        });
+    }
+    let folder = folder_with(&[("class.zip", zip(&files))]);
+    let ran = run(&folder, "grade two-down class.zip --format json");
+    let rows = ran.json();
+    assert_eq!(
+        rows.iter().map(|row| row["passed"].clone()).collect::<Vec<_>>(),
+        expected
+    );
+    assert!(
+        rows.iter()
+            .all(|row| row["passed"].is_null() == row["error"].is_string())
+    );
+    assert_eq!(
+        (
+            ran.code,
+            ran.error.matches("notes.pdf: its folder has a solution").count()
+        ),
+        (2, 12)
+    );
+}
+
+#[test]
+fn archives_have_limits() {
+    let nested = |levels| (0..levels).fold(RIGHT.as_bytes().to_vec(), |inner, _| zip(&[("s", inner)]));
+    let padded = |bytes: usize| zip(&[("s", RIGHT.to_owned() + &" ".repeat(bytes - RIGHT.len()))]);
+    for (archive, error) in [
+        (nested(3), ""),
+        (nested(4), "more than 3 archives"),
+        (padded(1 << 20), ""),
+        (padded((1 << 20) + 1), "larger than 1 MiB"),
+        (nested(1)[..60].to_vec(), "damaged"),
+    ] {
+        let ran = run(folder_with(&[("s.zip", archive)]), "grade two-down s.zip");
+        assert_eq!(
+            (ran.code, ran.error.contains(error)),
+            (if error.is_empty() { 0 } else { 2 }, true),
+            "{}",
+            ran.error
+        );
+    }
+}
+
+#[test]
+fn unclear_answer_is_neither_passed_nor_zero() {
+    let folder = folder_with(&[("s.ron", RIGHT.replace("\"4\"", "\"less than half <&>\""))]);
+    let ran = run(&folder, "grade two-down s.ron --format json");
+    let row = &ran.json()[0];
+    assert_eq!(
+        json!([
+            ran.code,
+            row["passed"],
+            row["points"],
+            row["points_open"],
+            row["points_possible"]
+        ]),
+        json!([3, null, 3, 2, 5])
+    );
+    let results = &run(&folder, "grade two-down s.ron --format gradescope").json()[0];
+    assert_eq!(
+        json!([
+            results["score"],
+            results["tests"][0]["status"],
+            results["tests"][3]["status"]
+        ]),
+        json!([3, "passed", null])
+    );
+    let junit = run(&folder, "grade two-down s.ron --format junit").out;
+    assert!(
+        junit.contains(r#"tests="5" failures="0" errors="0" skipped="2""#) && junit.contains("&lt;&amp;&gt;"),
+        "{junit}"
+    );
+}
+
+#[test]
+fn table_grows_with_the_class_and_keeps_texts() {
+    let solution = r#"(answers: ["4/9", "=grün"], until: 0.1, commands: [(at: 0, do: Crash(1))])"#;
+    let files: Vec<_> = (0..200)
+        .map(|student| (format!("class/{student:03}.ron"), solution))
+        .collect();
+    let table = run(folder_with(&files), "grade two-down class --format excel").out;
+    assert!(
+        table.starts_with("\u{feff}file,") && table.len() < 200 * 300,
+        "{}",
+        table.len()
+    );
+    assert_eq!(
+        table.matches("and 196 more,,'4/9,'=grün,").count(),
+        200,
+        "{table}"
+    );
+}
+
+#[test]
+fn handout_has_no_answers_and_its_solutions_count_for_the_named_student() {
+    let task = r#"( // The answer is Paris.
+        title: "T", start: (nodes: 3), variants: {"n": ["1", "2"]}, goals: [(reach: "a leader", points: 4)],
+        questions: [(text: "Where, right: here?", choices: ["Rome", "Oslo"], right: "Oslo"), (text: "How many?", right: "{n}", points: 0)],
+    )"#;
+    let handout = run(folder_with(&[("t.ron", task)]), "grade t.ron --handout").out;
+    assert!(
+        !handout.contains("Paris") && handout.matches("right:").count() == 1,
+        "{handout}"
+    );
+    let given = TaskText::of(handout, "handout.ron").task(Some("Zoë")).unwrap();
+    assert!(given.questions[0].check("Bern").is_err() && given.questions[1].check("many").is_err());
+    let solution = Script {
+        student: Some("Zoë".to_owned()),
+        start: Some(given.start_hash()),
+        answers: vec!["B)".to_owned(), given.variant.fill("{n}")],
+        until: Some(raft_play::types::VirtualTime::from_nanos(1_000_000_000)),
+        ..Script::default()
+    };
+    let nameless = r#"(answers: ["oslo", "one"], until: 1, commands: [])"#;
+    let folder = folder_with(&[
+        ("t.ron", task),
+        ("s.ron", &solution.text("")),
+        ("nameless.ron", nameless),
+    ]);
+    for (rest, code, points) in [
+        ("--student ZOE\u{308}", 0, 5),
+        ("--student Zoe", 1, 1),
+        ("nameless.ron", 0, 5),
+    ] {
+        let ran = run(&folder, &format!("grade t.ron s.ron --format json {rest}"));
+        assert_eq!(
+            (ran.code, &ran.json()[0]["points"]),
+            (code, &json!(points)),
+            "{}",
+            ran.out
+        );
+    }
+}
+
+#[test]
+fn solution_that_misses_a_corrected_goal_is_for_a_person() {
+    let folder = folder_with(&[(
+        "s.ron",
+        WRONG.replacen('(', "(task: \"two-down\", revision: 2, ", 1),
+    )]);
+    let ran = run(&folder, "grade two-down s.ron");
+    assert!(
+        ran.code == 3 && ran.out.contains("corrected later"),
+        "{}",
+        ran.out
+    );
+}

@@ -1,0 +1,229 @@
+//! `replay` and `check-history` with logs as other programs write them.
+
+use serde_json::{Value, json};
+
+use crate::common::program::{ROOT, folder_with, run, utf16};
+
+const ELECTION: &str = include_str!("../replay/election.ndjson");
+
+fn replayed(log: impl AsRef<[u8]>) -> Vec<Value> {
+    run(folder_with(&[("log", log)]), "replay log --format json").json()
+}
+
+fn violated(report: &Value) -> Vec<&str> {
+    let violations = report["violations"].as_array().unwrap().iter();
+    violations
+        .map(|violation| violation["property"].as_str().unwrap())
+        .collect()
+}
+
+#[test]
+fn check_runs_exactly_when_its_facts_are_known() {
+    let report = &replayed(include_str!("../cases/leaders-without-terms.ndjson"))[0];
+    assert_eq!(
+        (violated(report).len(), &report["disabled_checks"][0]),
+        (0, &json!("ElectionSafety"))
+    );
+    assert_eq!(
+        violated(&replayed(include_str!("../cases/double-vote-without-log.ndjson"))[0]),
+        ["VoteUnique"]
+    );
+    let log = |states: &[(u8, &str)]| {
+        states
+            .iter()
+            .map(|(id, state)| format!("{{\"server\": {id}, \"state\": {{{state}}}}}\n"))
+            .collect::<Vec<_>>()
+            .concat()
+    };
+    let (leader, entry) = (
+        r#""role": "leader", "currentTerm": 2"#,
+        r#""log": [{"term": 1, "command": "a"}]"#,
+    );
+    let committed = format!(r#""currentTerm": 1, {entry}, "commitIndex": 1"#);
+    for (states, expected) in [
+        (
+            &[(1, ""), (2, ""), (1, leader), (2, leader)][..],
+            &["ElectionSafety"][..],
+        ),
+        (
+            &[(1, r#""currentTerm": 3"#), (1, r#""currentTerm": 2"#)],
+            &["TermMonotonic"],
+        ),
+        (
+            &[(1, entry), (2, ""), (2, &entry.replace("\"a\"", "\"b\""))],
+            &["LogMatching"],
+        ),
+        (&[(1, ""), (2, leader), (1, &committed)], &[]),
+        (&[(1, &committed), (2, leader)], &[]),
+        (
+            &[(1, &committed), (2, &format!("{leader}, \"log\": []"))],
+            &["LeaderCompleteness"],
+        ),
+        (&[(1, r#""votedFor": 1"#), (1, r#""votedFor": 2"#)], &[]),
+        (&[(1, r#""commitIndex": 1"#), (1, r#""commitIndex": 5"#)], &[]),
+    ] {
+        assert_eq!(violated(&replayed(log(states))[0]), expected, "{states:?}");
+    }
+}
+
+#[test]
+fn untidy_log_gives_the_result_of_the_clean_one() {
+    let each =
+        |change: &dyn Fn(&str) -> String| ELECTION.lines().map(change).collect::<String>().into_bytes();
+    let clean = &replayed(ELECTION)[0];
+    for (log, skipped) in [
+        (utf16(ELECTION), 0),
+        (each(&|line| format!("\x1b[32mnode | {line}\x1b[0m\r")), 0),
+        (each(&|line| format!("{}\n", line.replace("\":", "\":\u{a0}"))), 0),
+        (
+            [
+                b"starting\n{\"level\": \"info\"}\n\xc3\xbc\xff\0\n",
+                ELECTION.as_bytes(),
+                b"{\"server\": 1, \"sta",
+            ]
+            .concat(),
+            4,
+        ),
+    ] {
+        let report = &replayed(log)[0];
+        assert_eq!(
+            (&report["nodes"], &report["violations"]),
+            (&clean["nodes"], &clean["violations"])
+        );
+        assert_eq!(
+            report["skipped_lines"]["log"].as_array().map_or(0, Vec::len),
+            skipped
+        );
+    }
+}
+
+#[test]
+fn servers_times_and_commands_can_be_anything() {
+    let log = r#"{"time": "2026-03-01T10:00:00Z", "server": "n10", "host": 1, "state": {"role": "leader", "currentTerm": 1, "log": [{"term": 1, "command": {"op": 7}}]}}
+{"server": "n2", "state": {"currentTerm": 1, "votedFor": "n10"}}
+{"time": 1772359202500, "server": "n2", "state": {"role": "leader"}}
+"#;
+    let report = &replayed(log)[0];
+    assert_eq!(
+        json!([report["names"], report["time_s"], report["unknown_fields"]]),
+        json!([["n2", "n10"], 2.5, ["host"]])
+    );
+    let text = run(folder_with(&[("log", log)]), "replay log --format text").out;
+    assert!(
+        text.contains("n10 and n2 were both") && text.contains("ignored fields: host"),
+        "{text}"
+    );
+}
+
+#[test]
+fn each_run_of_a_test_suite_has_its_own_verdict() {
+    let sound = ELECTION.lines().take(4).collect::<Vec<_>>().join("\n");
+    let reports = replayed(format!(
+        "=== RUN   TestA\n{sound}\n--- PASS\n=== RUN   TestB\n{ELECTION}"
+    ));
+    let verdicts: Vec<_> = reports
+        .iter()
+        .map(|report| (&report["title"], violated(report).is_empty()))
+        .collect();
+    assert_eq!(
+        verdicts,
+        [
+            (&json!("=== RUN   TestA"), true),
+            (&json!("=== RUN   TestB"), false)
+        ]
+    );
+}
+
+/// etcd 3.4.23 wrote these with each of its loggers. The leader of term 2 was killed and started again.
+#[test]
+fn logs_of_a_real_etcd_cluster_open() {
+    for logger in ["plain", "zap"] {
+        let folder = format!("{ROOT}/tests/replay/etcd-{logger}");
+        let ran = run(&folder, "replay n1.log n2.log n3.log --format json");
+        let report = &ran.json()[0];
+        assert_eq!(
+            json!([ran.code, report["runs"], report["term"]]),
+            json!([0, 1, 3]),
+            "{report}"
+        );
+        assert_eq!(
+            report["names"],
+            json!(["5cae315174de75b1", "71a84c8821a8935d", "f4a457008d1441f2"])
+        );
+        let roles = report["nodes"].as_array().unwrap().iter();
+        assert_eq!(roles.filter(|node| node["role"] == "leader").count(), 1);
+    }
+}
+
+#[test]
+fn two_leaders_are_found_in_the_words_of_each_library() {
+    let libraries = [
+        "2026-03-01 10:00:0#.000000 I | raft: @ became candidate at term 4\n2026-03-01 10:00:0#.100000 I | raft: @ became leader at term 4\n",
+        "[2026-03-01T10:00:0#.000Z INFO  raft::raft] became candidate at term 4, raft_id: @, term: 4\nMar 01 became leader at term 4, term: 4\n",
+        "2026-03-01T10:00:0#.000Z [INFO]  raft: entering candidate state: node=\"Node at s@:80 [Candidate]\" term=4\n\
+         2026-03-01T10:00:0#.100Z [INFO]  raft: entering leader state: leader=\"Node at s@:80 [Leader]\"\n",
+        "{\"@message\":\"election won\",\"@timestamp\":\"2026-03-01T10:00:0#Z\",\"term\":4}\n{\"@message\":\"entering leader state\",\"leader\":{}}\n",
+    ];
+    for lines in libraries {
+        let file = |id: &str| {
+            lines
+                .replace('#', &id[..1])
+                .replace(" @", &format!(" {id}"))
+                .replace("s@", id)
+        };
+        for (term, expected) in [("4", &["ElectionSafety"][..]), ("5", &[])] {
+            let second = file("27781260778219341078")
+                .replace("term 4", &format!("term {term}"))
+                .replace("=4", &format!("={term}"))
+                .replace(":4", &format!(":{term}"));
+            let report = &run(
+                folder_with(&[("a", file("1")), ("b", second)]),
+                "replay b a --format json",
+            )
+            .json()[0];
+            assert_eq!(
+                (violated(report), report["nodes"].as_array().unwrap().len()),
+                (expected.to_vec(), 2),
+                "{lines}"
+            );
+        }
+    }
+}
+
+#[test]
+fn history_has_one_verdict_in_all_forms_of_jepsen() {
+    let events = [
+        (0, "invoke", "write", "1"),
+        (0, "fail", "write", "1"),
+        (1, "invoke", "read", "nil"),
+        (1, "ok", "read", "READ"),
+    ];
+    let forms = [
+        "INFO  jepsen.util - P\t:T\t:F\tV\t[:error \"not leader - try n2\"]\n",
+        "\x1b[32mINFO [2026-03-01 10:00:00,123] jepsen worker P - jepsen.util P\t:T\t:F\tV\x1b[0m\r\n",
+        "P\t:T\t:F\t[7 V]\n",
+        "{:index 3, :time 17, :type :T, :process P, :f :F, :value V, :error [:a {:b \"}\"}]}\n",
+        "#jepsen.history.Op{:type :T,\n :process P, :f :F, :value [7 V]}\n{:process :nemesis, :type :info, :f :start}\n",
+    ];
+    for form in forms {
+        for (read, code) in [("1", 1), ("nil", 0)] {
+            let line = |(process, kind, function, value): (u8, &str, &str, &str)| {
+                form.replace('P', &process.to_string())
+                    .replace(":T", &format!(":{kind}"))
+                    .replace(":F", &format!(":{function}"))
+                    .replace('V', &value.replace("READ", read))
+            };
+            let ran = run(
+                folder_with(&[("h", events.map(line).concat() + "Analysis complete\n")]),
+                "check-history h",
+            );
+            assert!(
+                ran.code == code && ran.out.contains("skipped"),
+                "{form}: {}{}",
+                ran.out,
+                ran.error
+            );
+        }
+    }
+    assert_eq!(run(ROOT, "check-history tests/cases/dash-in-error.txt").code, 1);
+}
