@@ -98,7 +98,7 @@ fn what_is_no_history_is_exit_code_2_and_one_sentence() {
     .expect("a file");
     fs::write(path.join("later.ron"), "(history: 7)").expect("a file");
     fs::write(path.join("odd.txt"), "hello").expect("a file");
-    fs::write(path.join("raw.bin"), [b'(', 0xff]).expect("a file");
+    fs::write(path.join("raw.bin"), [b'(', 0]).expect("a file");
     fs::write(path.join("stale.ron"), STALE).expect("a file");
     for (line, words) in [
         ("check-history none.ron", "none.ron: "),

@@ -136,7 +136,7 @@ fn errors_say_where_and_what() {
     t.ron: line 2, column 59: the first bound of a random time is the earlier one
     t.ron: line 2, column 12: there is no S4. The servers are S1 to S3
     its start: t.ron: line 2, column 92: a cluster has 1 to 25 servers, not 99
-    there is no experiment and no file called `no-such`. The included experiments are election-timeout, split-votes, availability, commit-latency, pre-vote
+    there is no experiment and no file called `no-such`. The included experiments are election-timeout, short-timeouts, split-votes, availability, commit-latency, pre-vote
     "
     );
 }
@@ -170,7 +170,7 @@ fn a_failed_trial_is_named() {
 #[test]
 fn figure_16_in_the_documentation_is_current() {
     const TRIALS: u32 = 200;
-    const PAGE: &str = include_str!("../../docs/PAGE.md");
+    const PAGE: &str = include_str!("../../docs/EXPERIMENTS.md");
     let folder = tempfile::tempdir().expect("a temporary folder");
     let plot = folder.path().join("figure-16.svg");
     let output = Command::new(env!("CARGO_BIN_EXE_raft-play"))
@@ -202,7 +202,10 @@ fn figure_16_in_the_documentation_is_current() {
         })
         .map(|row| row + "\n")
         .collect();
-    assert!(PAGE.contains(&table), "docs/PAGE.md should contain\n{table}");
+    assert!(
+        PAGE.contains(&table),
+        "docs/EXPERIMENTS.md should contain\n{table}"
+    );
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/assets/figure-16.svg");
     let (shown, current) = (std::fs::read_to_string(path), std::fs::read_to_string(plot));
     assert!(

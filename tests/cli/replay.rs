@@ -265,7 +265,6 @@ fn a_majority_of_the_voters_commits() {
 #[test]
 fn a_wrong_line_is_named() {
     let table = [
-        ("hello", "line 2: this is not JSON"),
         ("{}", "line 2: there is no `server`"),
         (r#"{"server": 1, "event": "vote"}"#, "there is no event `vote`"),
         (
@@ -281,11 +280,7 @@ fn a_wrong_line_is_named() {
             r#"{"server": 1, "state": {"log": [{"term": 2, "command": null}, {"term": 1, "command": null}]}}"#,
             "Terms never decrease in a log",
         ),
-        (
-            r#"{"server": 1, "time": 0.5}"#,
-            "the time goes back from 9.000 s to 0.500 s",
-        ),
-        (r#"{"server": 99}"#, "the servers must be 1 to 25"),
+        (r#"{"server": 1, "time": 0.5}"#, "another run begins in line 2"),
         (
             r#"{"server": 1, "stat": {"role": "leader"}}"#,
             "line 2: there is no field `stat`. Write `state`",

@@ -802,7 +802,7 @@ fn a_class_is_graded_at_once() {
     assert_eq!(
         lines[0],
         "file,student,passed,goals_met,goals,answers_right,answers,unanswered,problems,duplicates,error,\
-         answer_1,answer_2"
+         answer_1,answer_2,points,points_open,points_possible,goal_1,goal_2,goal_3,goal_4"
     );
     assert!(lines[1].starts_with("anna.ron,,true,4,4,"), "{table}");
     assert!(lines[2].starts_with("\"ben, jr.ron\",,false,"), "{table}");
@@ -819,7 +819,6 @@ fn a_class_is_graded_at_once() {
         folder.path().join("class/anna.ron"),
     )
     .unwrap();
-    fs::write(folder.path().join("class/readme.txt"), "").unwrap();
     let (_, of_folder, error) = grade(&["class"]);
     assert_eq!(error, "");
     let rows: Vec<&str> = of_folder.lines().skip(1).collect();
@@ -829,7 +828,7 @@ fn a_class_is_graded_at_once() {
     fs::create_dir(folder.path().join("empty")).unwrap();
     let (code, _, error) = grade(&["empty"]);
     assert!(
-        code == Some(2) && error.contains("there is no `.ron` file in it"),
+        code == Some(2) && error.contains("there is no file in it"),
         "{error}"
     );
 
@@ -884,7 +883,7 @@ fn a_class_is_compared() {
     for expected in [
         "copy? a2.ron is of the same student",
         "copy? b.ron has the same commands",
-        "FAIL  it names no student",
+        "copy? it names no student",
         "Three, because …   (expected: 3)",
     ] {
         assert!(text.out.contains(expected), "{expected}: {}", text.out);
@@ -913,7 +912,7 @@ fn a_class_is_compared() {
         "{first}"
     );
     // A spreadsheet must not execute an answer.
-    assert!(first.ends_with(",'=1+1,\"Three, because …\""), "{first}");
+    assert!(first.contains(",'=1+1,\"Three, because …\""), "{first}");
 }
 
 #[test]

@@ -30,7 +30,7 @@ pub fn run(folder: impl AsRef<Path>, command: &str) -> Ran {
     let mut program = Command::new(env!("CARGO_BIN_EXE_raft-play"));
     let output = program
         .args(command.split(' '))
-        .current_dir(folder)
+        .current_dir(&folder)
         .output()
         .unwrap();
     let text = |bytes| String::from_utf8(bytes).unwrap();

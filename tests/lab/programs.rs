@@ -21,7 +21,7 @@ use random::Random;
 const NODES: u64 = 3;
 
 fn solution() -> String {
-    format!("{} '{}/tests/lab/raft.py'", python(), env!("CARGO_MANIFEST_DIR"),)
+    format!("{} '{}/tests/lab/raft.py'", python(), env!("CARGO_MANIFEST_DIR"))
 }
 
 /// Starts three servers. `named` are values of `--program`.

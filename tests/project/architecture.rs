@@ -74,18 +74,13 @@ const CRATES: &[Crate] = &[
     Crate {
         folder: "crates/linearizability",
         never: PURE,
-        layers: &[
-            Layer {
-                module: "syntax",
-                may_use: &["nearest"],
-                never: PURE,
-            },
-            Layer {
-                module: "nearest",
-                may_use: &[],
-                never: PURE,
-            },
-        ],
+        layers: &[],
+        top: None,
+    },
+    Crate {
+        folder: "crates/syntax",
+        never: PURE,
+        layers: &[],
         top: None,
     },
     Crate {
@@ -182,7 +177,9 @@ const CRATES: &[Crate] = &[
                     "playground",
                     "lesson",
                     "save",
+                    "syntax",
                     "digest",
+                    "nearest",
                     "included",
                 ],
                 never: &[
@@ -206,7 +203,7 @@ const CRATES: &[Crate] = &[
             },
             Layer {
                 module: "lesson",
-                may_use: &["types", "check", "playground", "nearest"],
+                may_use: &["types", "machine", "check", "playground", "nearest"],
                 never: SCREENS,
             },
         ],

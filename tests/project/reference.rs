@@ -243,7 +243,7 @@ fn limits() {
         ),
         (
             "Grading",
-            "crates/files/src/homework.rs crates/files/src/homework/grade.rs",
+            "crates/files/src/homework.rs crates/files/src/homework/grade.rs src/cli/grade/submissions.rs",
         ),
         ("Experiments", "src/experiment/file.rs src/experiment/trial.rs"),
         ("Animations", "crates/screen/src/export/animation.rs"),

@@ -42,7 +42,7 @@ fn texts(list: &Value) -> Vec<&str> {
         .collect()
 }
 
-/// A later version may add fields and reword sentences.
+/// A later version may add fields and remarks, and reword sentences.
 #[track_caller]
 fn assert_shows(found: &Value, expected: &Value, field: &str) {
     match (found, expected) {
@@ -56,6 +56,7 @@ fn assert_shows(found: &Value, expected: &Value, field: &str) {
                 assert_shows(found, expected, field);
             }
         }
+        (Value::Array(_), _) if field == "remarks" => {}
         (Value::String(_), _) if ["detail", "faults", "file", "trace_hash"].contains(&field) => {}
         _ => assert_eq!(found, expected, "{field}"),
     }
@@ -172,10 +173,9 @@ fn new_title_of_a_task_keeps_the_grades() {
         )
         .unwrap();
         let grade = report(&folder, &["grade", "reworded.ron", &file]);
-        assert_eq!(
-            (&grade["passed"], &grade["goals"]),
-            (&expected["grade"]["passed"], &expected["grade"]["goals"])
-        );
+        for field in ["passed", "goals"] {
+            assert_shows(&grade[field], &expected["grade"][field], field);
+        }
     }
 }
 

@@ -12,9 +12,10 @@ pub mod recording;
 mod renamed;
 pub mod save;
 
-use linearizability::{nearest, syntax};
 use raft_consensus as consensus;
 use raft_consensus::types;
+use raft_play_syntax as syntax;
+use raft_play_syntax::nearest;
 #[cfg(feature = "system")]
 use raft_server as server;
 use raft_server::{machine, node, storage};

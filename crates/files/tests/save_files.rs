@@ -698,7 +698,7 @@ fn only_texts_are_read_and_no_more_than_fits() {
         .unwrap();
     assert!(matches!(shelf.load("large"), Err(SaveError::TooLarge { .. })));
     let binary = folder.path().join("binary.ron");
-    fs::write(&binary, b"(nodes: \xff)").unwrap();
+    fs::write(&binary, b"(nodes: \0)").unwrap();
     assert!(matches!(
         shelf.load("binary"),
         Err(SaveError::Text {

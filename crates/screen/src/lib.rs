@@ -30,12 +30,12 @@ pub mod store;
 mod testing;
 
 use linearizability as linear;
-use linearizability::nearest;
 use raft_consensus as consensus;
 use raft_consensus::types;
 #[cfg(feature = "terminal")]
 use raft_play_files::recording;
 use raft_play_files::{homework, lecture, lesson, save};
+use raft_play_syntax::nearest;
 #[cfg(feature = "terminal")]
 use raft_play_system as system;
 use raft_server as server;

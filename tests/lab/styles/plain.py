@@ -17,7 +17,7 @@ def start(event):
         "others": [other for other in event["servers"] if other != event["id"]],
         "role": "follower",
         "commitIndex": 0,
-        "votes": 0,
+        "votes": set(),
         "nextIndex": {},
         "matchIndex": {},
         **saved,
@@ -35,7 +35,7 @@ def has(log, index, term):
 def election_timeout(me, event, answer):
     if me["role"] == "leader":
         return
-    me.update(role="candidate", currentTerm=me["currentTerm"] + 1, votedFor=me["id"], votes=1)
+    me.update(role="candidate", currentTerm=me["currentTerm"] + 1, votedFor=me["id"], votes={me["id"]})
     answer["timers"] = {"election": "restart"}
     term, index = last_position(me["log"])
     for other in me["others"]:
@@ -113,8 +113,9 @@ def receive(me, event, answer):
     if request["term"] != me["currentTerm"]:
         return
     if message["type"] == "RequestVoteResponse" and me["role"] == "candidate":
-        me["votes"] += message["voteGranted"]
-        if 2 * me["votes"] > len(me["others"]) + 1:
+        if message["voteGranted"]:
+            me["votes"].add(other)
+        if 2 * len(me["votes"]) > len(me["others"]) + 1:
             me["role"] = "leader"
             me["nextIndex"] = {other: len(me["log"]) + 1 for other in me["others"]}
             me["matchIndex"] = {other: 0 for other in me["others"]}

@@ -187,7 +187,7 @@ pub(super) fn read_log(text: &str, skipped: &mut Vec<usize>) -> Result<History, 
                 )
             }
             // The last line can be cut.
-            _ if !whole.ends_with('\n') => {
+            _ if number > 1 && !whole.ends_with('\n') => {
                 skipped.push(number);
                 Ok(())
             }
@@ -225,7 +225,7 @@ pub(super) fn read_edn(text: &str, skipped: &mut Vec<usize>) -> Result<History, 
         let (form, after) = match edn::read(start) {
             Ok(read) => read,
             // The last line can be cut.
-            Err(_) if !start.contains('\n') => {
+            Err(_) if line > 1 && !start.contains('\n') => {
                 skipped.push(line);
                 break;
             }

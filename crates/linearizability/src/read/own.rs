@@ -10,7 +10,7 @@ use serde::{Deserialize, Deserializer};
 use super::super::history::{Action, Answer, History, Operation, Outcome};
 use super::super::words::quoted;
 use super::ReadError;
-use crate::syntax::Problem;
+use raft_play_syntax::Problem;
 
 /// Version of the format. This build reads and writes only this one.
 pub const HISTORY_VERSION: u64 = 1;

@@ -210,19 +210,17 @@ pub(super) const KEEP: Stage = Stage {
         Situation {
             expected: "A server refuses a candidate of an earlier term",
             rule: "Figure 2, RequestVote 1: reply false if term < currentTerm.",
-            nodes: 5,
+            nodes: 4,
             server: None,
-            // S1's request for term 1 arrives when S3 is in term 2, in which it has not voted.
+            // S3 learns of term 2 from a response of S4. Then S1's request for term 1 arrives, and at
+            // last that of S2, which needs this vote.
             commands: "(at: 0, do: ElectionTimeout(min_ms: 9000, max_ms: 9000)), \
-                (at: 0, do: Partition([[1, 3], [2], [4], [5]])), \
-                (at: 0, do: Link(from: 1, to: 3, settings: (latency: (500000, 500000)))), \
-                (at: 0.02, do: FireTimer(1)), (at: 0.03, do: FireTimer(2)), \
-                (at: 0.05, do: CutOnly([(1, 2), (2, 1), (1, 4), (4, 1), (1, 5), (5, 1), (2, 3)])), \
-                (at: 0.06, do: FireTimer(2)), (at: 0.2, do: RestoreOneWay(from: 2, to: 3))",
-            facts: &[
-                (450, "S2 leads term 2 and term 2 at S3"),
-                (700, "S2 leads term 2 and 1 leaders"),
-            ],
+                (at: 0, do: CutOnly([(1, 2), (2, 1), (1, 4), (4, 1), (3, 1)])), \
+                (at: 0, do: Link(from: 1, to: 3, settings: (latency: (300000, 300000)))), \
+                (at: 0, do: Link(from: 2, to: 3, settings: (latency: (500000, 500000)))), \
+                (at: 0.02, do: FireTimer(1)), (at: 0.02, do: FireTimer(2)), \
+                (at: 0.07, do: FireTimer(2)), (at: 0.15, do: FireTimer(3))",
+            facts: &[(280, "term 2 at S3"), (800, "S2 leads term 2")],
         },
     ],
 };

@@ -76,7 +76,7 @@ pub(super) const REPAIR: Stage = Stage {
             server: None,
             commands: "(at: 0.02, do: FireTimer(1)), (at: 0.3, do: Crash(3)), \
                 (at: 0.4, do: Propose(command: \"x=1\")), (at: 0.5, do: Propose(command: \"y=2\")), \
-                (at: 1, do: Crash(1)), (at: 1, do: Restart(3)), (at: 1.05, do: FireTimer(2)), \
+                (at: 0.9, do: Crash(1)), (at: 1, do: Restart(3)), (at: 1.05, do: FireTimer(2)), \
                 (at: 3, do: Propose(command: \"z=3\"))",
             facts: &[(250, "S1 leads term 1"), (5_000, "x is 1 at S3 and y is 2 at S3")],
         },

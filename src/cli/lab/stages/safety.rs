@@ -203,9 +203,9 @@ pub(super) const SNAPSHOTS: Stage = Stage {
             server: None,
             commands: "(at: 0, do: ElectionTimeout(min_ms: 9000, max_ms: 9000)), (at: 0.02, do: FireTimer(1)), \
                 (at: 0.2, do: Crash(3)), (at: 0.3, do: Propose(to: 1, command: \"a=1\")), \
-                (at: 0.6, do: Snapshot(1)), (at: 0.7, do: Partition([[1, 2], [3]])), \
+                (at: 0.6, do: Snapshot(1)), (at: 0.7, do: CutOnly([(1, 3), (3, 1), (3, 2)])), \
                 (at: 0.7, do: Restart(3)), (at: 0.72, do: FireTimer(3)), \
-                (at: 0.8, do: RestoreOneWay(from: 1, to: 3))",
+                (at: 0.8, do: CutOnly([(3, 1), (3, 2)]))",
             facts: &[
                 (650, "snapshot at S1"),
                 (1_200, "term 2 at S3 and not snapshot at S3"),

@@ -1,0 +1,88 @@
+#!/usr/bin/env python3
+"""Measures raft-play and its peers by turns. docs/PERFORMANCE.md says what to build first."""
+
+import json
+import re
+import subprocess
+import tempfile
+import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from functools import partial
+from pathlib import Path
+from statistics import median
+from urllib.request import ProxyHandler, build_opener
+
+HERE = Path(__file__).resolve().parent
+OWN = HERE / "../../target/release/raft-play"
+PEERS = HERE / "target/release"
+ROUNDS = 3
+ELECTION_SECONDS = 3
+
+# Commits per second, and the 99th percentile of their latency in milliseconds.
+Result = tuple[float, float]
+Measure = Callable[[int], Result]
+
+
+def driver(program: Path, options: str, clients: int) -> Result:
+    words = [str(program), *options.split(), "--inflight", str(clients)]
+    line = json.loads(subprocess.check_output(words))
+    return line["commits_per_s"], line["p99_us"] / 1000
+
+
+@contextmanager
+def cluster(*words: str | Path) -> Iterator[list[str]]:
+    """Runs three servers, and yields the addresses that they print."""
+    with subprocess.Popen(words, stdout=subprocess.PIPE, text=True) as process:
+        try:
+            urls: list[str] = []
+            for line in process.stdout or []:
+                urls += re.findall(r"http://[\d.:]+", line)
+                if len(urls) >= 3:
+                    break
+            time.sleep(ELECTION_SECONDS)
+            yield urls
+        finally:
+            process.terminate()
+            process.communicate()
+
+
+def service(clients: int) -> Result:
+    with cluster(OWN, "serve", "--demo", "3") as urls:
+        leader = json.load(build_opener(ProxyHandler({})).open(f"{urls[0]}/status"))["leader"]
+        load = [f"-t{min(clients, 2)}", f"-c{clients}", "-d3s", "--latency", f"-s{HERE}/../put.lua"]
+        text = subprocess.check_output(["wrk", *load, urls[leader - 1]], text=True)
+    found = re.search(r"99%\s+([\d.]+)(\w+).*Requests/sec:\s+([\d.]+)", text, re.DOTALL)
+    if not found or "Non-2xx" in text or "errors" in text:
+        raise SystemExit(text)
+    return float(found[3]), float(found[1]) * {"us": 0.001, "ms": 1, "s": 1000}[found[2]]
+
+
+def etcd(clients: int) -> Result:
+    with cluster(HERE / "etcd-up.sh") as urls:
+        return driver(PEERS / "peer-etcd", f"--payload 256 --seconds 3 --endpoints {','.join(urls)}", clients)
+
+
+def compare(name: str, own: Measure, peer: Measure) -> None:
+    for clients in (1, 64, 1024):
+        rounds = [(*own(clients), *peer(clients)) for _ in range(ROUNDS)]
+        rate, p99, peer_rate, peer_p99 = map(median, zip(*rounds))
+        ratios = sorted(turn[0] / turn[2] for turn in rounds)
+        ratio = f"{median(ratios):.1f} ({ratios[0]:.1f} to {ratios[-1]:.1f})"
+        print(f"| {name}, {clients} | {rate:,.0f} | {peer_rate:,.0f} | {ratio} | {p99:.2f} | {peer_p99:.2f} |", flush=True)
+
+
+def main() -> None:
+    work = "--nodes 3 --payload 16 --seconds 1"
+    files = f"--storage file --dir {tempfile.gettempdir()}"
+    for name, own, program, peer in [
+        ("inline", "--mode inline", "peer-raft-rs-inline", ""),
+        ("threads, memory", "", "peer-raft-rs", ""),
+        ("threads, files", files, "peer-raft-rs", f"{files} --io async --wal-prealloc-mib 64"),
+    ]:
+        compare(name, partial(driver, OWN, f"bench {work} {own}"), partial(driver, PEERS / program, f"{work} {peer}"))
+    compare("service", service, etcd)
+
+
+if __name__ == "__main__":
+    main()
