@@ -93,8 +93,6 @@ A script:
       (at: 4.0, do: Heal),
   ])
 
-Exit codes: 0 as expected; 1 a violated guarantee, or a failure; 2 a wrong command line or file.
-
 Exit codes: 0 no guarantee is violated, or the expected one is; 1 otherwise; 2 a wrong command line or file.";
 
 const FUZZ_EXAMPLES: &str = "\

@@ -31,6 +31,9 @@ impl Program {
     }
 
     fn start_with(environment: &[(&str, &str)], arguments: &[&str]) -> Self {
+        // Tests run at the same time, so they can't share the default ports.
+        let is_usual = arguments.contains(&"--join") && !arguments.contains(&"--listen");
+        let free = ["--listen", "127.0.0.1:0", "--http", "127.0.0.1:0"];
         let mut process = Command::new(env!("CARGO_BIN_EXE_raft-play"))
             // Nothing listens there, so all tests fail if servers use the proxy.
             .envs(["http_proxy", "https_proxy", "ALL_PROXY"].map(|name| (name, "http://127.0.0.1:0")))
@@ -38,6 +41,7 @@ impl Program {
             .env_remove("NO_PROXY")
             .envs(environment.iter().copied())
             .args(arguments)
+            .args(if is_usual { &free[..] } else { &[] })
             .args(["--log", "error"])
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())

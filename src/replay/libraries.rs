@@ -14,8 +14,8 @@ use crate::consensus::RoleName;
 static PATTERNS: LazyLock<Vec<Regex>> = LazyLock::new(|| {
     let patterns = [
         // etcd/raft, and raft-rs, which names the server in a field.
-        r"(?:\b(?<id>[0-9a-f]+) )?became (?<role>follower|candidate|leader) at term (?<term>[0-9]+)",
-        r"(?:\b(?<id>[0-9a-f]+) )?\[logterm: [^\]]*\] (?:cast MsgVote|cast vote|voted) for (?<vote>[0-9a-f]+) \[[^\]]*\] at term (?<term>[0-9]+)",
+        r"(?:(?:^|\s)(?<id>[0-9a-f]+) )?became (?<role>follower|candidate|leader) at term (?<term>[0-9]+)",
+        r"(?:(?:^|\s)(?<id>[0-9a-f]+) )?\[logterm: [^\]]*\] (?:cast MsgVote|cast vote|voted) for (?<vote>[0-9a-f]+) \[[^\]]*\] at term (?<term>[0-9]+)",
         r"(?<start>newRaft)(?: (?<id>[0-9a-f]+) \[)?",
         // hashicorp/raft
         r"entering (?<role>[Ff]ollower|[Cc]andidate|[Ll]eader) state(?:.*\bterm[= ](?<term>[0-9]+))?",

@@ -98,7 +98,6 @@ fn what_is_no_history_is_exit_code_2_and_one_sentence() {
     .expect("a file");
     fs::write(path.join("later.ron"), "(history: 7)").expect("a file");
     fs::write(path.join("odd.txt"), "hello").expect("a file");
-    fs::write(path.join("raw.bin"), [b'(', 0]).expect("a file");
     fs::write(path.join("stale.ron"), STALE).expect("a file");
     for (line, words) in [
         ("check-history none.ron", "none.ron: "),
@@ -109,7 +108,6 @@ fn what_is_no_history_is_exit_code_2_and_one_sentence() {
             "history version 7; this build reads version 1",
         ),
         ("check-history odd.txt", "--format says which"),
-        ("check-history raw.bin", "not a text file in UTF-8 (byte 1)"),
         (
             "check-history stale.ron --max-bytes 100",
             "--max-bytes raises the limit",

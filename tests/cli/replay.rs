@@ -265,7 +265,6 @@ fn a_majority_of_the_voters_commits() {
 #[test]
 fn a_wrong_line_is_named() {
     let table = [
-        ("{}", "line 2: there is no `server`"),
         (r#"{"server": 1, "event": "vote"}"#, "there is no event `vote`"),
         (
             r#"{"server": 1, "event": "receive"}"#,

@@ -117,7 +117,7 @@ fn commands_of_the_palette_exist() {
     assert_none(|_, text| {
         let commands = spans(text)
             .filter_map(|span| span.strip_prefix(':'))
-            .filter(|line| !line.is_empty());
+            .filter(|line| line.starts_with(char::is_alphabetic));
         commands
             .filter(|line| !palette::knows(line))
             .map(str::to_owned)

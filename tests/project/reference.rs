@@ -70,7 +70,10 @@ fn printed(arguments: &[&str]) -> String {
 fn keys() {
     let rows = keymap::reference();
     let main = rows.iter().filter(|row| row.mode == Mode::Main).map(|row| {
-        let words = row.bindings.iter().filter(|binding| !binding.words.is_empty());
+        let words = row
+            .bindings
+            .iter()
+            .filter(|binding| !["", "palette"].contains(&binding.words));
         let words: Vec<_> = words.map(|binding| format!("`:{}`", binding.words)).collect();
         [code(row.keys), row.what.to_owned(), words.join(" ")]
     });

@@ -34,7 +34,7 @@ fn shortcuts_meet_only_the_goals_of_earlier_revisions() {
         ),
         (
             "high-term",
-            "(at: 0, do: FireTimer(1)), (at: 0.5, do: Partition([[3], [1, 2, 4, 5]])), (at: 0.5, do: Propose(command: \"x=1\")), (at: 2.5, do: Heal)",
+            "(at: 0, do: Partition([[2], [1, 3, 4, 5]])), (at: 0.3, do: Partition([[3], [1, 2, 4, 5]])), (at: 0.5, do: Propose(command: \"x=1\")), (at: 2.5, do: Heal)",
         ),
         (
             "two-down",

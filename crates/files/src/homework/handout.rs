@@ -1,11 +1,11 @@
 //! Removes the answers from the text of a task.
 
 use super::answer;
-use super::variant::placeholder_in;
+use super::variant::{Variant, placeholder_in};
 use crate::syntax::{past, skip_blank};
 
 /// Returns the text without comments. Each `right: "…"` only says whether it was a number.
-pub(super) fn of(text: &str) -> String {
+pub(super) fn of(text: &str, variant: &Variant) -> String {
     let (mut handout, mut rest, mut removed) = (String::new(), text, String::new());
     while let Some(letter) = rest.chars().next() {
         let mut after = past(rest, letter);
@@ -15,7 +15,7 @@ pub(super) fn of(text: &str) -> String {
         if let Some(value) = value.map(skip_blank) {
             after = value.chars().next().map_or("", |first| past(value, first));
             let right = &value[..value.len() - after.len()];
-            handout += if answer::is_number(right) {
+            handout += if answer::is_number(&variant.fill(right)) {
                 "number: true"
             } else {
                 "number: false"

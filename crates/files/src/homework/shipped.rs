@@ -103,7 +103,8 @@ impl TaskText {
     /// Returns the text without the right answers and without comments, for students. A solution of it
     /// is graded with the whole task.
     pub fn handout(&self) -> String {
-        super::handout::of(&self.text)
+        let variant = self.task(None).map(|task| task.variant);
+        super::handout::of(&self.text, &variant.unwrap_or_default())
     }
 
     /// Returns the variant of a student. `None` returns the task as its author wrote it.
