@@ -10,7 +10,6 @@ mod common {
     #[path = "../../crates/simulator/tests/common/lab.rs"]
     pub mod lab;
     pub mod program;
-    #[cfg(feature = "tui")]
     #[expect(dead_code, reason = "the tests of the simulator use the rest")]
     #[path = "../../crates/simulator/tests/common/random.rs"]
     pub mod random;

@@ -45,9 +45,17 @@ test("the address follows the scene, and Back returns to the work", async () => 
     await person.leaves();
 });
 
+test("the messages of the page name no keys that a phone lacks", async () => {
+    const person = await open("#scene=figure-8");
+    await run(person, "crash 2", "undo", "crash 3");
+    const { toast } = await person.stage();
+    assert.match(toast[0], /^You changed the past[^:]*$/);
+    await person.leaves();
+});
+
 test("a lecture does not lose the homework", async () => {
     const person = await open("");
-    await run(person, "open task two-down", "answer 1 it waits", "lecture 15-minutes");
+    await run(person, "open task two-down", "answer 2 it waits", "lecture 15-minutes");
     assert.match(await stored(person, "unfinished-two-down"), /it waits/);
     assert.match(person.page.url(), /#lecture=15-minutes/);
     await person.leaves();

@@ -288,12 +288,6 @@ test("a server and what happens to it share a button", () => {
     assert.deepEqual(buttons, [["Time out S5", "5 g"]]);
 });
 
-test("the messages of the page name no keys that a phone lacks", () => {
-    assert.equal(notes.wordsOfPage("Opened. Follow the notes"), "");
-    assert.match(notes.wordsOfPage("Opened. Space starts it. Your cluster is saved as `previous`"), /^Your cluster is saved/);
-    assert.doesNotMatch(notes.wordsOfPage("New branch b1. :branch main returns, :compare main shows both"), /:/);
-});
-
 test("neighbouring terms have different colours", () => {
     assert.deepEqual([0, 1, 2, 5, 6].map(layout.colour), [0, 1, 2, 5, 1]);
 });

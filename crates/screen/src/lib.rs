@@ -29,6 +29,7 @@ pub mod store;
 #[cfg(test)]
 mod testing;
 
+#[cfg(feature = "terminal")]
 use linearizability as linear;
 use raft_consensus as consensus;
 use raft_consensus::types;
@@ -38,6 +39,11 @@ use raft_play_files::{homework, lecture, lesson, save};
 use raft_play_syntax::nearest;
 #[cfg(feature = "terminal")]
 use raft_play_system as system;
+#[cfg(feature = "terminal")]
 use raft_server as server;
-use raft_server::{machine, node, storage};
-use raft_simulator::{check, playground};
+#[cfg(feature = "terminal")]
+use raft_server::node;
+use raft_server::{machine, storage};
+#[cfg(any(test, feature = "terminal"))]
+use raft_simulator::check;
+use raft_simulator::playground;

@@ -95,9 +95,10 @@ pub fn listen(signals: &'static [Signal], handler: impl FnMut(Signal) + Send + '
         .map_err(|_| io::ErrorKind::BrokenPipe.into())
 }
 
-/// Stops the process until the shell resumes it. `None` on systems without job control.
+/// Stops the process until the shell resumes it.
 #[cfg(unix)]
 pub const SUSPEND: Option<fn() -> io::Result<()>> =
     Some(|| signal_hook::low_level::emulate_default_handler(Signal::Suspend.number()));
+/// Windows has no job control.
 #[cfg(windows)]
 pub const SUSPEND: Option<fn() -> io::Result<()>> = None;

@@ -1,7 +1,7 @@
 //! Shared parts of every peer: arguments, the closed-loop client, a latency
 //! histogram, a minimal write-ahead file and the one-line JSON report.
 
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, Write};
 use std::os::fd::AsRawFd;
@@ -47,7 +47,7 @@ pub struct Args {
     pub seconds: f64,
     /// Where `file` storage puts its files.
     pub dir: PathBuf,
-    extra: HashMap<String, String>,
+    extra: BTreeMap<String, String>,
 }
 
 impl Args {
@@ -62,7 +62,7 @@ impl Args {
             dir: std::env::var_os("PEERS_DIR")
                 .map(PathBuf::from)
                 .unwrap_or_else(std::env::temp_dir),
-            extra: HashMap::new(),
+            extra: BTreeMap::new(),
         };
         let mut it = std::env::args().skip(1);
         while let Some(k) = it.next() {

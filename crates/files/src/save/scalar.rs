@@ -37,7 +37,7 @@ pub(super) fn plain<T: Serialize, S: Serializer>(
 
 /// A time in seconds, exact to the nanosecond. It is at most [`COUNT_MAX`] nanoseconds.
 ///
-/// Reading and writing check the same limits here, in [`List`] and in [`Table`]. So every save that
+/// Reading and writing check the same limits here, in [`List`] and in `Table`. So every save that
 /// was written can be read.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Seconds(VirtualTime);
