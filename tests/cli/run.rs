@@ -501,6 +501,7 @@ fn homework_is_graded_by_exit_code_in_words_or_as_one_object() {
 }
 
 /// Runs the program with a text on its standard input.
+#[cfg(unix)]
 fn raft_play_reading(folder: &Path, arguments: &str, text: &[u8]) -> Ended {
     let mut child = Command::new(env!("CARGO_BIN_EXE_raft-play"))
         .args(arguments.split_whitespace())
@@ -663,6 +664,7 @@ fn a_run_is_drawn_where_that_is_asked_for() {
 }
 
 /// Returns bash's completions for the last of these words.
+#[cfg(unix)]
 fn bash_suggests(words: &[&str]) -> Vec<String> {
     let script = raft_play("completions bash").out;
     let (last, before) = words.split_last().expect("a word");

@@ -41,7 +41,7 @@ use raft_play_syntax::nearest;
 use raft_play_system as system;
 #[cfg(feature = "terminal")]
 use raft_server as server;
-#[cfg(feature = "terminal")]
+#[cfg(any(test, feature = "terminal"))]
 use raft_server::node;
 use raft_server::{machine, storage};
 #[cfg(any(test, feature = "terminal"))]

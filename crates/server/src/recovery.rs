@@ -1,6 +1,7 @@
 //! Recovery of a cluster that has permanently lost a majority of its voters.
 
 use std::io;
+use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -55,6 +56,10 @@ pub struct Recovery {
     /// True if a leader has drawn the number of the cluster, so that new servers accept another one.
     has_drawn_number: bool,
 }
+
+// These are part of the public interface. The content is only read, or consumed.
+impl UnwindSafe for Recovery {}
+impl RefUnwindSafe for Recovery {}
 
 impl Recovery {
     /// Opens the directory of a stopped server. Changes nothing but a torn tail of the log, like a

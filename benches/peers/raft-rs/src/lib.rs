@@ -17,7 +17,7 @@ pub trait Store: Storage {
     fn commit(&mut self, index: u64);
     fn apply_snapshot(&mut self, s: Snapshot);
     fn compact(&mut self, to: u64);
-    fn len(&self) -> usize;
+    fn entry_count(&self) -> usize;
 }
 
 /// The crate's own MemStorage (RwLock around a Vec).
@@ -69,7 +69,7 @@ impl Store for Mem {
     fn compact(&mut self, to: u64) {
         self.0.wl().compact(to).unwrap();
     }
-    fn len(&self) -> usize {
+    fn entry_count(&self) -> usize {
         (self.0.last_index().unwrap() + 1 - self.0.first_index().unwrap()) as usize
     }
 }
@@ -159,7 +159,7 @@ impl Store for Lean {
             self.first = to;
         }
     }
-    fn len(&self) -> usize {
+    fn entry_count(&self) -> usize {
         self.ents.len()
     }
 }
@@ -241,10 +241,9 @@ impl<S: Store> Node<S> {
         m.set_msg_type(MessageType::MsgPropose);
         m.from = self.raw.raft.id;
         let ents: Vec<Entry> = data
-            .map(|d| {
-                let mut e = Entry::default();
-                e.data = d.into();
-                e
+            .map(|d| Entry {
+                data: d.into(),
+                ..Entry::default()
             })
             .collect();
         let n = ents.len() as u64;
@@ -307,7 +306,7 @@ impl<S: Store> Node<S> {
             self.apply(light.take_committed_entries(), &mut applied);
             self.raw.advance_apply();
         }
-        if self.raw.store().len() >= self.compact_at {
+        if self.raw.store().entry_count() >= self.compact_at {
             self.compact();
         }
     }
@@ -353,7 +352,7 @@ impl<S: Store> Node<S> {
             io(job);
             self.raw.advance_apply();
         }
-        if self.raw.store().len() >= self.compact_at {
+        if self.raw.store().entry_count() >= self.compact_at {
             self.compact();
         }
     }
