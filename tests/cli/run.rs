@@ -1,6 +1,7 @@
 //! The program without a screen: its output and its exit codes.
 
 use std::fs;
+#[cfg(unix)]
 use std::io::Write as _;
 use std::path::Path;
 use std::process::{Command, Output, Stdio};

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use raft_consensus::types::{NodeId, VirtualTime};
-use raft_play_files::save::{self, Origin, Overwrite, Save, SaveError, Shelf, TextError};
+use raft_play_files::save::{self, Origin, Overwrite, Save, SaveError, Shelf};
 use raft_server::machine::KeyValue;
 use raft_simulator::playground::{Command, HostKind, Settings, TimedCommand, World, WorldOptions};
 use tempfile::TempDir;
@@ -687,7 +687,7 @@ fn only_texts_are_read_and_no_more_than_fits() {
     assert!(matches!(
         shelf.load(folder.path().to_str().unwrap()),
         Err(SaveError::Text {
-            source: TextError::Folder,
+            source: save::TextError::Folder,
             ..
         })
     ));
@@ -702,7 +702,7 @@ fn only_texts_are_read_and_no_more_than_fits() {
     assert!(matches!(
         shelf.load("binary"),
         Err(SaveError::Text {
-            source: TextError::NotText { at: 8 },
+            source: save::TextError::NotText { at: 8 },
             ..
         })
     ));

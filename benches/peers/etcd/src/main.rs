@@ -26,7 +26,7 @@ async fn phase(
                 let mut h = Hist::default();
                 let mut n = 0u64;
                 let mut t = Instant::now();
-                while !max.is_some_and(|m| t - start >= m) && budget.fetch_add(1, Ordering::Relaxed) < limit {
+                while max.is_none_or(|m| t - start < m) && budget.fetch_add(1, Ordering::Relaxed) < limit {
                     let id = next.fetch_add(1, Ordering::Relaxed);
                     kv.put(format!("k{:05}", id % 10_000), payload(id, len), None)
                         .await

@@ -85,7 +85,7 @@ fn throughput<S: Store>(a: &Args, variant: &str) {
         let mut n = 0u64;
         let start = Instant::now();
         let mut t = start;
-        while n < limit && !max.is_some_and(|m| t - start >= m) {
+        while n < limit && max.is_none_or(|m| t - start < m) {
             let w = (a.inflight as u64).min(limit - n);
             if many {
                 c.nodes[0].propose_many((0..w).map(|i| payload(next + i, a.payload)));
@@ -129,7 +129,7 @@ fn ticks<S: Store>(a: &Args, variant: &str) {
     let before = c.delivered;
     let start = Instant::now();
     let mut n = 0u64;
-    while n % 1024 != 0 || start.elapsed() < limit {
+    while !n.is_multiple_of(1024) || start.elapsed() < limit {
         for node in &mut c.nodes {
             node.raw.tick();
         }

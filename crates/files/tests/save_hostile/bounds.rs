@@ -5,7 +5,6 @@ use std::sync::Arc;
 
 use raft_consensus::Log;
 use raft_consensus::types::{Configuration, LogIndex, LogPosition, NodeId, Snapshot, Term, VirtualTime};
-use raft_play_files::save::script::Script;
 use raft_play_files::save::{self, SaveError, Shelf};
 use raft_simulator::playground::{COUNT_MAX, Command, HostKind, TimedCommand, WorldOptions};
 
@@ -257,11 +256,15 @@ fn a_save_larger_than_the_limit_is_read_when_the_limit_is_raised() {
 #[cfg(target_os = "linux")]
 #[test]
 fn a_script_has_an_end_and_its_text_is_one_for_people() {
-    let error = Script::read(std::path::Path::new("/dev/zero")).unwrap_err();
+    let error = raft_play_files::save::script::Script::read(std::path::Path::new("/dev/zero")).unwrap_err();
     assert!(error.to_string().contains("larger than 16 MiB"), "{error}");
     for answer in ["\\u{1b}[2J", "\\u{202e}abc", "a\\u{200b}b", "\\u{7}"] {
         let text = format!("(commands: [], answer: \"{answer}\")");
-        assert!(Script::parse(&text).is_err(), "{answer}");
+        assert!(
+            raft_play_files::save::script::Script::parse(&text).is_err(),
+            "{answer}"
+        );
     }
-    Script::parse("(commands: [], answer: \"one\\ntwo\\tthree\")").expect("lines and tabs are no harm");
+    raft_play_files::save::script::Script::parse("(commands: [], answer: \"one\\ntwo\\tthree\")")
+        .expect("lines and tabs are no harm");
 }
