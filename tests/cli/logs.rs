@@ -116,6 +116,20 @@ fn servers_times_and_commands_can_be_anything() {
 }
 
 #[test]
+fn command_is_not_called_a_no_op() {
+    let log = r#"{"server": 1, "state": {"role": "follower", "currentTerm": 0, "log": []}}
+{"server": 1, "state": {"role": "leader", "currentTerm": 1, "votedFor": 1, "log": [{"term": 1, "command": null}]}}
+{"server": 1, "state": {"log_from": 2, "log": [{"term": 1, "command": "x=1"}]}}
+"#;
+    let text = run(folder_with(&[("log", log)]), "replay log --format text").out;
+    assert!(text.contains("appends entry 1 (no-op"), "{text}");
+    assert!(
+        text.contains("appends entry 2") && !text.contains("entry 2 (no-op"),
+        "{text}"
+    );
+}
+
+#[test]
 fn each_run_of_a_test_suite_has_its_own_verdict() {
     let sound = ELECTION.lines().take(4).collect::<Vec<_>>().join("\n");
     let reports = replayed(format!(

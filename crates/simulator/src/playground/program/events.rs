@@ -7,7 +7,7 @@ use crate::check::Ballot;
 use crate::consensus::durable::Write;
 use crate::consensus::{Event, Log, RoleName, Tally, Verdict, VoteRefusal};
 use crate::types::{
-    AppendEntries, ElectionOrigin, Envelope, LogIndex, Message, NodeId, ProposalId, RequestVote,
+    AppendEntries, ElectionOrigin, Envelope, LogIndex, Message, NodeId, Payload, ProposalId, RequestVote,
     RequestVoteResponse,
 };
 
@@ -214,8 +214,10 @@ fn lead(
     proposal: Option<ProposalId>,
     change: Option<&Write>,
 ) {
-    let added = change.map(|change| change.append.iter().map(|(index, _)| index));
-    for index in added.into_iter().flatten() {
+    for (index, entry) in change.iter().flat_map(|change| change.append.iter()) {
+        // Without a proposal, the event means a no-op. A log does not say who proposed a command.
+        let unknown = (entry.payload != Payload::Noop).then(|| ProposalId::new(0));
+        let proposal = proposal.or(unknown);
         events.push(Event::Proposed { index, proposal });
     }
     for (&follower, &(next, matched)) in &after.progress {

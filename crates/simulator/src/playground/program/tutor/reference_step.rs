@@ -16,6 +16,9 @@ use crate::types::{
     ClientRequest, Incarnation, LocalTime, LogIndex, Message, NodeId, NodeMap, Payload, ProposalId, Round,
 };
 
+/// Maximum length of a log for the comparison. Our algorithm reads the whole log before each step.
+const ENTRIES_MAX: u64 = 2_000;
+
 /// A freedom that the paper leaves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Freedom {
@@ -34,8 +37,13 @@ pub(super) struct OurStep {
     output: Output,
 }
 
-/// Takes the step. Returns `None` if our algorithm can't reach the program's state.
+/// Takes the step. Returns `None` if our algorithm can't reach the program's state, or if the log
+/// is long. The rules of Figure 2 are checked all the same.
 pub(super) fn take(step: &Step<'_>, evidence: &Evidence) -> Option<OurStep> {
+    let log = &step.before.log;
+    if log.last_index().number() - log.base().index.number() > ENTRIES_MAX {
+        return None;
+    }
     let input = match (step.event, step.received) {
         (ProgramEvent::ElectionTimeout, _) => Input::ElectionTimeout,
         (ProgramEvent::HeartbeatTimeout, _) => Input::HeartbeatTimeout,
