@@ -173,7 +173,7 @@ fn logs_of_a_real_etcd_cluster_open() {
 fn two_leaders_are_found_in_the_words_of_each_library() {
     let libraries = [
         "2026-03-01 10:00:0#.000000 I | raft: @ became candidate at term 4\n2026-03-01 10:00:0#.100000 I | raft: @ became leader at term 4\n",
-        "[2026-03-01T10:00:0#.000Z INFO  raft::raft] became candidate at term 4, raft_id: @, term: 4\nMar 01 10:00:0#.100 became leader at term 4, term: 4\n",
+        "Mar 01 10:00:0#.000 INFO became candidate at term 4, raft_id: @, term: 4\nMar 01 10:00:0#.100 became leader at term 4, term: 4\n",
         "2026-03-01T10:00:0#.000Z [INFO]  raft: entering candidate state: node=\"Node at s@:80 [Candidate]\" term=4\n\
          2026-03-01T10:00:0#.100Z [INFO]  raft: entering leader state: leader=\"Node at s@:80 [Leader]\"\n",
         "{\"@message\":\"election won\",\"@timestamp\":\"2026-03-01T10:00:0#Z\",\"term\":4}\n{\"@message\":\"entering leader state\",\"leader\":{}}\n",
