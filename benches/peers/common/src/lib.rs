@@ -45,7 +45,7 @@ pub struct Args {
     pub storage: Storage,
     /// If > 0: stop proposing after this long, whatever `proposals` says.
     pub seconds: f64,
-    /// Where `file` storage puts its files.
+    /// The folder of the storage `file`.
     pub dir: PathBuf,
     extra: BTreeMap<String, String>,
 }
@@ -159,7 +159,7 @@ pub fn payload(id: u64, len: usize) -> Vec<u8> {
     v
 }
 
-/// What every peer's state machine does with one entry: order-sensitive digest.
+/// Applies an entry to a digest that depends on the order.
 #[derive(Clone, Copy, Default, Debug, PartialEq, Eq)]
 pub struct Digest {
     pub count: u64,

@@ -9,7 +9,7 @@ use raft::eraftpb::{ConfState, Entry, EntryType, HardState, Message, MessageType
 use raft::storage::{GetEntriesContext, MemStorage, RaftState};
 use raft::{Config, RawNode, Storage, StorageError};
 
-/// What the node needs of a storage besides `raft::Storage`.
+/// The operations that a node needs besides `raft::Storage`.
 pub trait Store: Storage {
     fn with_voters(voters: Vec<u64>) -> Self;
     fn append(&mut self, ents: Vec<Entry>);
@@ -190,7 +190,7 @@ impl Knobs {
     }
 }
 
-/// What the I/O thread of a node is handed, in order, in `--io async`.
+/// A job for the I/O thread of a node, with `--io async`.
 pub struct Job {
     pub number: u64,
     pub frames: Vec<u8>,
