@@ -1,5 +1,8 @@
 //! What a release has stored opens and shows the same, and its options and words still exist.
 
+mod interfaces;
+mod teaching;
+
 use std::fs;
 use std::path::Path;
 use std::process::Command;
@@ -11,6 +14,9 @@ use serde_json::{Value, json};
 use crate::common::screen::Screen;
 use crate::common::stored::{RELEASED, files, stored, unpacked};
 use crate::common::tools::{lacks_python, python};
+
+/// The fields of JSON whose texts may differ from those of a release.
+const MAY_DIFFER: &str = "detail duplicates error faults file mistake output reason rule trace_hash";
 
 /// Returns the exit code and the output.
 fn raft_play(folder: impl AsRef<Path>, arguments: &[&str]) -> (i32, String) {
@@ -48,7 +54,7 @@ fn assert_shows(found: &Value, expected: &Value, field: &str) {
     match (found, expected) {
         (Value::Object(found), Value::Object(expected)) => {
             for (name, value) in expected {
-                assert_shows(&found[name], value, name);
+                assert_shows(found.get(name).expect(name), value, name);
             }
         }
         (Value::Array(found), Value::Array(expected)) if found.len() == expected.len() => {
@@ -57,14 +63,28 @@ fn assert_shows(found: &Value, expected: &Value, field: &str) {
             }
         }
         (Value::Array(_), _) if field == "remarks" => {}
-        (Value::String(_), _) if ["detail", "faults", "file", "trace_hash"].contains(&field) => {}
+        (Value::String(_), Value::String(_)) if MAY_DIFFER.split(' ').any(|name| name == field) => {}
         _ => assert_eq!(found, expected, "{field}"),
     }
 }
 
 fn shown(screen: &mut Screen, folder: &Path) -> Value {
+    drop(fs::remove_file(folder.join("shown.ron")));
     assert_eq!(screen.does("save shown").error(), "");
     report(folder, &["run", "shown", "--for", "0s"])
+}
+
+/// Returns the elements of a list that may be missing.
+fn each(list: &Value) -> impl Iterator<Item = &Value> {
+    list.as_array().into_iter().flatten()
+}
+
+/// Checks that a run has kept its branches, bookmarks and undo.
+fn assert_past(screen: &mut Screen, folder: &Path, expected: &Value) {
+    for step in each(&expected["past"]) {
+        assert_eq!(screen.does(&texts(&step["do"]).join(";")).error(), "");
+        assert_shows(&shown(screen, folder), &step["shows"], "");
+    }
 }
 
 #[test]
@@ -76,20 +96,15 @@ fn saves_and_scenes_open_with_their_messages() {
             "",
         );
         let later = report(".", &["run", &file, "--for", "8ms"]);
-        for (place, node) in expected["after_8ms"]["nodes"]
-            .as_array()
-            .into_iter()
-            .flatten()
-            .enumerate()
-        {
+        for (place, node) in each(&expected["after_8ms"]["nodes"]).enumerate() {
             for field in ["role", "term", "log"] {
                 assert_eq!(later["nodes"][place][field], node[field]);
             }
         }
         // The released Figure 7 has terms that Raft can't reach. It opens with a warning.
-        let error = Screen::load(tempfile::tempdir().unwrap().path(), &file)
-            .error()
-            .to_owned();
+        let folder = tempfile::tempdir().unwrap();
+        let mut screen = Screen::load(folder.path(), &file);
+        let error = screen.error().to_owned();
         let is_impossible = file.contains("scenes") && file.ends_with("figure-7.ron");
         assert!(
             if is_impossible {
@@ -99,6 +114,7 @@ fn saves_and_scenes_open_with_their_messages() {
             },
             "{file}: {error}"
         );
+        assert_past(&mut screen, folder.path(), &expected);
     }
 }
 
@@ -141,6 +157,7 @@ fn codes_show_the_same_or_say_so() {
         if !(is_first && (file.ends_with("tied-timers.txt") || file.ends_with("leader-removed.txt"))) {
             assert_shows(&shown(&mut screen, folder.path()), &expected["shows"], "");
         }
+        assert_past(&mut screen, folder.path(), &expected);
     }
 }
 
@@ -168,10 +185,15 @@ fn new_title_of_a_task_keeps_the_grades() {
     for (file, expected) in stored("solutions", "ron").filter(|(file, _)| file.contains("student")) {
         let name = expected["task"].as_str().unwrap();
         let included = format!("{}/assets/tasks/{name}.ron", env!("CARGO_MANIFEST_DIR"));
+        let revision = if file.contains("e7408841") {
+            "@3.ron"
+        } else {
+            "@2.ron"
+        };
         let text = fs::read_to_string(
             included
                 .replace("assets/", "assets/revisions/")
-                .replace(".ron", "@2.ron"),
+                .replace(".ron", revision),
         )
         .or_else(|_| fs::read_to_string(included))
         .or_else(|_| fs::read_to_string(folder_of(&file).join(name)))
@@ -214,6 +236,11 @@ fn automatic_saves_continue_with_their_answers() {
         assert_shows(&shown(&mut screen, folder.path()), &expected["shows"], "");
         let saved = fs::read_to_string(folder.path().join("shown.ron")).unwrap();
         assert!(saved.contains(expected["answer"].as_str().unwrap_or_default()));
+        assert_past(&mut screen, folder.path(), &expected);
+        for other in each(&expected["others"]) {
+            let mut screen = Screen::load(folder.path(), other["load"].as_str().unwrap());
+            assert_shows(&shown(&mut screen, folder.path()), &other["shows"], "");
+        }
     }
 }
 
@@ -324,57 +351,6 @@ fn folders_of_the_library_continue_twice() {
             let done = cluster.wait_for_leader().propose_command("x=1").wait().unwrap();
             assert!(done.index.number() > expected["last_entry_of_s1"]["index"].as_u64().unwrap());
         }
-    }
-}
-
-#[test]
-fn options_words_and_fields_stay() {
-    for file in files("help") {
-        let text = fs::read_to_string(&file).unwrap();
-        let help = match file.file_stem().unwrap().to_str().unwrap() {
-            "palette" => {
-                let unknown: Vec<&str> = text
-                    .lines()
-                    .filter(|line| !raft_play::ui::keymap::knows(line))
-                    .collect();
-                assert_eq!(unknown, [""; 0]);
-                continue;
-            }
-            "bench-fields" => {
-                text.lines().for_each(check_benchmark);
-                continue;
-            }
-            "grade-words" => {
-                let words = raft_play(".", &["grade", "--words"]).1;
-                let examples = text
-                    .lines()
-                    .filter(|line| line.starts_with("  ") && !line.starts_with("      "));
-                for example in examples.filter_map(|line| line.trim().split("  ").next()) {
-                    assert!(words.contains(example), "{example}");
-                }
-                continue;
-            }
-            // See `service/released.rs`.
-            "metrics" | "routes" => continue,
-            "serve" | "watch" if !cfg!(feature = "serve") => continue,
-            "web" if !cfg!(feature = "web") => continue,
-            "raft-play" => raft_play(".", &["--help"]).1,
-            command => raft_play(".", &[command, "--help"]).1,
-        };
-        for option in text.split_whitespace().filter(|word| word.starts_with('-')) {
-            assert!(
-                help.contains(option.trim_end_matches([',', '.'])),
-                "{file:?}: {option}"
-            );
-        }
-    }
-}
-
-fn check_benchmark(line: &str) {
-    let (mode, fields) = line.split_once(": ").unwrap();
-    let (_, text) = raft_play(".", &["bench", "--mode", mode, "--seconds", "1", "--state", "1"]);
-    for field in fields.split(' ') {
-        assert!(text.contains(&format!("{field:?}:")), "{mode}: {field}");
     }
 }
 

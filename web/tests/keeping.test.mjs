@@ -1,7 +1,6 @@
 // Work on the page survives reloads, other scenes and other tabs.
 
 import assert from "node:assert/strict";
-import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 
 import { open, visit } from "./browser.mjs";
@@ -82,14 +81,4 @@ test("a full storage is reported at once", async () => {
     await run(person, "crash 2");
     await person.page.getByText("not saved automatically").first().waitFor();
     await person.leaves();
-});
-
-test("links of a release show their headlines", async () => {
-    for (const name of ["figure-8", "split-vote"]) {
-        const read = (ending) =>
-            readFile(new URL(`../../tests/released/5a0c5e7f/page-links/${name}.${ending}`, import.meta.url), "utf8");
-        const person = await open((await read("txt")).trim());
-        await person.page.locator("h1", { hasText: JSON.parse(await read("json")).headline }).waitFor();
-        await person.leaves();
-    }
 });

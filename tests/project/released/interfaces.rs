@@ -1,0 +1,215 @@
+//! What scripts rely on: options, palette commands, exit codes, fields and columns.
+
+use std::collections::BTreeSet;
+use std::fs;
+
+use serde_json::Value;
+
+use super::{assert_shows, each, folder_of, raft_play, report, texts};
+use crate::common::stored::{files, stored};
+use crate::common::tools::{lacks_python, python};
+
+/// Returns the options that a help defines. Those in its sentences and examples do not count.
+fn options(help: &str) -> BTreeSet<&str> {
+    let words = help.lines().flat_map(|line| {
+        line.split_whitespace()
+            .take_while(|word| word.starts_with('-') && word.len() > 1)
+    });
+    words.map(|word| word.trim_end_matches([',', '.'])).collect()
+}
+
+/// Returns the subcommands that a help lists.
+fn subcommands(help: &str) -> BTreeSet<&str> {
+    let list = help.lines().skip_while(|line| *line != "Commands:").skip(1);
+    list.take_while(|line| !line.is_empty())
+        .filter_map(|line| line.strip_prefix("  ")?.split(' ').next())
+        .collect()
+}
+
+fn is_built(command: &str) -> bool {
+    match command {
+        "serve" | "watch" => cfg!(feature = "serve"),
+        "web" => cfg!(feature = "web"),
+        _ => true,
+    }
+}
+
+#[test]
+fn a_longer_option_or_an_example_does_not_hide_a_lost_one() {
+    let help = "  -n, --nodes <N>\n      --seeds <A..B>  Like --seed\n  raft-play fuzz --seed 17";
+    assert_eq!(options(help), BTreeSet::from(["--nodes", "--seeds", "-n"]));
+}
+
+#[test]
+fn options_words_and_fields_stay() {
+    let mut benchmarks = BTreeSet::new();
+    for file in files("help") {
+        let text = fs::read_to_string(&file).unwrap();
+        let help = match file.file_stem().unwrap().to_str().unwrap() {
+            "palette" => {
+                let unknown: Vec<&str> = text
+                    .lines()
+                    .filter(|line| !raft_play::ui::keymap::knows(line))
+                    .collect();
+                assert_eq!(unknown, [""; 0]);
+                continue;
+            }
+            "bench-fields" => {
+                benchmarks.extend(text.lines().map(str::to_owned));
+                continue;
+            }
+            "grade-words" => {
+                let words = raft_play(".", &["grade", "--words"]).1;
+                let examples = text
+                    .lines()
+                    .filter(|line| line.starts_with("  ") && !line.starts_with("      "));
+                for example in examples.filter_map(|line| line.trim().split("  ").next()) {
+                    assert!(words.contains(example), "{example}");
+                }
+                continue;
+            }
+            "outputs" => {
+                check_outputs(&serde_json::from_str(&text).unwrap());
+                continue;
+            }
+            // See `service/released.rs`.
+            "metrics" | "routes" => continue,
+            command if !is_built(command) => continue,
+            "raft-play" => raft_play(".", &["--help"]).1,
+            command => raft_play(".", &[command, "--help"]).1,
+        };
+        let mut lost = &options(&text) - &options(&help);
+        lost.extend(&subcommands(&text) - &subcommands(&help));
+        lost.retain(|word| is_built(word));
+        assert!(lost.is_empty(), "{file:?}: {lost:?}");
+    }
+    check_benchmarks(&benchmarks);
+}
+
+/// Runs each mode once, for the fields of all releases.
+fn check_benchmarks(lines: &BTreeSet<String>) {
+    let lines: Vec<_> = lines.iter().map(|line| line.split_once(": ").unwrap()).collect();
+    for releases in lines.chunk_by(|one, other| one.0 == other.0) {
+        let mode = releases[0].0;
+        let (_, text) = raft_play(".", &["bench", "--mode", mode, "--seconds", "1", "--state", "1"]);
+        for field in releases.iter().flat_map(|(_, fields)| fields.split(' ')) {
+            assert!(text.contains(&format!("{field:?}:")), "{mode}: {field}");
+        }
+    }
+}
+
+/// Runs command lines in one folder, because later ones use the files of earlier ones.
+fn check_outputs(outputs: &Value) {
+    let folder = tempfile::tempdir().unwrap();
+    for expected in each(outputs) {
+        let mut arguments = texts(&expected["arguments"]);
+        println!("{arguments:?}");
+        if let Some(word) = arguments.iter_mut().find(|word| **word == "python3") {
+            if lacks_python() {
+                continue;
+            }
+            *word = python();
+        }
+        for (name, text) in expected["files"].as_object().into_iter().flatten() {
+            fs::write(folder.path().join(name), text.as_str().unwrap()).unwrap();
+        }
+        let (code, text) = raft_play(&folder, &arguments);
+        assert_eq!(code, expected["exit_code"]);
+        if let Some(json) = expected.get("json") {
+            // Windows separates folders with a backslash.
+            assert_shows(
+                &serde_json::from_str(&text.replace(r"\\", "/")).unwrap(),
+                json,
+                "",
+            );
+        }
+    }
+}
+
+/// Returns the cells of a table as JSON, so that added columns and reworded sentences do not count.
+fn rows(table: &str) -> Value {
+    let cell = |(name, text): (&str, &str)| {
+        let name = if name == "problems" { "faults" } else { name };
+        (
+            name.to_owned(),
+            Some(text)
+                .filter(|text| !text.is_empty())
+                .map_or(Value::Null, Value::from),
+        )
+    };
+    let mut reader = csv::Reader::from_reader(table.as_bytes());
+    let names = reader.headers().unwrap().clone();
+    let row = |record: csv::StringRecord| Value::Object(names.iter().zip(&record).map(cell).collect());
+    reader.records().map(Result::unwrap).map(row).collect()
+}
+
+#[test]
+fn grades_of_a_class_keep_each_format() {
+    for (file, expected) in stored("grades", "zip") {
+        let folder = tempfile::tempdir().unwrap();
+        fs::copy(&file, folder.path().join("class.zip")).unwrap();
+        let task = expected["task"].as_str().unwrap();
+        let grade = |format| {
+            let (code, text) = raft_play(&folder, &["grade", task, "class.zip", "--format", format]);
+            assert_eq!(code, expected["exit_code"], "{format}");
+            text
+        };
+        for format in ["csv", "excel"] {
+            let (found, expected) = (grade(format), expected[format].as_str().unwrap());
+            assert!(found.starts_with(expected.lines().next().unwrap()), "{found}");
+            assert_shows(&rows(&found), &rows(expected), "");
+        }
+        let lines = grade("json");
+        let objects = lines
+            .lines()
+            .map(|line| serde_json::from_str::<Value>(line).unwrap());
+        assert_shows(&objects.collect(), &expected["json"], "");
+        let report = grade("junit");
+        let suites = expected["junit"].as_str().unwrap().lines();
+        for suite in suites.filter(|line| line.contains("<testsuite ")) {
+            assert!(report.contains(suite.trim_end_matches('>')), "{suite}");
+        }
+
+        let mut archive = zip::ZipArchive::new(fs::File::open(&file).unwrap()).unwrap();
+        archive.extract(&folder).unwrap();
+        let one = expected["gradescope_of"].as_str().unwrap();
+        let (_, text) = raft_play(&folder, &["grade", task, one, "--format", "gradescope"]);
+        assert_shows(&serde_json::from_str(&text).unwrap(), &expected["gradescope"], "");
+    }
+}
+
+#[test]
+fn handouts_grade_as_they_did() {
+    let folder = tempfile::tempdir().unwrap();
+    fs::write(folder.path().join("empty.ron"), "(until: 1, commands: [])").unwrap();
+    for (file, expected) in stored("tasks", "ron") {
+        if let Some(grade) = expected.get("grade_without_commands") {
+            assert_shows(&report(&folder, &["grade", &file, "empty.ron"]), grade, "");
+        }
+    }
+}
+
+#[test]
+fn questions_keep_their_answers() {
+    for (file, expected) in stored("possible", "json") {
+        for question in each(&expected["questions"]) {
+            let arguments = [
+                &["possible", "--format", "json"],
+                &texts(&question["arguments"])[..],
+            ]
+            .concat();
+            let (code, text) = raft_play(folder_of(&file), &arguments);
+            assert_eq!(code, question["exit_code"]);
+            let (found, mut shows) = (
+                serde_json::from_str::<Value>(&text).unwrap(),
+                question["shows"].clone(),
+            );
+            assert!(
+                found["elections"].as_u64() <= shows["elections"].as_u64(),
+                "{found}"
+            );
+            shows["elections"] = found["elections"].clone();
+            assert_shows(&found, &shows, "");
+        }
+    }
+}

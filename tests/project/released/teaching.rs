@@ -1,0 +1,59 @@
+//! What a class has printed or begun: exams with their keys, and progress in the course.
+
+use std::fs;
+
+use raft_play::ui::key::{KeyCode, KeyPress};
+
+use super::{each, raft_play, report, texts};
+use crate::common::screen::Screen;
+use crate::common::stored::{stored, unpacked};
+
+#[test]
+fn printed_keys_stay_paired_with_their_questions() {
+    let links = |key: &str| -> Vec<String> {
+        let rests = key.split("<a href=\"").skip(1);
+        rests
+            .map(|rest| rest.split(['#', '"']).nth(1).unwrap().to_owned())
+            .collect()
+    };
+    for (file, expected) in stored("quizzes", "key.html") {
+        let folder = tempfile::tempdir().unwrap();
+        let arguments = [
+            &["quiz", "--sheet", "exam.html"],
+            &texts(&expected["arguments"])[..],
+        ]
+        .concat();
+        assert_eq!(raft_play(&folder, &arguments).0, 0);
+        let printed = links(&fs::read_to_string(file).unwrap());
+        assert_eq!(printed.len(), each(&expected["questions"]).count());
+        let today = fs::read_to_string(folder.path().join("exam-key.html")).unwrap();
+        assert_eq!(links(&today), printed);
+        for question in each(&expected["questions"]) {
+            let [logs, words] = ["logs", "question"].map(|field| question[field].as_str().unwrap());
+            let answer = report(".", &["possible", "--logs", logs, words]);
+            assert_eq!(answer["answer"], question["answer"], "{question}");
+        }
+    }
+}
+
+#[test]
+fn the_course_continues_at_its_step() {
+    for (file, expected) in stored("course", "tar.gz") {
+        let folder = unpacked(file);
+        let mut screen = Screen::new(folder.path(), 0);
+        screen.0.begin_course(None).unwrap();
+        let panel = screen.0.scene().view.course.clone().unwrap();
+        assert_eq!(panel.title, expected["title"]);
+        let text = expected["text"].as_str().unwrap();
+        assert!(
+            text.starts_with(&panel.paragraphs[0].text.replace('*', "")),
+            "{panel:?}"
+        );
+        // The next step stores the progress again.
+        screen.0.press_key(KeyPress::plain(KeyCode::Char('b')));
+        let progress = fs::read_to_string(folder.path().join("raft-play/course.ron")).unwrap();
+        for chapter in texts(&expected["finished"]) {
+            assert!(progress.contains(&format!("{chapter:?}")), "{progress}");
+        }
+    }
+}

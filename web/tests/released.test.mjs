@@ -1,0 +1,82 @@
+// Printed links, and what a browser has stored, show what they showed in their release.
+
+import assert from "node:assert/strict";
+import { readdir, readFile } from "node:fs/promises";
+import { test } from "node:test";
+
+import { newContext, open, visit } from "./browser.mjs";
+
+const RELEASED = new URL("../../tests/released/", import.meta.url);
+const read = (path) => readFile(new URL(path, RELEASED), "utf8");
+const run = (person, lines) => person.lab((lab, lines) => lines.map((line) => lab.command(line)), lines);
+
+/** Returns the files of all releases that match, each with what it must show. */
+async function stored(pattern) {
+    const paths = (await readdir(RELEASED, { recursive: true })).filter((path) => pattern.test(path));
+    assert.ok(paths.length);
+    const both = async (path) => [path, await read(path), JSON.parse(await read(path.replace(/\..*/, ".json")))];
+    return Promise.all(paths.map(both));
+}
+
+async function assertShows(person, shows, path) {
+    const { servers } = await person.stage();
+    assert.deepEqual(
+        servers.map((server) => [server.id, server.role !== "crashed", server.currentTerm, server.votedFor, server.lastIndex, server.commitIndex]),
+        shows.nodes.map((node) => [node.id, node.up, node.term, node.vote, node.last, node.commit]),
+        path,
+    );
+}
+
+/** Returns the shown step or note, as the release has stored it. */
+async function textOf(person) {
+    const { course, note } = await person.stage();
+    const choices = (course?.choices ?? []).map((choice, at) => `${at + 1}) ${choice}`);
+    const parts = course ? [...course.paragraphs.map(({ text }) => text), ...choices] : [note.text];
+    return parts.join(" ").replace(/[*`]/g, "");
+}
+
+test("links open their step, their cluster and its past", async () => {
+    for (const [path, link, expected] of await stored(/links\/.*\.txt$/)) {
+        const person = await open(link.trim());
+        if (expected.headline) {
+            await person.page.locator("h1", { hasText: expected.headline }).waitFor();
+        }
+        if (expected.text) {
+            assert.ok((await textOf(person)).startsWith(expected.text), `${path}: ${await textOf(person)}`);
+        }
+        if (expected.after_1s) {
+            // A new cluster has already begun to run.
+            await run(person, ["pause", "home"]);
+        }
+        if (expected.shows) {
+            await assertShows(person, expected.shows, path);
+        }
+        for (const step of expected.past ?? []) {
+            await run(person, step.do);
+            await assertShows(person, step.shows, path);
+        }
+        await person.leaves();
+    }
+});
+
+test("a browser keeps its run, its saves and its place in the course", async () => {
+    for (const [path, text, expected] of await stored(/browser\/.*\.storage\.json$/)) {
+        const [storage, context] = [JSON.parse(text), await newContext()];
+        await context.addInitScript((storage) => {
+            history.replaceState(storage.state, "");
+            Object.assign(localStorage, storage.localStorage);
+            Object.assign(sessionStorage, storage.sessionStorage);
+        }, storage);
+        for (const { load, shows } of [{ shows: expected.reload }, ...expected.saves]) {
+            const person = await visit(context, storage.address);
+            await run(person, load ? [`open ${load}`] : []);
+            await assertShows(person, shows, `${path}: ${load}`);
+            await person.page.close();
+        }
+        const person = await visit(context, "#learn");
+        assert.ok((await textOf(person)).startsWith(expected.course.text), await textOf(person));
+        const progress = await person.page.evaluate(() => localStorage.getItem("raft-play/course"));
+        assert.ok(expected.course.finished.every((chapter) => progress.includes(`"${chapter}"`)), progress);
+        await person.leaves();
+    }
+});
