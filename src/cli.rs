@@ -4,6 +4,7 @@
 
 mod bench;
 mod check_history;
+mod command_line;
 #[cfg(feature = "tui")]
 mod config;
 mod error;
@@ -49,6 +50,7 @@ use std::time::Duration;
 use clap::{Args, Parser, Subcommand, ValueEnum};
 
 pub use bench::{BenchArgs, ClientKind, Mode, StorageKind, WireKind};
+pub use command_line::CommandLine;
 pub use error::CliError;
 pub use experiment::ExperimentArgs;
 pub use values::{Expectation, Seeds};
@@ -149,7 +151,7 @@ Failed if the operation had no effect. Without an answer, the outcome is unknown
 
 Exit codes: 0 linearizable; 1 not linearizable; 2 not a history; 3 not enough memory to decide.";
 
-/// A laboratory for the Raft consensus algorithm, in the terminal.
+/// The subcommands and options of release 0.1.2. [`CommandLine`] has all.
 #[derive(Clone, Debug, Parser)]
 #[command(version, about, after_help = with_python(EXAMPLES), args_conflicts_with_subcommands = true)]
 pub struct Cli {
@@ -685,15 +687,7 @@ pub enum Format {
 ///
 /// Says in one sentence what went wrong; [`CliError::code`] is the exit code.
 pub fn perform(cli: &Cli) -> Result<ExitCode, CliError> {
-    outputs::check(cli)?;
-    let result = perform_task(cli);
-    if let Some(folder) = crate::save::place::UNSYNCED.get() {
-        warn(&format!(
-            "{} can't be synced. Your files are saved, but a power failure could lose them",
-            folder.display()
-        ));
-    }
-    result
+    CommandLine::from(cli.clone()).perform()
 }
 
 /// Prints a warning. It is lost if standard error is closed.
@@ -710,7 +704,8 @@ fn missing(feature: &str, first_step: &str) -> CliError {
     ))
 }
 
-fn perform_task(cli: &Cli) -> Result<ExitCode, CliError> {
+fn perform_released(cli: &Cli) -> Result<ExitCode, CliError> {
+    outputs::check(cli)?;
     match &cli.task {
         #[cfg(not(feature = "serve"))]
         Some(Task::MissingServe(_)) => Err(missing("serve", "")),
@@ -779,6 +774,7 @@ mod tests {
     #[test]
     fn the_definition_holds_together() {
         Cli::command().debug_assert();
+        CommandLine::command().debug_assert();
     }
 
     #[test]

@@ -4,7 +4,7 @@ use std::io::Write as _;
 use std::process::ExitCode;
 
 use clap::{CommandFactory as _, FromArgMatches as _};
-use raft_play::cli::{Cli, perform};
+use raft_play::cli::CommandLine;
 
 #[cfg(feature = "mimalloc")]
 #[global_allocator]
@@ -18,8 +18,9 @@ const COMMIT: &str = git_version::git_version!(
 
 fn main() -> ExitCode {
     let version: &str = format!("{} ({COMMIT})", env!("CARGO_PKG_VERSION")).leak();
-    let matches = Cli::command().version(version).get_matches();
-    match perform(&Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit())) {
+    let matches = CommandLine::command().version(version).get_matches();
+    let command_line = CommandLine::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    match command_line.perform() {
         Ok(code) => code,
         Err(error) if error.is_broken_pipe() => ExitCode::SUCCESS,
         Err(error) => {

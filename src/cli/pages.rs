@@ -7,13 +7,13 @@ use clap_complete::Shell;
 use clap_mangen::Man;
 
 use super::error::CliError;
-use super::{Cli, values};
+use super::{CommandLine, values};
 
 /// Writes the completions for a shell.
 pub(super) fn completions(shell: Shell, out: &mut impl Write) -> io::Result<()> {
     // The generator panics if the output is closed, so it writes to memory first.
     let mut text = Vec::new();
-    clap_complete::generate(shell, &mut Cli::command(), "raft-play", &mut text);
+    clap_complete::generate(shell, &mut CommandLine::command(), "raft-play", &mut text);
     let text = String::from_utf8_lossy(&text);
     // clap #6421: if the program's name contains a hyphen, bash searches the options of subcommands
     // under a wrong name.
@@ -84,7 +84,7 @@ fn with_files(text: &str, names: &[&str]) -> String {
 
 /// Writes the manual page of the program or of a subcommand.
 pub(super) fn man(command: Option<&str>, out: &mut impl Write) -> Result<(), CliError> {
-    let mut cli = Cli::command();
+    let mut cli = CommandLine::command();
     cli.build();
     let page = match command {
         None => cli,
