@@ -1,5 +1,7 @@
 //! raft-play in a web page: the class [`Lab`], which the scripts in `web/page/` use.
 //!
+//! **This crate is internal to raft-play, and not meant for outside use.**
+//!
 //! `host.js` owns the lab: it loads the module, runs the clock, and does what `takeRequest` asks for.
 //! Two views show it: `cluster.js` draws `view()`, and `text.js` paints `rows()`.
 //!
@@ -306,7 +308,7 @@ impl Lab {
 
     /// The moment on the screen, for the graphical view.
     pub fn view(&self, first: Option<u32>) -> String {
-        json(&self.app.stage(first.map(u64::from)))
+        json(&self.app.facts(first.map(u64::from)))
     }
 
     /// The changed rows of the text screen.

@@ -47,6 +47,7 @@ use crate::input::palette::Context;
 use crate::lesson::{Guide, Step as Note};
 use crate::state::action::{Action, Exit, Size};
 use crate::state::first_steps::FirstSteps;
+use crate::state::intent::Intent;
 use crate::state::overlay::Mode;
 use crate::state::prompt::History;
 use crate::state::servers::Servers;
@@ -538,8 +539,16 @@ impl<W: Playable> App<W> {
 
     /// Runs the palette command that a key is bound to.
     fn run_words(&mut self, line: &str) {
-        match crate::input::palette::parse(line, &self.context()) {
-            Ok(action) => self.carry_out(action),
+        match crate::input::palette::intent(line, &self.context()) {
+            Ok(Intent::Released(action)) => self.carry_out(action),
+            Ok(Intent::Each(commands)) => {
+                for command in commands {
+                    self.carry_out(Action::Do(command));
+                    if self.view.toast.as_ref().is_some_and(|toast| toast.is_error) {
+                        break;
+                    }
+                }
+            }
             Err(sentence) => self.complain(sentence),
         }
     }

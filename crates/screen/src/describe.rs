@@ -2,6 +2,7 @@
 
 pub(crate) mod beginner;
 pub(crate) mod content;
+pub(crate) mod groups;
 pub mod message;
 pub mod prediction;
 pub(crate) mod request;

@@ -26,6 +26,7 @@ use crate::app::{App, NextTurn};
 use crate::cluster::session::Playable;
 use crate::cluster::simulated::LostMessage;
 use crate::cluster::speed::Speed;
+use crate::describe::groups::Group;
 use crate::describe::prediction::Count;
 use crate::draw::inspector::node::answers;
 use crate::draw::links;
@@ -60,7 +61,18 @@ impl From<VirtualTime> for Millis {
     }
 }
 
-/// Everything that a page needs to draw one moment.
+/// Everything that a page needs to draw one moment. [`Stage`] is released and exhaustive, so new
+/// facts go here. In JSON, they stand beside its fields.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct Facts {
+    #[serde(flatten)]
+    stage: Stage,
+    /// The groups of the partition. One group if there is none.
+    groups: Vec<Group>,
+}
+
+/// The released facts about one moment.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Stage {
@@ -235,6 +247,14 @@ pub struct Note {
 }
 
 impl<W: Playable> App<W> {
+    /// Returns the [`stage`](Self::stage) and all other facts that the page draws, for its JSON.
+    pub fn facts(&self, first: Option<u64>) -> impl Serialize + use<W> {
+        Facts {
+            stage: self.stage(first),
+            groups: self.scene().groups(),
+        }
+    }
+
     /// Returns the current screen as data. `first` is the first log column. By default, the newest
     /// entries are included.
     pub fn stage(&self, first: Option<u64>) -> Stage {

@@ -18,6 +18,7 @@ use super::keymap;
 use crate::cluster::story::Step;
 use crate::nearest::nearest;
 use crate::state::action::{Action, Question};
+use crate::state::intent::Intent;
 use crate::state::servers::Servers;
 use crate::state::view::{Host, Palette, PaletteRow};
 use words::{Word, words};
@@ -29,19 +30,24 @@ use words::{Word, words};
 ///
 /// Says what is wrong, and what to type instead.
 pub fn parse(line: &str, context: &Context<'_>) -> Result<Action, String> {
+    intent(line, context).map(|intent| intent.into_action(line))
+}
+
+/// Like [`parse`], for the application that executes the command.
+pub(crate) fn intent(line: &str, context: &Context<'_>) -> Result<Intent, String> {
     let (first, rest) = split(line.trim());
     match find(first) {
         Ok(word) => read(word, rest.trim(), context),
         // Some names belong to a key only.
-        Err(error) => keymap::action_for(line.trim()).ok_or(error),
+        Err(error) => keymap::action_for(line.trim()).map(Intent::Released).ok_or(error),
     }
 }
 
-fn read(word: &Word, rest: &str, context: &Context<'_>) -> Result<Action, String> {
-    let action = (word.parse)(rest, context);
+fn read(word: &Word, rest: &str, context: &Context<'_>) -> Result<Intent, String> {
+    let intent = word.parse(rest, context);
     // A key may do what the bare name alone does not say: `c` crashes the selected server.
-    action.or_else(|error| match keymap::action_for(&joined(word.name, rest)) {
-        Some(action) => Ok(action),
+    intent.or_else(|error| match keymap::action_for(&joined(word.name, rest)) {
+        Some(action) => Ok(Intent::Released(action)),
         None if rest.is_empty() => Err(needs_more(word)),
         None => Err(error),
     })
@@ -190,9 +196,13 @@ fn resolve(line: &str, context: &Context<'_>) -> Typed {
             Err(_) => Typed::Incomplete(row),
         };
     }
-    let runs = |rest: &str, action| Typed::Runs(row(joined(word.name, rest), word.what.to_owned()), action);
+    let runs = |rest: &str, intent: Intent| {
+        let words = joined(word.name, rest);
+        let action = intent.into_action(&words);
+        Typed::Runs(row(words, word.what.to_owned()), action)
+    };
     let error = match read(word, rest, context) {
-        Ok(action) => return runs(rest, action),
+        Ok(intent) => return runs(rest, intent),
         Err(error) => error,
     };
     // A number that lacks a digit is a wrong number, not the beginning of another one.
@@ -202,9 +212,9 @@ fn resolve(line: &str, context: &Context<'_>) -> Typed {
         .iter()
         .filter(|(argument, _)| !is_number && argument.starts_with(rest));
     if let (Some((argument, _)), None) = (begun.next(), begun.next())
-        && let Ok(action) = read(word, argument, context)
+        && let Ok(intent) = read(word, argument, context)
     {
-        return runs(argument, action);
+        return runs(argument, intent);
     }
     Typed::Wrong(error)
 }

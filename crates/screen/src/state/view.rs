@@ -16,6 +16,7 @@ use crate::cluster::session::Banner;
 use crate::cluster::speed::Speed;
 use crate::cluster::story::Step;
 use crate::cluster::story::Story;
+use crate::describe::groups::{Group, groups};
 use crate::lesson::CommandKind;
 use crate::playground::{ClientBar, ClientsView, DiskRecords, Snapshot};
 use crate::save::topic::{self, About};
@@ -36,6 +37,19 @@ pub struct Scene<'a> {
     pub clients: Option<&'a ClientsView>,
     /// The records of the selected server's disk, if the disk tab is open.
     pub disk: Option<&'a DiskRecords>,
+}
+
+impl Scene<'_> {
+    /// Returns the groups of the partition, or of the one that the user is drafting.
+    pub(crate) fn groups(&self) -> Vec<Group> {
+        let draft = self.view.draft();
+        let partition = draft.map_or(&self.snapshot.partition, |draft| &draft.groups);
+        let tells_majority = match &self.view.course {
+            Some(panel) => panel.knows.has("majority") && panel.choices.is_empty(),
+            None => !self.view.notes.ask(),
+        };
+        groups(self.snapshot, partition, tells_majority)
+    }
 }
 
 /// The view settings: what the user has chosen to see.

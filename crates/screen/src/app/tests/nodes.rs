@@ -215,3 +215,29 @@ fn keys_act_on_the_leader_until_a_server_is_chosen() {
     let last = commands(&keyboard).split_off(commands(&keyboard).len() - 2);
     assert_eq!(last, [Command::Crash(chosen), Command::Restart(chosen)]);
 }
+
+#[test]
+fn a_command_can_name_several_servers() {
+    let mut keyboard = Keyboard::with_leader(5, 1);
+    let mut down_after = |line: &str| {
+        keyboard.press("Esc").type_in(line).press("Enter");
+        let nodes = keyboard.app.scene().snapshot.nodes.iter();
+        let down: Vec<u64> = nodes
+            .filter(|node| !node.is_up())
+            .map(|node| node.id.number())
+            .collect();
+        (down, keyboard.toast().to_owned())
+    };
+    assert_eq!(down_after(":crash 2,3").0, [2, 3]);
+    assert_eq!(
+        down_after(":crash 1-4"),
+        (vec![2, 3], "S2 is down. Leave it out.".to_owned())
+    );
+    assert_eq!(down_after(":crash 5-4").0, [2, 3]);
+    assert_eq!(down_after(":freeze S4-S5").0, [2, 3, 4, 5]);
+    assert_eq!(down_after(":restart all").0, [0; 0]);
+    assert_eq!(down_after(":restart all").1, "This would change no server.");
+    down_after(":partition 1-2|3-5");
+    let ids = crate::testing::fixture::ids;
+    assert_eq!(keyboard.app.scene().snapshot.partition, [ids(1..=2), ids(3..=5)]);
+}

@@ -51,12 +51,26 @@ impl Context<'_> {
         }
     }
 
-    /// Parses a list of servers, separated by commas or spaces.
+    /// Parses a list of servers and ranges such as `3-5`, separated by commas or spaces.
     pub(super) fn nodes(&self, text: &str) -> Result<Vec<NodeId>, String> {
-        text.split([',', ' '])
-            .filter(|part| !part.is_empty())
-            .map(|part| self.node(part))
-            .collect()
+        let mut nodes = Vec::new();
+        for part in text.split([',', ' ']).filter(|part| !part.is_empty()) {
+            let range = part.split_once('-');
+            let Some((first, last)) = range.filter(|(first, last)| names_node(first) && names_node(last))
+            else {
+                nodes.push(self.node(part)?);
+                continue;
+            };
+            let (first, last) = (self.node(first)?, self.node(last)?);
+            if first > last {
+                return Err(format!(
+                    "`{part}` is an empty range. Write the lower number first."
+                ));
+            }
+            let ids = self.snapshot.nodes.iter().map(|node| node.id);
+            nodes.extend(ids.filter(|id| (first..=last).contains(id)));
+        }
+        Ok(nodes)
     }
 
     /// Parses the groups of a partition: `1,2|3,4,5`. If there is only one group, all other servers

@@ -436,7 +436,7 @@ fn no_guess_is_ever_run() {
         "crash 9",
         "heal 3",
         "pause 1",
-        "stop 3 4",
+        "stop 3 x",
         "nodes 0",
         "crash leader",
         "timeout",
@@ -572,7 +572,7 @@ fn every_word_is_usable_as_its_usage_says() {
         assert!(word.usage.starts_with(word.name), "{}", word.name);
         assert!(word.what.chars().count() <= 52, "{}: {}", word.name, word.what);
         let needs_more = fixed_part(word.usage) != word.usage;
-        let bare = with_context(|context| (word.parse)("", context));
+        let bare = with_context(|context| word.parse("", context));
         assert!(needs_more || bare.is_ok(), "{}", word.name);
     }
 }

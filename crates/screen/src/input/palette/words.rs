@@ -18,11 +18,18 @@ pub(super) use self::table::{TOPICS, words};
 use super::arguments::Context;
 use crate::playground::Condition;
 use crate::state::action::Action;
+use crate::state::intent::Intent;
 use crate::state::servers::Servers;
 use crate::state::view::PaletteRow;
 
-type Parse = fn(&str, &Context<'_>) -> Result<Action, String>;
+type Parse<T> = fn(&str, &Context<'_>) -> Result<T, String>;
 type Complete = fn(&Context<'_>) -> Vec<(String, String)>;
+
+/// Parses the arguments of a command.
+enum Parser {
+    Action(Parse<Action>),
+    Intent(Parse<Intent>),
+}
 
 /// A command of the palette.
 pub(super) struct Word {
@@ -34,24 +41,40 @@ pub(super) struct Word {
     pub(super) usage: &'static str,
     /// The explanation.
     pub(super) what: &'static str,
-    /// Parses the arguments.
-    pub(super) parse: Parse,
+    parser: Parser,
     /// Returns possible arguments, with explanations.
     pub(super) complete: Complete,
 }
 
-const fn word(name: &'static str, usage: &'static str, what: &'static str, parse: Parse) -> Word {
-    Word {
-        name,
-        aliases: &[],
-        usage,
-        what,
-        parse,
-        complete: nothing,
-    }
+const fn word(name: &'static str, usage: &'static str, what: &'static str, parse: Parse<Action>) -> Word {
+    Word::new(name, usage, what, Parser::Action(parse))
+}
+
+/// Like [`word`], for a command that no [`Action`] can express.
+const fn intent(name: &'static str, usage: &'static str, what: &'static str, parse: Parse<Intent>) -> Word {
+    Word::new(name, usage, what, Parser::Intent(parse))
 }
 
 impl Word {
+    const fn new(name: &'static str, usage: &'static str, what: &'static str, parser: Parser) -> Self {
+        Self {
+            name,
+            aliases: &[],
+            usage,
+            what,
+            parser,
+            complete: nothing,
+        }
+    }
+
+    /// Parses the arguments.
+    pub(super) fn parse(&self, text: &str, context: &Context<'_>) -> Result<Intent, String> {
+        match self.parser {
+            Parser::Action(parse) => parse(text, context).map(Intent::Released),
+            Parser::Intent(parse) => parse(text, context),
+        }
+    }
+
     /// Returns the name, followed by the aliases.
     pub(super) fn names(&self) -> impl Iterator<Item = &'static str> + use<> {
         [self.name].into_iter().chain(self.aliases.iter().copied())

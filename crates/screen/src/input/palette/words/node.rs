@@ -2,17 +2,47 @@
 
 use super::form::{optional, required};
 use crate::input::palette::arguments::{Context, count, share, span};
-use crate::playground::{Command, DiskFault, DiskSettings};
+use crate::playground::{Command, Condition, DiskFault, DiskSettings, NodeView};
 use crate::state::action::{Action, Verb};
+use crate::state::intent::Intent;
 use crate::types::NodeId;
 
-pub(super) fn on_node(text: &str, context: &Context<'_>, verb: Verb) -> Result<Action, String> {
-    let id = required(text).and_then(|text| context.node(text))?;
-    let node = context
-        .snapshot
-        .node(id)
-        .ok_or_else(|| format!("There is no {id}"))?;
-    Ok(Action::Do(verb.command(node)))
+/// Parses `3`, `2,3`, `1-3` or `all`. `all` leaves out the servers that the verb does not change.
+pub(super) fn on_nodes(text: &str, context: &Context<'_>, verb: Verb) -> Result<Intent, String> {
+    let nodes = context.snapshot.nodes.iter();
+    let nodes: Vec<&NodeView> = if required(text)? == "all" {
+        nodes.filter(|node| changes(verb, node.condition)).collect()
+    } else {
+        let ids = context.nodes(text)?;
+        let named: Vec<_> = nodes.filter(|node| ids.contains(&node.id)).collect();
+        // Otherwise the command would stop halfway.
+        let unchanged = named.iter().find(|node| !changes(verb, node.condition));
+        if let Some(node) = unchanged.filter(|_| named.len() > 1) {
+            let condition = match node.condition {
+                Condition::Up => "running",
+                Condition::Frozen => "frozen",
+                Condition::Down => "down",
+            };
+            return Err(format!("{} is {condition}. Leave it out.", node.id));
+        }
+        named
+    };
+    match nodes[..] {
+        [] => Err("This would change no server.".to_owned()),
+        [node] => Ok(Intent::Released(Action::Do(verb.command(node)))),
+        _ => Ok(Intent::Each(
+            nodes.iter().map(|node| verb.command(node)).collect(),
+        )),
+    }
+}
+
+/// True if a verb has an effect on a server in this condition.
+fn changes(verb: Verb, condition: Condition) -> bool {
+    match verb {
+        Verb::Crash | Verb::CutPower => condition != Condition::Down,
+        Verb::Freeze | Verb::FireTimer => condition == Condition::Up,
+        Verb::Restart => condition != Condition::Up,
+    }
 }
 
 /// Starts an election at the named server, or else at the selected one.

@@ -2,8 +2,8 @@
 
 use super::super::complete::{any_node, followers};
 use super::super::form::{bare, required};
-use super::super::node::{disk, drift, elect, node_command, on_node};
-use super::super::{Word, word};
+use super::super::node::{disk, drift, elect, node_command, on_nodes};
+use super::super::{Word, intent, word};
 use crate::cluster::story::Step;
 use crate::playground::Command;
 use crate::state::action::{Action, Verb};
@@ -32,19 +32,19 @@ pub(super) static WORDS: &[Word] = &[
     word("next-node", "next-node", "select the next server", |text, _| {
         bare(text, Action::PickNeighbour(Step::Forward))
     }),
-    word(
+    intent(
         "crash",
         "crash N",
-        "the process dies; its files remain",
-        |text, context| on_node(text, context, Verb::Crash),
+        "the process dies, its files remain; several: 2,3",
+        |text, context| on_nodes(text, context, Verb::Crash),
     )
     .or(&["stop", "kill"])
     .with(any_node),
-    word(
+    intent(
         "cut-power",
         "cut-power N",
         "power failure: unsynced data is lost",
-        |text, context| on_node(text, context, Verb::CutPower),
+        |text, context| on_nodes(text, context, Verb::CutPower),
     )
     .or(&["power-cut"])
     .with(any_node),
@@ -59,15 +59,15 @@ pub(super) static WORDS: &[Word] = &[
         },
     )
     .with(any_node),
-    word("freeze", "freeze N", "freeze a server", |text, context| {
-        on_node(text, context, Verb::Freeze)
+    intent("freeze", "freeze N", "freeze a server", |text, context| {
+        on_nodes(text, context, Verb::Freeze)
     })
     .with(any_node),
-    word(
+    intent(
         "restart",
         "restart N",
-        "start a stopped server again, or thaw a frozen one",
-        |text, context| on_node(text, context, Verb::Restart),
+        "start a stopped server, or thaw a frozen one; or all",
+        |text, context| on_nodes(text, context, Verb::Restart),
     )
     .or(&["start", "bring-back"])
     .with(any_node),
@@ -78,11 +78,11 @@ pub(super) static WORDS: &[Word] = &[
         |text, context| node_command(text, context, Command::Thaw),
     )
     .with(any_node),
-    word(
+    intent(
         "fire-timer",
         "fire-timer N",
         "a timer expires now",
-        |text, context| on_node(text, context, Verb::FireTimer),
+        |text, context| on_nodes(text, context, Verb::FireTimer),
     )
     .or(&["fire"])
     .with(any_node),

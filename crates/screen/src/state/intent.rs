@@ -1,0 +1,26 @@
+//! Everything that a user can ask for.
+//!
+//! [`Action`] is released and exhaustive, so it can't grow. A new kind of action is a variant of
+//! [`Intent`] and a command of the palette. Keys and other programs reach it by [`Action::Words`].
+
+use super::action::Action;
+use crate::playground::Command;
+
+/// What a line of the palette asks for.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Intent {
+    /// A released action.
+    Released(Action),
+    /// Executes commands at the same moment, and stops at the first one that is refused.
+    Each(Vec<Command>),
+}
+
+impl Intent {
+    /// Returns the action with the same effect. `line` is the line of the palette that asked for it.
+    pub(crate) fn into_action(self, line: &str) -> Action {
+        match self {
+            Self::Released(action) => action,
+            Self::Each(_) => Action::Words(line.to_owned()),
+        }
+    }
+}
