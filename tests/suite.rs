@@ -43,6 +43,8 @@ mod lab {
     mod starters;
     mod systems;
     mod tutor;
+    #[expect(dead_code, reason = "the unit tests of the lab use the rest")]
+    mod wrong_programs;
 }
 
 /// The structure, the manual and the promises of the project.

@@ -4,6 +4,8 @@ mod random;
 mod situation;
 mod stages;
 mod starters;
+#[cfg(test)]
+mod tests;
 
 use std::fs;
 use std::io::{self, Write};

@@ -1,9 +1,10 @@
-//! Typical mistakes of students, each as a small change of `tests/lab/raft.py`. The stage of the lab
-//! that teaches the rule must find it.
+//! The stage of the lab that teaches a rule must find each mistake against it, with any first seed.
+//! `src/cli/lab/tests.rs` finds each mistake with one run.
 
 use std::path::Path;
 use std::process::Command as Process;
 
+use super::wrong_programs::{MISTAKES, NO_FIRST_ENTRY, changed};
 use crate::common::program::{folder_with, run};
 use crate::common::tools::{lacks_python, python};
 use raft_play::playground::Command;
@@ -11,257 +12,6 @@ use raft_play::save::script::Script;
 
 /// Maximum number of commands that show a mistake, without those that change settings.
 const STEPS: usize = 24;
-const FIGURE_8: &str = "an entry of an earlier term is committed by counting";
-
-struct Mistake {
-    name: &'static str,
-    /// The stage that must find it.
-    stage: &'static str,
-    /// Parts of the solution, and what replaces them.
-    changes: &'static [(&'static str, &'static str)],
-}
-
-/// Students often replicate without an entry at the beginning of a term. Some mistakes show only then.
-const NO_FIRST_ENTRY: (&str, &str) = ("        self.append(None)\n", "        self.replicate()\n");
-
-const MISTAKES: &[Mistake] = &[
-    Mistake {
-        name: "votedFor is not reset in a new term",
-        stage: "1",
-        changes: &[("            self.votedFor = None\n", "")],
-    },
-    Mistake {
-        name: "votedFor is not restored after a crash",
-        stage: "1",
-        changes: &[("self.votedFor = saved[\"votedFor\"]", "self.votedFor = None")],
-    },
-    Mistake {
-        name: "the majority is that of the other servers",
-        stage: "2",
-        changes: &[("2 * count > len(self.others) + 1", "2 * count > len(self.others)")],
-    },
-    Mistake {
-        name: "a higher term in a response is ignored",
-        stage: "3",
-        changes: &[(
-            "if message[\"term\"] > self.currentTerm:",
-            "if message[\"term\"] > self.currentTerm and \"request_id\" in event:",
-        )],
-    },
-    Mistake {
-        name: "a refused vote restarts the election timer",
-        stage: "3",
-        changes: &[(
-            "        is_free = self.votedFor in (None, candidate)\n",
-            "        is_free = self.votedFor in (None, candidate)\n        self.timers[\"election\"] = \"restart\"\n",
-        )],
-    },
-    Mistake {
-        name: "nextIndex never decreases",
-        stage: "5",
-        changes: &[(
-            "self.nextIndex[follower] = max(self.matchIndex[follower] + 1, min(conflict, previous), 1)",
-            "pass",
-        )],
-    },
-    Mistake {
-        name: "entries with a conflicting term are kept",
-        stage: "5",
-        changes: &[(
-            "                del self.log[self.place(index):]\n",
-            "                pass\n",
-        )],
-    },
-    Mistake {
-        name: "every AppendEntries truncates the log",
-        stage: "5",
-        changes: &[(
-            "        # Only a conflict deletes entries, because requests can be old.\n",
-            "        del self.log[self.place(previous + 1):]\n",
-        )],
-    },
-    Mistake {
-        name: "the server responds before it has saved",
-        stage: "6",
-        // It saves only when it has nothing to send.
-        changes: &[
-            (
-                "        if self.must_save:\n",
-                "        if self.must_save and not self.send:\n",
-            ),
-            (
-                "        self.must_save = False\n",
-                "        self.must_save = getattr(self, \"must_save\", False)\n",
-            ),
-        ],
-    },
-    Mistake {
-        name: "a vote does not depend on the candidate's log",
-        stage: "7",
-        changes: &[(" and is_up_to_date\n", "\n")],
-    },
-    Mistake {
-        name: "commitIndex goes beyond the last new entry",
-        stage: "7",
-        changes: &[(
-            "min(request[\"leaderCommit\"], last_new)",
-            "min(request[\"leaderCommit\"], self.last_index())",
-        )],
-    },
-    Mistake {
-        name: FIGURE_8,
-        stage: "7",
-        changes: &[
-            ("self.term_at(index) == self.currentTerm and ", ""),
-            NO_FIRST_ENTRY,
-        ],
-    },
-    Mistake {
-        name: "a snapshot does not replace a conflicting log",
-        stage: "8",
-        changes: &[(
-            "                    self.log = []\n",
-            "                    return\n",
-        )],
-    },
-    Mistake {
-        name: "a vote of an earlier term counts",
-        stage: "2",
-        changes: &[(
-            "self.role == \"candidate\" and request[\"term\"] == self.currentTerm and",
-            "self.role == \"candidate\" and",
-        )],
-    },
-    Mistake {
-        name: "a vote counts twice",
-        stage: "2",
-        changes: &[(
-            "self.votes.add(voter)",
-            "self.votes.add((voter, len(self.votes)))",
-        )],
-    },
-    Mistake {
-        name: "a granted vote does not restart the election timer",
-        stage: "3",
-        changes: &[(
-            "            self.must_save = True\n            self.timers[\"election\"] = \"restart\"\n        self.respond(candidate",
-            "            self.must_save = True\n        self.respond(candidate",
-        )],
-    },
-    Mistake {
-        name: "a candidate ignores the leader of its term",
-        stage: "3",
-        changes: &[(
-            "        self.step_down(request[\"term\"])\n        self.timers[\"election\"] = \"restart\"\n        previous",
-            "        self.timers[\"election\"] = \"restart\"\n        previous",
-        )],
-    },
-    Mistake {
-        name: "a candidate of an earlier term gets a vote",
-        stage: "3",
-        changes: &[(
-            "granted = request[\"term\"] == self.currentTerm and ",
-            "granted = ",
-        )],
-    },
-    Mistake {
-        name: "two of four copies commit",
-        stage: "4",
-        changes: &[("self.is_majority(copies)", "2 * copies >= len(self.others) + 1")],
-    },
-    Mistake {
-        name: "a follower accepts commands",
-        stage: "4",
-        changes: &[(
-            "        if self.role == \"leader\":\n            self.accepted",
-            "        if self.role != \"leader\":\n            self.log.append({\"term\": self.currentTerm, \"command\": command})\n            self.must_save = True\n        else:\n            self.accepted",
-        )],
-    },
-    Mistake {
-        name: "matchIndex survives an election",
-        stage: "5",
-        changes: &[(
-            "{server: 0 for server in self.others}",
-            "{server: self.matchIndex.get(server, 0) for server in self.others}",
-        )],
-    },
-    Mistake {
-        name: "a response of an earlier term counts",
-        stage: "5",
-        changes: &[(
-            "        if self.role != \"leader\" or request[\"term\"] != self.currentTerm:\n",
-            "        if self.role != \"leader\":\n",
-        )],
-    },
-    Mistake {
-        name: "a leader does not save its own entry",
-        stage: "6",
-        changes: &[(
-            "\"command\": command})\n        self.must_save = True\n",
-            "\"command\": command})\n",
-        )],
-    },
-    Mistake {
-        name: "a candidate does not save its vote",
-        stage: "6",
-        changes: &[(
-            "        self.votes = {self.id}\n        self.must_save = True\n",
-            "        self.votes = {self.id}\n",
-        )],
-    },
-    Mistake {
-        name: "the longer log wins",
-        stage: "7",
-        changes: &[(
-            "(request[\"lastLogTerm\"], request[\"lastLogIndex\"]) >= own",
-            "request[\"lastLogIndex\"] >= own[1]",
-        )],
-    },
-    Mistake {
-        name: "a snapshot discards the entries after it",
-        stage: "8",
-        changes: &[(
-            "                if index > self.last_index() or self.term_at(index) != term:\n",
-            "                if True:\n",
-        )],
-    },
-    Mistake {
-        name: "a snapshot keeps conflicting entries",
-        stage: "8",
-        changes: &[(
-            "if index > self.last_index() or self.term_at(index) != term:",
-            "if index > self.last_index():",
-        )],
-    },
-    Mistake {
-        name: "a snapshot of an earlier term is installed",
-        stage: "8",
-        changes: &[(
-            "    def on_InstallSnapshot(self, leader, request_id, request):\n        if request[\"term\"] == self.currentTerm:",
-            "    def on_InstallSnapshot(self, leader, request_id, request):\n        if True:",
-        )],
-    },
-    Mistake {
-        name: "an old snapshot is installed",
-        stage: "8",
-        changes: &[(
-            "            if index > self.commitIndex:\n",
-            "            if True:\n",
-        )],
-    },
-];
-
-fn solution() -> String {
-    let text = std::fs::read_to_string(format!("{}/tests/lab/raft.py", env!("CARGO_MANIFEST_DIR")));
-    text.expect("the solution")
-}
-
-fn changed(changes: &[(&str, &str)]) -> String {
-    changes.iter().fold(solution(), |text, (right, wrong)| {
-        assert_eq!(text.matches(right).count(), 1, "{right}");
-        text.replace(right, wrong)
-    })
-}
 
 /// Tests a program in a stage. Returns the report.
 fn report(folder: &Path, program: &str, (stage, seed): (&str, u64)) -> serde_json::Value {
@@ -319,16 +69,19 @@ fn assert_found(stages: &[&str], seed: u64) {
 }
 
 #[test]
+#[ignore = "minutes; tools/long-tests lab::"]
 fn the_lab_finds_mistakes_in_elections() {
     assert_found(&["1", "2", "3"], 7204);
 }
 
 #[test]
+#[ignore = "minutes; tools/long-tests lab::"]
 fn the_lab_finds_mistakes_in_logs() {
     assert_found(&["4", "5", "6"], 7204);
 }
 
 #[test]
+#[ignore = "minutes; tools/long-tests lab::"]
 fn the_lab_finds_mistakes_in_commitment_and_snapshots() {
     assert_found(&["7", "8"], 7204);
 }
@@ -342,6 +95,7 @@ fn the_lab_finds_each_mistake_with_ten_seeds() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn explanations_are_true() {
     if lacks_python() {
         return;

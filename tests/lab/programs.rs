@@ -459,7 +459,18 @@ fn raft_play(folder: &Path, arguments: &[&str]) -> (Option<i32>, String, String)
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
+fn the_solution_passes_the_first_stage_of_the_lab() {
+    assert_solution_passes(1);
+}
+
+#[test]
+#[ignore = "minutes; tools/long-tests lab::"]
 fn the_solution_passes_all_stages_of_the_lab() {
+    assert_solution_passes(8);
+}
+
+fn assert_solution_passes(stages: usize) {
     if lacks_python() {
         return;
     }
@@ -474,7 +485,10 @@ fn the_solution_passes_all_stages_of_the_lab() {
         ("6", 4),
         ("7", 5),
         ("8", 8),
-    ] {
+    ]
+    .into_iter()
+    .take(stages)
+    {
         let (code, out, error) = raft_play(folder.path(), &["lab", stage, "--", python(), &solution]);
         assert_eq!((code, &*error), (Some(0), ""), "{out}");
         assert_eq!(out.matches("pass  ").count(), situations, "{out}");

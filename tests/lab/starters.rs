@@ -113,10 +113,20 @@ fn build(starter: &Starter, folder: &Path) -> Result<(), String> {
     Ok(())
 }
 
-/// Each starter speaks the protocol, and lacks only the algorithm.
 #[test]
-fn the_starters_run_in_the_lab() {
-    for starter in STARTERS {
+fn the_interpreted_starters_run_in_the_lab() {
+    assert_run(|starter| starter.build.is_none());
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn the_compiled_starters_run_in_the_lab() {
+    assert_run(|starter| starter.build.is_some());
+}
+
+/// Each starter speaks the protocol, and lacks only the algorithm.
+fn assert_run(is_tested: fn(&&Starter) -> bool) {
+    for starter in STARTERS.iter().filter(is_tested) {
         let folder = tempfile::tempdir().expect("a temporary folder");
         write(starter, folder.path());
         if let Err(reason) = build(starter, folder.path()) {

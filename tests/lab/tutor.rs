@@ -2,6 +2,7 @@
 
 use crate::common::{lab, random};
 
+use std::ops::RangeInclusive;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -25,7 +26,10 @@ fn text_of(program: &str) -> String {
 fn cluster(seed: u64, program: &Path, server: Option<NodeId>) -> Lab {
     let named = NamedProgram {
         server,
-        words: vec![python().to_owned(), program.display().to_string()],
+        // Without its module `site`, Python starts twice as fast.
+        words: [python(), "-S", &program.display().to_string()]
+            .map(str::to_owned)
+            .to_vec(),
     };
     let programs = Programs::new(vec![named], TimeTravel::Impossible, Arc::default());
     let options = WorldOptions {
@@ -76,9 +80,16 @@ fn faulty_run(seed: u64, program: &Path) -> Lab {
     world
 }
 
-/// A typical mistake: what is replaced in a correct program, by what, the broken rule, and a part of the
-/// sentence.
-type Mistake = (&'static str, &'static str, &'static str, StepRule, &'static str);
+/// A typical mistake: what is replaced in a correct program, by what, the broken rule, a part of the
+/// sentence, and the first seed that shows it.
+type Mistake = (
+    &'static str,
+    &'static str,
+    &'static str,
+    StepRule,
+    &'static str,
+    u64,
+);
 
 const MISTAKES: &[Mistake] = &[
     (
@@ -87,6 +98,7 @@ const MISTAKES: &[Mistake] = &[
         "pass",
         StepRule::ResetVote,
         "its vote for",
+        1,
     ),
     (
         "raft.py",
@@ -94,6 +106,7 @@ const MISTAKES: &[Mistake] = &[
         "True",
         StepRule::VoteOnce,
         "granted its vote to",
+        1,
     ),
     (
         "raft.py",
@@ -101,6 +114,7 @@ const MISTAKES: &[Mistake] = &[
         "and is_free",
         StepRule::UpToDateCheck,
         "but its own log ends with entry",
+        2,
     ),
     (
         "raft.py",
@@ -108,6 +122,7 @@ const MISTAKES: &[Mistake] = &[
         "request[\"lastLogIndex\"] > self.last_index()",
         StepRule::GrantVote,
         "but it has not voted in term",
+        1,
     ),
     (
         "raft.py",
@@ -115,6 +130,7 @@ const MISTAKES: &[Mistake] = &[
         "pass",
         StepRule::DecreaseNextIndex,
         "has refused those after",
+        1,
     ),
     (
         "styles/plain.py",
@@ -122,6 +138,7 @@ const MISTAKES: &[Mistake] = &[
         "majority > me[\"commitIndex\"]",
         StepRule::CommitOwnTerm,
         "because 2 of 3 servers have it",
+        1,
     ),
     (
         "raft.py",
@@ -129,6 +146,7 @@ const MISTAKES: &[Mistake] = &[
         "if index <= self.last_index():",
         StepRule::DeleteOnlyConflicts,
         "deletes entr",
+        5,
     ),
     (
         "styles/plain.py",
@@ -136,6 +154,7 @@ const MISTAKES: &[Mistake] = &[
         "min(request[\"leaderCommit\"], len(me[\"log\"]))",
         StepRule::CommitWithinRequest,
         "the last new entry",
+        33,
     ),
     (
         "raft.py",
@@ -143,6 +162,7 @@ const MISTAKES: &[Mistake] = &[
         "if False:",
         StepRule::AdoptHigherTerm,
         "stays in term",
+        1,
     ),
     (
         "raft.py",
@@ -150,6 +170,7 @@ const MISTAKES: &[Mistake] = &[
         "success=True, **conflict",
         StepRule::ConsistencyCheck,
         "'s entries after entry",
+        1,
     ),
     (
         "raft.py",
@@ -157,6 +178,7 @@ const MISTAKES: &[Mistake] = &[
         "self.votedFor = candidate\n            self.must_save = False",
         StepRule::SaveBeforeSending,
         "but has not saved",
+        1,
     ),
     (
         "raft.py",
@@ -164,6 +186,7 @@ const MISTAKES: &[Mistake] = &[
         "own = (self.term_at(self.last_index()), self.last_index())\n        self.timers[\"election\"] = \"restart\"",
         StepRule::RestartTimer,
         "restarts its election timer, but has not voted for",
+        1,
     ),
     (
         "raft.py",
@@ -171,6 +194,7 @@ const MISTAKES: &[Mistake] = &[
         "return True",
         StepRule::MajorityOfVotes,
         "1 of 3",
+        1,
     ),
     (
         "raft.py",
@@ -178,6 +202,7 @@ const MISTAKES: &[Mistake] = &[
         "self.commitIndex = max(0, min(",
         StepRule::CommitIncreases,
         "reduces commitIndex from",
+        1,
     ),
     (
         "raft.py",
@@ -185,6 +210,7 @@ const MISTAKES: &[Mistake] = &[
         "if False:",
         StepRule::RefuseOldTerm,
         "but it is already in term",
+        1,
     ),
 ];
 
@@ -198,11 +224,11 @@ fn each_mistake_has_its_own_sentence() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let path = folder.path().join("wrong.py");
     let mut missed = Vec::new();
-    for &(program, right, wrong, rule, sentence) in MISTAKES {
+    for &(program, right, wrong, rule, sentence, first) in MISTAKES {
         let text = text_of(program);
         assert!(text.contains(right), "{program}: {right}");
         std::fs::write(&path, text.replace(right, wrong)).expect("the folder can be written");
-        let found = (1..=SEEDS).find_map(|seed| {
+        let found = (first..=SEEDS).find_map(|seed| {
             let world = faulty_run(seed, &path);
             Some((seed, world.wrong_steps().first()?.clone()))
         });
@@ -217,17 +243,26 @@ fn each_mistake_has_its_own_sentence() {
     assert!(missed.is_empty(), "{missed:#?}");
 }
 
-/// Correct programs use the freedoms of the paper in different ways. None of them is ever wrong.
 #[test]
 fn freedom_is_never_called_wrong() {
-    // `raft-play fuzz --program` runs more seeds.
-    const SEEDS: u64 = 12;
+    assert_never_wrong(1..=1);
+}
+
+/// `raft-play fuzz --program` runs even more.
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn freedom_is_never_called_wrong_with_more_seeds() {
+    assert_never_wrong(2..=12);
+}
+
+/// Correct programs use the freedoms of the paper in different ways. None of them is ever wrong.
+fn assert_never_wrong(seeds: RangeInclusive<u64>) {
     if lacks_python() {
         return;
     }
     for program in ["raft.py", "styles/plain.py", "styles/eager.py"] {
         let path = format!("{}/tests/lab/{program}", env!("CARGO_MANIFEST_DIR"));
-        for seed in 1..=SEEDS {
+        for seed in seeds.clone() {
             let world = faulty_run(seed, Path::new(&path));
             assert_eq!(world.violations(), [], "{program}, seed {seed}");
             assert_eq!(world.wrong_steps(), [], "{program}, seed {seed}");

@@ -4,7 +4,7 @@
 //! program, which differs only in this point, does compile, because it is a module of this test.
 //! Together they show that the first program fails for the right reason.
 //!
-//! After a compiler update, run `TRYBUILD=overwrite cargo test --test suite durable_types::` and
+//! After a compiler update, run `TRYBUILD=overwrite cargo test --test suite durable_types:: -- --ignored` and
 //! check the differences.
 
 macro_rules! promises {
@@ -35,6 +35,7 @@ promises! {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn the_promises_of_durable_hold_by_type() {
     let cases = trybuild::TestCases::new();
     for broken in BROKEN {

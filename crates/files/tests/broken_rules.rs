@@ -55,7 +55,17 @@ fn failures(records: Vec<Record>) -> Vec<String> {
 
 #[test]
 fn a_world_with_broken_rules_never_panics_and_can_always_be_loaded_again() {
-    for seed in 0..1_500 {
+    assert_loads(0..150);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn more_worlds_with_broken_rules_can_be_loaded_again() {
+    assert_loads(150..1_500);
+}
+
+fn assert_loads(seeds: std::ops::Range<u64>) {
+    for seed in seeds {
         let mut choices = Choices(seed);
         let mut world = broken(seed, &mut choices);
         for _ in 0..60 {

@@ -123,6 +123,7 @@ fn found(mutant: Mutant) -> Option<(&'static str, Broken)> {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn every_fault_of_a_store_is_found_and_is_what_its_label_says() {
     for mutant in Mutant::ALL {
         let begun = Instant::now();

@@ -20,7 +20,7 @@ pub(super) const RULE: &str = "§5.2, §5.3: while a majority of the servers is 
 
 /// Numbers of servers. Some mistakes need three, and others need five: if one vote counts twice, it makes
 /// no difference with three servers.
-const NODES: [u64; 2] = [3, 5];
+pub(super) const NODES: [u64; 2] = [3, 5];
 /// Virtual time of a run.
 const LENGTH: Duration = Duration::from_secs(10);
 /// Real time for shortening a failed run.
@@ -39,6 +39,16 @@ pub(super) fn mistake(
     clusters.find_map(|nodes| mistake_of(programs, nodes, seed..seed + runs, interrupted))
 }
 
+/// Returns the options of a run with this number of servers.
+pub(super) fn options(programs: &Programs, nodes: u64) -> Options {
+    Options {
+        nodes: Some(nodes),
+        length: LENGTH,
+        programs: Some(Arc::new(programs.clone())),
+        ..Options::default()
+    }
+}
+
 fn mistake_of(
     programs: &Programs,
     nodes: u64,
@@ -48,12 +58,7 @@ fn mistake_of(
     let campaign = Campaign {
         first: seeds.start,
         end: Some(seeds.end),
-        options: Options {
-            nodes: Some(nodes),
-            length: LENGTH,
-            programs: Some(Arc::new(programs.clone())),
-            ..Options::default()
-        },
+        options: options(programs, nodes),
         threads: clusters_at_once(
             thread::available_parallelism().unwrap_or(NonZeroUsize::MIN),
             nodes,

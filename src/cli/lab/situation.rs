@@ -35,8 +35,7 @@ impl Situation {
         (stage, seed): (usize, u64),
         wrong_steps: &mut Vec<WrongStep>,
     ) -> Result<Option<Mistake>, CliError> {
-        let script = Script::parse(&format!("(commands: [{}])", self.commands));
-        let mut commands = script.expect("the situations are valid scripts").commands;
+        let mut commands = self.script();
         let mut attempt = self.attempt(programs, seed, &commands)?;
         wrong_steps.extend_from_slice(attempt.world.wrong_steps());
         // A program that does not answer would use up its time limit in each attempt.
@@ -65,11 +64,7 @@ impl Situation {
             wrong,
         } = attempt;
         commands.truncate(executed);
-        // A wrong step can be harmless in this run, and harmful with another seed.
-        let step = world
-            .wrong_steps()
-            .iter()
-            .find(|step| wrong.is_none() && stage_of(step.rule) <= stage);
+        let step = wrong_step(&world, stage).filter(|_| wrong.is_none());
         let rule = step.map(|step| format!("{}: {}.", step.rule.section(), step.rule.sentence()));
         let at = step.map_or(world.now(), |step| step.at);
         Ok(wrong.or(step.map(ToString::to_string)).map(|sentence| Mistake {
@@ -91,6 +86,21 @@ impl Situation {
                 ..Script::default()
             },
         }))
+    }
+
+    /// Like [`mistake`](Self::mistake), but only says what is wrong, and so needs a single run.
+    #[cfg(test)]
+    pub(super) fn finds(&self, programs: &Programs, (stage, seed): (usize, u64)) -> Option<String> {
+        let attempt = self
+            .attempt(programs, seed, &self.script())
+            .expect("the program starts");
+        let step = wrong_step(&attempt.world, stage).map(ToString::to_string);
+        attempt.wrong.or(step)
+    }
+
+    fn script(&self) -> Vec<TimedCommand> {
+        let script = Script::parse(&format!("(commands: [{}])", self.commands));
+        script.expect("the situations are valid scripts").commands
     }
 
     /// Starts a cluster with the programs, and executes the commands up to the first mistake.
@@ -147,6 +157,15 @@ impl Situation {
     }
 }
 
+/// Returns the first step against a rule of this stage or an earlier one. It can be harmless in this
+/// run, and harmful with another seed.
+fn wrong_step(world: &Lab, stage: usize) -> Option<&WrongStep> {
+    world
+        .wrong_steps()
+        .iter()
+        .find(|step| stage_of(step.rule) <= stage)
+}
+
 /// A cluster after the commands of a situation.
 struct Attempt {
     world: Lab,
@@ -170,75 +189,5 @@ pub(super) fn rule_of(property: Property) -> String {
         }
         Property::ProgramAnswers => "docs/PROTOCOL.md describes what a program must answer.".to_owned(),
         _ => format!("{}: {}.", property.section(), property.sentence()),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use std::fs;
-    use std::sync::Arc;
-
-    use super::super::stages::STAGES;
-    use crate::programs::{NamedProgram, Programs, TimeTravel};
-    use crate::tools::{lacks_python, python};
-    use crate::types::NodeId;
-
-    /// A correct program, and a change that is still correct.
-    type Style = (&'static str, &'static str, &'static str);
-
-    const STYLES: &[Style] = &[
-        ("eager.py", "", ""),
-        ("plain.py", "", ""),
-        // A leader sends one entry with each heartbeat, and nothing in between.
-        (
-            "plain.py",
-            "if me[\"nextIndex\"][other] <= len(me[\"log\"]):",
-            "if False:",
-        ),
-        // A leader first sends heartbeats until a follower accepts one.
-        (
-            "plain.py",
-            "me[\"log\"][previous : previous + 1]",
-            "me[\"log\"][previous : previous + 1] if me[\"matchIndex\"][other] == previous else []",
-        ),
-        // While it has a leader, a server refuses its vote, and keeps its term (§6).
-        (
-            "eager.py",
-            "and has_leader:\n                return",
-            "and has_leader:\n                result = {\"type\": \"RequestVoteResponse\", \"term\": self.term, \"voteGranted\": False}\n                self.out.append({\"to\": other, \"reply_to\": event[\"request_id\"], \"message\": result})\n                return",
-        ),
-    ];
-
-    /// The situations do not forbid what the paper allows. The last stage needs snapshots, which
-    /// these programs don't have.
-    #[test]
-    fn every_correct_style_passes_all_situations() {
-        const SEED: u64 = 1;
-        if lacks_python() {
-            return;
-        }
-        let folder = tempfile::tempdir().expect("a temporary folder");
-        let stages = &STAGES[..STAGES.len() - 1];
-        for (place, &(name, old, new)) in STYLES.iter().enumerate() {
-            let source = format!("{}/tests/lab/styles/{name}", env!("CARGO_MANIFEST_DIR"));
-            let text = fs::read_to_string(source).expect("the program");
-            assert!(text.contains(old), "{name}: {old}");
-            let program = folder.path().join(format!("{place}.py"));
-            fs::write(&program, text.replacen(old, new, 1)).expect("the folder can be written");
-            for (stage, situation) in (1..)
-                .zip(stages)
-                .flat_map(|(number, stage)| stage.situations.iter().map(move |it| (number, it)))
-            {
-                let named = NamedProgram {
-                    server: situation.server.map(NodeId::new),
-                    words: vec![python().to_owned(), program.display().to_string()],
-                };
-                let programs = Programs::new(vec![named], TimeTravel::Impossible, Arc::default());
-                let mistake = situation.mistake(&programs, (stage, SEED), &mut Vec::new());
-                let mistake = mistake.expect("Python 3 is installed");
-                let sentence = mistake.map(|mistake| mistake.sentence);
-                assert_eq!(sentence, None, "{name} {new}: {}", situation.expected);
-            }
-        }
     }
 }

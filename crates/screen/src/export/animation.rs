@@ -415,6 +415,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow; ./check runs it"]
     fn long_recordings_are_refused() {
         let error = record(session(), &shot(0, 600_000, false), Format::Svg).unwrap_err();
         assert!(error.contains("longer than 120 s"), "{error}");
