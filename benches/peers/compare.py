@@ -14,7 +14,7 @@ from statistics import median
 from urllib.request import ProxyHandler, build_opener
 
 HERE = Path(__file__).resolve().parent
-OWN = HERE / "../../target/release/raft-play"
+OWN = HERE / "../../target/dist/raft-play"
 PEERS = HERE / "target/release"
 ROUNDS = 3
 ELECTION_SECONDS = 3
