@@ -1,6 +1,7 @@
 //! The files of raft-play: saves, scripts, share codes, notes, lectures, homework and recordings.
 //!
-//! Other programs should use these modules through `raft_play`. Hidden items are only for its crates.
+//! **This crate is internal to raft-play, and not meant for outside use.** Use its modules through
+//! `raft_play`.
 
 #[doc(hidden)]
 pub mod course;

@@ -15,7 +15,7 @@
 //! | [`describe`] | What does this moment mean? |
 //! | [`cluster`] | What runs, and at which time? |
 //!
-//! Other programs should use `raft_play::ui`, whose paths stay the same in all releases.
+//! **This crate is internal to raft-play, and not meant for outside use.** Use `raft_play::ui`.
 
 pub mod app;
 pub mod cluster;

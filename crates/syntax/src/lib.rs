@@ -3,6 +3,8 @@
 //! A parser reports where it stopped and what it expected there. People need the mistake itself: a
 //! missing comma, a bracket that is never closed, or a word processor's quotation marks.
 //! [`Problem::in_ron`] finds it from the parser's error and the text.
+//!
+//! **This crate is internal to raft-play, and not meant for outside use.**
 
 mod context;
 pub mod nearest;
