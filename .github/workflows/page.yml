@@ -14,14 +14,17 @@ concurrency:
   group: pages
 
 jobs:
-  test:
-    uses: ./.github/workflows/test.yml
+  # The page is the same for all systems, so it waits only for the checks on Linux.
+  check:
+    uses: ./.github/workflows/check.yml
+
   build:
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v5
       - run: rustup target add wasm32-unknown-unknown
+      - uses: Swatinem/rust-cache@v2
       - run: web/build
       - uses: actions/upload-pages-artifact@v5
         with:
@@ -29,7 +32,7 @@ jobs:
 
   # Only this job may publish. It runs no code of the project or of its dependencies.
   publish:
-    needs: [test, build]
+    needs: [check, build]
     runs-on: ubuntu-latest
     timeout-minutes: 15
     permissions:

@@ -1,9 +1,10 @@
-# Runs the tests on all three systems. The workflows that publish something call it first.
+# Runs the tests on all three systems, and the checks.
 name: Test
 
 on:
+  push:
+    branches: [main]
   pull_request:
-  workflow_call:
   workflow_dispatch:
 
 permissions:
@@ -17,13 +18,19 @@ jobs:
         runner: [ubuntu-latest, macos-latest, windows-latest]
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 90
-    env:
-      AWS_LC_SYS_PREBUILT_NASM: 1
     steps:
       - uses: actions/checkout@v5
-      # For the starters of the lab. The runners have the other languages.
-      - if: runner.os == 'Linux'
-        run: sudo apt-get update && sudo apt-get install --yes nlohmann-json3-dev
-      - if: runner.os == 'macOS'
-        run: brew install go nlohmann-json && echo "CPATH=$(brew --prefix)/include" >> "$GITHUB_ENV"
-      - run: cargo test --locked --features serve --no-fail-fast
+      - uses: ./.github/actions/test
+
+  check:
+    uses: ./.github/workflows/check.yml
+
+  # New advisories appear without a commit, so nothing that publishes waits for this job.
+  advisories:
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v5
+      - uses: EmbarkStudios/cargo-deny-action@v2
+        with:
+          command: check advisories

@@ -1,0 +1,18 @@
+name: Test
+description: Runs the tests on the system of the job.
+
+runs:
+  using: composite
+  steps:
+    - uses: Swatinem/rust-cache@v2
+    # For the starters of the lab. The runners have the other languages.
+    - if: runner.os == 'Linux'
+      shell: bash
+      run: sudo apt-get update && sudo apt-get install --yes nlohmann-json3-dev
+    - if: runner.os == 'macOS'
+      shell: bash
+      run: brew install go nlohmann-json && echo "CPATH=$(brew --prefix)/include" >> "$GITHUB_ENV"
+    - shell: bash
+      run: cargo test --locked --features serve --no-fail-fast
+      env:
+        AWS_LC_SYS_PREBUILT_NASM: 1

@@ -1,0 +1,29 @@
+# Runs format, Clippy, the tests of the page and the checks of compatibility and licences, on Linux.
+name: Check
+
+on:
+  workflow_call:
+
+permissions:
+  contents: read
+
+jobs:
+  check:
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          # tools/compatible reads the releases from the history.
+          fetch-depth: 0
+      # A newer compiler has new lints, and another format for the JSON of rustdoc.
+      - run: rustup toolchain install 1.95.0 --component clippy,rustfmt --target wasm32-unknown-unknown
+      - run: rustup override set 1.95.0
+      - uses: Swatinem/rust-cache@v2
+      - run: sudo apt-get update && sudo apt-get install --yes fonts-liberation nlohmann-json3-dev
+      - run: tools/lint
+      - run: ./check
+      - run: tools/compatible
+      - uses: EmbarkStudios/cargo-deny-action@v2
+        with:
+          command: check bans licenses sources

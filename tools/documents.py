@@ -1,0 +1,66 @@
+#!/usr/bin/env python3
+"""Completes the documents in the folder of an archive. A step of tools/archive.
+
+Usage: documents.py FOLDER TARGET
+"""
+
+import json
+import re
+import subprocess
+import sys
+from collections import defaultdict
+from pathlib import Path
+
+LINK = re.compile(r"\[([^\]]*)\]\(([^)#:]+)(?:#[^)]*)?\)")
+LICENSE = re.compile(r"licen[cs]e|copying|copyright|notice|unlicense", re.IGNORECASE)
+
+
+def unlink_source(page: Path) -> None:
+    """Turns links to the source code, which an archive lacks, into plain text."""
+
+    def replace(link: re.Match[str]) -> str:
+        return link[0] if (page.parent / link[2]).exists() else link[1]
+
+    page.write_bytes(LINK.sub(replace, page.read_text(encoding="utf-8")).encode())
+
+
+def cargo(*arguments: str) -> str:
+    return subprocess.check_output(["cargo", *arguments, "--locked"], encoding="utf-8")
+
+
+def licenses(target: str) -> str:
+    """Returns the licences of the crates in the program and in its page. Each text stands once."""
+    tree = ["tree", "--edges=normal,no-proc-macro", "--prefix=none"]
+    lines = cargo(*tree, "--features=serve,web", f"--target={target}")
+    lines += cargo(*tree, "--package=raft-play-web", "--target=wasm32-unknown-unknown")
+    used = {" ".join(line.split()[:2]) for line in lines.splitlines()}
+
+    rows = ["The standard library of Rust: MIT OR Apache-2.0, by The Rust Project Developers"]
+    users: dict[str, list[str]] = defaultdict(list)
+    for package in json.loads(cargo("metadata", "--format-version=1", "--all-features"))["packages"]:
+        name = f"{package['name']} v{package['version']}"
+        if name not in used or package["source"] is None:
+            continue
+        # Some crates have no file for their licence, and the MPL asks where the source is.
+        authors = ", ".join(package["authors"]) or "its contributors"
+        rows.append(f"{name}: {package['license']}, by {authors}. {package['repository'] or ''}")
+        for file in sorted(Path(package["manifest_path"]).parent.rglob("*")):
+            if file.is_file() and LICENSE.match(file.name) and file.suffix != ".rs":
+                users[file.read_text(encoding="utf-8", errors="replace").strip()].append(name)
+    users[Path("web/page/fonts.css").read_text(encoding="utf-8").partition("*/")[0].removeprefix("/* ")].append("the font")
+    if "musl" in target:
+        users[Path("/usr/share/doc/musl/copyright").read_text(encoding="utf-8")].append("musl")
+
+    texts = [f"{'=' * 80}\n{', '.join(dict.fromkeys(names))}\n\n{text}\n" for text, names in users.items()]
+    return "\n".join(["raft-play contains this software:\n", *rows, "", *texts])
+
+
+def main() -> None:
+    folder = Path(sys.argv[1])
+    for page in folder.rglob("*.md"):
+        unlink_source(page)
+    (folder / "LICENSES-OF-DEPENDENCIES.txt").write_bytes(licenses(sys.argv[2]).encode())
+
+
+if __name__ == "__main__":
+    main()
