@@ -5,6 +5,8 @@ use std::path::{Path, PathBuf};
 
 use raft_play::ui::palette;
 
+use crate::common::program::run;
+
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 
 fn pages() -> Vec<(PathBuf, String)> {
@@ -150,8 +152,9 @@ fn commands(text: &str) -> Vec<Vec<String>> {
 fn command_lines_are_accepted() {
     use clap::Parser as _;
     assert_none(|_, text| {
-        let parsed =
-            |words| raft_play::cli::Cli::try_parse_from([vec!["raft-play".to_owned()], words].concat());
+        let parsed = |words| {
+            raft_play::cli::CommandLine::try_parse_from([vec!["raft-play".to_owned()], words].concat())
+        };
         commands(text)
             .into_iter()
             .filter_map(|words| Some(parsed(words).err()?.to_string()))
@@ -181,4 +184,26 @@ fn commands_without_a_screen_work_in_the_order_of_their_page() {
         });
         failures.collect()
     });
+}
+
+/// An example of a single seed prints what its page shows, and so do the commands that it proposes.
+#[test]
+fn failures_of_the_fuzzer_are_those_of_the_manual() {
+    let page = fs::read_to_string(Path::new(ROOT).join("docs/FUZZING.md")).unwrap();
+    let examples: Vec<&str> = page.split("$ raft-play fuzz --seed ").skip(1).collect();
+    assert!(!examples.is_empty());
+    for example in examples {
+        let folder = tempfile::tempdir().unwrap();
+        let mut lines = example.lines().take_while(|line| *line != "```");
+        let ran = run(&folder, &format!("fuzz --seed {}", lines.next().unwrap()));
+        assert_eq!(ran.code, 1, "{}", ran.out);
+        // The time of shrinking depends on the computer.
+        for line in lines.filter(|line| *line != "…") {
+            let (_, shown) = line.split_once(": ").unwrap();
+            assert!(ran.out.replace('\\', "/").contains(shown), "{shown}\n{}", ran.out);
+            if let Some(command) = shown.strip_prefix("raft-play run ") {
+                assert_eq!(run(&folder, &format!("run {command}")).code, 0, "{command}");
+            }
+        }
+    }
 }

@@ -1,4 +1,4 @@
-//! The public paths of `raft-play` in 5a0c5e7f. This file must always compile, and never loses a line.
+//! The public paths of `raft-play` in 0.1.1. This file must always compile, and never loses a line.
 //!
 //! `cargo-semver-checks` can't check them, because it does not follow re-exports to other crates.
 

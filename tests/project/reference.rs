@@ -258,14 +258,8 @@ fn limits() {
             "Logs of other implementations",
             "src/replay.rs src/replay/mapping.rs",
         ),
-        (
-            "The service",
-            "src/http_server.rs src/service/http.rs src/service/keys.rs src/service/members.rs",
-        ),
     ];
-    let mut body =
-        "[The HTTP interface](../HTTP.md#limits) also says how the service answers beyond its limits.\n"
-            .to_owned();
+    let mut body = "[The HTTP interface](../HTTP.md#limits) has the limits of the service.\n".to_owned();
     for (topic, files) in topics {
         body += &section(
             topic,
@@ -273,6 +267,21 @@ fn limits() {
         );
     }
     assert_current("limits", "Limits", &body);
+}
+
+/// That table also says what happens beyond each limit, so it is not generated.
+#[test]
+fn limits_of_the_service_are_those_of_its_page() {
+    let page = source("docs/HTTP.md").replace(',', "").replace("4 KiB", "4096");
+    let table = page.split_once("## Limits").unwrap().1;
+    let words = format!(" {} ", table.split_whitespace().collect::<Vec<_>>().join(" "));
+    let files = "src/http_server.rs src/service/http.rs src/service/keys.rs src/service/members.rs";
+    for [meaning, value] in files.split(' ').flat_map(limits_in) {
+        assert!(
+            words.contains(&format!(" {} ", value.replace(',', ""))),
+            "{meaning}: {value}"
+        );
+    }
 }
 
 #[test]
@@ -329,7 +338,7 @@ fn cargo_features() {
 fn options_and_exit_codes() {
     use clap::CommandFactory as _;
     let (mut options, mut codes) = (String::new(), Vec::new());
-    let program = raft_play::cli::Cli::command();
+    let program = raft_play::cli::CommandLine::command();
     let names = program
         .get_subcommands()
         .filter(|command| !command.is_hide_set())

@@ -8,7 +8,7 @@ use raft_simulator::fuzz::Random;
 
 use crate::learner::Learner;
 
-/// Words of the laboratory that the course never explains.
+/// Words of the playground that the course never explains.
 const JARGON: &[&str] = &[
     "cluster",
     "node",
@@ -43,7 +43,7 @@ fn play(
         if !panel.choices.is_empty() {
             learner.press(&choose(panel.choices.len()).to_string());
         } else if let Some(next) = panel.next {
-            if next.label.starts_with("Next") || next.label == "To the laboratory" {
+            if next.label.starts_with("Next") || next.label == "To the playground" {
                 let place = (panel.chapter.0, panel.step.0);
                 ends.insert(place, learner.screen());
                 hashes.insert(place, learner.app.scene().snapshot.trace_hash);

@@ -387,8 +387,8 @@ impl<W: Playable> App<W> {
             (self.lecture, self.view.course, self.view.notes) = (None, None, Notes::default());
             self.view.violation = self.session.violation();
             self.tell_keys(
-                "This is the laboratory. ? lists its keys, o its scenes. H returns to the course",
-                "This is the laboratory. “Learn” returns to the course.",
+                "This is the playground. ? lists its keys, o its scenes. H returns to the course",
+                "This is the playground. “Learn” returns to the course.",
             );
         }
     }

@@ -33,7 +33,7 @@ pub(super) fn of(running: &Running, learning: &Learning, is_disturbed: bool) -> 
             (false, _, true) => "See the run",
             (true, false, false) => "Next chapter",
             (true, false, true) => "Next question",
-            (true, true, false) => "To the laboratory",
+            (true, true, false) => "To the playground",
             (true, true, true) => "New questions",
         }),
     };
