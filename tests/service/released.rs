@@ -27,7 +27,9 @@ fn assert_values(server: &str, expected: &Value) {
         let bytes = response.body_mut().read_to_vec().unwrap();
         if let Some(expected) = value.get("hex") {
             let mut hex = String::new();
-            bytes.iter().for_each(|byte| write!(hex, "{byte:02x}").unwrap());
+            for byte in bytes {
+                write!(hex, "{byte:02x}").unwrap();
+            }
             assert_eq!(hex, *expected);
         } else {
             assert_eq!(String::from_utf8(bytes).unwrap(), value["body"]);
