@@ -10,5 +10,6 @@ pub mod message_list;
 pub mod overlay;
 pub mod prompt;
 pub mod servers;
+mod shown;
 pub mod sliders;
 pub mod view;

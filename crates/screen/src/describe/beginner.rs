@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-use super::content;
+use super::{content, message};
 use crate::cluster::speed::is_routine;
 use crate::machine::{Inspect, KeyValue};
 use crate::playground::{Condition, MessageView, NodeView, Place, RoleView, Snapshot};
-use crate::types::{Configuration, Payload, VirtualTime};
+use crate::types::{Configuration, Message, Payload, VirtualTime};
 
 /// Shorter writes are not mentioned, because the word would only flicker.
 const SLOW_WRITE: Duration = Duration::from_millis(10);
@@ -90,6 +90,24 @@ impl Vocabulary {
             String::new()
         } else {
             content::values(node)
+        }
+    }
+
+    /// Returns what a message carries, in a word.
+    pub(crate) fn carried(&self, message: &Message) -> String {
+        match message {
+            Message::RequestVote(_) | Message::RequestPreVote(_) if !self.has("vote") => "me?".to_owned(),
+            Message::AppendEntries(request) => {
+                let newest = request.entries.iter().last().map(|(_, entry)| &entry.payload);
+                let value = newest
+                    .filter(|payload| payload.command().is_some())
+                    .map(|payload| self.entry(payload));
+                value
+                    .filter(|value| !value.is_empty())
+                    .unwrap_or_else(|| "copy".to_owned())
+            }
+            Message::InstallSnapshot(_) if !self.has("snapshot") => "copy".to_owned(),
+            _ => message::carried(message),
         }
     }
 

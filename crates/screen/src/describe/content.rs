@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use crate::machine::{Inspect, KeyValue};
 use crate::playground::NodeView;
-use crate::types::{Configuration, NodeId};
+use crate::types::{Configuration, Entry, NodeId, Payload};
 
 /// Maximum number of values of a server in the picture.
 const VALUES: usize = 2;
@@ -27,6 +28,14 @@ pub(crate) fn values(node: &NodeView) -> String {
     pairs.join(" ")
 }
 
+/// Formats the content of an entry: `x=1`, `no-op`, `{1-3}`.
+pub(crate) fn entry(entry: &Entry) -> String {
+    match &entry.payload {
+        Payload::Configuration(configuration) => members(configuration),
+        payload => payload.brief(KeyValue::describe),
+    }
+}
+
 /// Formats a configuration: `{1-5}+6`, or `{1-3}>{3-5}` during joint consensus.
 pub(crate) fn members(configuration: &Configuration) -> String {
     let outgoing = configuration.outgoing.as_ref();
@@ -40,7 +49,7 @@ pub(crate) fn members(configuration: &Configuration) -> String {
 }
 
 /// Formats server numbers: `1-3 5`. Three or more consecutive numbers are written as a range.
-fn runs(nodes: &BTreeSet<NodeId>) -> String {
+pub(super) fn runs(nodes: &BTreeSet<NodeId>) -> String {
     let mut runs: Vec<(u64, u64)> = Vec::new();
     for number in nodes.iter().map(|id| id.number()) {
         match runs.last_mut() {

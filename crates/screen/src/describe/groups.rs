@@ -15,8 +15,34 @@ pub(crate) struct Group {
     pub(crate) servers: BTreeSet<NodeId>,
     /// True if its running voters are a majority. `None` while the picture must not tell.
     pub(crate) is_majority: Option<bool>,
-    /// Its description in several lengths, longest first: `3 of 5: a majority`, `3 of 5`, `3/5`.
-    pub(crate) titles: Vec<String>,
+    /// The number of its voters: `3 of 5`.
+    share: String,
+    /// The same in few characters: `3/5`.
+    #[serde(skip)]
+    short: String,
+    /// What that number means: `a majority`. `None` while the picture must not tell.
+    verdict: Option<&'static str>,
+}
+
+impl Group {
+    /// Leaves out the number of voters, while it would be too early or give an answer away.
+    pub(crate) fn uncounted(self) -> Self {
+        Self {
+            share: String::new(),
+            short: String::new(),
+            ..self
+        }
+    }
+
+    /// Returns its description in several lengths, longest first.
+    pub(crate) fn titles(&self) -> Vec<String> {
+        let Self { share, short, .. } = self;
+        let told = self
+            .verdict
+            .into_iter()
+            .flat_map(|verdict| [share, short].map(|count| format!("{count}: {verdict}")));
+        told.chain([share.clone(), short.clone()]).collect()
+    }
 }
 
 /// Returns the groups that are not empty, in the order of `partition`. Without a partition, all
@@ -32,10 +58,10 @@ pub(crate) fn groups(
         let place = partition.iter().position(|group| group.contains(&node.id));
         sets[place.unwrap_or(partition.len())].insert(node.id);
     }
-    let Some(reference) = snapshot.reference() else {
-        return Vec::new();
-    };
     let group = |servers: BTreeSet<NodeId>| {
+        // Each server counts by its own log (§6). In a group, the most up-to-date one can win.
+        let members = servers.iter().filter_map(|id| snapshot.node(*id));
+        let reference = members.max_by_key(|node| node.log.last_position())?;
         let count = Count::of(&servers, reference, snapshot);
         let is_up = |id: &NodeId| snapshot.node(*id).is_some_and(NodeView::is_up);
         let running = Count::of(
@@ -43,25 +69,40 @@ pub(crate) fn groups(
             reference,
             snapshot,
         );
-        let (shares, short) = (count.shares(), count.short());
-        let mut titles = match (tells_majority, count.is_enough(), running.is_enough()) {
-            (false, ..) => vec![],
-            (true, true, true) => vec![format!("{shares}: a majority"), format!("{short} majority")],
-            (true, true, false) => vec![
-                format!("{shares}: a majority, but too few run"),
-                format!("{shares}: too few run"),
-            ],
-            (true, false, _) => vec![format!("{shares}: no majority")],
+        let verdict = match (count.is_enough(), running.is_enough()) {
+            (_, true) => "a majority",
+            (true, false) => "too few run",
+            (false, false) => "no majority",
         };
-        titles.extend([shares, short]);
-        Group {
+        Some(Group {
             servers,
             is_majority: tells_majority.then_some(running.is_enough()),
-            titles,
-        }
+            share: count.shares(),
+            short: count.short(),
+            verdict: tells_majority.then_some(verdict),
+        })
     };
-    sets.into_iter()
-        .filter(|set| !set.is_empty())
-        .map(group)
-        .collect()
+    sets.into_iter().filter_map(group).collect()
+}
+
+/// A link that is cut within a group.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Cut {
+    pub(crate) from: NodeId,
+    pub(crate) to: NodeId,
+    pub(crate) is_both_ways: bool,
+}
+
+/// Returns the links that are cut within a group. A link that is cut both ways is there once.
+pub(crate) fn cut_links(snapshot: &Snapshot) -> Vec<Cut> {
+    let group = |id: NodeId| snapshot.partition.iter().position(|group| group.contains(&id));
+    let cut = |&(from, to): &(NodeId, NodeId)| {
+        let is_both_ways = snapshot.cut.contains(&(to, from));
+        (group(from) == group(to) && (from < to || !is_both_ways)).then_some(Cut {
+            from,
+            to,
+            is_both_ways,
+        })
+    };
+    snapshot.cut.iter().filter_map(cut).collect()
 }

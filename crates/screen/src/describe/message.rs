@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use super::content;
 use crate::playground::{MessageId, MessageView, Snapshot, Whereabouts};
 use crate::types::{
     AppendEntriesResponse, ClientRequest, Forward, ForwardResponse, Gossip, InstallSnapshotResponse,
@@ -33,6 +34,30 @@ pub fn kind(message: &Message) -> &'static str {
         MessageKind::Gossip => "gossip",
         MessageKind::GossipReply => "gossip-response",
     }
+}
+
+/// Returns what a message carries, in a word: `x=2`, `vote?`, `✓`, `✗`.
+pub(crate) fn carried(message: &Message) -> String {
+    /// Longer values would hide the link.
+    const LETTERS: usize = 8;
+    let word = match (message, message.result()) {
+        (_, Some(true)) => "✓",
+        (_, Some(false)) => "✗",
+        (Message::RequestVote(_), _) => "vote?",
+        (Message::RequestPreVote(_), _) => "pre-vote?",
+        (Message::TimeoutNow(_), _) => "take over",
+        (Message::AppendEntries(request), _) => {
+            let mut texts = request.entries.iter().map(|(_, entry)| content::entry(entry));
+            let first = texts.next().filter(|text| text.chars().count() <= LETTERS);
+            return match (request.entries.len(), first) {
+                (0, _) => kind(message).to_owned(),
+                (1, first) => first.unwrap_or_else(|| "1 entry".to_owned()),
+                (count, _) => format!("{count} entries"),
+            };
+        }
+        _ => kind(message),
+    };
+    word.to_owned()
 }
 
 /// The letters of the messages, in the order of the legend.

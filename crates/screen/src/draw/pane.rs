@@ -2,37 +2,67 @@
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
-use ratatui::style::Style;
-use ratatui::text::{Line, Span};
+use ratatui::style::{Modifier, Style};
+use ratatui::text::Line;
 use ratatui::widgets::{Block, BorderType, Clear, Padding, Widget};
 
 use super::text::{Pen, width};
-use crate::draw::theme::Theme;
+use crate::draw::theme::{Theme, glyph};
 
 /// Returns the area inside a pane's frame.
 pub fn inner(area: Rect) -> Rect {
     Block::bordered().inner(area)
 }
 
-/// Draws the frame of a pane with its name and a hint. Returns the area inside.
+/// The characters of a frame: its upper edge, its sides, and its lower edge.
+type Border = [char; 6];
+
+pub(super) const ROUND: Border = ['╭', '─', '╮', '│', '╰', '╯'];
+pub(super) const HEAVY: Border = ['┏', '━', '┓', '┃', '┗', '┛'];
+pub(super) const DASHED: Border = ['╭', glyph::DASH, '╮', '╎', '╰', '╯'];
+
+/// Draws a frame.
+pub(super) fn outline(border: Border, style: Style, area: Rect, buffer: &mut Buffer) {
+    let [upper_left, line, upper_right, side, lower_left, lower_right] = border;
+    let line = line.to_string().repeat(usize::from(area.width.saturating_sub(2)));
+    for row in 0..area.height {
+        let mut pen = Pen::new(buffer, area, row);
+        match row {
+            0 => pen
+                .put(upper_left, style)
+                .write(&line, style)
+                .put(upper_right, style),
+            _ if row + 1 == area.height => pen
+                .put(lower_left, style)
+                .write(&line, style)
+                .put(lower_right, style),
+            _ => pen.put(side, style).align_right(1).put(side, style),
+        };
+    }
+}
+
+/// Draws the frame of a pane with its name, and with a hint if that fits. Returns the area inside.
 pub fn draw(name: &str, hint: &str, theme: &Theme, area: Rect, buffer: &mut Buffer) -> Rect {
-    let title = Line::from(vec![
-        Span::styled(format!(" {name} "), theme.strong),
-        Span::styled(hint.to_owned(), theme.faint),
-    ]);
-    let block = Block::bordered()
-        .border_type(BorderType::Rounded)
-        .border_style(theme.faint)
-        .title(title);
-    block.render(area, buffer);
+    outline(ROUND, theme.faint.add_modifier(Modifier::DIM), area, buffer);
+    let mut pen = Pen::new(buffer, edge(area, area.y), 0);
+    pen.write(&format!(" {name} "), theme.strong);
+    if !hint.is_empty() && width(hint) + 3 <= pen.left() {
+        pen.align_right(width(hint) + 3)
+            .write(&format!(" {hint} "), theme.faint);
+    }
     inner(area)
+}
+
+/// Returns a row of a frame without its corners.
+pub(super) fn edge(area: Rect, y: u16) -> Rect {
+    Rect::new(area.x + 1, y, area.width.saturating_sub(2), area.height.min(1))
 }
 
 /// Writes a text on the lower edge of a pane's frame.
 pub fn foot(text: &str, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let text = format!(" {} ", theme.spelled(text));
-    Pen::new(buffer, area, area.height.saturating_sub(1))
-        .align_right(width(&text) + 2)
+    Pen::new(buffer, edge(area, area.bottom().saturating_sub(1)), 0)
+        .align_right(width(&text) + 1)
         .write(&text, theme.faint);
 }
 
@@ -51,6 +81,8 @@ pub fn draw_box(name: &str, hint: &str, theme: &Theme, area: Rect, buffer: &mut 
 
 /// Clears an area.
 pub fn blank(theme: &Theme, area: Rect, buffer: &mut Buffer) {
+    #[cfg(test)]
+    super::tests::claim(buffer, area);
     Clear.render(area, buffer);
     buffer.set_style(area.intersection(*buffer.area()), theme.base);
 }

@@ -110,6 +110,18 @@ pub fn wrap_rows(text: &str, columns: u16, rows: u16) -> Vec<String> {
     lines
 }
 
+/// Returns the first of several forms that fits, or else the last one, truncated.
+pub(crate) fn longest(forms: &[impl AsRef<str>], columns: u16) -> String {
+    let mut forms = forms.iter().map(AsRef::as_ref);
+    let last = forms.clone().next_back().unwrap_or_default();
+    fit(forms.find(|form| width(form) <= columns).unwrap_or(last), columns).into_owned()
+}
+
+/// Returns the number of decimal digits.
+pub(crate) fn digits(number: u64) -> u16 {
+    u16::try_from(number.checked_ilog10().unwrap_or(0) + 1).unwrap_or(20)
+}
+
 /// Returns a bar that is filled to `permille` thousandths.
 pub fn gauge(permille: u64, columns: u16) -> String {
     let full = (permille.min(1000) * u64::from(columns) + 500) / 1000;
@@ -144,6 +156,10 @@ impl<'b> Pen<'b> {
         let room = self.left();
         if room > 0 {
             let text = fit(text, room);
+            // A title must not inherit the dimness of its frame.
+            let style = Style::new().remove_modifier(Modifier::DIM).patch(style);
+            #[cfg(test)]
+            super::tests::claim(self.buffer, Rect::new(self.x, self.y, width(&text), 1));
             let (x, _) = self
                 .buffer
                 .set_stringn(self.x, self.y, text, usize::from(room), style);
@@ -155,6 +171,14 @@ impl<'b> Pen<'b> {
     /// Writes one character.
     pub fn put(&mut self, character: char, style: Style) -> &mut Self {
         self.write(character.encode_utf8(&mut [0; 4]), style)
+    }
+
+    /// Draws a line that is `permille` thousandths of `columns` long. It is empty only at 0.
+    pub(crate) fn bar(&mut self, permille: u64, columns: u16, style: Style) -> &mut Self {
+        for _ in 0..(permille.min(1000) * u64::from(columns)).div_ceil(1000) {
+            self.put(glyph::LINE, style);
+        }
+        self
     }
 
     /// Writes a text. Names of servers are bold, and terms have their colour.

@@ -1,7 +1,7 @@
 //! Colour themes, and ASCII replacements for other characters.
 //!
 //! Information is never conveyed by colour alone. Every colour comes with a symbol or a word. A
-//! term has the same colour on the ring, in messages, in the logs and in the story. All colours are
+//! term has the same colour on cards, in messages, in the logs and in the story. All colours are
 //! from the 256-colour palette.
 //!
 //! The mono theme uses only `Color::Reset` and modifiers. If `NO_COLOR` is set, crossterm
@@ -57,6 +57,8 @@ enum Palette {
     /// All terms look the same.
     Plain,
 }
+
+const BLACK: u8 = 16;
 
 const fn foreground(index: u8) -> Style {
     Style::new().fg(Color::Indexed(index))
@@ -236,6 +238,32 @@ impl Theme {
             Palette::Plain => bold(Style::new()),
         }
     }
+
+    /// Returns the style for a block of a term that must not look filled, such as an entry that is not
+    /// committed.
+    pub(crate) fn term_tinted(&self, term: Term) -> Style {
+        match self.palette {
+            // The 256 colours have pale tints, but no dark ones.
+            Palette::Colours(_, BLACK) => self.term(term).bg(Color::Indexed(235)),
+            Palette::Colours(..) | Palette::Plain => self.term_pale(term),
+        }
+    }
+
+    /// Returns the style for committed entries of several terms.
+    pub(crate) fn committed_terms(&self) -> Style {
+        match self.palette {
+            Palette::Colours(_, text) => Style {
+                bg: self.faint.fg,
+                ..foreground(text)
+            },
+            Palette::Plain => bold(Style::new()),
+        }
+    }
+
+    /// True if a filled cell can be told from a pale one, also in a terminal with few colours.
+    pub(crate) fn has_colours(&self) -> bool {
+        self.palette != Palette::Plain && !self.is_ascii
+    }
 }
 
 /// Returns the colour of a term. Term 1 has the first colour.
@@ -252,6 +280,10 @@ fn colour_of(colours: &[u8], term: Term) -> u8 {
 pub mod glyph {
     /// A leader.
     pub const LEADER: char = '★';
+    /// A leader whose term is over.
+    pub(crate) const STALE_LEADER: char = '☆';
+    /// The edge of a group.
+    pub(crate) const DASH: char = '╌';
     /// A candidate.
     pub const CANDIDATE: char = '◆';
     /// A pre-candidate.
@@ -292,7 +324,7 @@ pub mod glyph {
     pub const HEARTBEAT_ANSWER: char = '◦';
     /// A cut link, the path of a message, or a no-op entry.
     pub const DOT: char = '·';
-    /// The timeline.
+    /// The remaining time of a timer.
     pub const LINE: char = '━';
     /// The left edge of the notes.
     pub const STRIP: char = '▌';
@@ -317,21 +349,22 @@ pub const fn ascii(character: char) -> char {
         '○' => 'O',
         '▣' => '@',
         '✗' | '╳' | '×' => 'x',
-        '‖' => '=',
-        '▒' => '%',
-        '█' | '§' => '#',
-        '░' | '•' | '·' => '.',
+        '‖' | '━' => '=',
+        '▒' | '☆' => '%',
+        '█' | '§' | '┏' | '┓' | '┗' | '┛' => '#',
+        '░' | '•' | '·' | '╌' => '.',
+        '╎' => ':',
         '┃' | '│' | '▌' | '▏' => '|',
         '≠' => '!',
         // All of these mean that there is more to the right.
         '▸' | '›' | '→' | '…' => '>',
-        '‹' | '←' => '<',
-        '↑' => '^',
-        '↓' => 'v',
-        '━' | '─' | '–' | '—' | '−' | '┄' => '-',
+        '‹' | '←' | '◂' => '<',
+        '↑' | '▴' => '^',
+        '↓' | '▾' => 'v',
+        '─' | '–' | '—' | '−' | '┄' => '-',
         '↻' => 'r',
         '└' => '`',
-        '✓' | '╭' | '╮' | '╰' | '╯' => '+',
+        '✓' | '├' | '╭' | '╮' | '╰' | '╯' => '+',
         '“' | '”' => '"',
         '‘' | '’' => '\'',
         _ => '?',

@@ -16,7 +16,7 @@ use crate::cluster::session::Banner;
 use crate::cluster::speed::Speed;
 use crate::cluster::story::Step;
 use crate::cluster::story::Story;
-use crate::describe::groups::{Group, groups};
+use crate::describe::beginner::Vocabulary;
 use crate::lesson::CommandKind;
 use crate::playground::{ClientBar, ClientsView, DiskRecords, Snapshot};
 use crate::save::topic::{self, About};
@@ -37,19 +37,6 @@ pub struct Scene<'a> {
     pub clients: Option<&'a ClientsView>,
     /// The records of the selected server's disk, if the disk tab is open.
     pub disk: Option<&'a DiskRecords>,
-}
-
-impl Scene<'_> {
-    /// Returns the groups of the partition, or of the one that the user is drafting.
-    pub(crate) fn groups(&self) -> Vec<Group> {
-        let draft = self.view.draft();
-        let partition = draft.map_or(&self.snapshot.partition, |draft| &draft.groups);
-        let tells_majority = match &self.view.course {
-            Some(panel) => panel.knows.has("majority") && panel.choices.is_empty(),
-            None => !self.view.notes.ask(),
-        };
-        groups(self.snapshot, partition, tells_majority)
-    }
 }
 
 /// The view settings: what the user has chosen to see.
@@ -90,8 +77,7 @@ pub struct View {
     pub ascii: bool,
     /// How messages are animated.
     pub motion: Motion,
-    /// True in the large layout for lecture halls. It shows the leader, the latest event, the ring
-    /// and the logs.
+    /// True in the large layout for lecture halls. It has one lane for each server.
     pub presents: bool,
     /// True if the fields of Figure 2 are shown instead of the logs.
     pub shows_fields: bool,
@@ -150,7 +136,7 @@ pub enum Pace {
 /// A pane of the main screen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Pane {
-    /// The ring.
+    /// The picture of the cluster.
     Cluster,
     /// The story.
     Story,
@@ -444,6 +430,11 @@ impl View {
             None if self.course.is_some() => Mode::Course,
             overlay => Mode::of(overlay.as_ref()),
         }
+    }
+
+    /// Returns the words that the course has introduced. `None` outside of the course.
+    pub(crate) fn vocabulary(&self) -> Option<&Vocabulary> {
+        self.course.as_ref().map(|panel| &panel.knows)
     }
 
     /// Returns the requests in the picture. Their answers would give a hidden answer away.

@@ -1,0 +1,153 @@
+//! The role of a server, and what it is doing, in a few words.
+
+use super::content;
+use super::prediction::{Count, Counted, counted};
+use crate::playground::{Condition, NodeView, Place, RoleView, Snapshot};
+
+/// What a server is now. Its condition hides its role.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Standing {
+    Leader,
+    /// A leader whose term is over. It does not know that yet.
+    StaleLeader,
+    Candidate,
+    PreCandidate,
+    Follower,
+    Learner,
+    Outsider,
+    Down,
+    Frozen,
+    /// A real server that does not answer.
+    Unreachable,
+    /// The log of another implementation does not name the role.
+    Unknown,
+}
+
+impl Standing {
+    pub(crate) fn of(node: &NodeView, snapshot: &Snapshot) -> Self {
+        match (node.condition, &node.role) {
+            _ if node.unreachable.is_some() => Self::Unreachable,
+            (Condition::Down, _) => Self::Down,
+            (Condition::Frozen, _) => Self::Frozen,
+            _ if node.unknown.role => Self::Unknown,
+            (_, RoleView::Leader { .. }) if is_stale(node, snapshot) => Self::StaleLeader,
+            (_, RoleView::Leader { .. }) => Self::Leader,
+            (_, RoleView::Candidate { .. }) => Self::Candidate,
+            (_, RoleView::PreCandidate { .. }) => Self::PreCandidate,
+            (_, RoleView::Follower { .. }) => match snapshot.place_in(node.id, node) {
+                Place::Voter => Self::Follower,
+                Place::Learner => Self::Learner,
+                Place::Outsider => Self::Outsider,
+            },
+        }
+    }
+
+    /// Returns its name, and a form of up to nine letters.
+    pub(crate) const fn words(self) -> [&'static str; 2] {
+        match self {
+            Self::Leader => ["leader"; 2],
+            Self::StaleLeader => ["stale leader", "stale"],
+            Self::Candidate => ["candidate"; 2],
+            Self::PreCandidate => ["pre-candidate", "pre-cand."],
+            Self::Follower => ["follower"; 2],
+            Self::Learner => ["learner"; 2],
+            Self::Outsider => ["not a member", "outside"],
+            Self::Down => ["down"; 2],
+            Self::Frozen => ["frozen"; 2],
+            Self::Unreachable => ["unreachable", "silent"],
+            Self::Unknown => ["unknown"; 2],
+        }
+    }
+
+    /// True if it sends requests to the others.
+    pub(crate) const fn is_active(self) -> bool {
+        matches!(
+            self,
+            Self::Leader | Self::StaleLeader | Self::Candidate | Self::PreCandidate
+        )
+    }
+}
+
+/// Returns true if another server leads a later term, or did so before it stopped.
+pub(crate) fn is_stale(leader: &NodeView, snapshot: &Snapshot) -> bool {
+    let current = snapshot.current_leader();
+    current.is_none_or(|current| current.term > leader.term)
+}
+
+/// Describes what matters more than a server's values, in several lengths, longest first. While a
+/// note asks a question (`is_asked`), it does not say how many votes are needed.
+pub(crate) fn activity(node: &NodeView, snapshot: &Snapshot, is_asked: bool) -> Vec<String> {
+    if let Some(reason) = node.unreachable.as_ref().or(node.failure.as_ref()) {
+        return vec![reason.clone()];
+    }
+    match (node.condition, &node.role) {
+        (Condition::Down, _) => vec![format!("{} on disk", node.durable), "down".to_owned()],
+        (Condition::Frozen, role) => {
+            let waiting = format!("{} waiting", node.backlog);
+            let leads = matches!(role, RoleView::Leader { .. }).then(|| format!("leader, {waiting}"));
+            leads.into_iter().chain([waiting, "frozen".to_owned()]).collect()
+        }
+        _ if node.disk.syncs_fail => vec!["disk fails".to_owned(), "disk!".to_owned()],
+        _ if node.disk.room == Some(0) => vec!["disk full".to_owned(), "full".to_owned()],
+        (_, RoleView::Leader { transfer, .. }) => {
+            let forms = |target| ["transfers to", "transfer:", "to"].map(|words| format!("{words} {target}"));
+            transfer.iter().flat_map(forms).collect()
+        }
+        (_, RoleView::Candidate { granted, .. } | RoleView::PreCandidate { granted, .. }) => {
+            let count = Count::of(granted, node, snapshot);
+            let needed = (!is_asked && !count.is_joint())
+                .then(|| format!("{} of {} votes", count.has(), count.needs()));
+            let others = [count.counted("vote", "votes"), count.short()];
+            needed.into_iter().chain(others).collect()
+        }
+        (_, RoleView::Follower { .. }) => node.incoming.map_or_else(Vec::new, |(incoming, received)| {
+            let pieces = pieces(received, incoming.bytes, snapshot);
+            vec![format!("snapshot {pieces}"), pieces]
+        }),
+    }
+}
+
+/// Formats the progress of a snapshot transfer in chunks: `3/8`.
+pub(crate) fn pieces(received: u64, total: u64, snapshot: &Snapshot) -> String {
+    let piece = snapshot.settings.limits.chunk_bytes.max(1);
+    format!("{}/{}", received.div_ceil(piece), total.div_ceil(piece))
+}
+
+/// Returns the time until a server campaigns, in thousandths of the longest timeout. So the timers of
+/// all servers have one scale. `None` if it has no election timer.
+pub(crate) fn time_left(node: &NodeView, snapshot: &Snapshot) -> Option<u64> {
+    let waits =
+        !matches!(node.role, RoleView::Leader { .. }) && snapshot.place_in(node.id, node) == Place::Voter;
+    let timer = node.timer.filter(|_| waits)?;
+    let longest = snapshot.settings.election_timeout.max().max(timer.duration);
+    let left = timer.deadline.since(snapshot.now).as_nanos() * 1000 / longest.as_nanos().max(1);
+    u64::try_from(left.min(1000)).ok()
+}
+
+/// Describes the copies that a leader counts, or else its lease.
+pub(crate) fn progress(leader: &NodeView, snapshot: &Snapshot, is_asked: bool) -> Option<String> {
+    let RoleView::Leader { lease_end, .. } = &leader.role else {
+        return None;
+    };
+    let Some(Counted {
+        index,
+        known,
+        is_of_earlier_term,
+    }) = counted(leader, snapshot)
+    else {
+        let left = lease_end.filter(|end| *end > snapshot.now)?.since(snapshot.now);
+        return Some(format!("{}'s lease: {} ms left", leader.id, left.as_millis()));
+    };
+    let entry = leader.log.entry(index)?;
+    let copies = known.counted("copy", "copies");
+    let rest = match is_of_earlier_term {
+        _ if is_asked || known.is_joint() => String::new(),
+        true => format!(", but it has term {}", entry.term),
+        false => format!(", and {}", known.needed()),
+    };
+    Some(format!(
+        "{}: {} knows of {copies}{rest}",
+        content::entry(entry),
+        leader.id
+    ))
+}

@@ -1,0 +1,96 @@
+//! What the picture may show of a moment. A note can hide its answer, and the course shows only what
+//! it has introduced.
+
+use super::overlay::Overlay;
+use super::view::{Scene, Selection};
+use crate::cluster::speed::is_routine;
+use crate::describe::groups::{Cut, Group, cut_links, groups};
+use crate::describe::{content, message, server};
+use crate::playground::{Condition, MessageId, MessageView, NodeView};
+use crate::types::LogIndex;
+
+impl<'a> Scene<'a> {
+    /// Returns the groups of the partition, or of the one that the user is drafting.
+    pub(crate) fn groups(&self) -> Vec<Group> {
+        let draft = self.view.draft();
+        let partition = draft.map_or(&self.snapshot.partition, |draft| &draft.groups);
+        let tells_majority = match &self.view.course {
+            Some(panel) => panel.knows.has("majority") && panel.choices.is_empty(),
+            None => !self.view.notes.ask(),
+        };
+        let groups = groups(self.snapshot, partition, tells_majority);
+        let is_early = self.view.vocabulary().is_some_and(|knows| !knows.has("majority"));
+        // Who votes can be the question, unless all do.
+        let is_plain = |node: &NodeView| {
+            let configuration = self.snapshot.configuration_of(node);
+            configuration
+                .is_none_or(|own| own.voters.len() == self.snapshot.nodes.len() && own.outgoing.is_none())
+        };
+        if is_early || !(tells_majority || self.snapshot.nodes.iter().all(is_plain)) {
+            return groups.into_iter().map(Group::uncounted).collect();
+        }
+        groups
+    }
+
+    /// Returns the links that are cut within a group.
+    pub(crate) fn cut_links(&self) -> Vec<Cut> {
+        cut_links(self.snapshot)
+    }
+
+    /// Returns the commit index of a server. `None` if it has none, or if it is hidden.
+    pub(crate) fn commit(&self, node: &NodeView) -> Option<LogIndex> {
+        let is_shown = match self.view.vocabulary() {
+            Some(knows) => knows.has("committed"),
+            None => !self.view.notes.hide_answer(),
+        };
+        (is_shown && node.condition != Condition::Down && !node.unknown.commit).then_some(node.commit)
+    }
+
+    /// Returns the server that the user has selected. Following the leader does not count.
+    pub(crate) fn inspected(&self) -> Option<&'a NodeView> {
+        match self.view.selection {
+            Selection::Node(id) => self.snapshot.node(id),
+            Selection::Leader => None,
+        }
+    }
+
+    /// Returns what a server is doing, or else its values. The longest form is first.
+    pub(crate) fn details(&self, node: &NodeView) -> Vec<String> {
+        let mut details = server::activity(node, self.snapshot, self.view.notes.ask());
+        if details.is_empty() && self.view.shows_values() {
+            details.push(content::values(node));
+        }
+        details
+    }
+
+    /// Returns the visible messages: the selected one first, and heartbeats last.
+    pub(crate) fn messages(&self) -> Vec<&'a MessageView> {
+        let knows = self.view.vocabulary();
+        let is_shown = |message: &&MessageView| knows.is_none_or(|knows| knows.shows(message, self.snapshot));
+        let mut messages: Vec<_> = self.snapshot.messages.iter().filter(is_shown).collect();
+        let chosen = self.chosen();
+        messages
+            .sort_by_cached_key(|message| (Some(message.id) != chosen, is_routine(message, self.snapshot)));
+        messages
+    }
+
+    fn chosen(&self) -> Option<MessageId> {
+        match &self.view.overlay {
+            Some(Overlay::Messages(list)) => list.message(self.snapshot).map(|message| message.id),
+            Some(_) | None => None,
+        }
+    }
+
+    /// True if the message is selected in the list of messages.
+    pub(crate) fn is_chosen(&self, message: &MessageView) -> bool {
+        self.chosen() == Some(message.id)
+    }
+
+    /// Returns what a message carries, in a word.
+    pub(crate) fn carried(&self, message: &MessageView) -> String {
+        let message = &message.envelope.message;
+        self.view
+            .vocabulary()
+            .map_or_else(|| message::carried(message), |knows| knows.carried(message))
+    }
+}
