@@ -250,7 +250,7 @@ pub(super) fn key_at(scene: &Scene<'_>, panel: &Panel, screen: Rect, place: Posi
 
 pub(super) fn hit(scene: &Scene<'_>, panel: &Panel, screen: Rect, place: Position) -> Hit {
     let picture = Parts::of(scene, panel, screen).picture;
-    let server = picture::server_at(scene.snapshot, &panel.knows, picture, place);
+    let server = picture::server_at(scene, &panel.knows, picture, place);
     server
         .filter(|_| panel.list.is_none())
         .map_or(Hit::Nothing, Hit::Node)

@@ -17,7 +17,7 @@ pub fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let snapshot = scene.snapshot;
     let selected = scene.view.selected(snapshot).and_then(|id| snapshot.node(id));
     let name = match (scene.view.tab, selected) {
-        (Tab::Node, Some(node)) => format!("Node {}", node.id),
+        (Tab::Node, Some(node)) => node.id.to_string(),
         (Tab::Node, None) => "Node".to_owned(),
         (Tab::Branches, _) => "Branches".to_owned(),
         (Tab::Disk, Some(node)) => format!("Disk of {}", node.id),
@@ -50,10 +50,10 @@ pub fn writes_in_view(scene: &Scene<'_>, area: Rect) -> Option<(u64, u64)> {
     disk::writes_in_view(scene, pane::inner(area))
 }
 
-/// Names the other tabs: `· Tab: branches`.
+/// Names the other tabs: `Tab: branches`.
 fn hint(shown: Tab, servers: Servers) -> String {
     let next = std::iter::successors(Some(shown.next(servers)), |tab| Some(tab.next(servers)));
     let names: Vec<&str> = next.take_while(|tab| *tab != shown).map(Tab::name).collect();
-    let scrolls = if shown == Tab::Disk { "· [ ] scroll " } else { "" };
-    format!("{scrolls}· Tab: {} ", names.join(" · "))
+    let scrolls = if shown == Tab::Disk { "[ ] scroll · " } else { "" };
+    format!("{scrolls}Tab: {}", names.join(", "))
 }

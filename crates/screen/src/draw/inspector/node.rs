@@ -17,6 +17,8 @@ use crate::types::{LogIndex, NodeId};
 
 /// Width of the questions.
 pub(super) const QUESTION: u16 = 26;
+/// Width from which an answer stands beside its question.
+const BESIDE_FROM: u16 = 76;
 /// Maximum width of the answer to local reads, which is the state of the state machine.
 const LOCAL: u16 = 24;
 /// The gap between two facts.
@@ -31,6 +33,9 @@ pub fn draw(node: &NodeView, scene: &Scene<'_>, theme: &Theme, inner: Rect, buff
         inner.width.saturating_sub(2),
     );
     let answers = answers(node, scene.snapshot, &scene.view.notes, "PgDn shows the answer");
+    if inner.width < BESIDE_FROM {
+        return draw_narrow(&facts, &answers, theme, inner, buffer);
+    }
     let room = inner.width.saturating_sub(QUESTION + 2);
     let answers: Vec<(String, Vec<String>)> = answers
         .into_iter()
@@ -59,6 +64,31 @@ pub fn draw(node: &NodeView, scene: &Scene<'_>, theme: &Theme, inner: Rect, buff
         told += 1;
     }
     answers.len() - told
+}
+
+/// Like [`draw`], with each answer below its question.
+fn draw_narrow(
+    facts: &[String],
+    answers: &[Answer],
+    theme: &Theme,
+    inner: Rect,
+    buffer: &mut Buffer,
+) -> usize {
+    let mut lines: Vec<_> = facts.iter().map(|line| (line.clone(), theme.faint)).collect();
+    let mut left_out = answers.len();
+    for (question, answer) in answers {
+        let answer = wrap(answer, inner.width.saturating_sub(2));
+        if lines.len() + 1 + answer.len() > usize::from(inner.height) {
+            break;
+        }
+        lines.push((question.clone(), theme.accent));
+        lines.extend(answer.into_iter().map(|line| (line, theme.base)));
+        left_out -= 1;
+    }
+    for (row, (line, style)) in (0..).zip(&lines) {
+        Pen::new(buffer, inner, row).skip(1).prose(line, *style, theme);
+    }
+    left_out
 }
 
 /// Distributes the lines over one row and up to `spare` additional rows. The last row contains all

@@ -5,9 +5,9 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 
-use super::super::super::label;
 use super::super::super::text::{Pen, fit, width};
 use super::super::node::short;
+use crate::describe::content;
 use crate::draw::theme::{Theme, glyph};
 use crate::playground::{DiskRecords, Fate, WrittenBatch};
 use crate::storage::wal::{ListedRecord, Says, SegmentNumber, TornTail};
@@ -267,7 +267,7 @@ fn appended(first: LogIndex, entries: &[Entry]) -> String {
     let indices = (first.number()..).zip(entries);
     let texts = indices.enumerate().map(|(place, (index, entry))| {
         let next = entries.get(place + 1).map(|entry| entry.term);
-        let text = format!("{index} {}", label::payload(entry));
+        let text = format!("{index} {}", content::entry(entry));
         if next == Some(entry.term) {
             text
         } else {

@@ -1,0 +1,145 @@
+//! A server as a card: name and term in its upper edge, and its election timer as its lower edge.
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use ratatui::style::{Modifier, Style};
+
+use crate::describe::server::{self, Standing};
+use crate::draw::text::{Pen, longest, width};
+use crate::draw::theme::{Theme, glyph};
+use crate::draw::{label, pane};
+use crate::playground::NodeView;
+use crate::state::view::Scene;
+
+/// What a card says. In the course, that is only what its words explain.
+struct Face {
+    standing: Standing,
+    /// The word for it in several lengths, longest first.
+    words: Vec<&'static str>,
+    /// The term. `None` if the course has not introduced terms.
+    term: Option<String>,
+    /// What the server is doing, or else its values, in several lengths.
+    details: Vec<String>,
+    time_left: Option<u64>,
+}
+
+impl Face {
+    fn of(scene: &Scene<'_>, node: &NodeView) -> Self {
+        let (standing, time_left) = (
+            Standing::of(node, scene.snapshot),
+            server::time_left(node, scene.snapshot),
+        );
+        let term = if node.unknown.term {
+            "?".to_owned()
+        } else {
+            node.term.to_string()
+        };
+        let Some(knows) = scene.view.vocabulary() else {
+            return Self {
+                standing,
+                words: standing.words().to_vec(),
+                term: Some(term),
+                details: scene.details(node),
+                time_left,
+            };
+        };
+        let word = knows.role(node, scene.snapshot);
+        let (values, activity) = (knows.values(node), knows.activity(node, scene.snapshot));
+        let both = format!("{values} {activity}").trim().to_owned();
+        let details = [both, activity.clone(), activity.replace("voted ", ""), values];
+        Self {
+            standing: match standing {
+                _ if matches!(word, "" | "follower") => Standing::Follower,
+                // A learner of the course must find out which leader is stale.
+                Standing::StaleLeader => Standing::Leader,
+                Standing::Frozen => Standing::Down,
+                _ => standing,
+            },
+            words: vec![word],
+            term: knows.has("term").then_some(term),
+            details: details.into_iter().filter(|text| !text.is_empty()).collect(),
+            time_left: time_left.filter(|_| knows.has("timer")),
+        }
+    }
+}
+
+pub(super) fn draw(scene: &Scene<'_>, node: &NodeView, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+    let face = Face::of(scene, node);
+    let is_selected = scene.view.selected(scene.snapshot) == Some(node.id);
+    let marker = if is_selected { glyph::HERE } else { ' ' };
+    let (symbol, name) = (label::symbol(face.standing), node.id.to_string());
+    let is_leader = face.standing == Standing::Leader;
+    let role = if is_leader {
+        theme.term_tinted(node.term).add_modifier(Modifier::BOLD)
+    } else {
+        label::style(face.standing, node.term, theme)
+    };
+    let (name_style, term_style) = match face.standing {
+        Standing::Down => (theme.faint, theme.faint),
+        _ => (theme.strong, theme.term(node.term)),
+    };
+    if area.height == 1 {
+        let term = face.term.map(|term| format!(" t{term}")).unwrap_or_default();
+        Pen::new(buffer, area, 0)
+            .put(marker, theme.accent)
+            .write(&name, name_style)
+            .put(' ', Style::new())
+            .put(symbol, role)
+            .write(&term, term_style);
+        return;
+    }
+
+    let edge = if face.standing.is_active() {
+        term_style
+    } else {
+        theme.faint
+    };
+    let border = if is_leader { pane::HEAVY } else { pane::ROUND };
+    pane::outline(border, edge, area, buffer);
+    let edges = Rect {
+        x: area.x + 1,
+        width: area.width - 2,
+        ..area
+    };
+    let mut pen = Pen::new(buffer, edges, 0);
+    pen.put(marker, theme.accent)
+        .write(&name, name_style)
+        .put(' ', edge);
+    if let Some(term) = &face.term {
+        let forms = [
+            format!(" term {term} "),
+            format!(" t{term} "),
+            format!("t{term} "),
+            format!("t{term}"),
+        ];
+        let term = longest(&forms, pen.left());
+        pen.align_right(width(&term)).write(&term, term_style);
+    }
+    if let Some(left) = face.time_left {
+        let style = if left < 200 { theme.warn } else { term_style };
+        Pen::new(buffer, edges, area.height - 1).bar(left, edges.width, style);
+    }
+
+    let inner = pane::inner(area);
+    let plain = match face.standing {
+        Standing::Leader => theme.term_tinted(node.term),
+        Standing::Down => theme.faint,
+        _ => Style::new(),
+    };
+    if is_leader {
+        buffer.set_style(inner, plain);
+    }
+    let mut pen = Pen::new(buffer, inner, 0);
+    pen.skip(1).put(symbol, role).skip(1);
+    if inner.height > 1 {
+        pen.write(&longest(&face.words, inner.width - 3), role);
+        pen = Pen::new(buffer, inner, 1);
+        pen.skip(1);
+    }
+    let details = longest(&face.details, pen.left());
+    let word = face.words.iter().find(|word| width(word) <= pen.left());
+    match word.filter(|_| details.is_empty() && inner.height == 1) {
+        Some(word) => pen.write(word, role),
+        None => pen.write(&details, plain),
+    };
+}

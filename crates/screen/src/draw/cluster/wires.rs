@@ -1,0 +1,259 @@
+//! The links of an island, with their cuts and their messages. Nothing here covers a card or a sign:
+//! a sign that finds its place taken moves along its link, or gets shorter.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::{Position, Rect};
+use ratatui::style::{Modifier, Style};
+
+use super::route::{self, Stop};
+use super::seating::Island;
+use crate::cluster::speed::is_routine;
+use crate::describe::server::Standing;
+use crate::draw::text::{Pen, width};
+use crate::draw::theme::{Theme, glyph};
+use crate::playground::MessageView;
+use crate::state::view::{Host, Motion, Scene};
+use crate::types::NodeId;
+
+/// Position of messages if motion is reduced, in thousandths of their way.
+const STANDS_AT: u64 = 700;
+
+/// So many cut links are still easy to tell apart.
+const FEW_CUTS: usize = 4;
+
+/// A link, with the lower ID first. Both directions share its cells.
+type Link = (NodeId, NodeId);
+
+/// The free cells of an island.
+struct Wires<'a> {
+    island: &'a Island,
+    routes: BTreeMap<Link, Vec<Stop>>,
+    /// The cells of the signs that are drawn.
+    signs: BTreeSet<Position>,
+    buffer: &'a mut Buffer,
+}
+
+/// Returns the links that work in at least one direction, if most links of an undivided cluster are cut.
+pub(super) fn few_working_links(scene: &Scene<'_>) -> Option<Vec<Link>> {
+    let snapshot = scene.snapshot;
+    let ids = || snapshot.nodes.iter().map(|node| node.id);
+    let links = ids().flat_map(|one| {
+        ids()
+            .filter(move |other| one < *other)
+            .map(move |other| (one, other))
+    });
+    let (cut, working): (Vec<Link>, Vec<Link>) = links.partition(|&(one, other)| {
+        snapshot.cut.contains(&(one, other)) && snapshot.cut.contains(&(other, one))
+    });
+    (cut.len() > working.len().max(FEW_CUTS) && scene.groups().len() < 2).then_some(working)
+}
+
+pub(super) fn draw(scene: &Scene<'_>, island: &Island, theme: &Theme, buffer: &mut Buffer) {
+    let snapshot = scene.snapshot;
+    let is_here = |from, to| island.group.servers.contains(&from) && island.group.servers.contains(&to);
+    let mut wires = Wires {
+        island,
+        routes: BTreeMap::new(),
+        signs: BTreeSet::new(),
+        buffer,
+    };
+    let mut lines: BTreeMap<Link, Style> = BTreeMap::new();
+    let faint = |term| theme.term(term).add_modifier(Modifier::DIM);
+
+    for node in snapshot
+        .nodes
+        .iter()
+        .filter(|node| Standing::of(node, snapshot).is_active())
+    {
+        let others = snapshot
+            .nodes
+            .iter()
+            .filter(|other| other.id != node.id && other.is_up());
+        for other in others.filter(|other| is_here(node.id, other.id)) {
+            lines.insert((node.id.min(other.id), node.id.max(other.id)), faint(node.term));
+        }
+    }
+    let mut cuts = scene.cut_links();
+    let working = few_working_links(scene);
+    let shows_working = working.is_some();
+    if let Some(working) = working {
+        // Each line then means that a link works.
+        cuts.retain(|cut| !cut.is_both_ways);
+        lines = working.into_iter().map(|link| (link, theme.good)).collect();
+    }
+    let mut line = |from: NodeId, to: NodeId, style| lines.insert((from.min(to), from.max(to)), style);
+    let mut messages = scene.messages();
+    messages.retain(|message| is_here(message.envelope.from, message.envelope.to));
+    let has_line = |from, to| {
+        let is_open = |ends| !snapshot.cut.contains(&ends);
+        !shows_working || is_open((from, to)) || is_open((to, from))
+    };
+    for message in messages
+        .iter()
+        .rev()
+        .filter(|message| has_line(message.envelope.from, message.envelope.to))
+    {
+        let is_chosen = scene.is_chosen(message);
+        let style = if is_chosen {
+            theme.accent
+        } else {
+            faint(message.envelope.term)
+        };
+        line(message.envelope.from, message.envelope.to, style);
+    }
+    for cut in cuts.into_iter().filter(|cut| is_here(cut.from, cut.to)) {
+        line(cut.from, cut.to, theme.wall);
+        let way = wires.way(cut.from, cut.to);
+        let sign = match wires.arrow(cut.from, cut.to, ['→', '←', '↓', '↑']) {
+            _ if cut.is_both_ways => glyph::DOWN.to_string(),
+            '←' => format!("{}←", glyph::DOWN),
+            arrow => format!("{arrow}{}", glyph::DOWN),
+        };
+        wires.put(&way, 500, &[sign], theme.wall.add_modifier(Modifier::BOLD));
+    }
+    for message in messages {
+        wires.put_message(scene, message, theme);
+    }
+    // The font of the page has no Braille patterns.
+    wires.draw_lines(&lines, theme.is_ascii || scene.view.host == Host::Page);
+}
+
+impl Wires<'_> {
+    fn is_card(&self, cell: Position) -> bool {
+        self.island.seats.iter().any(|(_, card)| card.contains(cell))
+    }
+
+    fn card(&self, id: NodeId) -> Rect {
+        let seat = self.island.seats.iter().find(|(own, _)| *own == id);
+        seat.map_or(Rect::ZERO, |(_, card)| *card)
+    }
+
+    /// Returns the arrow that points from one server to another.
+    fn arrow(&self, from: NodeId, to: NodeId, [right, left, down, up]: [char; 4]) -> char {
+        let (from, to) = (self.card(from), self.card(to));
+        // A cell is twice as high as it is wide.
+        match (
+            from.x.abs_diff(to.x) >= 2 * from.y.abs_diff(to.y),
+            from.x < to.x,
+            from.y < to.y,
+        ) {
+            (true, true, _) => right,
+            (true, false, _) => left,
+            (false, _, true) => down,
+            (false, _, false) => up,
+        }
+    }
+
+    /// Returns the cells from one server to another.
+    fn way(&mut self, from: NodeId, to: NodeId) -> Vec<Stop> {
+        let link = (from.min(to), from.max(to));
+        if !self.routes.contains_key(&link) {
+            let ends = [self.card(link.0), self.card(link.1)];
+            let route = route::between(ends, self.island.inner, |cell| self.is_card(cell));
+            self.routes.insert(link, route);
+        }
+        let mut way = self.routes[&link].clone();
+        if from > to {
+            way.reverse();
+        }
+        way
+    }
+
+    fn put_message(&mut self, scene: &Scene<'_>, message: &MessageView, theme: &Theme) {
+        let envelope = &message.envelope;
+        let way = self.way(envelope.from, envelope.to);
+        let share = match theme.motion {
+            Motion::Smooth => message.travelled_permille(scene.snapshot.now),
+            Motion::Reduced => STANDS_AT,
+        };
+        let is_chosen = scene.is_chosen(message);
+        if is_routine(message, scene.snapshot) {
+            let is_answer = envelope.message.result().is_some();
+            let dot = if is_answer {
+                glyph::HEARTBEAT_ANSWER
+            } else {
+                glyph::HEARTBEAT
+            };
+            let style = if is_chosen {
+                theme.chosen
+            } else {
+                theme.term(envelope.term)
+            };
+            // A heartbeat is not worth a wrong place.
+            let at = place(&way, share);
+            let only = if is_chosen {
+                &way[..]
+            } else {
+                way.get(at..=at).unwrap_or_default()
+            };
+            return self.put(only, share, &[dot.to_string()], style);
+        }
+        let (text, arrow) = (
+            scene.carried(message),
+            self.arrow(envelope.from, envelope.to, ['▸', '◂', '▾', '▴']),
+        );
+        let forms = match arrow {
+            '◂' => [format!("{arrow} {text} "), format!("{arrow}{text}")],
+            _ => [format!(" {text} {arrow}"), format!("{text}{arrow}")],
+        };
+        let shortest = if width(&text) == 1 {
+            text
+        } else {
+            arrow.to_string()
+        };
+        let forms: Vec<String> = forms
+            .into_iter()
+            .skip(usize::from(envelope.message.result().is_some()))
+            .chain([shortest])
+            .collect();
+        let style = if is_chosen {
+            theme.chosen
+        } else {
+            theme.term_block(envelope.term)
+        };
+        self.put(&way, share, &forms, style.add_modifier(Modifier::BOLD));
+    }
+
+    /// Draws the first form of a sign that fits, as near as possible to its share of the way.
+    fn put(&mut self, way: &[Stop], share: u64, forms: &[String], style: Style) {
+        let at = place(way, share);
+        let mut stops: Vec<(usize, &Stop)> = way.iter().enumerate().collect();
+        stops.sort_by_key(|(place, _)| place.abs_diff(at));
+        for form in forms {
+            let columns = width(form);
+            let areas = stops.iter().flat_map(|(_, stop)| {
+                [columns / 2, 0, columns.saturating_sub(1)]
+                    .map(|left| Rect::new(stop.cell.x.saturating_sub(left), stop.cell.y, columns, 1))
+            });
+            let is_free =
+                |cell| self.island.inner.contains(cell) && !self.signs.contains(&cell) && !self.is_card(cell);
+            if let Some(area) = areas.into_iter().find(|area| area.positions().all(is_free)) {
+                self.signs.extend(area.positions());
+                Pen::new(self.buffer, area, 0).write(form, style);
+                return;
+            }
+        }
+    }
+
+    fn draw_lines(&mut self, lines: &BTreeMap<Link, Style>, is_plain: bool) {
+        let mut cells: BTreeMap<Position, (u8, Style)> = BTreeMap::new();
+        for (&(from, to), &style) in lines {
+            for Stop { cell, dots } in self.way(from, to) {
+                cells.entry(cell).or_insert((0, style)).0 |= dots;
+            }
+        }
+        for (cell, (dots, style)) in cells.into_iter().filter(|(cell, _)| !self.signs.contains(cell)) {
+            let pattern = char::from_u32(0x2800 + u32::from(dots)).filter(|_| !is_plain);
+            Pen::new(self.buffer, Rect::new(cell.x, cell.y, 1, 1), 0)
+                .put(pattern.unwrap_or(glyph::DOT), style);
+        }
+    }
+}
+
+/// Returns the stop at a share of a way, in thousandths.
+fn place(way: &[Stop], share: u64) -> usize {
+    let share = usize::try_from(share.min(1000)).unwrap_or(1000);
+    (way.len().saturating_sub(1) * share + 500) / 1000
+}

@@ -1,0 +1,79 @@
+//! What clients have asked, and what a leader still waits for.
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use ratatui::style::Style;
+
+use super::text::{Pen, fit, width};
+use crate::describe::{request, server};
+use crate::draw::theme::Theme;
+use crate::playground::{BarEnd, ClientBar};
+use crate::state::view::Scene;
+
+/// Height with a row for each part.
+pub(super) const ROWS: u16 = 2;
+
+/// Texts with their styles.
+type Part = Vec<(String, Style)>;
+
+/// Draws the latest request and the count of the leader, or else the latest two requests.
+pub(super) fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+    let parts = parts(scene, theme, area.width.saturating_sub(2));
+    let shown = &parts[parts.len().saturating_sub(usize::from(area.height))..];
+    for (row, part) in (0..).zip(shown) {
+        write(part, Pen::new(buffer, area, row).skip(1));
+    }
+}
+
+/// Like [`draw`], on the lower edge of a pane.
+pub(super) fn draw_on_edge(scene: &Scene<'_>, theme: &Theme, edge: Rect, buffer: &mut Buffer) {
+    let mut pen = Pen::new(buffer, edge, 0);
+    let mut parts = parts(scene, theme, edge.width.saturating_sub(2));
+    let columns = |part: &Part| part.iter().map(|(text, _)| width(text)).sum::<u16>() + 3;
+    if parts.len() > 1 && parts.iter().map(columns).sum::<u16>() > edge.width + 1 {
+        parts.remove(0);
+    }
+    for part in &parts {
+        write(part, pen.put(' ', theme.base));
+        pen.put(' ', theme.base).skip(1);
+    }
+}
+
+fn write(part: &Part, pen: &mut Pen<'_>) {
+    for (text, style) in part {
+        pen.write(text, *style);
+    }
+}
+
+fn parts(scene: &Scene<'_>, theme: &Theme, room: u16) -> Vec<Part> {
+    let requests = scene.view.shown_requests().iter();
+    let mut parts: Vec<Part> = requests.map(|bar| of_request(bar, theme, room)).collect();
+    let leader = scene
+        .view
+        .proposal_goal(scene.snapshot)
+        .and_then(|id| scene.snapshot.node(id));
+    let progress = leader
+        .filter(|_| scene.view.course.is_none() && !scene.view.notes.hide_answer())
+        .and_then(|leader| server::progress(leader, scene.snapshot, scene.view.notes.ask()));
+    parts.extend(progress.map(|text| vec![(fit(&text, room).into_owned(), theme.base)]));
+    parts.split_off(parts.len().saturating_sub(usize::from(ROWS)))
+}
+
+/// Describes a request: `client x=1 → S2: waits`.
+fn of_request(bar: &ClientBar, theme: &Theme, room: u16) -> Part {
+    const NAME: &str = "client ";
+    let style = match bar.end {
+        BarEnd::Waiting => theme.warn,
+        BarEnd::Answered { .. } => theme.good,
+        BarEnd::Refused(_) | BarEnd::Unknown(_) => theme.bad,
+    };
+    let to = request::receiver(bar).map_or_else(|| ": ".to_owned(), |to| format!(" → {to}: "));
+    let outcome = fit(&request::outcome(bar), room / 3).into_owned();
+    let left = room.saturating_sub(width(NAME) + width(&to) + width(&outcome));
+    vec![
+        (NAME.to_owned(), theme.faint),
+        (fit(&request::sent(bar), left).into_owned(), theme.strong),
+        (to, theme.base),
+        (outcome, style),
+    ]
+}
