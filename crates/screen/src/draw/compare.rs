@@ -7,10 +7,12 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Modifier;
 
-use super::label::{self, LabelSize};
+use super::label;
 use super::pane;
 use super::text::{Pen, fit, width};
 use crate::cluster::compare::{Comparison, Side};
+use crate::describe::content;
+use crate::describe::server::Standing;
 use crate::draw::theme::{Theme, glyph};
 use crate::playground::{Condition, NodeView, StoryLine};
 use crate::types::{LogIndex, NodeId};
@@ -118,10 +120,9 @@ fn node(
     let [one, other] = comparison.sides.each_ref().map(|side| side.snapshot.node(id));
     let [left, right] = comparison.sides.each_ref().map(|side| headline(side, id));
     for ((side, text), area) in comparison.sides.iter().zip([&left, &right]).zip(columns.sides) {
-        let style = side
-            .snapshot
-            .node(id)
-            .map_or(theme.faint, |node| label::style(node, theme));
+        let style = side.snapshot.node(id).map_or(theme.faint, |node| {
+            label::style(Standing::of(node, &side.snapshot), node.term, theme)
+        });
         Pen::new(buffer, area, row)
             .write(&text.0, style)
             .write(&text.1, theme.base);
@@ -139,13 +140,19 @@ fn node(
     columns.mark(differs, theme, row + 1, buffer);
 }
 
-/// Formats the first row of a server: `★ S3 t4 LEADER`, and ` · 5 of 6 committed`. A server that is
+/// Formats the first row of a server: `★ S3 t4 leader`, and ` · 5 of 6 committed`. A server that is
 /// down has lost its commit index, so its last saved entry is shown.
 fn headline(side: &Side, id: NodeId) -> (String, String) {
     let Some(node) = side.snapshot.node(id) else {
         return (format!("  {id}"), " does not exist".to_owned());
     };
-    let name = label::rows(node, &side.snapshot, LabelSize::Full, false).swap_remove(0);
+    let standing = Standing::of(node, &side.snapshot);
+    let name = format!(
+        "{} {id} t{} {}",
+        label::symbol(standing),
+        node.term,
+        standing.words()[0]
+    );
     let progress = if node.condition == Condition::Down {
         format!(" · saved up to {}", node.durable)
     } else {
@@ -200,7 +207,7 @@ fn cell(node: &NodeView, index: LogIndex, differs: bool) -> String {
     let sign = if differs { glyph::CONFLICT } else { ' ' };
     let mark = if index == node.commit { glyph::COMMIT } else { ' ' };
     node.log.entry(index).map_or_else(String::new, |entry| {
-        let value = label::payload(entry);
+        let value = content::entry(entry);
         format!("{sign}{} {}{mark}", entry.term, fit(&value, VALUE))
     })
 }

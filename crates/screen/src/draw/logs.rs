@@ -1,433 +1,283 @@
-//! The logs pane. Each server has a row and each index a column. The last row counts the copies of
-//! the selected server's entries.
+//! The logs. Each server has a row, in the order of the groups. The last row counts the copies of the
+//! selected server's entries.
 //!
-//! The commit mark in a row shows what this server *knows*. The last row shows what is actually on
-//! the disks. Only the visible columns are computed, so long logs are not slower.
+//! A filled entry is one that its server *knows* to be committed. The last row shows what is really on
+//! the disks.
 
-use std::collections::BTreeSet;
+mod cell;
+mod columns;
+mod fold;
+mod heading;
+pub(super) mod table;
+
 use std::ops::RangeInclusive;
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
-use ratatui::style::{Modifier, Style};
+use ratatui::style::Style;
 
-use super::grid::{Grid, WIDE_FROM};
-use super::text::{Pen, fit, width};
-use super::{Hit, label, pane};
-use crate::consensus::ReplicationState;
+use self::cell::Cell;
+use self::columns::Column;
+use self::heading::letter;
+use self::table::{Lane, Table};
+use super::text::{Pen, longest, width};
+use super::{Hit, pane};
 use crate::describe::prediction::Count;
 use crate::draw::theme::{Theme, glyph};
-use crate::playground::{Condition, NodeView, PeerView, RoleView};
 use crate::state::servers::Servers;
 use crate::state::view::{Pane, Scene};
-use crate::types::{LogIndex, NodeId, Term};
+use crate::types::LogIndex;
 
-/// Returns the selected server's view of its followers, if it is a leader.
-pub fn leading<'a>(scene: &Scene<'a>) -> Option<&'a std::collections::BTreeMap<NodeId, PeerView>> {
-    let selected = selected(scene)?;
-    match &selected.role {
-        RoleView::Leader { peers, .. } if selected.condition != Condition::Down => Some(peers),
-        RoleView::Leader { .. }
-        | RoleView::PreCandidate { .. }
-        | RoleView::Candidate { .. }
-        | RoleView::Follower { .. } => None,
-    }
+/// Draws the pane with its frame.
+pub(super) fn draw_pane(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+    let table = Table::of(scene, pane::inner(area), false);
+    let hint = hint(scene, &table, theme, area.width.saturating_sub(12));
+    pane::draw("Logs", &theme.spelled(&hint), theme, area, buffer);
+    draw(scene, &table, theme, buffer);
 }
 
-fn selected<'a>(scene: &Scene<'a>) -> Option<&'a NodeView> {
-    scene
-        .view
-        .selected(scene.snapshot)
-        .and_then(|id| scene.snapshot.node(id))
-}
-
-/// Returns the log that other logs are compared with.
-fn model<'a>(scene: &Scene<'a>) -> Option<&'a NodeView> {
-    scene.snapshot.current_leader()
-}
-
-pub fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
-    let hint = if scene.view.finger().is_some() {
+/// Returns the keys of the cursor, or else explains the signs that are in the table.
+fn hint(scene: &Scene<'_>, table: &Table<'_>, theme: &Theme, room: u16) -> String {
+    if scene.view.finger().is_some() {
         let can_edit = scene.view.servers == Servers::Simulated && scene.view.assignment.is_none();
-        if can_edit {
-            "· edit: + - term · a add · d delete · c commit "
+        let keys = if can_edit {
+            "edit: + - term · a add · d delete · c commit"
         } else {
-            "· Enter explains the selected entry "
-        }
-        .to_owned()
+            "Enter explains the selected entry"
+        };
+        return keys.to_owned();
+    }
+    let cells = |lane: &Lane<'_>| -> Vec<Cell> {
+        table
+            .columns
+            .iter()
+            .filter_map(|column| Cell::of(scene, lane.node, column.span))
+            .collect()
+    };
+    let cells: Vec<Cell> = table.lanes.iter().flat_map(cells).collect();
+    let has = |sign| cells.iter().any(|cell| cell.sign == Some(sign));
+    let is_course = scene.view.course.is_some();
+    let (shown, all) = (table.lanes.len(), scene.snapshot.nodes.len());
+    let leader = scene.snapshot.current_leader();
+    let commits = if theme.has_colours() {
+        "filled: committed".to_owned()
     } else {
-        legend(scene, area.width)
+        format!("{} commit index", glyph::COMMIT)
     };
-    let inner = pane::draw("Logs", &hint, theme, area, buffer);
-    let grid = Grid::of(scene, inner);
-    draw_indices(scene, &grid, theme, &mut Pen::new(buffer, inner, 0));
-    for (row, node) in (1..inner.height).zip(grid.nodes(scene)) {
-        draw_row(scene, &grid, node, theme, &mut Pen::new(buffer, inner, row));
-    }
-    let mut foot = Vec::new();
-    let nodes = scene.snapshot.nodes.len();
-    if grid.rows < nodes {
-        let (first, last) = (grid.top + 1, grid.top + grid.rows);
-        foot.push(format!("{first}–{last} of {nodes} nodes · ← → the others"));
-    }
-    if grid.first > grid.ends.0 || grid.first + u64::from(grid.columns) <= grid.ends.1 {
-        foot.push("[ ] scroll".to_owned());
-    }
-    if !foot.is_empty() {
-        pane::foot(&foot.join(" · "), theme, area, buffer);
-    }
-    let bottom = u16::try_from(grid.rows + 1).unwrap_or(u16::MAX);
-    draw_disks(scene, &grid, theme, &mut Pen::new(buffer, inner, bottom));
+    let is_folded = table.columns.iter().any(|column| column.span.is_folded());
+    let parts = [
+        (shown < all).then(|| format!("{shown} of {all} servers: ← →")),
+        letters(table),
+        scene.view.log_scroll.map(|_| "[ ] scroll".to_owned()),
+        leader
+            .filter(|_| has(glyph::CONFLICT))
+            .map(|leader| format!("{} differs from {}", glyph::CONFLICT, leader.id)),
+        has(glyph::CHECK).then(|| format!("{} known committed", glyph::CHECK)),
+        (is_course && table.columns.iter().any(|column| column.measures.number > 0))
+            .then(|| "t: term".to_owned()),
+        (!is_course && cells.iter().any(|cell| cell.is_committed)).then_some(commits),
+        has(glyph::PENDING).then(|| format!("{} not on disk yet", glyph::PENDING)),
+        (!is_course && is_folded).then(|| "[ unfolds".to_owned()),
+    ];
+    let parts: Vec<String> = parts.into_iter().flatten().collect();
+    let mut hints = (0..=parts.len()).rev().map(|count| parts[..count].join(" · "));
+    hints.find(|hint| width(hint) <= room).unwrap_or_default()
 }
 
-/// Returns the longest legend that fits into the title.
-fn legend(scene: &Scene<'_>, columns: u16) -> String {
-    let model = model(scene).map_or_else(String::new, |node| {
-        format!(" · {} differs from {}", glyph::CONFLICT, node.id)
-    });
-    let legend = |commit: &str| format!("{commit}· {} not on disk yet{model} ", glyph::PENDING);
-    let [long, short] = if scene.view.notes.hide_answer() {
-        [legend(""), String::new()]
-    } else {
-        [" of each server", ""].map(|whose| legend(&format!("· {} commit index{whose} ", glyph::COMMIT)))
+/// Explains the letters of the groups, if there is no room for lines between them.
+fn letters(table: &Table<'_>) -> Option<String> {
+    let last =
+        (table.groups.len() > 1 && table.separators.is_empty()).then(|| letter(table.groups.len() - 1))?;
+    let majority = table
+        .groups
+        .iter()
+        .position(|group| group.is_majority == Some(true));
+    let majority = majority.map(|group| format!(", {} is a majority", letter(group)));
+    Some(format!("groups A–{last}{}", majority.unwrap_or_default()))
+}
+
+pub(super) fn draw(scene: &Scene<'_>, table: &Table<'_>, theme: &Theme, buffer: &mut Buffer) {
+    for &titles in &table.titles {
+        draw_titles(scene, table, theme, titles, buffer);
+    }
+    for lane in &table.lanes {
+        table.heading.draw(scene, lane, theme, buffer);
+        for column in &table.columns {
+            draw_cell(scene, lane, column, table.heading.scale, theme, buffer);
+        }
+    }
+    for (&row, groups) in table.separators.iter().zip(table.groups.windows(2)) {
+        let mut pen = Pen::new(buffer, row, 0);
+        pen.skip(1).write(
+            &glyph::DASH
+                .to_string()
+                .repeat(usize::from(row.width.saturating_sub(2))),
+            theme.wall,
+        );
+        // A presentation has no islands that could say it.
+        if scene.view.presents {
+            let [above, below] = [0, 1].map(|side| longest(&groups[side].titles(), row.width / 3));
+            Pen::new(buffer, row, 0)
+                .skip(3)
+                .write(&format!(" ↑ {above}   ↓ {below} "), theme.wall);
+        }
+    }
+    if let Some(row) = table.copies {
+        draw_copies(scene, table, theme, row, buffer);
+    }
+}
+
+/// Returns the part of a row that belongs to a column.
+fn area_of(column: &Column, row: Rect) -> Rect {
+    let own = Rect {
+        x: row.x + column.offset,
+        width: column.measures.width,
+        ..row
     };
-    let room = columns.saturating_sub(10);
-    [long, short]
-        .into_iter()
-        .find(|text| width(text) <= room)
-        .unwrap_or_default()
+    own.intersection(row)
 }
 
-fn draw_indices(scene: &Scene<'_>, grid: &Grid, theme: &Theme, pen: &mut Pen<'_>) {
-    let (first, last) = grid.ends;
-    let asked = asked(scene);
-    pen.skip(grid.before - 1);
-    pen.put(
-        if grid.first > first { glyph::MORE_LEFT } else { ' ' },
-        theme.strong,
-    );
-    for index in grid.indices() {
-        let style = if Some(index) == asked {
-            theme.chosen
-        } else {
-            theme.faint
-        };
-        let number = if index.number() <= last {
-            index.to_string()
-        } else {
-            String::new()
-        };
-        let rest = grid.cell().saturating_sub(1 + width(&number));
-        pen.skip(1).write(&number, style).skip(rest);
-    }
-    if grid.first + u64::from(grid.columns) <= last {
-        pen.put(glyph::MORE_RIGHT, theme.strong);
-    }
-    if leading(scene).is_some() && grid.inner.width >= WIDE_FROM {
-        // With two leaders, the numbers can be those of the other one.
-        let is_other = selected(scene).map(|node| node.id) != model(scene).map(|node| node.id);
-        let title = match selected(scene).filter(|_| is_other) {
-            Some(node) => format!("{:>3} match next", node.id.to_string()),
-            None => "  match  next".to_owned(),
-        };
-        pen.align_right(grid.progress).write(&title, theme.faint);
-    }
+fn centre(text: &str, style: Style, area: Rect, buffer: &mut Buffer) {
+    Pen::new(buffer, area, 0)
+        .skip(area.width.saturating_sub(width(text)) / 2)
+        .write(text, style);
 }
 
-/// Returns the index that the explained line of the story is about.
-fn asked(scene: &Scene<'_>) -> Option<LogIndex> {
-    scene.story.get(scene.view.explained()?)?.why.index
-}
-
-fn draw_row(scene: &Scene<'_>, grid: &Grid, node: &NodeView, theme: &Theme, pen: &mut Pen<'_>) {
-    let is_selected = scene.view.selected(scene.snapshot) == Some(node.id);
-    draw_name(scene, grid, node, is_selected, theme, pen);
-    let finger = scene.view.finger().filter(|_| is_selected);
-    let commit = shown_commit(scene, node);
-    let committed_before = commit.is_some_and(|commit| commit.number() + 1 == grid.first);
-    pen.put(if committed_before { glyph::COMMIT } else { ' ' }, theme.strong);
-    let model = model(scene);
-    if node.unknown.log {
-        pen.write("unknown", theme.faint);
-        return;
+fn draw_titles(scene: &Scene<'_>, table: &Table<'_>, theme: &Theme, row: Rect, buffer: &mut Buffer) {
+    table.heading.draw_titles(theme, row, buffer);
+    let asked = scene
+        .view
+        .explained()
+        .and_then(|line| scene.story.get(line)?.why.index);
+    for column in &table.columns {
+        let is_asked = asked == Some(LogIndex::new(column.span.first)) && !column.span.is_folded();
+        let style = if is_asked { theme.chosen } else { theme.faint };
+        centre(&column.label, style, area_of(column, row), buffer);
     }
-    for index in grid.indices() {
-        let is_pointed_at = finger == Some(Some(index));
-        draw_cell((node, commit), index, (model, is_pointed_at), grid, theme, pen);
-    }
-    if let Some(peer) = leading(scene)
-        .filter(|_| grid.inner.width >= WIDE_FROM)
-        .and_then(|peers| peers.get(&node.id))
-    {
-        let next = peer.next.number();
-        let next = match peer.flow {
-            ReplicationState::Probe(_) => format!("{next:>6}?"),
-            ReplicationState::Replicate { .. } => format!("{next:>6}"),
-            ReplicationState::Snapshot(sending) => {
-                let total = selected(scene)
-                    .and_then(|leader| leader.snapshot)
-                    .map_or(0, |snapshot| snapshot.bytes);
-                format!("{:>7}", label::pieces(sending.received, total, scene.snapshot))
-            }
-        };
-        let progress = format!("{:>7}{next}", peer.matched.number());
-        pen.align_right(grid.progress).write(&progress, theme.strong);
-    }
-}
-
-/// Returns the commit index of a server. Returns `None` if the server is down and has forgotten it, or
-/// if a note hides its answer.
-pub fn shown_commit(scene: &Scene<'_>, node: &NodeView) -> Option<LogIndex> {
-    (node.condition != Condition::Down && !scene.view.notes.hide_answer()).then_some(node.commit)
-}
-
-fn draw_name(
-    scene: &Scene<'_>,
-    grid: &Grid,
-    node: &NodeView,
-    is_selected: bool,
-    theme: &Theme,
-    pen: &mut Pen<'_>,
-) {
-    let marker = if is_selected { glyph::HERE } else { ' ' };
-    let name = format!("{:<1$}", node.id.to_string(), usize::from(grid.name));
-    let head = format!(
-        " {} t{:<2$}",
-        label::symbol(node, scene.snapshot),
-        node.term.number(),
-        usize::from(grid.node_term)
-    );
-    let (word, word_style) = match (node.condition, &node.role) {
-        _ if node.unreachable.is_some() => {
-            let word = if grid.word > 10 { "unreachable" } else { "silent" };
-            (word.to_owned(), theme.warn)
-        }
-        (Condition::Down, _) => ("down".to_owned(), theme.bad),
-        (Condition::Frozen, _) => ("frozen".to_owned(), theme.warn),
-        (Condition::Up, RoleView::Leader { .. }) if label::is_stale(node, scene.snapshot) => {
-            ("stale".to_owned(), theme.warn)
-        }
-        (Condition::Up, RoleView::Leader { .. }) => {
-            let word = if grid.word > 5 { "leader" } else { "lead" };
-            (word.to_owned(), theme.strong)
-        }
-        (Condition::Up, RoleView::PreCandidate { granted, .. }) => {
-            let votes = Count::of(granted, node, scene.snapshot).short();
-            let whole = format!("pre {votes}");
-            let word = if width(&whole) <= grid.word { whole } else { votes };
-            (word, theme.warn)
-        }
-        (Condition::Up, RoleView::Candidate { granted, .. }) => {
-            (voted(granted, node, scene, grid), theme.warn)
-        }
-        (Condition::Up, RoleView::Follower { .. }) => (
-            label::timer_bar(node, scene.snapshot, grid.word - 1),
-            label::timer_style(node, scene.snapshot, theme),
-        ),
-    };
-    let is_pointed_at = is_selected && scene.view.finger() == Some(None);
-    let style = if is_pointed_at {
-        theme.chosen
-    } else {
-        label::style(node, theme).remove_modifier(Modifier::UNDERLINED)
-    };
-    let word = fit_plain(&word, grid.word);
-    pen.put(marker, theme.accent)
-        .write(&name, style)
-        .write(&head, style)
-        .skip(1)
-        .write(&word, word_style)
-        .skip(grid.word - width(&word));
-}
-
-/// Truncates a text without an ellipsis: `froze` for `frozen`.
-fn fit_plain(text: &str, columns: u16) -> String {
-    text.chars().take(usize::from(columns)).collect()
 }
 
 fn draw_cell(
-    (node, commit): (&NodeView, Option<LogIndex>),
-    index: LogIndex,
-    (model, is_pointed_at): (Option<&NodeView>, bool),
-    grid: &Grid,
+    scene: &Scene<'_>,
+    lane: &Lane<'_>,
+    column: &Column,
+    scale: u16,
     theme: &Theme,
-    pen: &mut Pen<'_>,
+    buffer: &mut Buffer,
 ) {
-    if is_pointed_at && node.log.entry(index).is_none() {
-        let blank = " ".repeat(usize::from(grid.cell()));
-        pen.write(&blank, theme.chosen);
-        return;
+    let (node, area, last) = (
+        lane.node,
+        area_of(column, lane.area),
+        LogIndex::new(column.span.last),
+    );
+    let is_selected = scene.view.selected(scene.snapshot) == Some(node.id);
+    let is_pointed_at = is_selected && scene.view.finger() == Some(Some(last));
+    match Cell::of(scene, node, column.span) {
+        Some(cell) => {
+            let style = if is_pointed_at {
+                theme.chosen
+            } else {
+                cell.style(node, theme)
+            };
+            cell.draw(column.measures, scale, style, area, buffer);
+        }
+        None if is_pointed_at => buffer.set_style(area, theme.chosen),
+        None => {}
     }
-    if index.number() > 0 && index <= node.log.base().index {
-        return draw_dropped((node, commit), index, grid, theme, pen);
-    }
-    let Some(entry) = node.log.entry(index) else {
-        pen.skip(grid.cell());
-        return;
-    };
-    let is_conflict = model.is_some_and(|model| conflicts(model, index, entry.term));
-    let lead = match (is_conflict, index > node.durable) {
-        (true, _) => glyph::CONFLICT,
-        (false, true) => glyph::PENDING,
-        (false, false) => ' ',
-    };
-    let mut style = match commit {
-        _ if node.condition == Condition::Down => theme.faint,
-        Some(commit) if index <= commit => theme.committed(entry.term),
-        Some(_) | None => theme.term(entry.term),
-    };
-    if is_conflict {
-        style = style.add_modifier(Modifier::CROSSED_OUT);
-    }
-    if is_pointed_at {
-        style = theme.chosen;
-    }
-    let term = format!("{lead}{:>1$}", entry.term.number(), usize::from(grid.entry_term));
-    pen.write(&term, style);
-    if grid.value > 0 {
-        let value = fit(&label::payload(entry), grid.value).into_owned();
-        let padding = usize::from(grid.value - width(&value));
-        pen.write(&format!(" {value}{:padding$}", ""), style);
-    }
-    let is_mark = commit == Some(index);
-    pen.put(if is_mark { glyph::COMMIT } else { ' ' }, theme.strong);
-}
-
-/// Draws the part of the log that was compacted into a snapshot. Its last cell shows the range of
-/// the snapshot. Also draws the commit mark if it is in this part.
-fn draw_dropped(
-    (node, commit): (&NodeView, Option<LogIndex>),
-    index: LogIndex,
-    grid: &Grid,
-    theme: &Theme,
-    pen: &mut Pen<'_>,
-) {
-    let base = node.log.base().index;
-    if node.snapshot.is_none_or(|snapshot| snapshot.last.index < index) {
-        // A real server has reported only the end of its log.
-        pen.write(&format!(" {}", glyph::ELLIPSIS), theme.faint)
-            .skip(grid.cell() - 2);
-        return;
-    }
-    let forms = [
-        match base.number() {
-            1 => format!(" {}1", glyph::SNAPSHOT),
-            _ => format!(" {}1–{base}", glyph::SNAPSHOT),
-        },
-        format!(" {}–{base}", glyph::SNAPSHOT),
-        format!(" {}", glyph::SNAPSHOT),
-    ];
-    let room = grid.cell() - 1;
-    let form = forms.iter().find(|form| index == base && width(form) <= room);
-    let text = form.unwrap_or(&forms[2]);
-    let is_mark = commit == Some(index);
-    pen.write(text, theme.faint)
-        .skip(room.saturating_sub(width(text)))
-        .put(if is_mark { glyph::COMMIT } else { ' ' }, theme.strong);
-}
-
-/// Formats a candidate's votes: `1 vote`, or `1/3` if there is not enough room.
-fn voted(granted: &BTreeSet<NodeId>, node: &NodeView, scene: &Scene<'_>, grid: &Grid) -> String {
-    let count = Count::of(granted, node, scene.snapshot);
-    let whole = match count.has() {
-        1 => "1 vote".to_owned(),
-        votes => format!("{votes} votes"),
-    };
-    if width(&whole) <= grid.word && !count.is_joint() {
-        whole
-    } else {
-        count.short()
+    if !theme.has_colours() && scene.view.course.is_none() && scene.commit(node) == Some(last) {
+        let gap = Rect {
+            x: area.right(),
+            width: 1,
+            ..area
+        }
+        .intersection(lane.area);
+        for row in 0..gap.height {
+            Pen::new(buffer, gap, row).put(glyph::COMMIT, theme.strong);
+        }
     }
 }
 
-/// Returns true if the model log has a different entry at this index.
-pub fn conflicts(model: &NodeView, index: LogIndex, term: Term) -> bool {
-    model.log.term_at(index).is_some_and(|models| models != term)
-}
-
-fn draw_disks(scene: &Scene<'_>, grid: &Grid, theme: &Theme, pen: &mut Pen<'_>) {
-    let Some(node) = selected(scene) else {
+fn draw_copies(scene: &Scene<'_>, table: &Table<'_>, theme: &Theme, row: Rect, buffer: &mut Buffer) {
+    let snapshot = scene.snapshot;
+    let Some(node) = scene.view.selected(snapshot).and_then(|id| snapshot.node(id)) else {
         return;
     };
-    let name = copies_of(node, grid.before);
-    pen.skip(1)
-        .write(&name, theme.faint)
-        .skip(grid.before.saturating_sub(1 + width(&name)));
-    let mut shown = 0;
-    let mut majority = String::new();
-    for index in grid.indices() {
-        if index <= node.log.base().index {
-            pen.skip(grid.cell());
+    let is_asked = scene.view.notes.ask();
+    let mut majority = None;
+    for column in &table.columns {
+        let index = LogIndex::new(column.span.last);
+        if node.log.entry(index).is_none() {
             continue;
         }
-        if node.log.entry(index).is_none() {
-            break;
-        }
-        shown += 1;
-        let count = Count::of(&scene.snapshot.holders(node, index), node, scene.snapshot);
-        majority = count.majority();
-        let style = copies_style(&count, scene, theme);
-        let columns = usize::from(grid.cell() - 2);
+        let count = Count::of(&snapshot.holders(node, index), node, snapshot);
+        let style = match count.is_enough() {
+            _ if is_asked => theme.base,
+            true => theme.good,
+            false => theme.warn,
+        };
         let number = if count.is_joint() {
             count.short()
         } else {
             count.has().to_string()
         };
-        let number = fit(&number, grid.cell() - 2);
-        let text = format!(" {number:<columns$} ");
-        pen.write(&text, style);
+        centre(&number, style, area_of(column, row), buffer);
+        majority = Some(count);
     }
-    let hint = if scene.view.notes.ask() {
-        "on disk".to_owned()
+    let Some(count) = majority else { return };
+    // The count is about the selected server's entries, which can differ from the leader's.
+    let is_model = snapshot
+        .current_leader()
+        .is_some_and(|leader| leader.id == node.id);
+    let name = if is_model {
+        "copies".to_owned()
     } else {
-        format!("on disk ({majority})")
+        format!("{}'s copies", node.id)
     };
-    if shown > 0 && pen.left() > width(&hint) + 1 {
-        pen.skip(1).write(&hint, theme.faint);
+    let mut names = vec![format!("{name} on disk"), name.clone()];
+    if !is_asked {
+        let needed = count.needed();
+        names.splice(
+            ..0,
+            [
+                format!("{name} on disk ({})", count.majority()),
+                format!("{name} ({needed})"),
+            ],
+        );
     }
+    Pen::new(buffer, row, 0).skip(1).write(
+        &longest(&names, table.heading.width().saturating_sub(2)),
+        theme.faint,
+    );
 }
 
-/// Returns the name of the row that counts the copies of a server's entries. It is shorter than
-/// `columns`.
-pub fn copies_of(node: &NodeView, columns: u16) -> String {
-    let names = [format!("Copies of {}'s:", node.id), format!("of {}'s:", node.id)];
-    let name = names.into_iter().find(|name| width(name) < columns);
-    name.unwrap_or_else(|| "copies".to_owned())
+/// Returns the newest indices that are visible without a gap.
+pub(super) fn in_view(table: &Table<'_>) -> RangeInclusive<u64> {
+    let spans = table.columns.iter().rev().map(|column| column.span);
+    let mut entries = spans
+        .skip_while(|span| span.is_folded())
+        .take_while(|span| !span.is_folded());
+    let last = entries.next().map_or(1, |span| span.last);
+    entries.last().map_or(last, |span| span.first)..=last
 }
 
-/// Returns the style for a number of copies. While a note asks a question, it does not show if they are
-/// enough.
-pub fn copies_style(count: &Count, scene: &Scene<'_>, theme: &Theme) -> Style {
-    match count.is_enough() {
-        _ if scene.view.notes.ask() => theme.base,
-        true => theme.good,
-        false => theme.warn,
-    }
-}
-
-/// Returns the visible indices.
-pub fn in_view(scene: &Scene<'_>, area: Rect) -> RangeInclusive<u64> {
-    let grid = Grid::of(scene, pane::inner(area));
-    grid.first..=grid.first + u64::from(grid.columns) - 1
-}
-
-pub fn hit(scene: &Scene<'_>, area: Rect, place: Position) -> Hit {
-    let inner = pane::inner(area);
-    let grid = Grid::of(scene, inner);
-    let nothing = Hit::Pane(Pane::Logs);
-    if !inner.contains(place) || place.y == inner.y {
-        return nothing;
-    }
-    let row = usize::from(place.y - inner.y - 1);
-    let Some(node) = grid.nodes(scene).nth(row) else {
-        return nothing;
+pub(super) fn hit(table: &Table<'_>, place: Position) -> Hit {
+    let Some(lane) = table.lanes.iter().find(|lane| lane.area.contains(place)) else {
+        return Hit::Pane(Pane::Logs);
     };
-    let Some(column) = (place.x - inner.x).checked_sub(grid.before) else {
-        return Hit::Node(node.id);
-    };
-    let index = grid.indices().nth(usize::from(column / grid.cell()));
-    match index.filter(|&index| node.log.entry(index).is_some()) {
-        Some(index) => Hit::Entry { node: node.id, index },
-        None => nothing,
+    if place.x < lane.area.x + table.heading.width() {
+        return Hit::Node(lane.node.id);
+    }
+    let column = table
+        .columns
+        .iter()
+        .find(|column| area_of(column, lane.area).contains(place));
+    let index = column
+        .filter(|column| !column.span.is_folded())
+        .map(|column| LogIndex::new(column.span.first));
+    match index.filter(|index| lane.node.log.entry(*index).is_some()) {
+        Some(index) => Hit::Entry {
+            node: lane.node.id,
+            index,
+        },
+        None => Hit::Pane(Pane::Logs),
     }
 }

@@ -1,0 +1,131 @@
+//! What a cell of the logs says, and how it is drawn.
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use ratatui::style::Style;
+
+use super::columns::Measures;
+use super::fold::Span;
+use crate::describe::content;
+use crate::draw::digits;
+use crate::draw::text::{Pen, fit, width};
+use crate::draw::theme::{Theme, glyph};
+use crate::playground::{Condition, NodeView};
+use crate::state::view::Scene;
+use crate::types::{LogIndex, Payload, Term};
+
+/// What one server has in one column.
+pub(super) struct Cell {
+    /// The term of its entries. `None` if they have several, or are compacted.
+    term: Option<Term>,
+    /// The term as it is written. Empty if it is not shown.
+    pub(super) number: String,
+    pub(super) value: String,
+    /// What stands for the value if that has no room.
+    short: Option<char>,
+    pub(super) sign: Option<char>,
+    pub(super) is_committed: bool,
+}
+
+impl Cell {
+    /// Returns `None` if the log ends before the column.
+    pub(super) fn of(scene: &Scene<'_>, node: &NodeView, span: Span) -> Option<Self> {
+        let (first, last) = (
+            LogIndex::new(span.first),
+            LogIndex::new(span.last).min(node.log.last_index()),
+        );
+        if last < first || node.unknown.log {
+            return None;
+        }
+        let knows = scene.view.vocabulary();
+        let is_committed = scene.commit(node).is_some_and(|commit| last <= commit);
+        let Some(entry) = node.log.entry(last) else {
+            // A real server can have reported only the end of its log.
+            let is_compacted = node.snapshot.is_some_and(|snapshot| snapshot.last.index >= last);
+            let short = if is_compacted {
+                glyph::SNAPSHOT
+            } else {
+                glyph::ELLIPSIS
+            };
+            let is_named = is_compacted && (last == node.log.base().index || span.is_folded());
+            return Some(Self {
+                term: None,
+                number: String::new(),
+                value: if is_named {
+                    "snapshot".to_owned()
+                } else {
+                    short.to_string()
+                },
+                short: Some(short),
+                sign: None,
+                is_committed: false,
+            });
+        };
+        let term = Some(entry.term).filter(|term| node.log.term_at(first) == Some(*term));
+        let model = scene
+            .snapshot
+            .current_leader()
+            .and_then(|leader| leader.log.term_at(last));
+        let (value, short) = match knows {
+            _ if span.is_folded() => (
+                format!("×{}", last.number() - first.number() + 1),
+                Some(glyph::ELLIPSIS),
+            ),
+            Some(knows) => (knows.entry(&entry.payload), None),
+            None => (content::entry(entry), None),
+        };
+        Some(Self {
+            term,
+            number: match (term, knows) {
+                (Some(term), None) => term.to_string(),
+                (Some(term), Some(knows)) if knows.has("term") => format!("t{term}"),
+                _ => String::new(),
+            },
+            value,
+            short: short.or(matches!(entry.payload, Payload::Noop).then_some(glyph::DOT)),
+            sign: match knows {
+                Some(_) => is_committed.then_some(glyph::CHECK),
+                None if model.is_some_and(|model| model != entry.term) => Some(glyph::CONFLICT),
+                None => (last > node.durable).then_some(glyph::PENDING),
+            },
+            is_committed,
+        })
+    }
+
+    pub(super) fn style(&self, node: &NodeView, theme: &Theme) -> Style {
+        let term = self.term.unwrap_or_default();
+        match self.term {
+            _ if node.condition == Condition::Down => theme.term(term),
+            Some(term) if self.is_committed => theme.committed(term),
+            None if self.is_committed => theme.committed_terms(),
+            Some(_) | None => theme.term_tinted(term),
+        }
+    }
+
+    /// Fills an area with the cell. `scale` is the size of the digits.
+    pub(super) fn draw(&self, measures: Measures, scale: u16, style: Style, area: Rect, buffer: &mut Buffer) {
+        buffer.set_style(area, style);
+        let inner = Rect {
+            x: area.x + measures.margin,
+            width: area.width.saturating_sub(measures.margin),
+            ..area
+        };
+        let number = if measures.number > 0 { &self.number[..] } else { "" };
+        digits::write(number, scale, style, inner, buffer);
+        let mut pen = Pen::new(buffer, inner, area.height / 2);
+        let value = match self.short {
+            Some(short) if width(&self.value) > measures.value => short.to_string(),
+            Some(_) | None => fit(&self.value, measures.value).into_owned(),
+        };
+        if number.is_empty() {
+            pen.write(&value, style);
+        } else if measures.value > 0 {
+            pen.skip(measures.number + 1).write(&value, style);
+        }
+        if let Some(sign) = self.sign.filter(|_| measures.width > 1) {
+            Pen::new(buffer, inner, area.height / 2)
+                .align_right(1)
+                .put(sign, style);
+        }
+    }
+}

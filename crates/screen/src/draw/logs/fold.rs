@@ -1,0 +1,152 @@
+//! Which indices get a column. Like a diff, long logs keep the places where they differ, and fold
+//! the rest.
+
+use std::collections::BTreeSet;
+
+use crate::consensus::Log;
+use crate::playground::NodeView;
+use crate::types::LogIndex;
+
+/// Logs up to this length are compared entry by entry. A user can write them, so they need not have
+/// the Log Matching Property.
+const SHORT: u64 = 64;
+
+/// The indices of a column: one entry, or several that are folded.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::draw) struct Span {
+    pub(in crate::draw) first: u64,
+    pub(in crate::draw) last: u64,
+}
+
+impl Span {
+    pub(super) const fn one(index: u64) -> Self {
+        Self {
+            first: index,
+            last: index,
+        }
+    }
+
+    pub(super) const fn is_folded(self) -> bool {
+        self.first < self.last
+    }
+}
+
+/// The indices that deserve a column.
+pub(super) struct Landmarks {
+    /// The last index of all logs.
+    pub(super) last: u64,
+    /// The last index that all servers have compacted.
+    pub(super) compacted: u64,
+    /// The indices that must be visible, most important first.
+    needed: Vec<u64>,
+}
+
+impl Landmarks {
+    /// `commit` returns the commit index that the picture may show. `asked` is an explained entry.
+    pub(super) fn of(
+        nodes: &[NodeView],
+        commit: impl Fn(&NodeView) -> Option<LogIndex>,
+        asked: Option<LogIndex>,
+    ) -> Self {
+        let ends = || nodes.iter().map(|node| node.log.last_index().number());
+        let last = ends().max().unwrap_or(0);
+        let pairs = nodes
+            .iter()
+            .enumerate()
+            .flat_map(|(place, one)| nodes[..place].iter().map(move |other| (one, other)));
+        let differences = pairs.filter_map(|(one, other)| first_difference(&one.log, &other.log));
+        let commits = nodes.iter().filter_map(commit).map(LogIndex::number);
+        let mut seen = BTreeSet::from([0]);
+        let all = asked
+            .map(LogIndex::number)
+            .into_iter()
+            .chain(differences)
+            .chain([last])
+            .chain(ends())
+            .chain(commits);
+        Self {
+            last,
+            compacted: nodes
+                .iter()
+                .map(|node| node.log.base().index.number())
+                .min()
+                .unwrap_or(0),
+            needed: all
+                .filter(|index| *index <= last && seen.insert(*index))
+                .collect(),
+        }
+    }
+
+    /// Returns a column for each entry, or `None` if there are more than `most`.
+    pub(super) fn unfolded(&self, most: u16) -> Option<Vec<Span>> {
+        (self.last - self.compacted <= u64::from(most))
+            .then(|| self.spans(&(self.compacted + 1..=self.last).collect()))
+    }
+
+    /// True if all needed indices fit.
+    pub(super) fn fit(&self, fits: impl Fn(&[Span]) -> bool) -> bool {
+        fits(&self.spans(&self.needed.iter().copied().collect()))
+    }
+
+    /// Returns the most important columns that fit.
+    pub(super) fn folded(&self, fits: impl Fn(&[Span]) -> bool) -> Vec<Span> {
+        let mut kept = BTreeSet::new();
+        let mut keep = |index: u64| {
+            let is_refused = kept.insert(index) && !fits(&self.spans(&kept));
+            !(is_refused && kept.remove(&index))
+        };
+        let mut newest = (self.compacted + 1..=self.last).rev();
+        let neighbours = self.needed.iter().flat_map(|index| [index + 1, index - 1]);
+        let neighbours = neighbours.filter(|index| (self.compacted + 1..=self.last).contains(index));
+        for index in self
+            .needed
+            .iter()
+            .copied()
+            .chain(newest.clone().take(3))
+            .chain(neighbours)
+        {
+            keep(index);
+        }
+        newest.find(|index| !keep(*index));
+        Some(self.spans(&kept))
+            .filter(|spans| fits(spans))
+            .unwrap_or_default()
+    }
+
+    /// Returns columns for all indices: one for each kept index, and one for each gap.
+    fn spans(&self, kept: &BTreeSet<u64>) -> Vec<Span> {
+        let (mut spans, mut first) = (Vec::new(), 1);
+        for &index in kept.iter().chain([&(self.last + 1)]) {
+            spans.extend((first < index).then(|| Span {
+                first,
+                last: index - 1,
+            }));
+            spans.extend((index <= self.last).then(|| Span::one(index)));
+            first = index + 1;
+        }
+        spans
+    }
+}
+
+/// Returns the first index at which both logs have an entry, but not the same.
+fn first_difference(one: &Log, other: &Log) -> Option<u64> {
+    let mut low = one.first_index().max(other.first_index()).number();
+    let mut high = one.last_index().min(other.last_index()).number();
+    let differs = |index: u64| one.entry(LogIndex::new(index)) != other.entry(LogIndex::new(index));
+    if high < low.saturating_add(SHORT) {
+        return (low..=high).find(|index| differs(*index));
+    }
+    // Logs that agree at an index also agree before it (§5.3).
+    if !differs(high) {
+        return None;
+    }
+    while low < high {
+        let middle = low.midpoint(high);
+        if differs(middle) {
+            high = middle;
+        } else {
+            low = middle + 1;
+        }
+    }
+    Some(high)
+}
