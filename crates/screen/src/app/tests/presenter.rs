@@ -18,26 +18,19 @@ fn the_back_row_reads_who_leads_and_what_happened() {
         insta::assert_snapshot!(format!("presenter_{width}x{height}"), shown);
     }
     let large = screen(&mut keyboard, 200, 50);
-    for part in [
-        " c ",
-        "Cluster",
-        "Logs",
-        "✗ down",
-        "● follower",
-        "asks for a vote",
-    ] {
+    for part in [" c ", "✗ down", "● follower", "██"] {
         assert!(large.contains(part), "{part} is missing in\n{large}");
     }
     assert!(!large.contains("Story"), "{large}");
     let small = screen(&mut keyboard, 80, 24);
-    assert!(small.contains("NO LEADER"), "{small}");
-    assert!(small.contains(&format!("you crash {lead}")), "{small}");
+    assert!(small.contains("no leader"), "{small}");
+    assert!(small.contains(&format!("You crash {lead}")), "{small}");
     keyboard.type_in(":speed 1").press("Enter Space").wait(3_000);
     let small = screen(&mut keyboard, 80, 24);
-    assert!(small.contains("LEADS TERM 2"), "{small}");
+    assert!(small.contains("leads term 2"), "{small}");
     keyboard.press("F5");
     let desk = screen(&mut keyboard, 80, 24);
-    assert!(desk.contains("Story") && !desk.contains("LEADS TERM"), "{desk}");
+    assert!(desk.contains("Story") && !desk.contains("██"), "{desk}");
 }
 
 /// Overlays work as usual. So do the keys that presentation remotes send, such as F5 and Esc.
@@ -45,14 +38,14 @@ fn the_back_row_reads_who_leads_and_what_happened() {
 fn it_shows_all_that_lies_over_a_screen() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     keyboard.press("F5 ?");
-    assert!(screen(&mut keyboard, 80, 24).contains("presenter"));
+    assert!(screen(&mut keyboard, 80, 24).contains("run or pause"));
     keyboard.press("Esc z");
     assert!(
-        screen(&mut keyboard, 80, 24).contains("LEADS TERM 1"),
+        screen(&mut keyboard, 80, 24).contains("F5 desk"),
         "zoomed it is still there"
     );
     keyboard.press_key(KeyPress::plain(KeyCode::F(5)));
-    assert!(!screen(&mut keyboard, 80, 24).contains("LEADS TERM 1"));
+    assert!(!screen(&mut keyboard, 80, 24).contains("F5 desk"));
 }
 
 /// Dragging along the timeline moves through time, even if the pointer leaves its row.

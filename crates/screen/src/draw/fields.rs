@@ -4,11 +4,9 @@ use std::collections::BTreeMap;
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
-use ratatui::style::Style;
 
-use super::super::pane;
-use super::super::text::{Pen, width as text_width};
-use super::pixels::{LETTER, large_width, write_large};
+use super::pane;
+use super::text::{Pen, width as text_width};
 use crate::cluster::speed::is_routine;
 use crate::draw::theme::Theme;
 use crate::playground::{Condition, MessageView, NodeView, PeerView, RoleView, Snapshot};
@@ -22,16 +20,9 @@ struct Group {
     fields: Vec<(&'static str, String)>,
 }
 
-/// Draws the fields of the selected server, and of a message from or to it. Letters are large if
-/// there is room.
+/// Draws the fields of the selected server, and of a message from or to it.
 pub fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
-    let inner = pane::draw(
-        "Fields",
-        "· names as in Figure 2 of the paper ",
-        theme,
-        area,
-        buffer,
-    );
+    let inner = pane::draw("Fields", "names as in Figure 2 of the paper", theme, area, buffer);
     let Some(node) = scene
         .view
         .selected(scene.snapshot)
@@ -47,56 +38,29 @@ pub fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     .into_iter()
     .flatten()
     .collect();
-    let lines: usize = groups.iter().map(|group| group.fields.len()).sum();
-    let rows = lines * usize::from(LETTER) + groups.len();
-    let columns = |(name, value): &(&str, String)| large_width(name) + LETTER + large_width(value);
-    let widest = groups.iter().flat_map(|group| &group.fields).map(columns).max();
-    let is_large = rows <= usize::from(inner.height) && widest.unwrap_or(0) <= inner.width && !theme.is_ascii;
-    // Small groups stand side by side, because the logs pane can be low.
-    let columns = if is_large {
-        1
-    } else {
-        u16::try_from(groups.len()).unwrap_or(1).max(1)
-    };
-    let width = inner.width / columns;
-    let mut top = inner.y;
+    // The groups stand side by side, because the pane can be low.
+    let width = inner.width / u16::try_from(groups.len()).unwrap_or(1);
     for (place, group) in (0..).zip(&groups) {
         let area = Rect {
-            x: inner.x + width * (place % columns),
-            y: top,
+            x: inner.x + width * place,
             width,
-            height: inner.bottom().saturating_sub(top),
+            ..inner
         };
-        let rows = draw_group(group, is_large, theme, area, buffer);
-        top += if is_large { rows } else { 0 };
+        draw_group(group, theme, area, buffer);
     }
 }
 
-/// Draws a heading and its fields. Returns their height.
-fn draw_group(group: &Group, is_large: bool, theme: &Theme, area: Rect, buffer: &mut Buffer) -> u16 {
+/// Draws a heading and its fields.
+fn draw_group(group: &Group, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let heading = format!(" {} ", group.heading);
     Pen::new(buffer, area, 0).write(&heading, theme.term_block(group.term));
-    let value_style = Style {
-        bg: None,
-        ..theme.accent
-    };
-    let mut row = 1;
-    for (name, value) in &group.fields {
-        if is_large {
-            let at = |x: u16| (i32::from(area.x + x), i32::from(area.y + row));
-            write_large(buffer, area, at(0), name, theme.base);
-            write_large(buffer, area, at(large_width(name) + LETTER), value, value_style);
-            row += LETTER;
-        } else {
-            Pen::new(buffer, area, row)
-                .skip(1)
-                .write(name, theme.base)
-                .skip(15_u16.saturating_sub(text_width(name)).max(1))
-                .write(value, value_style);
-            row += 1;
-        }
+    for (row, (name, value)) in (1..).zip(&group.fields) {
+        Pen::new(buffer, area, row)
+            .skip(1)
+            .write(name, theme.base)
+            .skip(15_u16.saturating_sub(text_width(name)).max(1))
+            .write(value, theme.accent);
     }
-    row
 }
 
 /// Returns the state of a server. While a note hides its answer (`hides_commits`), it leaves out what is
