@@ -4,5 +4,7 @@ pub(crate) mod beginner;
 pub(crate) mod content;
 pub(crate) mod groups;
 pub mod message;
+pub(crate) mod paragraphs;
 pub mod prediction;
 pub(crate) mod request;
+pub(crate) mod server;

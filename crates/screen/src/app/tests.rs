@@ -14,6 +14,7 @@ mod prompts;
 mod proposing;
 mod scenes;
 mod sharing;
+mod story;
 mod time;
 mod travel;
 

@@ -5,7 +5,7 @@
 use std::ops::{Deref, Range};
 
 use super::filter::Filter;
-use crate::playground::StoryLine;
+use crate::playground::{Mark, StoryLine};
 
 /// The lines of a story, oldest first. All lines are identified by their index, whether the filter
 /// shows them or not.
@@ -102,7 +102,7 @@ impl Story {
     /// Appends lines.
     pub fn extend(&mut self, lines: impl IntoIterator<Item = StoryLine>) {
         let from = self.lines.len();
-        self.lines.extend(lines);
+        self.lines.extend(lines.into_iter().map(for_screen));
         if let Some(only) = &mut self.only {
             only.take_in(&self.lines, from);
         }
@@ -132,9 +132,22 @@ impl Story {
     /// Replaces all lines. The filter stays.
     pub fn replace(&mut self, lines: Vec<StoryLine>) {
         let filter = self.only.take().map(|only| only.filter);
-        self.lines = lines;
+        self.lines = lines.into_iter().map(for_screen).collect();
         self.show_only(filter);
     }
+}
+
+/// Separates the groups of a partition as the user types them. Only the text of `run` has a `▒` there.
+fn for_screen(mut line: StoryLine) -> StoryLine {
+    if line.mark == Some(Mark::Cut) {
+        for text in [&mut line.short, &mut line.long]
+            .into_iter()
+            .chain(&mut line.why.values)
+        {
+            *text = text.replace('▒', "|");
+        }
+    }
+    line
 }
 
 impl Deref for Story {
@@ -148,7 +161,9 @@ impl Deref for Story {
 impl From<Vec<StoryLine>> for Story {
     /// Creates a story without a filter.
     fn from(lines: Vec<StoryLine>) -> Self {
-        Self { lines, only: None }
+        let mut story = Self::new();
+        story.replace(lines);
+        story
     }
 }
 

@@ -5,69 +5,38 @@ use ratatui::layout::{Position, Rect};
 use ratatui::style::Style;
 
 use super::Hit;
-use super::text::{Pen, width};
+use super::text::Pen;
 use crate::draw::theme::{Theme, glyph};
 use crate::playground::Mark;
 use crate::state::view::Scene;
 use crate::types::VirtualTime;
 
-/// The marks in the legend.
-const LEGEND: [(Mark, &str); 5] = [
-    (Mark::Election, "election"),
-    (Mark::Leader, "leader"),
-    (Mark::Commit, "commit"),
-    (Mark::Cut, "cut"),
-    (Mark::Crash, "crash"),
-];
-/// Width from which the legend is shown.
-const LEGEND_FROM: u16 = 76;
-
 /// Width of the area before the line.
-const START: u16 = 3;
+const START: u16 = 1;
 
 pub fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
-    let legend = if area.width >= LEGEND_FROM {
-        legend_width()
-    } else {
-        0
-    };
     let line = columns(area);
     let here = scene
         .journey
         .past
         .map(|_| column(scene.snapshot.now, end(scene), line));
     let mut pen = Pen::new(buffer, area, 0);
-    pen.write(" 0 ", theme.faint);
+    pen.skip(START);
     for (place, mark) in marks(scene, line).into_iter().enumerate() {
         match mark {
             _ if here == Some(place) => pen.put(glyph::FOLLOWER, theme.strong),
             Some(mark) => pen.put(symbol(mark), style(mark, theme)),
-            None => pen.put(glyph::LINE, theme.faint),
+            None => pen.put('─', theme.faint),
         };
     }
-    match here {
-        Some(_) => pen.write("  end", theme.faint),
-        None => pen.put(glyph::FOLLOWER, theme.strong).write(" now", theme.strong),
-    };
-    if legend > 0 {
-        pen.align_right(legend);
-        for (mark, word) in LEGEND {
-            pen.put(symbol(mark), style(mark, theme))
-                .write(" ", theme.faint)
-                .write(word, theme.faint)
-                .skip(1);
-        }
+    if here.is_none() {
+        pen.put(glyph::FOLLOWER, theme.strong);
     }
 }
 
 /// Returns the width of the line.
 fn columns(area: Rect) -> u16 {
-    let legend = if area.width >= LEGEND_FROM {
-        legend_width()
-    } else {
-        0
-    };
-    area.width.saturating_sub(legend + 10)
+    area.width.saturating_sub(START + 2)
 }
 
 /// Returns the end of the known run.
@@ -86,10 +55,6 @@ pub fn hit(scene: &Scene<'_>, area: Rect, place: Position) -> Hit {
     let nanos = u128::from(end(scene).nanos()) * u128::from(column) / last;
     let nanos = u64::try_from(nanos).unwrap_or(u64::MAX).min(end(scene).nanos());
     Hit::Time(VirtualTime::from_nanos(nanos))
-}
-
-fn legend_width() -> u16 {
-    LEGEND.iter().map(|(_, word)| width(word) + 3).sum()
 }
 
 /// Returns the most important mark for each column.
@@ -131,7 +96,7 @@ pub const fn symbol(mark: Mark) -> char {
         Mark::Election => glyph::CANDIDATE,
         Mark::Leader => glyph::LEADER,
         Mark::Commit => glyph::CHECK,
-        Mark::Cut => glyph::WALL,
+        Mark::Cut => '╎',
         Mark::Crash => glyph::DOWN,
         Mark::Violation => '!',
     }

@@ -39,7 +39,7 @@ fn only_what_is_typed_is_shown_and_walked_along() {
         let seen = screen(&keyboard, width, height);
         assert!(seen.contains(&format!("only s2 · {some} of {all}")), "{seen}");
         assert!(seen.contains("Esc all events"), "{seen}");
-        assert!(!seen.contains("S1 leads term 1"), "{seen}");
+        assert!(!seen.contains("S1 leads term 1:"), "{seen}");
     }
     for step in 0..some {
         keyboard.press("↑");

@@ -362,7 +362,7 @@ fn the_time_line_is_clicked() {
         keyboard.app.update(Action::Press(place));
         keyboard.app.update(Action::Release(place));
     };
-    click(&mut keyboard, 3);
+    click(&mut keyboard, 1);
     assert_eq!(keyboard.app.scene().snapshot.now.nanos(), 0);
     click(&mut keyboard, 30);
     let between = keyboard.app.scene().snapshot.now;
