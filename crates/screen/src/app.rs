@@ -12,6 +12,7 @@ mod act;
 mod hand;
 mod homework;
 mod keeping;
+mod keys;
 mod lecture;
 mod links;
 mod notes;
@@ -40,7 +41,6 @@ use crate::cluster::simulated::LostMessage;
 use crate::cluster::speed;
 use crate::cluster::speed::Speed;
 use crate::describe::request;
-use crate::input::key::{KeyCode, KeyPress};
 use crate::input::keymap;
 use crate::input::keymap::KeyHint;
 use crate::input::palette::Context;
@@ -51,7 +51,7 @@ use crate::state::intent::Intent;
 use crate::state::overlay::Mode;
 use crate::state::prompt::History;
 use crate::state::servers::Servers;
-use crate::state::view::{Host, Motion, OpenRow, Pace, Scene, Tab, Toast, View};
+use crate::state::view::{Host, Motion, OpenRow, Overlay, Pace, Scene, Tab, Toast, View};
 use crate::store::library::Library;
 pub use crate::store::library::Repeat;
 
@@ -87,6 +87,7 @@ pub struct App<W: Playable> {
     repeated: Option<Box<crate::save::script::Script>>,
     /// Time stands still until the past of an opened save is recovered.
     recovery: Option<Box<Recovery<W>>>,
+    keys: keys::Keys,
     keeping: keeping::Keeping,
     grading: homework::Grading,
 }
@@ -189,6 +190,7 @@ impl<W: Playable> App<W> {
             to_repeat,
             repeated: None,
             recovery: None,
+            keys: keys::Keys::default(),
             keeping: keeping::Keeping::default(),
             grading: homework::Grading::default(),
         };
@@ -324,18 +326,6 @@ impl<W: Playable> App<W> {
         self.session.watch(watcher);
     }
 
-    /// Executes the action of a key, or tells the user that the key has no function.
-    pub fn press_key(&mut self, key: KeyPress) {
-        self.view.last_key = Some(key.to_string());
-        let turns = matches!(key.code, KeyCode::PageDown | KeyCode::PageUp);
-        // A clicker has no `Esc`, so it can turn to the next note from any window.
-        if turns && self.lecture.is_some() {
-            self.view.overlay = None;
-        }
-        let action = keymap::action(self.mode(), key);
-        self.update(action.unwrap_or_else(|| Action::Unbound(key.to_string())));
-    }
-
     /// Executes an action.
     pub fn update(&mut self, action: Action) {
         match action {
@@ -425,7 +415,7 @@ impl<W: Playable> App<W> {
             Action::WhyLine(line) => self.why_line(line),
             Action::WhyOf(thing) => self.why_of(thing, None),
             Action::WhyChosen => self.why_chosen(),
-            Action::Help => self.view.overlay = Some(crate::state::view::Overlay::Help(0)),
+            Action::Help => (self.view.overlay, self.keys.search) = (Some(Overlay::Help(0)), None),
             Action::TurnNotes(step) => self.turn_notes(step),
             Action::Lecture(name) => self.open_lecture(&name),
             Action::Learn(action) => self.learn(action),
@@ -602,8 +592,9 @@ impl<W: Playable> App<W> {
 
     /// Draws a frame. `help` lists all keys. The keys for the key bar are computed here.
     pub fn draw(&self, help: &[KeyHint], frame: &mut Frame<'_>) {
-        let bar = keymap::bar(&self.scene(), frame.area().width);
-        crate::draw::draw(&self.scene(), help, &bar, frame);
+        let bar = self.bar(frame.area().width);
+        let help = self.found_keys(help);
+        crate::draw::draw_searching(&self.scene(), (&help, self.search()), &bar, frame);
     }
 }
 

@@ -16,6 +16,9 @@ impl<W: Playable> App<W> {
         if let Some(first_steps) = &mut self.first_steps {
             let last_leader = self.view.last_leader;
             first_steps.follow(self.session.snapshot(), last_leader, &mut self.view.notes);
+            if first_steps.is_over(self.session.snapshot(), self.session.commands().len()) {
+                (self.first_steps, self.view.notes) = (None, Notes::default());
+            }
             return;
         }
         let (snapshot, commands) = (self.session.snapshot(), self.session.commands());

@@ -203,7 +203,7 @@ impl<W: Playable> App<W> {
         if let (Some(line), Touch::Choose(step)) = (self.view.explained(), &touch) {
             return self.explain_next(line, *step);
         }
-        let keys = self.keys();
+        let keys = self.found_keys(&self.keys());
         let typed_before = self.typed.entry(self.mode()).or_default();
         let snapshot = self.session.snapshot();
         let Some(overlay) = &mut self.view.overlay else {

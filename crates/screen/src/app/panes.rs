@@ -18,17 +18,22 @@ impl<W: Playable> App<W> {
     }
 
     pub(super) fn pick_neighbour(&mut self, step: Step) {
-        let snapshot = self.session.snapshot();
-        let count = snapshot.nodes.len();
-        let selected = self.view.selected(snapshot);
-        let Some(at) = snapshot.nodes.iter().position(|node| Some(node.id) == selected) else {
+        // The order is that of the rows on the screen.
+        let ids: Vec<NodeId> = self
+            .scene()
+            .groups()
+            .into_iter()
+            .flat_map(|group| group.servers)
+            .collect();
+        let selected = self.view.selected(self.session.snapshot());
+        let Some(at) = ids.iter().position(|id| Some(*id) == selected) else {
             return;
         };
         let goal = match step {
-            Step::Back => (at + count - 1) % count,
-            Step::Forward => (at + 1) % count,
+            Step::Back => (at + ids.len() - 1) % ids.len(),
+            Step::Forward => (at + 1) % ids.len(),
         };
-        self.view.selection = Selection::Node(snapshot.nodes[goal].id);
+        self.view.selection = Selection::Node(ids[goal]);
     }
 
     /// Selects the leader with the highest term, and follows it.
@@ -64,6 +69,7 @@ impl<W: Playable> App<W> {
             self.view.notes.hidden = true;
         } else {
             self.select_leader();
+            self.view.tab = Tab::Node;
             self.view.log_scroll = None;
             self.view.story_scroll = None;
             self.view.disk_scroll = None;
@@ -84,7 +90,13 @@ impl<W: Playable> App<W> {
     pub(super) fn show_tab(&mut self, tab: Tab) {
         self.view.tab = tab;
         self.view.disk_scroll = None;
+        // A server's pane is shown only for a server that the user has selected.
+        let selection = self.view.selection;
+        if let (Tab::Node, Some(id)) = (tab, self.view.selected(self.session.snapshot())) {
+            self.view.selection = Selection::Node(id);
+        }
         if !self.has_inspector() {
+            self.view.selection = selection;
             self.view.zoom = Some(Pane::Inspector);
         }
     }

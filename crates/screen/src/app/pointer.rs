@@ -200,7 +200,7 @@ impl<W: Playable> App<W> {
     /// Returns the action of the key bar's hint at this position.
     fn key_at(&self, place: Place) -> Option<Action> {
         let place = Position::new(place.column, place.row);
-        let bar = keymap::bar(&self.scene(), self.size.width);
+        let bar = self.bar(self.size.width);
         let key = draw::key_at(&self.scene(), &bar, self.area(), place)?;
         keymap::action(self.mode(), keymap::parse_key(&key).ok()?.press()?)
     }

@@ -7,7 +7,9 @@ use ratatui::style::Style;
 use super::label;
 use super::text::{Pen, width};
 use crate::cluster::speed::Speed;
-use crate::consensus::{Protections, Rule};
+use crate::consensus::Rule;
+use crate::describe::groups::Cut;
+use crate::describe::server::{Standing, is_stale};
 use crate::draw::theme::{Theme, glyph};
 use crate::playground::{Condition, NodeView};
 use crate::state::view::{Pace, Scene};
@@ -15,39 +17,86 @@ use crate::state::view::{Pace, Scene};
 /// A text with its style.
 type Piece = (String, Style);
 
+/// The rank from which a part gets only the room that is left.
+const SPARE: u8 = 7;
+
+/// A part of the header.
+struct Part {
+    /// Its forms, longest first. An empty one leaves it out.
+    forms: Vec<String>,
+    /// The form that is shown, by index.
+    shown: usize,
+    style: Style,
+    /// Parts with a lower rank get room first.
+    rank: u8,
+}
+
+impl Part {
+    fn new(rank: u8, style: Style, forms: impl IntoIterator<Item = String>) -> Self {
+        let forms = forms.into_iter().collect();
+        Self {
+            forms,
+            shown: 0,
+            style,
+            rank,
+        }
+    }
+
+    /// Returns a part that is left out if none of its forms fits.
+    fn optional(rank: u8, style: Style, forms: impl IntoIterator<Item = String>) -> Self {
+        Self::new(rank, style, forms.into_iter().chain([String::new()]))
+    }
+
+    fn columns(&self) -> u16 {
+        Some(width(&self.forms[self.shown]))
+            .filter(|columns| *columns > 0)
+            .map_or(0, |columns| columns + 2)
+    }
+}
+
 pub fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     buffer.set_style(area, theme.bar);
-    let (left, right) = fitting(scene, theme, area.width);
-    let mut pen = Pen::new(buffer, area, 0);
-    for (text, style) in &left {
-        pen.write(text, *style);
+    let (safe, safe_style) = safe(scene, theme);
+    let mut parts = time(scene, theme);
+    parts.extend(leaders(scene, theme));
+    parts.extend(settings(scene, theme));
+    let room = area.width.saturating_sub(width(&safe));
+    shorten(&mut parts, room);
+    let mut pen = Pen::new(
+        buffer,
+        Rect {
+            width: room.saturating_sub(2),
+            ..area
+        },
+        0,
+    );
+    for part in parts.iter().filter(|part| part.columns() > 0) {
+        pen.write(&part.forms[part.shown], part.style).skip(2);
     }
-    pen.align_right(columns(&right) + 1);
-    for (text, style) in &right {
-        pen.write(text, *style);
-    }
+    Pen::new(buffer, area, 0)
+        .align_right(width(&safe) + 1)
+        .write(&safe, safe_style);
 }
 
-fn columns(pieces: &[Piece]) -> u16 {
-    pieces.iter().map(|(text, _)| width(text)).sum()
-}
-
-/// Returns the longest left part and right part that fit next to each other. If there is not enough
-/// room, drops the seed first, then the settings, the speed and the leaders.
-fn fitting(scene: &Scene<'_>, theme: &Theme, room: u16) -> (Vec<Piece>, Vec<Piece>) {
-    let [seeded, bare, barest] = left_variants(scene, theme);
-    let rights = right_variants(scene, theme);
-    let mut pairs = Vec::new();
-    for right in &rights {
-        pairs.extend([(seeded.clone(), right.clone()), (bare.clone(), right.clone())]);
+/// Chooses the forms. First each part gets its shortest text, and then the longest one, by rank.
+fn shorten(parts: &mut [Part], room: u16) {
+    let mut order: Vec<usize> = (0..parts.len()).collect();
+    let ranks: Vec<u8> = parts.iter().map(|part| part.rank).collect();
+    order.sort_by_key(|place| ranks[*place]);
+    for part in parts.iter_mut() {
+        part.shown = part.forms.len() - 1;
     }
-    pairs.extend(rights.last().map(|right| (barest.clone(), right.clone())));
-    pairs.push((bare, vec![safe(scene, theme)]));
-    let is_fitting = |(left, right): &(Vec<Piece>, Vec<Piece>)| columns(left) + columns(right) + 2 <= room;
-    pairs
-        .into_iter()
-        .find(is_fitting)
-        .unwrap_or_else(|| (barest, vec![safe(scene, theme)]))
+    for only_empty in [true, false] {
+        for &place in order.iter().filter(|place| !only_empty || ranks[**place] < SPARE) {
+            while parts[place].shown > 0 && (!only_empty || parts[place].columns() == 0) {
+                parts[place].shown -= 1;
+                if parts.iter().map(Part::columns).sum::<u16>() > room {
+                    parts[place].shown += 1;
+                    break;
+                }
+            }
+        }
+    }
 }
 
 fn safe(scene: &Scene<'_>, theme: &Theme) -> Piece {
@@ -64,8 +113,8 @@ fn safe(scene: &Scene<'_>, theme: &Theme) -> Piece {
     }
 }
 
-/// Returns the left part in three lengths, longest first.
-fn left_variants(scene: &Scene<'_>, theme: &Theme) -> [Vec<Piece>; 3] {
+/// Returns the pace, the time, the branch and the speed.
+fn time(scene: &Scene<'_>, theme: &Theme) -> Vec<Part> {
     let is_past = scene.journey.past.is_some();
     let pace = match scene.view.pace {
         _ if scene.snapshot.settings.manual => (" MANUAL ".to_owned(), theme.chosen),
@@ -77,23 +126,15 @@ fn left_variants(scene: &Scene<'_>, theme: &Theme) -> [Vec<Piece>; 3] {
         Pace::Running => (" RUNNING ".to_owned(), theme.good),
         Pace::ToNextLine => (" TO NEXT ".to_owned(), theme.good),
     };
-    let time = (format!(" {} s", scene.snapshot.now), theme.strong);
-    let speed = (format!("  {}", speed(scene)), Style::new());
-    let numbered = (format!("  seed {}", scene.snapshot.seed), Style::new());
-    let mut barest = vec![pace, time];
-    if !scene.journey.branches.is_empty() {
-        barest.push((format!(" {}", scene.journey.branch), theme.accent));
-    }
-    let mut bare = barest.clone();
-    if let Some(past) = scene.journey.past {
-        bare.insert(2, (format!(" of {}", past.end), Style::new()));
-    }
-    bare.push(speed);
-    let mut seeded = bare.clone();
-    if !scene.snapshot.is_observed {
-        seeded.push(numbered);
-    }
-    [seeded, bare, barest]
+    let now = format!("{} s", scene.snapshot.now);
+    let of = scene.journey.past.map(|past| format!("{now} of {}", past.end));
+    let branch = (!scene.journey.branches.is_empty()).then(|| scene.journey.branch.to_string());
+    vec![
+        Part::new(0, pace.1, [pace.0]),
+        Part::new(5, theme.strong, of.into_iter().chain([now])),
+        Part::optional(0, theme.accent, branch),
+        Part::optional(7, Style::new(), [speed(scene)]),
+    ]
 }
 
 fn speed(scene: &Scene<'_>) -> String {
@@ -109,76 +150,85 @@ fn speed(scene: &Scene<'_>) -> String {
     }
 }
 
-/// Returns the right part in several lengths, longest first: leaders, settings and the safety
-/// check.
-fn right_variants(scene: &Scene<'_>, theme: &Theme) -> Vec<Vec<Piece>> {
-    let gap = || ("   ".to_owned(), Style::new());
-    let with = |raft: Option<Piece>| {
-        let mut pieces = leaders(scene, theme);
-        pieces.push(gap());
-        if let Some(raft) = raft {
-            pieces.extend([raft, gap()]);
-        }
-        pieces.push(safe(scene, theme));
-        pieces
-    };
-    let names = raft_names(scene, theme).into_iter().map(Some);
+/// Returns what differs from the paper's Raft on a whole network, and the seed.
+fn settings(scene: &Scene<'_>, theme: &Theme) -> Vec<Part> {
+    let snapshot = scene.snapshot;
     // The settings of real servers are unknown.
-    let names = names.filter(|_| !scene.snapshot.is_observed);
-    names.chain([None]).map(with).collect()
-}
-
-/// Describes the settings in several lengths, longest first. If rules are switched off, names only
-/// those.
-fn raft_names(scene: &Scene<'_>, theme: &Theme) -> Vec<Piece> {
-    let broken: Vec<&str> = scene.snapshot.settings.rules.broken().map(Rule::word).collect();
-    match broken[..] {
-        [] => protections(scene.snapshot.settings.protections),
-        [one] => vec![
-            (format!("rule broken: {one}"), theme.bad),
-            ("rule broken".to_owned(), theme.bad),
-        ],
-        [..] => vec![
-            (format!("rules broken: {}", broken.join(", ")), theme.bad),
-            (format!("{} rules broken", broken.len()), theme.bad),
-        ],
+    if snapshot.is_observed {
+        return Vec::new();
     }
-}
-
-fn protections(on: Protections) -> Vec<Piece> {
-    let names: &[&str] = match (on.pre_vote, on.check_quorum) {
-        (false, true) if on.lease => &["Raft + CheckQuorum + leases (no PreVote)", "CQ + lease"],
-        (true, true) if on.lease => &["Raft + PreVote + CheckQuorum + leases", "PV + CQ + lease"],
-        (false, false) => &["paper Raft (no PreVote, no CheckQuorum)", "paper Raft"],
-        (true, false) => &["Raft + PreVote (no CheckQuorum)", "PreVote"],
-        (false, true) => &["Raft + CheckQuorum (no PreVote)", "CheckQuorum"],
-        (true, true) => &["Raft + PreVote + CheckQuorum", "PV + CQ"],
+    let broken: Vec<&str> = snapshot.settings.rules.broken().map(Rule::word).collect();
+    let broken = match broken[..] {
+        [] => vec![],
+        [one] => vec![format!("rule broken: {one}"), "rule broken".to_owned()],
+        [..] => vec![
+            format!("rules broken: {}", broken.join(", ")),
+            format!("{} rules broken", broken.len()),
+        ],
     };
-    names
-        .iter()
-        .map(|name| ((*name).to_owned(), Style::new()))
-        .collect()
+    let link = |cut: &Cut| {
+        format!(
+            "{}{}{}",
+            cut.from,
+            if cut.is_both_ways { '–' } else { '→' },
+            cut.to
+        )
+    };
+    let cuts: Vec<String> = scene.cut_links().iter().map(link).collect();
+    let cuts = (!cuts.is_empty()).then(|| {
+        [
+            format!("cut: {}", cuts.join(" ")),
+            format!("cut links: {}", cuts.len()),
+        ]
+    });
+    let on = snapshot.settings.protections;
+    let extensions = [["PreVote", "CheckQuorum", "leases"], ["PV", "CQ", "lease"]].map(|names| {
+        let names = names.into_iter().zip([on.pre_vote, on.check_quorum, on.lease]);
+        names
+            .filter_map(|(name, is_on)| is_on.then_some(name))
+            .collect::<Vec<_>>()
+            .join(" + ")
+    });
+    vec![
+        Part::optional(6, on_ground(theme.wall, theme), cuts.into_iter().flatten()),
+        Part::optional(4, theme.bad, broken),
+        Part::optional(5, Style::new(), extensions),
+        Part::optional(9, Style::new(), [format!("seed {}", snapshot.seed)]),
+    ]
 }
 
-fn leaders(scene: &Scene<'_>, theme: &Theme) -> Vec<Piece> {
+fn leaders(scene: &Scene<'_>, theme: &Theme) -> Vec<Part> {
     let leaders = scene.snapshot.leaders();
     if leaders.is_empty() {
-        return vec![("no leader".to_owned(), on_ground(theme.warn, theme))];
+        return vec![Part::optional(
+            2,
+            on_ground(theme.warn, theme),
+            [" no leader ".to_owned()],
+        )];
     }
-    let mut pieces = Vec::new();
-    for leader in leaders {
-        if !pieces.is_empty() {
-            pieces.push((format!(" {} ", glyph::DOT), Style::new()));
-        }
-        let is_stale = label::is_stale(leader, scene.snapshot);
-        let style = if is_stale {
-            on_ground(theme.term(leader.term), theme)
+    let part = |leader: &NodeView| {
+        let (id, term) = (leader.id, leader.term);
+        let frozen = if leader.condition == Condition::Frozen {
+            " frozen"
         } else {
-            theme.term_block(leader.term)
+            ""
         };
-        pieces.push((leader_text(leader, is_stale), style));
-    }
-    pieces
+        if is_stale(leader, scene.snapshot) {
+            let sign = label::symbol(Standing::StaleLeader);
+            let forms = [
+                format!(" {sign} {id} is a stale leader "),
+                format!(" {sign} {id} stale "),
+            ];
+            return Part::optional(6, on_ground(theme.term(term), theme), forms);
+        }
+        let sign = glyph::LEADER;
+        let forms = [
+            format!(" {sign} {id} leads term {term}{frozen} "),
+            format!(" {sign} {id} t{term}{frozen} "),
+        ];
+        Part::new(3, theme.term_block(term), forms)
+    };
+    leaders.into_iter().map(part).collect()
 }
 
 /// The colours of the text need the ground of the screen: on that of the header, amber is too pale.
@@ -187,19 +237,4 @@ fn on_ground(style: Style, theme: &Theme) -> Style {
         bg: theme.base.bg,
         ..style
     }
-}
-
-fn leader_text(leader: &NodeView, is_stale: bool) -> String {
-    let stale = if is_stale { " stale" } else { "" };
-    let frozen = if leader.condition == Condition::Frozen {
-        " frozen"
-    } else {
-        ""
-    };
-    format!(
-        " {} {} t{}{stale}{frozen} ",
-        glyph::LEADER,
-        leader.id,
-        leader.term
-    )
 }

@@ -1,21 +1,21 @@
-//! The help: all keys, and the meaning of the symbols. It fits on one screen of 80×24. Smaller
-//! screens need several pages.
+//! The help: all keys, and the meaning of the symbols. It has as many pages as it needs.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
-use super::pane;
 use super::text::fill;
 use super::text::{Pen, width};
+use super::{Help, pane};
 use crate::draw::theme::Theme;
 use crate::input::keymap::{KeyGroup, KeyHint};
 
 /// The legend. Each group consists of the gap between its items, and the items.
-const LEGEND: [(&str, &[&str]); 3] = [
+const LEGEND: [(&str, &[&str]); 2] = [
     (
-        " ",
+        "  ",
         &[
             "★ leader",
+            "☆ stale leader",
             "◆ candidate",
             "◇ pre-candidate",
             "● follower",
@@ -25,25 +25,16 @@ const LEGEND: [(&str, &[&str]); 3] = [
         ],
     ),
     (
-        " ",
-        &[
-            "V vote",
-            "P pre-vote",
-            "A entries",
-            "S snapshot",
-            "T transfer",
-            "F R client",
-            "G gossip",
-            "a+ yes",
-        ],
-    ),
-    (
         "  ",
         &[
-            "┃ commit index",
+            "━ election timer",
+            "filled or ┃: committed",
+            "▣ snapshot",
+            "×9 folded entries",
             "~ not on disk",
             "≠ differs from the leader's",
-            "•◦ heartbeat",
+            "•◦ heartbeat and answer",
+            "✓✗ yes, no",
         ],
     ),
 ];
@@ -115,16 +106,22 @@ pub fn pages(keys: &[KeyHint], screen: Rect) -> usize {
     Sheet::of(keys, screen).pages()
 }
 
-pub fn draw(theme: &Theme, keys: &[KeyHint], page: usize, screen: Rect, buffer: &mut Buffer) {
+pub fn draw(theme: &Theme, (keys, search): Help<'_>, page: usize, screen: Rect, buffer: &mut Buffer) {
     let sheet = Sheet::of(keys, screen);
     let pages = sheet.pages();
     let page = page.min(pages - 1);
-    let hint = if pages == 1 {
-        "Esc closes".to_owned()
-    } else {
-        format!("{} of {pages} · ↑↓ turn · Esc closes", page + 1)
+    let turn = (pages > 1).then(|| format!("{} of {pages} · ↑↓ turn · ", page + 1));
+    let (name, keys) = match search {
+        Some(text) => (format!("Keys with: {text}▏"), "Esc ends the search"),
+        None => ("Keys".to_owned(), "/ searches · Esc closes"),
     };
-    let inner = pane::draw_box("Keys", &hint, theme, sheet.area, buffer);
+    let inner = pane::draw_box(
+        &name,
+        &(turn.unwrap_or_default() + keys),
+        theme,
+        sheet.area,
+        buffer,
+    );
     let first = (page * sheet.capacity()).min(sheet.rows.len());
     let shown = &sheet.rows[first..sheet.rows.len().min(first + sheet.capacity())];
     let split = shown.len().div_ceil(sheet.columns).max(1);
@@ -141,7 +138,16 @@ pub fn draw(theme: &Theme, keys: &[KeyHint], page: usize, screen: Rect, buffer: 
 
 fn rows(keys: &[KeyHint]) -> Vec<Row<'_>> {
     let mut rows = Vec::new();
-    for group in KeyGroup::ALL {
+    // The first page has what a beginner needs, also how to quit.
+    let (node, network, rest) = (KeyGroup::Node, KeyGroup::Network, KeyGroup::Rest);
+    for group in [
+        node,
+        network,
+        rest,
+        KeyGroup::Time,
+        KeyGroup::Look,
+        KeyGroup::Timers,
+    ] {
         let mut members = keys.iter().filter(|hint| hint.group == group).peekable();
         if members.peek().is_some() {
             rows.push(Row::Heading(group.title()));

@@ -1,77 +1,54 @@
-//! The key bar: the keys that are useful now, as far as they fit.
+//! The key bar: the most important keys, as far as they fit. Those that can do nothing now are dim.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
+use ratatui::style::Modifier;
 
 use super::text::{Pen, width};
 use crate::draw::theme::Theme;
 use crate::input::keymap;
-use crate::input::keymap::{KeyGroup, KeyHint};
+use crate::input::keymap::KeyHint;
 use crate::state::view::Scene;
 
-/// A hint with its position.
-struct Placed<'a> {
-    hint: &'a KeyHint,
-    /// The name of the selected server. Empty, except for the first hint that acts on the server.
-    prefix: String,
-    /// The column of the hint, after the prefix.
-    column: u16,
-}
-
-/// Returns the hints that fit. The last hint is always included.
-fn placed<'a>(scene: &Scene<'_>, bar: &'a [KeyHint], columns: u16) -> Vec<Placed<'a>> {
+/// Returns the hints that fit, each with its column. The last hint is always included.
+fn placed(bar: &[KeyHint], columns: u16) -> Vec<(&KeyHint, u16)> {
     let Some((last, others)) = bar.split_last() else {
         return Vec::new();
     };
-    let selected = scene.view.selected(scene.snapshot);
-    let name = selected.map_or_else(String::new, |id| format!("{id}: "));
-    let mut column = 1;
-    let mut is_named = false;
-    let mut hints = Vec::new();
+    let (mut hints, mut column) = (Vec::new(), 1);
     for hint in others {
-        let opens_node = hint.group == KeyGroup::Node && !is_named;
-        let prefix = if opens_node { name.as_str() } else { "" };
-        let end = column + width(prefix) + columns_of(hint) + 2;
-        if end + columns_of(last) > columns {
-            continue;
+        let end = column + columns_of(hint) + 2;
+        if end + columns_of(last) <= columns {
+            hints.push((hint, column));
+            column = end;
         }
-        is_named |= opens_node;
-        hints.push(Placed {
-            hint,
-            prefix: prefix.to_owned(),
-            column: column + width(prefix),
-        });
-        column = end;
     }
-    hints.push(Placed {
-        hint: last,
-        prefix: String::new(),
-        column,
-    });
+    hints.push((last, column));
     hints
 }
 
 pub fn draw(scene: &Scene<'_>, theme: &Theme, bar: &[KeyHint], area: Rect, buffer: &mut Buffer) {
-    let mut pen = Pen::new(buffer, area, 0);
-    pen.skip(1);
-    for Placed { hint, prefix, .. } in placed(scene, bar, area.width) {
-        pen.write(&prefix, theme.strong)
-            .write(&hint.keys, theme.accent)
+    let idle = keymap::idle_keys(scene);
+    for (hint, column) in placed(bar, area.width) {
+        let dim = theme.faint.add_modifier(Modifier::DIM);
+        let (key, what) = if idle.contains(&hint.keys) {
+            (dim, dim)
+        } else {
+            (theme.accent, theme.base)
+        };
+        Pen::new(buffer, area, 0)
+            .skip(column)
+            .write(&hint.keys, key)
             .skip(1)
-            .write(&hint.what, theme.base)
-            .skip(2);
+            .write(&hint.what, what);
     }
 }
 
 /// Returns the name of the key at this column. If a hint has several keys, as in `↑↓ time`, its
 /// text stands for the first one. A range such as `1-9` has no first key.
-pub fn key_at(scene: &Scene<'_>, bar: &[KeyHint], columns: u16, column: u16) -> Option<String> {
-    let hints = placed(scene, bar, columns);
-    let is_here =
-        |placed: &&Placed<'_>| (placed.column..placed.column + columns_of(placed.hint)).contains(&column);
-    let Placed {
-        hint, column: start, ..
-    } = hints.iter().find(is_here)?;
+pub fn key_at(bar: &[KeyHint], columns: u16, column: u16) -> Option<String> {
+    let is_here = |(hint, start): &(&KeyHint, u16)| (*start..start + columns_of(hint)).contains(&column);
+    let (hint, start) = placed(bar, columns).into_iter().find(is_here)?;
     if keymap::parse_key(&hint.keys).is_ok() {
         return Some(hint.keys.clone());
     }

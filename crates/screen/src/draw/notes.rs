@@ -5,8 +5,6 @@ use ratatui::layout::Rect;
 
 use super::text::{Pen, fit, width, wrap_rows};
 use crate::draw::theme::{Theme, glyph};
-use crate::input::keymap;
-use crate::state::first_steps::PURPOSE;
 use crate::state::view::{Notes, Scene};
 
 pub fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
@@ -23,7 +21,7 @@ pub fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let last = lines
         .get(usize::from(area.height.max(1)) - 1)
         .map_or(0, |line| width(line));
-    let hint = [long_hint(notes), short_hint(notes)]
+    let hint = [long_hint(notes, scene.view.presents), short_hint(notes)]
         .into_iter()
         .find(|hint| last + 2 + width(hint) <= room)
         .unwrap_or_default();
@@ -47,17 +45,32 @@ pub fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     }
 }
 
-/// Draws what Raft is for, and the key of the course.
-pub(super) fn draw_welcome(theme: &Theme, area: Rect, buffer: &mut Buffer) {
-    let key = keymap::key_for("learn").unwrap_or_else(|| ":learn".to_owned());
-    let offer = format!("{key} teaches you");
-    let mut pen = Pen::new(buffer, area, 0);
-    pen.skip(1);
-    if width(PURPOSE) + width(&offer) + 2 <= area.width {
-        pen.write(PURPOSE, theme.base).skip(1).write(&offer, theme.accent);
+/// Returns the height of the notes. It is the same for all steps, so that the picture stays still.
+pub(super) fn rows(scene: &Scene<'_>, screen: Rect) -> u16 {
+    /// Room beside the text, for the edge and a short hint.
+    const BESIDE: u16 = 4 + 10;
+    let texts = scene
+        .view
+        .notes
+        .steps
+        .iter()
+        .flat_map(|step| [step.shown(false), step.shown(true)]);
+    let widest = texts.map(width).max().unwrap_or(0);
+    let most = if scene.view.presents && screen.height >= 30 {
+        3
     } else {
-        pen.write(&format!("{offer} Raft"), theme.accent);
-    }
+        2
+    };
+    let asks = scene
+        .view
+        .notes
+        .steps
+        .iter()
+        .any(|step| step.asks() || step.until.is_some());
+    widest
+        .saturating_add(BESIDE + if asks { 12 } else { 0 })
+        .div_ceil(screen.width)
+        .clamp(1, most)
 }
 
 /// Removes the backticks that mark keys and commands. For each character except spaces, also
@@ -89,7 +102,7 @@ fn without_backticks(text: &str) -> (String, std::vec::IntoIter<bool>) {
     (shown, is_key.into_iter())
 }
 
-fn long_hint(notes: &Notes) -> String {
+fn long_hint(notes: &Notes, presents: bool) -> String {
     let count = notes.steps.len();
     let place = notes.current.min(count.saturating_sub(1)) + 1;
     let next = match awaited(notes) {
@@ -103,7 +116,9 @@ fn long_hint(notes: &Notes) -> String {
     } else {
         String::new()
     };
-    format!("{next}{back}Esc hide{of}")
+    // A clicker sends `Esc`, so it does not hide the notes of a presented lecture.
+    let keys = format!("{next}{back}{}", if presents { "" } else { "Esc hide" });
+    format!("{}{of}", keys.trim_end_matches(" · "))
 }
 
 /// Describes what the current step waits for. The condition of a question would be its answer.

@@ -3,10 +3,9 @@
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 
-use super::{Hit, compare, help, links, messages, open, palette, prompt, sliders, task, why};
+use super::{Help, Hit, compare, help, links, messages, open, palette, prompt, sliders, task, why};
 use crate::draw::layout::Layout;
 use crate::draw::theme::Theme;
-use crate::input::keymap::KeyHint;
 use crate::state::view::{Overlay, Scene};
 
 /// Draws the open overlay. Returns the position of the text cursor.
@@ -14,7 +13,7 @@ pub fn draw(
     scene: &Scene<'_>,
     theme: &Theme,
     layout: &Layout,
-    keys: &[KeyHint],
+    keys: Help<'_>,
     buffer: &mut Buffer,
 ) -> Option<Position> {
     let screen = *buffer.area();

@@ -7,7 +7,7 @@ use ratatui::widgets::{Clear, Widget};
 use tui_input::Input;
 
 use super::text::{Pen, fit, width};
-use crate::draw::theme::{Theme, glyph};
+use crate::draw::theme::Theme;
 use crate::playground::node_names;
 use crate::state::servers::Servers;
 use crate::state::view::{PartitionDraft, SaveDialog, Scene};
@@ -105,7 +105,7 @@ pub fn partition(draft: &PartitionDraft, theme: &Theme, area: Rect, buffer: &mut
     pen.write(" Partition ", theme.accent);
     for (place, group) in draft.groups.iter().enumerate() {
         if place > 0 {
-            pen.write(&format!(" {} ", glyph::WALL), theme.wall);
+            pen.write(&format!(" {} ", '|'), theme.wall);
         }
         let style = if place == draft.target {
             theme.chosen
@@ -116,7 +116,7 @@ pub fn partition(draft: &PartitionDraft, theme: &Theme, area: Rect, buffer: &mut
     }
     let nodes: usize = draft.groups.iter().map(std::collections::BTreeSet::len).sum();
     let how = if nodes > 9 {
-        "digits move S1 to S9 · | new group · others: Esc, :partition 1,2|10,11"
+        "digits move a server: 1 2 is S12 · | new group"
     } else {
         "digits move a server into the marked group · | new group"
     };

@@ -100,7 +100,7 @@ fn pane_lines(assignment: &Assignment, area: Rect, theme: &Theme) -> Vec<Line> {
 /// Draws the pane that is always visible during a task.
 pub(super) fn draw_pane(assignment: &Assignment, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let name = assignment.student.as_deref().unwrap_or("no name yet");
-    pane::draw("Task", &format!("· {name} "), theme, area, buffer);
+    pane::draw(&format!("Task · {name}"), "", theme, area, buffer);
     draw_lines(
         &pane_lines(assignment, area, theme),
         theme,

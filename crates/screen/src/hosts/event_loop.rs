@@ -29,7 +29,7 @@ use crate::cluster::progress::{Progress, Watcher};
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::input::key::{KeyCode, KeyPress, Modifiers};
-use crate::input::keymap::KeyHint;
+use crate::input::keymap::{self, KeyHint, Mode};
 use crate::state::action::{Action, Exit, Place, Size};
 use crate::system::signals::{self, Signal};
 
@@ -235,6 +235,15 @@ impl Desk {
     }
 }
 
+/// A terminal sends the same bytes for `Alt` with a key, and for `Esc` and a key that follows at once,
+/// as over ssh. They are two keys, unless `Alt` has a meaning here.
+fn apart(key: KeyPress, mode: Mode) -> Vec<KeyPress> {
+    if cfg!(unix) && key.modifiers == Modifiers::ALT && keymap::action(mode, key).is_none() {
+        return vec![KeyPress::plain(KeyCode::Esc), KeyPress::plain(key.code)];
+    }
+    vec![key]
+}
+
 /// Returns true for input that stops long work: `Esc`, `Ctrl-C`, or a closed terminal.
 fn is_stop(input: &io::Result<Event>) -> bool {
     match input {
@@ -368,7 +377,7 @@ impl Loop {
             Ok(Event::FocusGained) => self.has_focus = true,
             Ok(Event::FocusLost) => self.has_focus = false,
             Ok(Event::Key(key)) => {
-                if let Some(key) = pressed(key) {
+                for key in pressed(key).map(|key| apart(key, app.mode())).unwrap_or_default() {
                     app.press_key(key);
                 }
             }

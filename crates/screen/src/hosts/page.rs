@@ -34,7 +34,7 @@ use crate::input::keymap;
 use crate::playground::{MessageId, NodeView, Snapshot};
 use crate::state::assignment::Assignment;
 use crate::state::first_steps::PURPOSE;
-use crate::state::overlay::Overlay;
+use crate::state::overlay::{Mode, Overlay};
 use crate::state::view::Scene;
 use crate::types::{LogIndex, NodeId, VirtualTime};
 
@@ -263,6 +263,13 @@ impl<W: Playable> App<W> {
             note.is_first_step = self.has_first_steps();
             note.waits |= note.is_first_step;
             note.next_turn = self.next_turn();
+        }
+        if let (Some(Open::Help(dialog)), Mode::Help, Some(search)) =
+            (&mut stage.open, self.mode(), self.search())
+        {
+            let found = self.found_keys(&keymap::help()).into_iter();
+            dialog.choices = found.map(|hint| (hint.keys, hint.what)).collect();
+            dialog.title = format!("Keys with: {search}");
         }
         course::simplify(&mut stage, &self.scene());
         stage

@@ -13,7 +13,7 @@ use table::rows;
 pub use user::{UserKeys, UserLine, check_own, install, knows, parse_key, words_and_keys};
 
 use super::key::{self, KeyCode, KeyPress, Modifiers};
-use crate::state::action::{Action, Verb};
+use crate::state::action::Action;
 pub use crate::state::overlay::Mode;
 use crate::state::servers::Servers;
 use crate::state::view::Scene;
@@ -61,7 +61,7 @@ impl Binding {
     }
 }
 
-/// Bindings that the help shows in one row: `c C  crash, power cut`.
+/// Bindings that the help shows in one row.
 #[derive(Debug)]
 pub struct Row {
     /// The mode in which the keys work.
@@ -207,42 +207,66 @@ fn labels(keys: &[Key]) -> String {
     labels.join(" ")
 }
 
+/// The commands that the key bar of the main screen always has in this order, as far as they fit.
+const BAR: [&str; 9] = [
+    "run",
+    "propose",
+    "crash",
+    "restart",
+    "partition",
+    "heal",
+    "undo",
+    "save",
+    "open",
+];
+
 /// Returns the hints for the key bar: the most important ones that fit into `width` columns.
 pub fn bar(scene: &Scene<'_>, width: u16) -> Vec<KeyHint> {
-    let mode = scene.view.mode();
-    let user = user::installed();
-    let shown = |row: &'static Row| {
-        let own = |bar: &Bar| {
-            let mut bindings = row.bindings.iter();
-            bindings.find(|binding| binding.keys.iter().any(|key| key.label() == bar.keys))
-        };
-        let works = |bar: &&Bar| own(bar).is_none_or(|own| own.works_with(scene.view.servers));
-        let bar = row.bars.iter().filter(works).find(|bar| (bar.applies)(scene))?;
-        let keys = bar_keys(user, row, bar.keys);
-        let mut hint = hint(row, &keys, bar.what);
-        if own(bar).is_some_and(|own| affects_another_server(own, scene)) {
-            hint.group = KeyGroup::Rest;
-            if let (Some(stopped), true) = (scene.view.stopped_last, bar.keys == "r") {
-                hint.what = format!("{} {stopped}", bar.what);
-            }
-        }
-        (!keys.is_empty()).then_some((bar.rank, hint))
-    };
-    let rows = rows().iter().filter(|row| row.mode == mode);
-    let name = scene.view.selected(scene.snapshot);
-    let name = name.map_or(0, |id| format!("{id}: ").width());
-    fit(rows.filter_map(shown).collect(), usize::from(width), name)
+    fit(bar_hints(scene), usize::from(width))
 }
 
-/// True if the key does not act on the selected server now: `n` proposes at a leader, and `r` restarts
-/// a server that is down.
-fn affects_another_server(binding: &Binding, scene: &Scene<'_>) -> bool {
-    let selected = scene.view.selected(scene.snapshot);
-    match &binding.effect {
-        Effect::Does(Action::ProposeNext) => scene.view.proposal_goal(scene.snapshot) != selected,
-        Effect::Does(Action::OnSelected(Verb::Restart)) => scene.view.stopped_last != selected,
-        Effect::Does(_) | Effect::WithNode(_) => false,
-    }
+/// Returns the keys of the key bar that can do nothing now.
+pub(crate) fn idle_keys(scene: &Scene<'_>) -> Vec<String> {
+    let idle = bar_hints(scene).into_iter().filter(|hint| !hint.applies);
+    idle.map(|hint| hint.hint.keys).collect()
+}
+
+/// A hint that the key bar shows if it has room.
+struct Candidate {
+    hint: KeyHint,
+    rank: u8,
+    applies: bool,
+}
+
+fn bar_hints(scene: &Scene<'_>) -> Vec<Candidate> {
+    let user = user::installed();
+    let fixed = |row: &Row| {
+        BAR.iter()
+            .position(|words| row.bindings.iter().any(|own| own.words == *words))
+    };
+    let mode = scene.view.mode();
+    let works = |row: &&Row| {
+        row.bindings
+            .first()
+            .is_none_or(|own| own.works_with(scene.view.servers))
+    };
+    let mut rows: Vec<&Row> = rows()
+        .iter()
+        .filter(|row| row.mode == mode)
+        .filter(works)
+        .collect();
+    rows.sort_by_key(|row| fixed(row).unwrap_or(BAR.len()));
+    let candidate = |row: &Row| {
+        let applying = row.bars.iter().find(|bar| (bar.applies)(scene));
+        let bar = applying.or(fixed(row).and(row.bars.last()))?;
+        let keys = Some(bar_keys(user, row, bar.keys)).filter(|keys| !keys.is_empty())?;
+        Some(Candidate {
+            hint: hint(row, &keys, bar.what),
+            rank: bar.rank,
+            applies: applying.is_some(),
+        })
+    };
+    rows.into_iter().filter_map(candidate).collect()
 }
 
 fn hint(row: &Row, keys: &str, what: &str) -> KeyHint {
@@ -255,26 +279,18 @@ fn hint(row: &Row, keys: &str, what: &str) -> KeyHint {
 
 /// Removes hints until the rest fits. The least important hints are removed first, and among equals
 /// the last.
-fn fit(mut hints: Vec<(u8, KeyHint)>, width: usize, name: usize) -> Vec<KeyHint> {
-    while columns(&hints, name) > width {
+fn fit(mut hints: Vec<Candidate>, width: usize) -> Vec<KeyHint> {
+    // A space before the first hint and within each, and two between them.
+    let columns = |hint: &Candidate| hint.hint.keys.width() + hint.hint.what.width() + 3;
+    while hints.iter().map(columns).sum::<usize>() > width + 1 {
         let least = hints
             .iter()
             .enumerate()
-            .max_by_key(|(place, (rank, _))| (*rank, *place));
+            .max_by_key(|(place, hint)| (hint.rank, *place));
         let Some((place, _)) = least else { break };
         hints.remove(place);
     }
-    hints.into_iter().map(|(_, hint)| hint).collect()
-}
-
-/// Returns the width of the key bar: a leading space, a space within each hint, two spaces between
-/// hints, and the name of the selected server.
-fn columns(hints: &[(u8, KeyHint)], name: usize) -> usize {
-    let each = hints
-        .iter()
-        .map(|(_, hint)| hint.keys.width() + 1 + hint.what.width());
-    let has_verbs = hints.iter().any(|(_, hint)| hint.group == KeyGroup::Node);
-    1 + each.sum::<usize>() + 2 * hints.len().saturating_sub(1) + if has_verbs { name } else { 0 }
+    hints.into_iter().map(|hint| hint.hint).collect()
 }
 
 /// Returns the action of the key that belongs to a palette command.
@@ -344,7 +360,7 @@ pub struct KeyHint {
 pub enum KeyGroup {
     /// Time and speed.
     Time,
-    /// The selected server. The key bar shows the server's name in front of these keys.
+    /// The selected server.
     Node,
     /// Election timers.
     Timers,
@@ -354,6 +370,15 @@ pub enum KeyGroup {
     Look,
     /// Files, help and exit.
     Rest,
+}
+
+impl KeyHint {
+    /// True if the hint has this key, or if its description contains this text.
+    pub(crate) fn matches(&self, search: &str) -> bool {
+        let search = search.trim();
+        let has_key = self.keys.split(' ').any(|key| key == search);
+        has_key || self.what.to_lowercase().contains(&search.to_lowercase())
+    }
 }
 
 impl KeyGroup {
@@ -371,11 +396,11 @@ impl KeyGroup {
     pub const fn title(self) -> &'static str {
         match self {
             Self::Time => "Time",
-            Self::Node => "The selected node",
+            Self::Node => "The selected server",
             Self::Timers => "Timers",
             Self::Network => "Network",
             Self::Look => "Look",
-            Self::Rest => "Rest",
+            Self::Rest => "Files and more",
         }
     }
 }

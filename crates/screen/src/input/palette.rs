@@ -35,7 +35,7 @@ pub fn parse(line: &str, context: &Context<'_>) -> Result<Action, String> {
 
 /// Like [`parse`], for the application that executes the command.
 pub(crate) fn intent(line: &str, context: &Context<'_>) -> Result<Intent, String> {
-    let (first, rest) = split(line.trim());
+    let (first, rest) = command_in(line);
     match find(first) {
         Ok(word) => read(word, rest.trim(), context),
         // Some names belong to a key only.
@@ -55,7 +55,7 @@ fn read(word: &Word, rest: &str, context: &Context<'_>) -> Result<Intent, String
 
 /// True if a line begins with the name or an alias of a command.
 pub fn knows(line: &str) -> bool {
-    word(split(line.trim()).0).is_some()
+    word(command_in(line).0).is_some()
 }
 
 /// Returns a line with the main name of its command in place of an alias.
@@ -176,7 +176,7 @@ enum Typed {
 }
 
 fn resolve(line: &str, context: &Context<'_>) -> Typed {
-    let (first, rest) = split(line.trim());
+    let (first, rest) = command_in(line);
     let rest = rest.trim();
     let word = match find(first) {
         Ok(word) => word,
@@ -233,6 +233,7 @@ fn candidates(line: &str, context: &Context<'_>) -> Vec<PaletteRow> {
             };
             ranked(&needle, completions(word, context))
         }
+        Err(_) if first.is_empty() && context.servers == Servers::Simulated => words::common(context),
         Ok(_) | Err(_) => ranked(line.trim(), everything(context)),
     }
 }
@@ -316,6 +317,16 @@ fn fixed_part(words: &str) -> &str {
             && rest.next().is_none_or(|letter| !letter.is_ascii_digit())
     });
     placeholder.map_or(words, |(at, space)| &words[..at + space.len()])
+}
+
+/// Splits a line into the name of its command and the arguments. `x=5` alone is a proposal.
+fn command_in(line: &str) -> (&str, &str) {
+    let (first, rest) = split(line.trim());
+    if first.find('=').is_some_and(|place| place > 0) {
+        ("propose", line.trim())
+    } else {
+        (first, rest)
+    }
 }
 
 fn split(line: &str) -> (&str, &str) {

@@ -9,12 +9,16 @@ use crate::types::NodeId;
 /// The purpose of Raft, in a sentence.
 pub(crate) const PURPOSE: &str = "Raft keeps data equal on several servers, even if some fail.";
 
+/// The most commands of a user who still gets hints.
+const COMMANDS_MAX: usize = 8;
+
 /// The hints for a user's first cluster.
 #[derive(Clone, Debug, Default)]
 pub struct FirstSteps {
     reached: usize,
     /// The leader that the user has stopped.
     stopped: Option<NodeId>,
+    has_parted: bool,
 }
 
 impl FirstSteps {
@@ -27,30 +31,34 @@ impl FirstSteps {
         (Self::default(), notes)
     }
 
-    /// Shows the next hint when the user has done what the current one asks for. Does nothing while
-    /// the user reads an earlier hint again.
+    /// Shows the next hint when the user has done what the current one asks for, or something that a
+    /// later one asks for. Does nothing while the user reads an earlier hint again.
     pub fn follow(&mut self, snapshot: &Snapshot, last_leader: Option<NodeId>, notes: &mut Notes) {
         notes.steps = steps(snapshot);
-        let last = notes.steps.len() - 1;
         self.reached = self.reached.max(notes.current);
-        if notes.current != self.reached || self.reached >= last || !self.is_done(snapshot, last_leader) {
+        if notes.current != self.reached {
             return;
         }
-        self.reached += 1;
+        let is_up = |id| snapshot.node(id).is_some_and(NodeView::is_up);
+        self.stopped = self.stopped.or(last_leader.filter(|id| !is_up(*id)));
+        let is_due = [
+            true,
+            !snapshot.leaders().is_empty(),
+            self.stopped.is_some() || snapshot.nodes.iter().any(has_committed_value),
+            self.stopped.is_some_and(|id| !is_up(id)),
+            self.stopped.is_some_and(is_up),
+            !snapshot.partition.is_empty(),
+        ];
+        self.reached = self
+            .reached
+            .max(is_due.iter().rposition(|is_due| *is_due).unwrap_or(0));
+        self.has_parted |= !snapshot.partition.is_empty();
         notes.current = self.reached;
     }
 
-    fn is_done(&mut self, snapshot: &Snapshot, last_leader: Option<NodeId>) -> bool {
-        let is_up = |id| snapshot.node(id).is_some_and(NodeView::is_up);
-        match self.reached {
-            0 => !snapshot.leaders().is_empty(),
-            1 => snapshot.nodes.iter().any(has_committed_value),
-            2 => {
-                self.stopped = self.stopped.or(last_leader.filter(|id| !is_up(*id)));
-                self.stopped.is_some_and(is_up)
-            }
-            _ => false,
-        }
+    /// True if the user has healed a partition, or has given so many commands that hints are of no use.
+    pub(crate) fn is_over(&self, snapshot: &Snapshot, commands: usize) -> bool {
+        (self.has_parted && snapshot.partition.is_empty()) || commands > COMMANDS_MAX
     }
 }
 
@@ -65,19 +73,21 @@ fn steps(snapshot: &Snapshot) -> Vec<Step> {
         || "There is no leader now. Wait for the next election.".to_owned(),
         |leader| {
             format!(
-                "{} leads term {}. Press n to send it a value.",
+                "{} leads term {}. Press `n` to send it a value.",
                 leader.id, leader.term
             )
         },
     );
     let steps = [
         format!(
-            "{}, no leader yet. Each bar is an election timer: the first to expire starts an election.",
+            "{}, no leader. The first timer starts an election.",
             servers(snapshot.nodes.len())
         ),
-        format!("{leader} Space pauses, ↓ runs to the next event."),
-        "Press c to crash the leader. Who wins the election? Then r restarts it.".to_owned(),
-        "p partitions the network · h heals it · ? all keys · o prepared scenes".to_owned(),
+        leader,
+        "Press `c` to crash the leader. Who wins the election?".to_owned(),
+        "Press `r` to restart the server. How does it catch up?".to_owned(),
+        "Press `p` to partition the network. Which side can commit?".to_owned(),
+        "Try `n` on each side. Then `h` heals the network.".to_owned(),
     ];
     steps.map(Step::from).to_vec()
 }

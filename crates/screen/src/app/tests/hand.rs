@@ -153,7 +153,7 @@ fn the_list_is_seen_at_every_size() {
     let seen = screen(&mut keyboard, 80, 24);
     assert!(seen.contains("held, ") && seen.contains("ms left"), "{seen}");
     assert!(
-        seen.contains("you hold S1's entry"),
+        seen.contains("You hold S1's entry"),
         "the newest line stays in sight: {seen}"
     );
     let mut keyboard = Keyboard::new(3, 1);
@@ -165,7 +165,7 @@ fn the_list_is_seen_at_every_size() {
             "What can happen next · 4",
             "S1's disk",
             "S2's timer",
-            "you fire S1's timer",
+            "You fire S1's timer",
         ] {
             assert!(seen.contains(part), "{part}: {seen}");
         }

@@ -131,3 +131,48 @@ fn ten_thousand_random_keys_do_no_harm() {
     }
     assert!(longest > 20, "{longest} lines, {}", keyboard.last_line());
 }
+
+#[test]
+fn two_digits_name_a_server_if_it_exists() {
+    let mut keyboard = Keyboard::with_leader(20, 1);
+    let selected = |keyboard: &mut Keyboard| keyboard.app.context().selected.unwrap().number();
+    assert_eq!(selected(keyboard.press("1 2")), 12);
+    assert_eq!(selected(keyboard.press("2 0")), 20);
+    assert_eq!(selected(keyboard.press("2 1")), 1, "there is no S21");
+    assert_eq!(selected(keyboard.wait(1_100).press("3")), 3, "too late for S13");
+    keyboard.press("p 1 5 Enter");
+    assert_eq!(
+        keyboard.app.scene().snapshot.partition[0],
+        crate::testing::fixture::ids([3, 15])
+    );
+}
+
+#[test]
+fn the_help_can_be_searched() {
+    let mut keyboard = Keyboard::new(3, 1);
+    let found = super::screen(keyboard.press("? /").type_in("quix").press("Backspace"), 80, 24);
+    assert!(
+        found.contains("quit (saved") && !found.contains("run or pause"),
+        "{found}"
+    );
+    assert!(super::screen(keyboard.press("Esc"), 80, 24).contains("run or pause"));
+    assert!(keyboard.press("Esc").app.scene().view.overlay.is_none());
+}
+
+#[test]
+fn a_link_waits_for_the_second_digit_of_its_other_end() {
+    let mut keyboard = Keyboard::with_leader(12, 1);
+    let waiting = super::screen(keyboard.press("3 x 1"), 80, 24);
+    assert!(waiting.contains("Enter for S1, or a second digit"), "{waiting}");
+    assert!(commands(&keyboard).is_empty());
+    // No server begins with 2, and a colon leaves the dialog.
+    keyboard
+        .press("2 x 1 Enter x 2 p :")
+        .type_in("cut 4-5")
+        .press("Enter");
+    let snapshot = keyboard.app.scene().snapshot;
+    let cut = snapshot.cut.iter().map(|(from, to)| (from.number(), to.number()));
+    let cut: Vec<_> = cut.filter(|(from, to)| from < to).collect();
+    assert_eq!(cut, [(1, 3), (2, 3), (3, 12), (4, 5)]);
+    assert!(snapshot.partition.len() < 2);
+}

@@ -95,6 +95,7 @@ fn twenty_five_nodes_have_room_in_the_table() {
 fn the_inspector_turns_its_tabs_and_fills_a_small_screen() {
     let mut keyboard = Keyboard::with_leader(5, 42);
     super::screen(&mut keyboard, 120, 34);
+    assert!(!keyboard.app.has_inspector() && keyboard.press("Tab").app.has_inspector());
     keyboard.press("Tab");
     assert_eq!(
         (keyboard.app.scene().view.tab, keyboard.app.scene().view.zoom),

@@ -57,14 +57,18 @@ fn a_stopped_server_answers_nobody() {
 #[test]
 fn numbers_on_one_screen_agree() {
     let mut keyboard = Keyboard::with_leader(5, 1);
-    keyboard.press("n");
+    keyboard.press("0 n");
     let mut seen = BTreeSet::new();
     // A write needs fewer events, but there can be heartbeats in between.
     for _ in 0..100 {
         let screen = super::screen(&mut keyboard, 200, 50);
-        let phrases = screen
-            .match_indices(" ack, needs 3")
-            .chain(screen.match_indices(" acks, needs 3"));
+        let phrases = [
+            " ack, needs 3",
+            " acks, needs 3",
+            " copy, and needs 3",
+            " copies, and needs 3",
+        ];
+        let phrases = phrases.iter().flat_map(|phrase| screen.match_indices(phrase));
         let counts: Vec<&str> = phrases
             .filter_map(|(at, _)| screen[..at].rsplit(' ').next())
             .collect();

@@ -10,7 +10,7 @@ fn first_steps_wait_for_what_they_ask_for() {
         let notes = &keyboard.app.scene().view.notes;
         notes.steps[notes.current].text.clone()
     };
-    assert!(shown(&keyboard).starts_with("Five servers, no leader yet."));
+    assert!(shown(&keyboard).starts_with("Five servers, no leader."));
     keyboard
         .press("Space")
         .type_in(":speed 10")
@@ -30,12 +30,12 @@ fn first_steps_wait_for_what_they_ask_for() {
     keyboard.wait(200);
     assert!(shown(&keyboard).contains("crash the leader"));
     keyboard.press("c").wait(33);
-    assert!(shown(&keyboard).contains("crash the leader"));
+    assert!(shown(&keyboard).contains("restart"));
     keyboard.press("r");
-    assert!(shown(&keyboard).contains("prepared scenes"));
+    assert!(shown(&keyboard).contains("partition"));
     keyboard.press("PgUp").wait(99);
     assert!(
-        shown(&keyboard).contains("crash the leader"),
+        shown(&keyboard).contains("restart"),
         "who turns back is left alone"
     );
     keyboard.press("Esc");
@@ -122,4 +122,17 @@ fn time_stands_where_a_note_turns_by_itself() {
     assert!(keyboard.app.scene().snapshot.leaders().len() == 1);
     keyboard.press("Space");
     assert_eq!(view(&keyboard), (1, Pace::Running));
+}
+
+#[test]
+fn first_steps_end_when_the_user_has_gone_past_them() {
+    for keys in ["p Enter h", "n n n n n n n n n"] {
+        let mut keyboard = Keyboard::with_leader(5, 1);
+        let (before, last) = keys.rsplit_once(' ').unwrap();
+        assert!(keyboard.press(before).app.has_first_steps(), "{keys}");
+        assert!(
+            keyboard.press(last).app.scene().view.notes.steps.is_empty(),
+            "{keys}"
+        );
+    }
 }

@@ -147,7 +147,7 @@ fn what_lies_over_the_screen_names_its_keys() {
     assert!(open("x").starts_with("{\"linkFrom\":"));
     assert_eq!(open("e"), "{\"entry\":1}");
     assert!(open("m").contains("on their way"));
-    assert!(open("?").contains("run, pause"));
+    assert!(open("?").contains("run or pause"));
 }
 
 /// A leader crashes in one branch, and not in the other.

@@ -66,178 +66,387 @@ pub(super) fn rows() -> &'static [Row] {
 }
 
 fn time() -> Vec<Row> {
+    let key = |name, what, keys, action, words| row(KeyGroup::Time, name, what).key(keys, action, words);
     vec![
-        row(KeyGroup::Time, "Space", "run, pause")
-            .key(&[Key::Char(' ')], Action::ToggleRun, "run")
-            .bar(0, "Space", "run", stands)
-            .bar(0, "Space", "pause", runs),
-        row(KeyGroup::Time, "↓ j .", "next event")
-            .key(&[DOWN, Key::Char('j'), Key::Char('.')], Action::NextLine, "next")
-            .bar(1, "↑↓", "time", has_story)
-            .bar(1, "↓", "next", always),
-        row(KeyGroup::Time, "↑ k ,", "previous event").key(
+        key(
+            "Space",
+            "run or pause",
+            &[Key::Char(' ')],
+            Action::ToggleRun,
+            "run",
+        )
+        .bar(0, "Space", "pause", runs)
+        .bar(0, "Space", "run", stands),
+        key(
+            "↓ j .",
+            "next event",
+            &[DOWN, Key::Char('j'), Key::Char('.')],
+            Action::NextLine,
+            "next",
+        )
+        .bar(5, "↑↓", "events", always),
+        key(
+            "↑ k ,",
+            "previous event",
             &[UP, Key::Char('k'), Key::Char(',')],
             Action::PreviousLine,
             "previous",
         ),
-        row(KeyGroup::Time, "< >", "previous, next mark")
-            .key(&[Key::Char('<')], Action::ToMark(Step::Back), "previous-mark")
-            .key(&[Key::Char('>')], Action::ToMark(Step::Forward), "next-mark"),
-        row(KeyGroup::Time, "Home End", "beginning, end")
-            .key(&[HOME], Action::Home, "home")
-            .key(&[END], Action::End, "end"),
-        row(KeyGroup::Time, "u U", "undo, redo an action")
-            .key(&[Key::Char('u')], Action::Undo, "undo")
-            .key(&[Key::Char('U')], Action::Redo, "redo")
-            .bar(6, "u", "undo", always),
-        row(KeyGroup::Time, "- + a", "slower, faster, automatic")
-            .key(&[Key::Char('-')], Action::Slower, "slower")
-            .key(&[Key::Char('+'), Key::Char('=')], Action::Faster, "faster")
-            .key(&[Key::Char('a')], Action::SetSpeed(Speed::Auto), "speed auto")
-            .bar(5, "-+", "speed", always),
+        key(
+            ">",
+            "next mark on the timeline",
+            &[Key::Char('>')],
+            Action::ToMark(Step::Forward),
+            "next-mark",
+        ),
+        key(
+            "<",
+            "previous mark",
+            &[Key::Char('<')],
+            Action::ToMark(Step::Back),
+            "previous-mark",
+        ),
+        key("Home", "go to the beginning", &[HOME], Action::Home, "home"),
+        key("End", "go to the end", &[END], Action::End, "end"),
+        key(
+            "u",
+            "undo your last action",
+            &[Key::Char('u')],
+            Action::Undo,
+            "undo",
+        )
+        .bar(4, "u", "undo", always),
+        key("U", "redo it", &[Key::Char('U')], Action::Redo, "redo"),
+        key("-", "slower", &[Key::Char('-')], Action::Slower, "slower").bar(7, "-+", "speed", always),
+        key(
+            "+",
+            "faster",
+            &[Key::Char('+'), Key::Char('=')],
+            Action::Faster,
+            "faster",
+        ),
+        key(
+            "a",
+            "automatic speed",
+            &[Key::Char('a')],
+            Action::SetSpeed(Speed::Auto),
+            "speed auto",
+        ),
     ]
 }
 
 fn pick() -> Vec<Row> {
+    let key = |name, what, keys, action, words| row(KeyGroup::Look, name, what).key(keys, action, words);
     vec![
-        row(KeyGroup::Look, "1-9 ← →", "a node")
-            .node(Action::Pick)
-            .key(&[LEFT], Action::PickNeighbour(Step::Back), "previous-node")
-            .key(&[RIGHT], Action::PickNeighbour(Step::Forward), "next-node"),
-        row(KeyGroup::Look, "0", "the leader")
-            .key(&[Key::Char('0')], Action::PickLeader, "leader")
-            .bar(3, "0-9", "node", always),
-        row(KeyGroup::Look, "Esc", "hide notes, select leader")
-            .real("Esc", "select leader")
-            .key(&[ESC], Action::Back, "")
+        row(KeyGroup::Look, "1-9", "select a server; 1 2 is S12").node(Action::Pick),
+        key(
+            "→",
+            "select the next server",
+            &[RIGHT],
+            Action::PickNeighbour(Step::Forward),
+            "next-node",
+        ),
+        key(
+            "←",
+            "select the previous server",
+            &[LEFT],
+            Action::PickNeighbour(Step::Back),
+            "previous-node",
+        ),
+        key(
+            "0",
+            "select the leader",
+            &[Key::Char('0')],
+            Action::PickLeader,
+            "leader",
+        )
+        .bar(7, "0-9", "select", always),
+        key("Esc", "hide notes, follow the leader", &[ESC], Action::Back, "")
+            .real("Esc", "follow the leader")
             .bar(0, "Esc", "all events", is_filtered)
             .bar(0, "Esc", "all views", is_zoomed),
     ]
 }
 
 fn node() -> Vec<Row> {
+    let key = |name, what, keys, action, words| row(KeyGroup::Node, name, what).key(keys, action, words);
+    let on = Action::OnSelected;
     vec![
-        row(KeyGroup::Node, "n N w", "propose, type it, workload")
-            .real("n N", "propose, type it")
-            .key(&[Key::Char('n')], Action::ProposeNext, "propose")
-            .key(&[Key::Char('N')], Action::Ask(Question::Propose), "type-proposal")
-            .key(&[Key::Char('w')], Action::ToggleWorkload, "workload")
-            .bar(1, "n", "propose", may_propose),
-        row(KeyGroup::Node, "r", "restart, thaw")
-            .key(&[Key::Char('r')], Action::OnSelected(Verb::Restart), "restart")
-            .bar(1, "r", "thaw", may_thaw)
-            .bar(1, "r", "restart", may_restart),
-        row(KeyGroup::Node, "c C", "crash, power cut")
-            .key(&[Key::Char('c')], Action::OnSelected(Verb::Crash), "crash")
-            .key(&[Key::Char('C')], Action::OnSelected(Verb::CutPower), "cut-power")
-            .bar(1, "c", "crash", may_crash),
-        row(KeyGroup::Node, "f", "freeze")
-            .key(&[Key::Char('f')], Action::OnSelected(Verb::Freeze), "freeze")
-            .bar(5, "f", "freeze", may_freeze),
-        row(KeyGroup::Node, "g", "a timer expires now")
-            .key(
-                &[Key::Char('g')],
-                Action::OnSelected(Verb::FireTimer),
-                "fire-timer",
-            )
-            .bar(7, "g", "fire timer", may_fire),
-    ]
-}
-
-fn timers_and_network() -> Vec<Row> {
-    vec![
-        row(KeyGroup::Timers, "t T", "tie (split vote), spread")
-            .key(
-                &[Key::Char('t')],
-                Action::Do(Command::TieTimers(Vec::new())),
-                "tie-timers",
-            )
-            .key(
-                &[Key::Char('T')],
-                Action::Do(Command::SpreadTimers),
-                "spread-timers",
-            )
-            .bar(7, "t", "tie", may_tie),
-        row(KeyGroup::Network, "p", "partition the network")
-            .key(&[Key::Char('p')], Action::Ask(Question::Partition), "partition")
-            .bar(2, "p", "partition", may_part),
-        row(KeyGroup::Network, "x4 X4", "cut a link, one way")
-            .key(
-                &[Key::Char('x')],
-                Action::Ask(Question::Link { one_way: false }),
-                "cut",
-            )
-            .key(
-                &[Key::Char('X')],
-                Action::Ask(Question::Link { one_way: true }),
-                "cut-one-way",
-            )
-            .bar(6, "x", "link", may_cut),
-        row(KeyGroup::Network, "m M", "messages, manual mode")
-            .key(&[Key::Char('m')], Action::Ask(Question::Messages), "messages")
-            .key(&[Key::Char('M')], Action::ToggleManual, "manual")
-            .bar(0, "m", "choose", is_manual)
-            .bar(0, "M", "end manual mode", is_manual)
-            .bar(5, "m", "messages", something_flies),
-        row(KeyGroup::Network, "h l L", "heal all, links, sliders")
-            .key(&[Key::Char('L')], Action::Ask(Question::Sliders), "sliders")
-            .key(&[Key::Char('h')], Action::Do(Command::Heal), "heal")
-            .key(&[Key::Char('l')], Action::Ask(Question::Links), "links")
-            .bar(1, "h", "heal", may_heal),
-    ]
-}
-
-fn look() -> Vec<Row> {
-    vec![
-        row(KeyGroup::Look, "Enter e", "explain an event, an entry")
-            .key(&[ENTER], Action::Why, "why")
-            .key(&[Key::Char('e')], Action::Ask(Question::Point), "point")
-            .bar(4, "Enter", "why", has_story),
-        row(KeyGroup::Look, "z Tab / i", "zoom, tab, filter, fields")
-            .key(&[Key::Char('/')], Action::Ask(Question::Filter), "filter")
-            .key(&[Key::Char('z')], Action::CycleZoom, "zoom")
-            .key(&[TAB], Action::NextTab, "tab")
-            .key(&[Key::Char('i')], Action::ToggleFields, "fields")
-            .bar(0, "i", "logs", shows_fields)
-            .bar(7, "i", "fields", presents),
-        row(KeyGroup::Look, "[ ] F5", "scroll, presenter")
-            .key(&[Key::Char('[')], Action::Scroll(Step::Back), "scroll back")
-            .key(&[Key::Char(']')], Action::Scroll(Step::Forward), "scroll on")
-            .key(&[F5], Action::TogglePresenter, "presenter")
-            .bar(0, "F5", "desk", presents)
-            .bar(8, "F5", "presenter", always),
-        row(KeyGroup::Look, "PgDn PgUp", "next, previous note")
-            .key(&[PAGE_DOWN], Action::TurnNotes(Step::Forward), "notes on")
-            .key(&[PAGE_UP], Action::TurnNotes(Step::Back), "notes back"),
-        row(KeyGroup::Look, "b", "break or restore a rule").key(
-            &[Key::Char('b')],
-            Action::Ask(Question::Palette("break ")),
-            "break",
+        key(
+            "n",
+            "propose the next value",
+            &[Key::Char('n')],
+            Action::ProposeNext,
+            "propose",
+        )
+        .bar(1, "n", "propose", may_propose),
+        key(
+            "N",
+            "type a value to propose",
+            &[Key::Char('N')],
+            Action::Ask(Question::Propose),
+            "type-proposal",
+        ),
+        key(
+            "w",
+            "start or stop a workload",
+            &[Key::Char('w')],
+            Action::ToggleWorkload,
+            "workload",
+        ),
+        key("c", "crash", &[Key::Char('c')], on(Verb::Crash), "crash").bar(1, "c", "crash", may_crash),
+        key(
+            "C",
+            "cut the power",
+            &[Key::Char('C')],
+            on(Verb::CutPower),
+            "cut-power",
+        ),
+        key("f", "freeze", &[Key::Char('f')], on(Verb::Freeze), "freeze"),
+        key(
+            "r",
+            "restart or thaw",
+            &[Key::Char('r')],
+            on(Verb::Restart),
+            "restart",
+        )
+        .bar(1, "r", "thaw", may_thaw)
+        .bar(1, "r", "restart", may_restart),
+        key(
+            "g",
+            "its timer expires now",
+            &[Key::Char('g')],
+            on(Verb::FireTimer),
+            "fire-timer",
         ),
     ]
 }
 
-fn rest() -> Vec<Row> {
+fn timers_and_network() -> Vec<Row> {
+    let timers = |name, what, keys, command, words| {
+        row(KeyGroup::Timers, name, what).key(keys, Action::Do(command), words)
+    };
+    let key = |name, what, keys, action, words| row(KeyGroup::Network, name, what).key(keys, action, words);
+    let link = |one_way| Action::Ask(Question::Link { one_way });
     vec![
-        row(KeyGroup::Rest, "s o G", "save, open, your task")
-            .real("s", "save the recording")
-            .key(&[Key::Char('s')], Action::Ask(Question::Save), "save")
-            .key(&[Key::Char('o')], Action::Ask(Question::Open), "open")
-            .key(&[Key::Char('G')], Action::Grade, "grade")
-            .bar(6, "o", "open", always),
-        row(KeyGroup::Rest, "y H", "copy a share code, course")
-            .key(&[Key::Char('y')], Action::Share(None), "share")
-            .key(&[Key::Char('H')], Action::Learn(Learn::Begin(None)), "learn"),
-        row(KeyGroup::Rest, "q", "quit (saved as `last`)")
-            .real("q", "quit")
-            .key(&[Key::Char('q')], Action::Leave(Exit::Quit), "quit")
-            .bar(1, "q", "quit", always),
-        row(KeyGroup::Rest, ":", "all commands")
-            .key(&[Key::Char(':')], Action::Ask(Question::Palette("")), "palette")
-            .bar(0, ":", "all", always),
-        row(KeyGroup::Rest, "?", "this list")
-            .key(&[Key::Char('?')], Action::Help, "help")
-            .bar(0, "?", "help", always),
+        timers(
+            "t",
+            "all expire now: a split vote",
+            &[Key::Char('t')],
+            Command::TieTimers(Vec::new()),
+            "tie-timers",
+        ),
+        timers(
+            "T",
+            "spread them evenly",
+            &[Key::Char('T')],
+            Command::SpreadTimers,
+            "spread-timers",
+        ),
+        key(
+            "p",
+            "partition the network",
+            &[Key::Char('p')],
+            Action::Ask(Question::Partition),
+            "partition",
+        )
+        .bar(1, "p", "partition", may_part),
+        key(
+            "h",
+            "heal the network",
+            &[Key::Char('h')],
+            Action::Do(Command::Heal),
+            "heal",
+        )
+        .bar(1, "h", "heal", may_heal),
+        key(
+            "x",
+            "cut or restore a link",
+            &[Key::Char('x')],
+            link(false),
+            "cut",
+        ),
+        key(
+            "X",
+            "the same, one way",
+            &[Key::Char('X')],
+            link(true),
+            "cut-one-way",
+        ),
+        key(
+            "l",
+            "table of all links",
+            &[Key::Char('l')],
+            Action::Ask(Question::Links),
+            "links",
+        ),
+        key(
+            "L",
+            "sliders for delay and loss",
+            &[Key::Char('L')],
+            Action::Ask(Question::Sliders),
+            "sliders",
+        ),
+        key(
+            "m",
+            "list the messages",
+            &[Key::Char('m')],
+            Action::Ask(Question::Messages),
+            "messages",
+        )
+        .bar(0, "m", "choose", is_manual),
+        key(
+            "M",
+            "choose each event by hand",
+            &[Key::Char('M')],
+            Action::ToggleManual,
+            "manual",
+        )
+        .bar(0, "M", "end manual mode", is_manual),
+    ]
+}
+
+fn look() -> Vec<Row> {
+    let key = |name, what, keys, action, words| row(KeyGroup::Look, name, what).key(keys, action, words);
+    vec![
+        key("Enter", "why did this happen?", &[ENTER], Action::Why, "why"),
+        key(
+            "e",
+            "explain or edit an entry",
+            &[Key::Char('e')],
+            Action::Ask(Question::Point),
+            "point",
+        ),
+        key(
+            "Tab",
+            "details, branches, disk, …",
+            &[TAB],
+            Action::NextTab,
+            "tab",
+        )
+        .real("Tab", "next tab"),
+        key(
+            "z",
+            "zoom each pane in turn",
+            &[Key::Char('z')],
+            Action::CycleZoom,
+            "zoom",
+        ),
+        key(
+            "/",
+            "filter the Story",
+            &[Key::Char('/')],
+            Action::Ask(Question::Filter),
+            "filter",
+        ),
+        key(
+            "i",
+            "fields of Figure 2",
+            &[Key::Char('i')],
+            Action::ToggleFields,
+            "fields",
+        )
+        .bar(0, "i", "logs", shows_fields),
+        key(
+            "[",
+            "unfold the logs, scroll back",
+            &[Key::Char('[')],
+            Action::Scroll(Step::Back),
+            "scroll back",
+        ),
+        key(
+            "]",
+            "scroll on",
+            &[Key::Char(']')],
+            Action::Scroll(Step::Forward),
+            "scroll on",
+        ),
+        key(
+            "PgDn",
+            "next note",
+            &[PAGE_DOWN],
+            Action::TurnNotes(Step::Forward),
+            "notes on",
+        )
+        .bar(0, "PgDn", "next", presents_notes),
+        key(
+            "PgUp",
+            "previous note",
+            &[PAGE_UP],
+            Action::TurnNotes(Step::Back),
+            "notes back",
+        ),
+        key(
+            "F5",
+            "presenter mode",
+            &[F5],
+            Action::TogglePresenter,
+            "presenter",
+        )
+        .bar(0, "F5", "desk", presents),
+    ]
+}
+
+fn rest() -> Vec<Row> {
+    let key = |name, what, keys, action, words| row(KeyGroup::Rest, name, what).key(keys, action, words);
+    vec![
+        key(
+            "b",
+            "break or restore a rule",
+            &[Key::Char('b')],
+            Action::Ask(Question::Palette("break ")),
+            "break",
+        ),
+        key(
+            "s",
+            "save",
+            &[Key::Char('s')],
+            Action::Ask(Question::Save),
+            "save",
+        )
+        .real("s", "save the recording")
+        .bar(2, "s", "save", always),
+        key(
+            "o",
+            "open a scene or a save",
+            &[Key::Char('o')],
+            Action::Ask(Question::Open),
+            "open",
+        )
+        .bar(3, "o", "open", always),
+        key("G", "your task", &[Key::Char('G')], Action::Grade, "grade"),
+        key(
+            "y",
+            "copy a share code",
+            &[Key::Char('y')],
+            Action::Share(None),
+            "share",
+        ),
+        key(
+            "H",
+            "the course",
+            &[Key::Char('H')],
+            Action::Learn(Learn::Begin(None)),
+            "learn",
+        ),
+        key(
+            "q",
+            "quit (saved as `last`)",
+            &[Key::Char('q')],
+            Action::Leave(Exit::Quit),
+            "quit",
+        )
+        .real("q", "quit")
+        .bar(4, "q", "quit", always),
+        key(
+            ":",
+            "all commands",
+            &[Key::Char(':')],
+            Action::Ask(Question::Palette("")),
+            "palette",
+        )
+        .bar(6, ":", "commands", always),
+        key("?", "this list", &[Key::Char('?')], Action::Help, "help").bar(0, "?", "more", always),
     ]
 }
 
@@ -360,6 +569,8 @@ fn out_of_overlays() -> impl Iterator<Item = Row> {
         Mode::Task,
         Mode::Compare,
         Mode::Messages,
+        Mode::Partition,
+        Mode::Link,
     ];
     modes.into_iter().map(|mode| Row {
         mode,
@@ -502,6 +713,10 @@ fn is_zoomed(scene: &Scene<'_>) -> bool {
     scene.view.zoom.is_some() && !is_filtered(scene)
 }
 
+fn presents_notes(scene: &Scene<'_>) -> bool {
+    scene.view.presents && !scene.view.notes.steps.is_empty()
+}
+
 fn presents(scene: &Scene<'_>) -> bool {
     scene.view.presents
 }
@@ -512,10 +727,6 @@ fn shows_fields(scene: &Scene<'_>) -> bool {
 
 fn is_manual(scene: &Scene<'_>) -> bool {
     scene.snapshot.settings.manual
-}
-
-fn something_flies(scene: &Scene<'_>) -> bool {
-    !scene.snapshot.messages.is_empty()
 }
 
 fn always(_: &Scene<'_>) -> bool {
@@ -541,14 +752,6 @@ fn may_crash(scene: &Scene<'_>) -> bool {
     selected_is(scene, Condition::Up) && scene.view.permits(CommandKind::Crash)
 }
 
-fn may_freeze(scene: &Scene<'_>) -> bool {
-    selected_is(scene, Condition::Up) && scene.view.permits(CommandKind::Freeze)
-}
-
-fn may_fire(scene: &Scene<'_>) -> bool {
-    selected_is(scene, Condition::Up) && scene.view.permits(CommandKind::Time)
-}
-
 fn may_restart(scene: &Scene<'_>) -> bool {
     continues(scene, Condition::Down) && scene.view.permits(CommandKind::Restart)
 }
@@ -567,20 +770,8 @@ fn may_propose(scene: &Scene<'_>) -> bool {
     !scene.snapshot.leaders().is_empty() && scene.view.permits(CommandKind::Propose)
 }
 
-fn may_tie(scene: &Scene<'_>) -> bool {
-    scene.view.permits(CommandKind::Time)
-}
-
 fn may_part(scene: &Scene<'_>) -> bool {
     scene.view.permits(CommandKind::Partition)
-}
-
-fn may_cut(scene: &Scene<'_>) -> bool {
-    scene.view.permits(CommandKind::Cut)
-}
-
-fn has_story(scene: &Scene<'_>) -> bool {
-    !scene.story.is_empty()
 }
 
 fn may_heal(scene: &Scene<'_>) -> bool {

@@ -2,9 +2,8 @@ use std::collections::BTreeSet;
 
 use super::*;
 use crate::input::palette::parse;
-use crate::playground::{Command, Condition};
+use crate::playground::Command;
 use crate::testing::{Keyboard, key};
-use crate::types::NodeId;
 
 const MODES: [Mode; 16] = [
     Mode::Main,
@@ -95,12 +94,10 @@ fn the_help_shows_every_key_it_stands_for() {
 }
 
 #[test]
-fn the_help_fits_one_small_screen() {
-    let groups: BTreeSet<_> = help().iter().map(|hint| hint.group).collect();
-    let lines = help().len() + groups.len();
-    assert!(lines <= 2 * 20, "{lines} lines do not fit two columns of 20");
-    for hint in help() {
-        assert!(hint.what.width() <= 27, "{} {}", hint.keys, hint.what);
+fn the_help_has_one_key_in_a_row_that_fits_a_small_screen() {
+    for row in rows().iter().filter(|row| row.mode == Mode::Main) {
+        assert_eq!(row.bindings.len(), 1, "{}", row.keys);
+        assert!(row.what.width() <= 30, "{} {}", row.keys, row.what);
     }
 }
 
@@ -131,65 +128,42 @@ fn words(hints: &[KeyHint]) -> Vec<String> {
 }
 
 #[test]
-fn the_bar_follows_the_selection() {
-    let mut keyboard = Keyboard::with_leader(5, 1);
-    keyboard.press("2");
-    let bar = |keyboard: &Keyboard| words(&bar(&keyboard.app.scene(), 200));
-    assert!(bar(&keyboard).contains(&"c crash".to_owned()));
-    assert!(!bar(&keyboard).contains(&"r restart".to_owned()));
-    keyboard.press("c");
-    assert_eq!(
-        keyboard
-            .app
-            .scene()
-            .snapshot
-            .node(NodeId::new(2))
-            .map(|node| node.condition),
-        Some(Condition::Down)
-    );
-    assert!(bar(&keyboard).contains(&"r restart".to_owned()));
-    assert!(!bar(&keyboard).contains(&"c crash".to_owned()));
-    keyboard.press("3");
-    assert!(bar(&keyboard).contains(&"r restart S2".to_owned()));
+fn the_bar_keeps_its_keys_and_dims_those_that_can_do_nothing() {
+    let mut keyboard = Keyboard::new(5, 1);
+    let first = words(&bar(&keyboard.app.scene(), 120));
+    let expected = "Space run, n propose, c crash, r restart, p partition, h heal, u undo, s save, o open";
+    assert!(first.join(", ").starts_with(expected), "{first:?}");
+    assert_eq!(idle_keys(&keyboard.app.scene()), ["n", "r", "h"]);
+    keyboard = Keyboard::with_leader(5, 1);
+    for (keys, idle) in [
+        ("2", "r h"),
+        ("c", "c h"),
+        ("3", "h"),
+        ("p Enter", ""),
+        ("r h", "r h"),
+    ] {
+        let scene = keyboard.press(keys).app.scene();
+        assert_eq!(idle_keys(&scene).join(" "), idle, "{keys}");
+        assert_eq!(words(&bar(&scene, 120)), first, "{keys}");
+    }
 }
 
 #[test]
 fn the_bar_fits_and_keeps_what_matters_most() {
     let keyboard = Keyboard::with_leader(5, 1);
-    for width in [40, 60, 80, 100, 120, 200] {
-        let hints = bar(&keyboard.app.scene(), width);
-        let ranked: Vec<_> = hints.iter().cloned().map(|hint| (0, hint)).collect();
-        assert!(columns(&ranked, 4) <= usize::from(width), "{width}");
-        let words = words(&hints);
-        for wanted in ["Space run", ": all", "? help"] {
+    for (width, wanted) in [
+        (40, "n propose"),
+        (80, "h heal"),
+        (80, "s save"),
+        (100, "o open"),
+        (120, "q quit"),
+    ] {
+        let words = words(&bar(&keyboard.app.scene(), width));
+        assert!(words.join("  ").width() < usize::from(width), "{width}");
+        for wanted in ["Space run", wanted, "? more"] {
             assert!(words.contains(&wanted.to_owned()), "{width}: {words:?}");
         }
     }
-}
-
-/// In a new cluster, the key bar shows how to quit, to crash a server and to partition the network.
-/// If a link is cut, it also shows how to heal the network.
-#[test]
-fn the_bar_of_a_fresh_terminal_says_how_to_leave() {
-    let mut keyboard = Keyboard::with_leader(5, 1);
-    let shows = |keyboard: &Keyboard, wanted: &[&str]| {
-        let words = words(&bar(&keyboard.app.scene(), 80));
-        for wanted in wanted {
-            assert!(words.contains(&(*wanted).to_owned()), "{wanted}: {words:?}");
-        }
-    };
-    shows(&keyboard, &["n propose", "c crash", "p partition", "q quit"]);
-    keyboard.press("p Enter");
-    shows(&keyboard, &["n propose", "c crash", "h heal", "q quit"]);
-}
-
-#[test]
-fn the_bar_heals_only_what_is_cut() {
-    let mut keyboard = Keyboard::with_leader(5, 1);
-    let heals = |keyboard: &Keyboard| words(&bar(&keyboard.app.scene(), 200)).contains(&"h heal".to_owned());
-    assert!(!heals(&keyboard));
-    keyboard.press("p Enter");
-    assert!(heals(&keyboard));
 }
 
 #[test]
@@ -197,25 +171,13 @@ fn commands_of_the_table_are_what_scripts_write() {
     assert_eq!(action(Mode::Main, key("h")), Some(Action::Do(Command::Heal)));
 }
 
-/// A task permits only some commands. The key bar must not offer the others.
 #[test]
-fn the_bar_offers_nothing_that_a_task_does_not_permit() {
+fn the_bar_dims_what_a_task_does_not_permit() {
     let keyboard = Keyboard::with_leader(3, 1);
     let scene = keyboard.app.scene();
-    let offered = |view: &crate::state::view::View| words(&bar(&Scene { view, ..scene }, 200));
-    let all = offered(scene.view);
-    let view = crate::state::view::View {
-        permitted: Some(vec![
-            crate::lesson::CommandKind::Crash,
-            crate::lesson::CommandKind::Cut,
-        ]),
+    let view = &crate::state::view::View {
+        permitted: Some(vec![crate::lesson::CommandKind::Crash]),
         ..scene.view.clone()
     };
-    let some = offered(&view);
-    let missing: Vec<&String> = all.iter().filter(|hint| !some.contains(hint)).collect();
-    assert_eq!(
-        missing,
-        ["n propose", "f freeze", "g fire timer", "t tie", "p partition"]
-    );
-    assert!(some.contains(&"c crash".to_owned()) && some.contains(&"x link".to_owned()));
+    assert_eq!(idle_keys(&Scene { view, ..scene }), ["n", "r", "p", "h"]);
 }

@@ -331,10 +331,12 @@ fn the_selected_node_comes_first_and_keys_are_shown() {
             first,
             [
                 ("crash 3", Some("c")),
-                ("cut-power 3", Some("C")),
-                ("freeze 3", Some("f"))
+                ("propose TEXT", Some("n")),
+                ("read KEY", None)
             ]
         );
+        assert_eq!(palette.candidates.len(), 12);
+        assert_eq!(open("freez", context).candidates[0].words, "freeze 3");
     });
 }
 
@@ -658,4 +660,16 @@ fn messages_in_flight_are_listed_and_named_by_their_numbers() {
 fn the_commands_for_real_servers_exist() {
     let named = words::REAL_CHANGES.len() + words::REAL_VIEWS.len();
     assert_eq!(words::for_real_servers(Servers::Live).len(), named);
+}
+
+#[test]
+fn a_value_is_proposed_as_people_write_it() {
+    for line in ["x=5", "write x=5", "propose x=5"] {
+        let proposal = Action::Propose {
+            to: None,
+            command: "x=5".to_owned(),
+        };
+        let entered = with_context(|context| enter(&mut open_with(line, context), context));
+        assert_eq!(entered, Entered::Run(proposal), "{line}");
+    }
 }

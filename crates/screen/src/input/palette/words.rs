@@ -89,6 +89,33 @@ impl Word {
     }
 }
 
+/// The commands that the empty palette offers, after the first one for the selected server.
+const COMMON: [&str; 11] = [
+    "propose",
+    "read",
+    "partition",
+    "heal",
+    "cut",
+    "loss",
+    "join",
+    "snapshot",
+    "break",
+    "save",
+    "open",
+];
+
+/// Returns the commands that most users need. Typing finds all others.
+pub(super) fn common(context: &Context<'_>) -> Vec<PaletteRow> {
+    let rows = COMMON
+        .iter()
+        .filter_map(|name| words().find(|word| word.name == *name));
+    for_selected(context)
+        .into_iter()
+        .take(1)
+        .chain(rows.map(super::usage))
+        .collect()
+}
+
 /// The commands that change a real cluster.
 pub(super) const REAL_CHANGES: &[&str] = &[
     "propose", "read", "transfer", "join", "promote", "demote", "remove",

@@ -13,7 +13,8 @@ pub(super) static WORDS: &[Word] = &[
         "propose TEXT",
         "propose x=7; at server 2: 2 x=7",
         propose,
-    ),
+    )
+    .or(&["write"]),
     word(
         "workload",
         "workload RATE",

@@ -1,0 +1,172 @@
+//! Keys whose meaning depends on more than the mode: the second digit of a server, the search in the
+//! help, and the buttons of a clicker.
+
+use std::time::Duration;
+
+use super::App;
+use crate::cluster::session::Playable;
+use crate::cluster::story::Step;
+use crate::input::key::{KeyCode, KeyPress, Modifiers};
+use crate::input::keymap::{self, KeyHint};
+use crate::state::action::Action;
+use crate::state::view::{Overlay, PartitionDraft};
+use crate::types::NodeId;
+
+/// The longest time between the two digits of a server.
+const SECOND_DIGIT: Duration = Duration::from_secs(1);
+
+/// What earlier keys have begun.
+#[derive(Default)]
+pub(super) struct Keys {
+    digit: Option<Digit>,
+    /// The first digit of a link's other end. A cut cannot be corrected like a selection, so it waits.
+    far_end: Option<u64>,
+    /// The text to find in the help.
+    pub(super) search: Option<String>,
+}
+
+/// A digit that a second one can follow.
+struct Digit {
+    number: u64,
+    time_left: Duration,
+    /// The draft before the digit moved a server.
+    draft: Option<PartitionDraft>,
+}
+
+impl Keys {
+    pub(super) fn pass_time(&mut self, wall: Duration) {
+        self.digit.take_if(|digit| {
+            digit.time_left = digit.time_left.saturating_sub(wall);
+            digit.time_left.is_zero()
+        });
+    }
+}
+
+fn digit_of(key: KeyPress) -> Option<u64> {
+    match (key.code, key.modifiers) {
+        (KeyCode::Char(letter), Modifiers::NONE) => letter.to_digit(10).map(u64::from),
+        _ => None,
+    }
+}
+
+impl<W: Playable> App<W> {
+    /// Executes the action of a key, or tells the user that the key has no function.
+    pub fn press_key(&mut self, key: KeyPress) {
+        self.view.last_key = Some(key.to_string());
+        // A clicker has no `Esc`, so it can turn to the next note from any window.
+        if matches!(key.code, KeyCode::PageDown | KeyCode::PageUp) && self.lecture.is_some() {
+            self.view.overlay = None;
+        }
+        let first = self.keys.digit.take();
+        if self.searches(key) || self.is_clicked(key) || self.names_far_end(key) {
+            return;
+        }
+        let action = keymap::action(self.mode(), key);
+        let action = self.with_digits(first, key, action);
+        self.update(action.unwrap_or_else(|| Action::Unbound(key.to_string())));
+    }
+
+    /// Lets `1` `2` name S12, if there is such a server.
+    fn with_digits(&mut self, first: Option<Digit>, key: KeyPress, action: Option<Action>) -> Option<Action> {
+        let both = first
+            .as_ref()
+            .zip(digit_of(key))
+            .map(|(first, digit)| NodeId::new(10 * first.number + digit));
+        if let Some(id) = both.filter(|id| self.session.snapshot().node(*id).is_some()) {
+            let Some(draft) = first.and_then(|first| first.draft) else {
+                return Some(Action::Pick(id));
+            };
+            self.view.overlay = Some(Overlay::Partition(draft));
+            return Some(Action::MoveIntoGroup(id));
+        }
+        if let Some(Action::Pick(id) | Action::MoveIntoGroup(id)) = action {
+            self.keys.digit = Some(Digit {
+                number: id.number(),
+                time_left: SECOND_DIGIT,
+                draft: self.view.draft().cloned(),
+            });
+        }
+        action
+    }
+
+    /// Handles a key that names the other end of a link in two steps. Returns false if it is none.
+    fn names_far_end(&mut self, key: KeyPress) -> bool {
+        let first = self.keys.far_end.take();
+        if !matches!(self.view.overlay, Some(Overlay::Link { .. })) {
+            return false;
+        }
+        let nodes = &self.session.snapshot().nodes;
+        let begins_another = |digit| digit > 0 && nodes.iter().any(|node| node.id.number() / 10 == digit);
+        match (first, digit_of(key)) {
+            (None, Some(digit)) if begins_another(digit) => {
+                self.keys.far_end = Some(digit);
+                self.tell(format!("Press Enter for S{digit}, or a second digit"));
+            }
+            (Some(first), Some(digit)) => self.update(Action::LinkTo(NodeId::new(10 * first + digit))),
+            (Some(first), None) if key.code == KeyCode::Enter => {
+                self.update(Action::LinkTo(NodeId::new(first)))
+            }
+            _ => return false,
+        }
+        true
+    }
+
+    /// Handles a key of the search in the help. Returns false if it is none.
+    fn searches(&mut self, key: KeyPress) -> bool {
+        let Some(Overlay::Help(page)) = &mut self.view.overlay else {
+            self.keys.search = None;
+            return false;
+        };
+        match (&mut self.keys.search, key.code, key.modifiers) {
+            (search @ None, KeyCode::Char('/'), _) => *search = Some(String::new()),
+            (search @ Some(_), KeyCode::Esc, _) => *search = None,
+            (Some(text), KeyCode::Char(letter), Modifiers::NONE | Modifiers::ALT_GR) => text.push(letter),
+            (Some(text), KeyCode::Backspace, _) => drop(text.pop()),
+            (Some(_), KeyCode::Enter, _) => {}
+            _ => return false,
+        }
+        *page = 0;
+        true
+    }
+
+    /// Returns the rows of the help that the search leaves.
+    pub(crate) fn found_keys(&self, all: &[KeyHint]) -> Vec<KeyHint> {
+        let search = self.keys.search.as_deref().unwrap_or_default();
+        all.iter().filter(|hint| hint.matches(search)).cloned().collect()
+    }
+
+    /// Returns the text that the user searches for in the help.
+    pub(crate) fn search(&self) -> Option<&str> {
+        self.keys.search.as_deref()
+    }
+
+    /// Returns the hints of the key bar.
+    pub(super) fn bar(&self, width: u16) -> Vec<KeyHint> {
+        let mut bar = keymap::bar(&self.scene(), width);
+        // In a lecture, this key is the start button of a clicker.
+        bar.retain(|hint| self.lecture.is_none() || hint.keys != KeyCode::F(5).to_string());
+        bar
+    }
+
+    /// Handles a button of a clicker in a presented lecture. Returns false if the key is none.
+    fn is_clicked(&mut self, key: KeyPress) -> bool {
+        if self.lecture.is_none()
+            || !self.view.presents
+            || self.view.overlay.is_some()
+            || self.view.course.is_some()
+        {
+            return false;
+        }
+        let is_plain = self.view.zoom.is_none() && self.session.story().filter().is_none();
+        match key.code {
+            KeyCode::Right | KeyCode::Down => self.update(Action::TurnNotes(Step::Forward)),
+            KeyCode::Left | KeyCode::Up => self.update(Action::TurnNotes(Step::Back)),
+            // The start button sends these two by turns.
+            KeyCode::F(5) => self.tell_keys(":presenter leaves presenter mode", ""),
+            KeyCode::Esc if is_plain && self.view.toast.take().is_none() => self.select_leader(),
+            KeyCode::Esc if is_plain => {}
+            _ => return false,
+        }
+        true
+    }
+}
