@@ -16,13 +16,13 @@ const ROUNDS: u16 = 60;
 #[test]
 fn a_first_session() {
     let mut person = Person::starts(&["--nodes", "5", "--seed", "42", "--speed", "5"]);
-    person.sees("★ S5 t1");
+    person.sees("★ S5");
     person.types("n");
     person.sees("x=1");
     person.types(" ").sees("PAUSED");
-    person.types("c").sees("you crash S5");
-    person.types(" ").sees_not("★ S5 t1");
-    person.sees_any(&["★ S1 t2", "★ S2 t2", "★ S3 t2", "★ S4 t2", "t3", "t4"]);
+    person.types("c").sees("You crash S5");
+    person.types(" ").sees_not("★ S5");
+    person.sees_any(&["★ S1", "★ S2", "★ S3", "★ S4"]);
     person.types("r").sees("S5");
     person.types("q");
     person.leaves(0);
@@ -52,10 +52,10 @@ fn a_run_on_a_terminal() {
 #[test]
 fn going_back_and_branching() {
     let mut person = Person::starts(&["--nodes", "5", "--seed", "42", "--speed", "5"]);
-    person.sees("★ S5 t1");
+    person.sees("★ S5");
     person.types(" ").sees("PAUSED");
     let before = person.clock();
-    person.types("c").sees("you crash S5");
+    person.types("c").sees("You crash S5");
     person.types(" ").sees_any(&["t2", "t3", "t4"]);
     person.types(" ").sees("PAUSED");
     person.types("u").sees("back to").sees("PAST");
@@ -63,15 +63,15 @@ fn going_back_and_branching() {
     person.types("\x1b[H").sees("0.000");
     person.types("U").sees("PAUSED");
     person.types("u").sees("back to");
-    person.types("f").sees("New branch b1").sees("you freeze S5");
+    person.types("f").sees("New branch b1").sees("You freeze S5");
     person
         .types(":branch main\r")
         .sees("at its end")
-        .sees("S5 ✗ t1 down");
+        .sees("S5 ✗ down");
     person
         .types(":branch b1\r")
-        .sees_not("S5 ✗ t1 down")
-        .sees("you freeze S5");
+        .sees_not("S5 ✗ down")
+        .sees("You freeze S5");
     person.types("q");
     person.leaves(0);
 }
@@ -82,11 +82,11 @@ fn a_message_in_the_hand() {
     let mut person = Person::starts(&["--nodes", "3", "--seed", "1", "--speed", "10"]);
     person.sees("leads term");
     person.types(" ").sees("PAUSED");
-    person.types("n").sees("you propose x=1");
+    person.types("n").sees("You propose x=1");
     person.types("m").sees("Messages on their way").sees("x drop");
-    person.types("f").sees("you hold").sees("r release");
-    person.types("r").sees("you release").sees("f hold");
-    person.types("x").sees("you drop");
+    person.types("f").sees("You hold").sees("r release");
+    person.types("r").sees("You release").sees("f hold");
+    person.types("x").sees("You drop");
     person.types("u").sees("back to").sees("PAST");
     person.types("\x1b").sees_not("Messages on their way");
     // Which messages are on their way depends on the moment of the pause.
@@ -101,7 +101,7 @@ fn why_of_a_message() {
     let mut person = Person::starts(&["--nodes", "3", "--seed", "1", "--speed", "10"]);
     person.sees("leads term");
     person.types(" ").sees("PAUSED");
-    person.types("n").sees("you propose x=1");
+    person.types("n").sees("You propose x=1");
     person.types("m").sees("Messages on their way").sees("Enter why");
     person.types("\r").sees("Why?").sees("sent ");
     person
@@ -138,7 +138,7 @@ fn a_filtered_story() {
 #[test]
 fn what_clients_see() {
     let mut person = Person::starts(&["--nodes", "3", "--seed", "42", "--speed", "5"]);
-    person.sees("t1");
+    person.sees("leads term 1");
     person
         .types(":tab clients\r:zoom inspector\r")
         .sees("No requests yet");
@@ -162,14 +162,14 @@ fn what_clients_see() {
 #[test]
 fn a_load_in_a_lecture_hall() {
     let mut person = Person::starts(&["--nodes", "3", "--seed", "42", "--speed", "5"]);
-    person.sees("t1");
+    person.sees("leads term 1");
     person.types(":workload ").sees("5 requests per second");
     person.types("20 keys 2 skew 80\r").sees("a client proposes");
     person.types(":tab clients\r:zoom inspector\r").sees("; 20/s)");
     person.sees("linearizable so far");
     person.types("w").types("z");
-    person.types("\x1b[15~").sees("LEADS TERM 1").sees("F5 desk");
-    person.types("\x1b[15~").sees_not("LEADS TERM 1");
+    person.types("\x1b[15~").sees("▄▀▀").sees("F5 desk");
+    person.types("\x1b[15~").sees_not("F5 desk");
     person.types("q");
     person.leaves(0);
 }
@@ -178,13 +178,13 @@ fn a_load_in_a_lecture_hall() {
 #[test]
 fn comparing_branches() {
     let mut person = Person::starts(&["--nodes", "5", "--seed", "42", "--speed", "5"]);
-    person.sees("★ S5 t1");
+    person.sees("★ S5");
     person.types(" ").sees("PAUSED");
-    person.types("c").sees("you crash S5");
+    person.types("c").sees("You crash S5");
     person.types("u").sees("back to");
     person.types("f").sees("New branch b1");
     person.types(":compare main\r").sees("main").sees("b1").sees("≠");
-    person.types("\x1b").sees("Story · Enter");
+    person.types("\x1b").sees("Enter: why?");
     person.types("q");
     person.leaves(0);
 }
@@ -195,14 +195,14 @@ fn a_share_code() {
     let mut person = Person::starts(&["--nodes", "3", "--seed", "7", "--speed", "5"]);
     person.sees("leads term");
     person.types(" ").sees("PAUSED");
-    person.types("n").sees("you propose x=1");
+    person.types("n").sees("You propose x=1");
     let time = person.clock();
     person.types("y").sees("Copied");
     let code = person.copied();
     person.types("q");
     person.leaves(0);
     let mut person = person.starts_again(&["--share", &code, "--paused"]);
-    person.sees("PAUSED").sees("you propose x=1");
+    person.sees("PAUSED").sees("You propose x=1");
     assert_eq!(person.clock(), time);
     person.types("q");
     person.leaves(0);
@@ -230,7 +230,7 @@ fn what_stands_on_a_disk() {
     let mut person = Person::starts(&["--nodes", "3", "--seed", "42", "--speed", "5"]);
     person.sees("leads term");
     person.types(" ").sees("PAUSED");
-    person.types("0n").sees("you propose x=1");
+    person.types("0n").sees("You propose x=1");
     person
         .types(":tab disk\r")
         .sees("wal-0000000001.log")
@@ -257,12 +257,12 @@ fn why_of_what_is_pointed_at() {
     let mut person = Person::starts(&["--nodes", "3", "--seed", "42", "--speed", "5"]);
     person.sees("leads term");
     person.types(" ").sees("PAUSED");
-    person.types("0n").sees("you propose x=1");
+    person.types("0n").sees("You propose x=1");
     person.types("e").sees("edit: + - term");
     person.types("\r").sees("entry 2 of").sees("Why?");
     person.types("\x1b").sees_not("Why?").sees("edit: + - term");
     person.types("\x1b[H\r").sees("leader, term 1");
-    person.types("\x1b").types("\x1b").sees("Story · Enter");
+    person.types("\x1b").types("\x1b").sees("Enter: why?");
     person.types("q");
     person.leaves(0);
 }
@@ -272,21 +272,21 @@ fn why_of_what_is_pointed_at() {
 fn homework() {
     let mut person = Person::starts(&["--task", "lost-value", "--speed", "1"]);
     person.sees("PAUSED").sees("A client sends x=lost");
-    person.types(" ").sees("★ S3 t1");
-    person.types(":partition 1,3|2,4,5\r").sees("▒");
+    person.types(" ").sees("★ S3");
+    person.types(":partition 1,3|2,4,5\r").sees("a majority");
     person.types(":propose 3 x=lost\r").sees("x=lost");
     person.types(":answer 2 3\r").sees("Answer 2 is stored");
     person.types(":answer 1 it was not committed\r");
     person.sees("Answer 1 is stored");
-    person.sees("★ S3 t1 stale");
+    person.sees("S3 ☆ stale");
     // After quitting, the user continues at the same point. The grade includes everything since the
     // start of the task.
     person.types("q");
     person.leaves(0);
     let mut person = person.starts_again(&["--load", "last", "--speed", "1"]);
-    person.sees("PAUSED").sees("★ S3 t1 stale").sees("x=lost");
+    person.sees("PAUSED").sees("S3 ☆ stale").sees("x=lost");
     // The majority needs a leader before it can accept the command.
-    person.types(" ").sees_any(&["★ S2 t", "★ S4 t", "★ S5 t"]);
+    person.types(" ").sees_any(&["★ S2", "★ S4", "★ S5"]);
     person.types("N").types("x=kept\r").sees("x=kept");
     person.sees_any(&["x=kept → S2: ok", "x=kept → S4: ok", "x=kept → S5: ok"]);
     person.types(":crash 1\r").sees("does not allow").types("\x1b");
@@ -340,7 +340,7 @@ fn a_guided_scene() {
         .sees("own copy still says x=1")
         .sees("PAUSED")
         .sees("PgDn answer");
-    person.types(":read 1 x by index\r").sees("you read x at S1");
+    person.types(":read 1 x by index\r").sees("You read x at S1");
     assert!(!person.screen().contains("asks a majority"));
     person.types("\x1b[6~").sees("asks a majority");
     person.types("\x1b[6~").sees("A read by lease asks no server");
@@ -363,7 +363,7 @@ fn manual_mode() {
     person.sees("PAUSED");
     person.types("M").sees("MANUAL").sees("What can happen next");
     let time = person.clock();
-    person.types("g").sees("you fire").sees("'s disk");
+    person.types("g").sees("You fire").sees("'s disk");
     for _ in 0..8 {
         person.types("g");
     }
@@ -408,13 +408,13 @@ fn saving_and_loading() {
 #[test]
 fn sleeping_and_waking() {
     let mut person = Person::starts(&["--nodes", "3", "--seed", "1", "--paused"]);
-    person.sees("? help");
+    person.sees("? more");
     let before = person.screen();
     person.types("\x1a").sees("suspended. Type fg");
     person.waits_until_it_sleeps();
     assert!(person.has_terminal_back());
     person.signals("CONT");
-    person.sees("? help");
+    person.sees("? more");
     assert_eq!(person.screen(), before);
     assert!(!person.has_terminal_back());
 
@@ -524,11 +524,11 @@ fn growing_and_shrinking() {
 #[test]
 fn painting_again() {
     let mut person = Person::starts(&["--nodes", "3", "--seed", "1", "--paused"]);
-    person.sees("? help");
+    person.sees("? more");
     let before = person.screen();
     person.has_the_screen_cleared();
     assert!(!person.screen().contains("PAUSED"));
-    person.types("\x0c").sees("PAUSED").sees("? help");
+    person.types("\x0c").sees("PAUSED").sees("? more");
     assert_eq!(person.screen(), before);
     person.types("q");
     person.leaves(0);
@@ -619,4 +619,13 @@ fn without_a_terminal() {
         sentence.contains("raft-play run --nodes 3 --seed 7 --for 10s"),
         "{sentence}"
     );
+}
+
+/// Over ssh, `Esc` and the next key can arrive together.
+#[test]
+fn a_key_right_after_esc_is_a_key_of_its_own() {
+    let mut person = Person::starts(&["--seed", "42", "--paused"]);
+    person.sees("PAUSED").types("?").sees("searches");
+    person.types("\x1bc").sees_not("searches").sees("You crash S1");
+    person.types("q").leaves(0);
 }

@@ -592,7 +592,7 @@ fn shells_and_man_are_told_of_every_command() {
     assert!(page.out.contains(".TH raft-play 1"), "{}", page.out);
     assert!(page.out.contains("figure\\-7"), "the examples are there");
     if cfg!(feature = "tui") {
-        assert!(page.out.contains(".SH KEYS") && page.out.contains("crash, power cut"));
+        assert!(page.out.contains(".SH KEYS") && page.out.contains("cut the power"));
     }
     let page = raft_play("man grade");
     assert!(

@@ -207,3 +207,24 @@ fn failures_of_the_fuzzer_are_those_of_the_manual() {
         }
     }
 }
+
+#[test]
+fn the_short_help_fits_on_one_screen_and_its_commands_exist() {
+    use clap::Parser as _;
+    let help = run(".", "-h").out;
+    assert!(
+        help.lines().count() < 24 && help.lines().all(|line| line.len() <= 80),
+        "{help}"
+    );
+    let commands: Vec<&str> = help
+        .lines()
+        .filter_map(|line| line.strip_prefix("  ")?.split("  ").next())
+        .collect();
+    assert!(commands.len() > 8, "{help}");
+    for command in commands {
+        assert!(
+            raft_play::cli::CommandLine::try_parse_from(command.split(' ')).is_ok(),
+            "{command}"
+        );
+    }
+}

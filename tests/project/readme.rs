@@ -8,7 +8,7 @@ use raft_play::lecture::Lecture;
 use raft_play::playground::Settings;
 use raft_play::save;
 use raft_play::save::script::Script;
-use raft_play::ui::draw::KeyGroup;
+use raft_play::ui::draw::KeyHint;
 use raft_play::ui::keymap;
 
 const README: &str = include_str!("../../README.md");
@@ -21,20 +21,6 @@ const TEACHING: &str = concat!(
     include_str!("../../docs/EXPERIMENTS.md"),
 );
 
-/// Returns the table of keys, with one row for each group of the help.
-fn table_of_keys() -> String {
-    let help = keymap::help();
-    let row = |group: KeyGroup| {
-        let keys = help.iter().filter(|hint| hint.group == group);
-        let keys: Vec<String> = keys
-            .map(|hint| format!("`{}` {}", hint.keys.replace('|', "\\|"), hint.what))
-            .collect();
-        format!("| {group:?} | {} |\n", keys.join(" · "))
-    };
-    let rows: Vec<String> = KeyGroup::ALL.into_iter().map(row).collect();
-    format!("| | |\n|---|---|\n{}", rows.concat())
-}
-
 fn blocks(page: &'static str, language: &str) -> Vec<&'static str> {
     let fence = format!("```{language}\n");
     let after = page.split(fence.as_str()).skip(1);
@@ -43,11 +29,20 @@ fn blocks(page: &'static str, language: &str) -> Vec<&'static str> {
 
 #[test]
 fn the_keys_are_those_of_the_program() {
-    let table = table_of_keys();
-    assert!(
-        README.contains(&table),
-        "the README's table of keys should be\n\n{table}"
-    );
+    let help = keymap::help();
+    let table = README.split_once("\n## Keys\n").expect("a section").1.lines();
+    let rows = table
+        .skip_while(|row| !row.starts_with("| `"))
+        .take_while(|row| !row.is_empty());
+    let rows: Vec<&str> = rows.collect();
+    assert!(rows.len() > 9);
+    for row in rows {
+        let is_it = |hint: &&KeyHint| {
+            let key = hint.keys.split(' ').next().unwrap_or_default();
+            row == format!("| `{key}` | {} |", hint.what)
+        };
+        assert_eq!(help.iter().filter(is_it).count(), 1, "{row}");
+    }
 }
 
 #[test]

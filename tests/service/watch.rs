@@ -16,7 +16,7 @@ fn the_screen_shows_what_real_servers_do() {
     let url = &servers[0].0;
     let mut person = Person::starts(&["watch", url, "--record", recording]);
     person.resizes(140, 40);
-    person.sees("LIVE").sees("LEADER").sees("S3");
+    person.sees("LIVE").sees("★ leader").sees("S3");
 
     // A client writes, and then the user.
     assert_eq!(patiently("PUT", &format!("{url}/kv/colour"), &[], "blue").0, 201);
@@ -76,7 +76,7 @@ fn a_refusal_is_part_of_the_story() {
     let url = url_of(&mut server);
     let mut person = Person::starts(&["watch", &url]);
     person.resizes(140, 40);
-    person.sees("LEADER");
+    person.sees("★ leader");
     person
         .types(":propose secret=two\r")
         .sees("secret=two was refused");

@@ -8,7 +8,7 @@ const IMPOSSIBLE: &str = "/dev/null/folder";
 #[test]
 fn starts_without_a_temporary_folder() {
     let mut person = Person::starts_with(&[("TMPDIR", IMPOSSIBLE)], &["--seed", "42"]);
-    person.sees("run without files").sees("★ S5 t1");
+    person.sees("run without files").sees("★ S5");
     person.types("q").leaves(0);
 }
 

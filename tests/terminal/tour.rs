@@ -68,24 +68,24 @@ fn marked(text: &'static str) -> impl Iterator<Item = &'static str> {
 fn every_step_of_the_tour_does_what_the_readme_says() {
     let mut reader = Reader::starts();
 
-    reader.step("Watch an election").sees("★ S5 t1");
+    reader.step("Watch an election").sees("★ S5");
     reader.press("Space").sees("PAUSED").types(" ").sees("RUNNING");
 
     reader.step("Write a value");
-    reader.press("n").sees("x=1").sees("all committed");
+    reader.press("n").sees("x=1").sees("x=1 → S5: ok");
 
     reader.step("Ask why");
     reader.press("Enter").sees("Why?").sees_any(&["§", "Figure"]);
     reader.press("Esc").sees_not("Why?");
 
     reader.step("Crash the leader");
-    reader.press("c").sees("S5 ✗ t1 down");
-    reader.person.sees_any(&["★ S1 t", "★ S2 t", "★ S3 t", "★ S4 t"]);
+    reader.press("c").sees("S5 ✗ down");
+    reader.person.sees_any(&["★ S1", "★ S2", "★ S3", "★ S4"]);
     reader.press("r").sees_not("S5 ✗");
 
     reader.step("Partition the network");
     reader.press("p");
-    reader.press("Enter").sees("▒▒▒");
+    reader.press("Enter").sees("a majority");
     reader.press("n").sees("x=2").sees("stale");
     reader
         .press("h")
@@ -117,7 +117,7 @@ fn every_step_of_the_tour_does_what_the_readme_says() {
     reader.person.types("q").leaves(0);
 
     let mut person = reader.person.starts_again(&["--load", "last", "--paused"]);
-    person.sees("b1").types("u").sees("back to").sees("you crash S1");
+    person.sees("b1").types("u").sees("back to").sees("crash S1");
     person
         .types(":compare main\r")
         .sees("main")

@@ -4,11 +4,11 @@
 //! that place things on the screen also find what is under the mouse.
 
 mod banner;
-mod caption;
-mod clients;
+mod cluster;
 mod compare;
 mod course;
-mod grid;
+mod digits;
+mod fields;
 mod header;
 mod help;
 pub(crate) mod inspector;
@@ -25,9 +25,9 @@ mod palette;
 mod pane;
 mod presenter;
 mod prompt;
-mod ring;
 pub(crate) mod sliders;
 mod small;
+mod status;
 mod story;
 mod task;
 #[doc(hidden)]
@@ -35,9 +35,7 @@ pub mod text;
 pub mod theme;
 mod timeline;
 mod toast;
-mod wall;
 mod why;
-mod wire;
 
 #[cfg(test)]
 mod tests;
@@ -49,6 +47,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 
 use self::layout::Layout;
+use self::logs::table::Table;
 use self::theme::{Theme, to_ascii};
 use crate::input::keymap::KeyHint;
 use crate::state::sliders::Slider;
@@ -66,7 +65,7 @@ impl KeyHint {
 /// What a position on the screen shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Hit {
-    /// A server, on the ring or in the logs.
+    /// A server, as a card or in the logs.
     Node(NodeId),
     /// A cell of a log.
     Entry {
@@ -104,23 +103,36 @@ pub fn key_at(scene: &Scene<'_>, bar: &[KeyHint], area: Rect, place: Position) -
     let theme = Theme::of(scene.view);
     let spelled: Vec<KeyHint> = bar.iter().map(|hint| hint.spelled(&theme)).collect();
     let bar = if scene.view.ascii { &spelled } else { bar };
-    key_bar::key_at(scene, bar, keys.width, place.x - keys.x)
+    key_bar::key_at(bar, keys.width, place.x - keys.x)
 }
 
 /// Draws a frame. `keys` are the rows of the help. `bar` are the hints of the key bar, most
 /// important first. The last hint of `bar` is always shown.
 pub fn draw(scene: &Scene<'_>, keys: &[KeyHint], bar: &[KeyHint], frame: &mut Frame<'_>) {
+    draw_searching(scene, (keys, None), bar, frame);
+}
+
+/// The rows of the help, and the text that the user searches for in them.
+pub(crate) type Help<'a> = (&'a [KeyHint], Option<&'a str>);
+
+/// Like [`draw`], with a search in the help.
+pub(crate) fn draw_searching(
+    scene: &Scene<'_>,
+    (keys, search): Help<'_>,
+    bar: &[KeyHint],
+    frame: &mut Frame<'_>,
+) {
     let theme = Theme::of(scene.view);
     if scene.view.ascii {
         let spelled = |hints: &[KeyHint]| hints.iter().map(|hint| hint.spelled(&theme)).collect::<Vec<_>>();
-        draw_frame(scene, &spelled(keys), &spelled(bar), &theme, frame);
+        draw_frame(scene, (&spelled(keys), search), &spelled(bar), &theme, frame);
         to_ascii(frame.buffer_mut());
     } else {
-        draw_frame(scene, keys, bar, &theme, frame);
+        draw_frame(scene, (keys, search), bar, &theme, frame);
     }
 }
 
-fn draw_frame(scene: &Scene<'_>, keys: &[KeyHint], bar: &[KeyHint], theme: &Theme, frame: &mut Frame<'_>) {
+fn draw_frame(scene: &Scene<'_>, keys: Help<'_>, bar: &[KeyHint], theme: &Theme, frame: &mut Frame<'_>) {
     let area = frame.area();
     let buffer = frame.buffer_mut();
     buffer.set_style(area, theme.base);
@@ -145,14 +157,7 @@ fn draw_frame(scene: &Scene<'_>, keys: &[KeyHint], bar: &[KeyHint], theme: &Them
 fn draw_main(scene: &Scene<'_>, theme: &Theme, layout: &Layout, bar: &[KeyHint], buffer: &mut Buffer) {
     header::draw(scene, theme, layout.header, buffer);
     if let Some(area) = layout.banner {
-        if layout.is_large {
-            presenter::draw_banner(scene, theme, area, buffer);
-        } else {
-            banner::draw(scene, theme, area, buffer);
-        }
-    }
-    if let Some(area) = layout.welcome {
-        notes::draw_welcome(theme, area, buffer);
+        banner::draw(scene, theme, area, buffer);
     }
     if let (Some(area), Some(assignment)) = (layout.task, &scene.view.assignment) {
         task::draw_pane(assignment, theme, area, buffer);
@@ -161,26 +166,24 @@ fn draw_main(scene: &Scene<'_>, theme: &Theme, layout: &Layout, bar: &[KeyHint],
         notes::draw(scene, theme, area, buffer);
     }
     if let Some(area) = layout.caption {
-        if layout.is_large {
-            let (leads, style) = caption::headline(scene.snapshot, theme);
-            presenter::draw_headline(scene, (&leads, style), theme, area, buffer);
-        } else {
-            caption::draw(scene, theme, area, buffer);
-        }
+        presenter::draw_caption(scene, theme, area, buffer);
     }
-    if let Some(area) = layout.cluster
-        && !(layout.is_large && presenter::draw_cluster(scene, theme, area, buffer))
-    {
-        ring::draw(scene, theme, area, buffer);
+    if let Some(area) = layout.cluster {
+        cluster::draw(scene, theme, area, buffer);
     }
     if let Some(area) = layout.story {
         story::draw(scene, theme, area, buffer);
     }
     if let Some(area) = layout.logs {
         if scene.view.shows_fields {
-            presenter::fields::draw(scene, theme, area, buffer);
-        } else if !(layout.is_large && presenter::draw_logs(scene, theme, area, buffer)) {
-            logs::draw(scene, theme, area, buffer);
+            fields::draw(scene, theme, area, buffer);
+        } else if layout.is_large {
+            presenter::draw_lanes(scene, theme, area, buffer);
+        } else {
+            logs::draw_pane(scene, theme, area, buffer);
+            if !layout.cluster.is_some_and(cluster::has_status) {
+                status::draw_on_edge(scene, theme, pane::edge(area, area.bottom() - 1), buffer);
+            }
         }
     }
     if let Some(area) = layout.inspector {
@@ -195,10 +198,19 @@ pub fn help_pages(keys: &[KeyHint], area: Rect) -> usize {
     help::pages(keys, area)
 }
 
-/// Returns the log indices that are visible on a screen of this size.
+/// Returns the newest log indices that are visible without a fold, on a screen of this size.
 pub fn indices_in_view(scene: &Scene<'_>, area: Rect) -> Option<RangeInclusive<u64>> {
-    let pane = Layout::of(area, scene)?.logs?;
-    Some(logs::in_view(scene, pane))
+    Some(logs::in_view(&table(scene, &Layout::of(area, scene)?)?))
+}
+
+/// Returns the table of the logs, if they are visible.
+fn table<'a>(scene: &Scene<'a>, layout: &Layout) -> Option<Table<'a>> {
+    let area = layout.logs.filter(|_| !scene.view.shows_fields)?;
+    Some(if layout.is_large {
+        presenter::parts(scene, area).1
+    } else {
+        Table::of(scene, pane::inner(area), false)
+    })
 }
 
 /// Returns the lines of the story that are visible on a screen of this size, by index.
@@ -230,17 +242,11 @@ pub fn hit(scene: &Scene<'_>, area: Rect, place: Position) -> Hit {
     }
     let within = |pane: Option<Rect>| pane.filter(|pane| pane.contains(place));
     if let Some(pane) = within(layout.cluster) {
-        let large = layout
-            .is_large
-            .then(|| presenter::hit(scene, pane, place))
-            .flatten();
-        large.unwrap_or_else(|| ring::hit(scene, pane, place))
+        cluster::hit(scene, pane, place)
     } else if let Some(pane) = within(layout.story) {
         story::hit(scene, pane, place)
-    } else if within(layout.logs).is_some() && (layout.is_large || scene.view.shows_fields) {
-        Hit::Pane(Pane::Logs)
-    } else if let Some(pane) = within(layout.logs) {
-        logs::hit(scene, pane, place)
+    } else if within(layout.logs).is_some() {
+        table(scene, &layout).map_or(Hit::Pane(Pane::Logs), |table| logs::hit(&table, place))
     } else if within(layout.inspector).is_some() {
         Hit::Pane(Pane::Inspector)
     } else {

@@ -277,10 +277,10 @@ fn the_next_start_continues_and_unreadable_progress_stays() {
 fn the_first_screen_says_what_raft_is_for_until_the_user_acts() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
-    learner.press("Space");
+    learner.sees(&["Raft keeps data equal on several"]).press("Space");
     (0..60).for_each(|_| learner.frame());
     assert!(
-        learner.words().contains("even if some fail. H teaches you"),
+        learner.words().contains("New to Raft? H teaches you"),
         "{}",
         learner.screen()
     );

@@ -3,20 +3,18 @@
 use crate::learner::Learner;
 
 impl Learner {
-    /// Returns what the servers on the ring have applied, from top to bottom.
+    /// Returns the values on the cards, in order.
     fn values(&self) -> Vec<String> {
         let screen = self.screen();
-        let ring = screen
-            .lines()
-            .skip_while(|row| !row.contains("Cluster"))
-            .take_while(|row| !row.starts_with('╰'));
-        let rows = ring
-            .filter_map(|row| row.split('│').nth(1))
-            .filter(|row| !row.contains("client"));
-        rows.flat_map(str::split_whitespace)
-            .filter(|word| word.starts_with("[x="))
+        let rows = screen.lines().take_while(|row| !row.contains("╭ Logs"));
+        let cells = rows.flat_map(|row| row.split(['│', '┃']));
+        let texts = cells.map(|text| text.trim_matches([' ', '★', '☆', '●']));
+        let mut values: Vec<String> = texts
+            .filter(|text| text.starts_with("x=") && !text.contains(' '))
             .map(str::to_owned)
-            .collect()
+            .collect();
+        values.sort();
+        values
     }
 }
 
@@ -34,12 +32,7 @@ fn the_picture_shows_a_read_that_an_old_leader_cannot_answer() {
         .command("read 1 x")
         .run(10)
         .sees(&["client x=2 → S2: ok", "client read x → S1: waits"]);
-    assert_eq!(
-        learner.values(),
-        ["[x=1]", "[x=2]", "[x=2]"],
-        "{}",
-        learner.screen()
-    );
+    assert_eq!(learner.values(), ["x=1", "x=2", "x=2"], "{}", learner.screen());
 }
 
 #[test]
@@ -55,7 +48,7 @@ fn the_picture_shows_a_command_that_is_applied_twice() {
         .command("retry")
         .run(20)
         .sees(&["x+a → S2: no answer", "x+a again → S1: aa"]);
-    assert_eq!(learner.values(), ["[x=aa]", "[x=aa]"], "{}", learner.screen());
+    assert_eq!(learner.values(), ["x=aa", "x=aa"], "{}", learner.screen());
 }
 
 #[test]
@@ -63,7 +56,7 @@ fn five_servers_show_their_values_and_the_client() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
     learner.run(40).press("n").run(20).sees(&["client x=1", ": ok"]);
-    assert_eq!(learner.values(), ["[x=1]"; 5], "{}", learner.screen());
+    assert_eq!(learner.values(), ["x=1"; 5], "{}", learner.screen());
 }
 
 #[test]
@@ -129,4 +122,33 @@ fn scenes_are_found_by_what_they_show() {
             .update(raft_play_screen::state::action::Action::Paste(words.to_owned()));
         assert!(!learner.sees(&[scene]).words().contains(other), "{words}");
     }
+}
+
+#[test]
+fn the_buttons_of_a_clicker_turn_a_lecture_and_never_leave_it() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut learner = Learner::new(folder.path());
+    let notes = |learner: &mut Learner| learner.app.scene().view.notes.clone();
+    let first = notes(learner.command("lecture election"));
+    for (on, back) in [("Right", "Left"), ("Down", "Up")] {
+        assert_ne!(notes(learner.press(on).press(on).press(on)), first, "{on}");
+        assert_eq!(
+            notes(learner.press(back).press(back).press(back)),
+            first,
+            "{back}"
+        );
+    }
+    assert_eq!(
+        notes(
+            learner
+                .press("F5")
+                .press("Esc")
+                .press("F5")
+                .press("Esc")
+                .press("Esc")
+        ),
+        first
+    );
+    assert!(learner.app.scene().view.presents);
+    assert!(!learner.command("presenter").app.scene().view.presents);
 }

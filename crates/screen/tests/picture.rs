@@ -2,6 +2,7 @@
 use std::path::Path;
 use std::time::Duration;
 
+use raft_consensus::types::NodeId;
 use raft_play_screen::cluster::story::Story;
 use raft_play_screen::draw;
 use raft_play_screen::export::picture;
@@ -69,7 +70,7 @@ impl Told {
     }
 }
 
-/// The animation of the README: a cluster elects a leader, commits a value, and loses its leader.
+/// The animation of the README: a cluster elects a leader, commits a value, and is partitioned.
 struct Film {
     told: Told,
     frames: Vec<Buffer>,
@@ -133,7 +134,7 @@ fn the_film_in_the_readme_is_what_the_program_draws() {
     };
     let ms = Duration::from_millis;
     film.run(
-        "Five servers, no leader yet. The bars are election timers.",
+        "Five servers, no leader yet. The lower edge of each is its timer.",
         9,
         ms(20),
     );
@@ -155,10 +156,32 @@ fn the_film_in_the_readme_is_what_the_program_draws() {
     );
     film.hold(6);
     let leader = film.told.world.leader().expect("there is a leader");
-    film.told.command(Command::Crash(leader));
-    film.run("The leader crashes. Which server will be next?", 8, ms(20));
-    film.run_to_leader("The next server to time out runs for the next term.", ms(8));
-    film.run("A new leader, and x=1 is still there.", 6, ms(4));
+    let others = |id: &NodeId| *id != leader && id.number() != 2;
+    let (most, few) = (1..=5).map(NodeId::new).partition(others);
+    film.told.command(Command::Partition(vec![few, most]));
+    film.told.propose("x=2");
+    film.run(
+        "A partition. The leader gets x=2, but only two servers have it.",
+        8,
+        ms(8),
+    );
+    film.hold(6);
+    while film.told.world.leader() == Some(leader) {
+        film.run(
+            "The other side is a majority, and elects a leader of its own.",
+            1,
+            ms(16),
+        );
+    }
+    film.told.propose("x=3");
+    film.run("Only the majority can commit: x=3.", 8, ms(12));
+    film.hold(10);
+    film.told.command(Command::Heal);
+    film.run(
+        "The network heals. The stale leader steps down, and x=2 is replaced.",
+        10,
+        ms(16),
+    );
     film.hold(12);
     let drawn = picture::film(&film.frames, ms(160), "#000000", "#e0e0e0");
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../assets/screen.svg");

@@ -1,10 +1,14 @@
 //! Snapshots of screens at common sizes, mouse targets, and random sizes.
 
+mod read_back;
+mod reader;
+
 use proptest::prelude::*;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use ratatui::buffer::Buffer;
 
+pub(super) use self::read_back::claim;
 use super::*;
 use crate::cluster::story::Story;
 use crate::export::picture;
@@ -256,7 +260,7 @@ fn a_leader_that_hands_over_says_to_whom() {
     }
     for size in [(80, 24), (120, 30), (200, 50)] {
         let shown = text(&snapshot, &fixture::view(), size);
-        let says_so = ["transfers to S4", "gives S4"]
+        let says_so = ["transfers to S4", "transfer: S4", "★ to S4"]
             .iter()
             .any(|words| shown.contains(words));
         assert!(says_so, "{shown}");
@@ -286,41 +290,31 @@ fn while_the_configuration_is_joint_both_majorities_are_counted() {
     assert!(shown.contains("{1-3}>{3-5}"), "{shown}");
 }
 
-/// Votes and appends are always in the legend. Other kinds of messages are added while they are in
-/// flight.
 #[test]
-fn the_legend_names_the_letters_that_are_there() {
+fn a_message_says_what_it_carries() {
     let stand = Message::TimeoutNow(TimeoutNow {
         last: LogPosition::GENESIS,
     });
     let mut snapshot = fixture::stable(5);
-    let legend = |snapshot: &Snapshot, size| {
-        let shown = text(snapshot, &fixture::view(), size);
-        let line = shown.lines().find(|line| line.contains(" V vote"));
-        line.unwrap_or_else(|| panic!("no legend: {shown}")).to_owned()
-    };
-    for size in [(80, 24), (120, 30), (200, 50)] {
-        let named = legend(&snapshot, size);
-        assert!(
-            named.contains("A append") && !named.contains("T transfer"),
-            "{named}"
-        );
-    }
-    fixture::send(&mut snapshot, 1, 2, 3, stand, 300);
-    for size in [(80, 24), (120, 30), (200, 50)] {
-        let named = legend(&snapshot, size);
-        assert!(
-            named.contains("A append") && named.contains("T transfer"),
-            "{named}"
-        );
+    fixture::send(&mut snapshot, 1, 4, 1, stand, 500);
+    for size in [(80, 24), (120, 36), (200, 50)] {
+        let shown = text(&snapshot, &View::default(), size);
+        assert!(shown.contains("take over"), "{shown}");
     }
 }
 
 #[test]
-fn the_help_names_every_letter_on_the_wire() {
-    let shown = text(&fixture::fresh(3), &with_overlay(Overlay::Help(0)), (120, 40));
-    for (letter, _) in crate::describe::message::SIGNS {
-        assert!(shown.contains(&format!("{letter} ")), "{letter}");
+fn a_cut_link_has_a_cross_and_an_arrow_if_it_is_cut_one_way() {
+    for (cut, sign) in [
+        (vec![(5, 2)], "→✗"),
+        (vec![(2, 5)], "✗←"),
+        (vec![(2, 5), (5, 2)], "⠤✗⠤"),
+    ] {
+        let mut snapshot = fixture::fresh(5);
+        snapshot.cut = cut.into_iter().map(|(from, to)| (id(from), id(to))).collect();
+        let shown = text(&snapshot, &View::default(), (120, 36));
+        let shown = shown.replace(|sign| ('\u{2800}'..='\u{28ff}').contains(&sign), "⠤");
+        assert!(shown.contains(sign), "{shown}");
     }
 }
 
@@ -341,36 +335,18 @@ fn the_help_is_whole_on_every_screen_in_pages() {
                 picture::text(terminal.backend().buffer())
             })
             .collect();
-        assert_eq!(pages == 1, size.1 >= 24, "{size:?}: {pages} pages");
+        assert!(pages <= 2 || size.1 < 24, "{size:?}: {pages} pages");
         for hint in &keys {
             let row = |line: &str| line.contains(&hint.keys) && line.contains(&hint.what);
             assert!(shown.lines().any(row), "{size:?}: {hint:?}\n{shown}");
         }
-        for sign in ["pre-candidate", "frozen", "gossip", "differs from the leader's"] {
+        for sign in [
+            "pre-candidate",
+            "frozen",
+            "heartbeat",
+            "differs from the leader's",
+        ] {
             assert!(shown.contains(sign), "{size:?}: {sign}\n{shown}");
-        }
-    }
-}
-
-#[test]
-fn all_nodes_are_named_on_the_ring_up_to_nine_and_in_the_grid_beyond() {
-    for count in [1, 2, 3, 5, 7, 9, 15, 25] {
-        let snapshot = fixture::stable(count);
-        let view = fixture::view();
-        let scene = fixture::scene(&snapshot, &fixture::UNTOLD, &view);
-        let size = Rect::new(0, 0, 80, 24);
-        let buffer = screen(&snapshot, &fixture::UNTOLD, &view, (80, 24));
-        let cluster = Layout::of(size, &scene).unwrap().cluster.unwrap();
-        let shown: String = cluster
-            .positions()
-            .map(|place| buffer[place].symbol().to_owned())
-            .collect();
-        for node in &snapshot.nodes {
-            assert!(
-                shown.contains(&node.id.to_string()),
-                "{} of {count}: {shown}",
-                node.id
-            );
         }
     }
 }
@@ -382,17 +358,17 @@ fn the_mouse_finds_what_the_eye_sees() {
     let area = Rect::new(0, 0, 120, 30);
     let buffer = screen(&snapshot, &story, &view, (120, 30));
     let at = |text: &str| hit(&scene, area, find(&buffer, text).unwrap());
-    assert_eq!(at("● S2 t3"), Hit::Node(id(2)));
-    assert_eq!(at("S4 ● t4"), Hit::Node(id(4)));
+    assert_eq!(at("S2 ─"), Hit::Node(id(2)));
+    assert_eq!(at("S4 ● follower"), Hit::Node(id(4)));
     assert_eq!(
-        at("≠3 x=3"),
+        at("3 x=3"),
         Hit::Entry {
             node: id(1),
             index: index(5)
         }
     );
     assert_eq!(
-        at("~4 x=4"),
+        at("4 x=4"),
         Hit::Entry {
             node: id(3),
             index: index(6)
@@ -424,7 +400,7 @@ fn the_mouse_finds_rows_of_lists() {
 fn a_message_moves_from_its_sender_to_its_receiver() {
     let mut snapshot = fixture::minority_leader();
     snapshot.messages.truncate(1);
-    let area = Rect::new(0, 0, 120, 30);
+    let area = Rect::new(0, 0, 200, 50);
     let view = View {
         notes: crate::state::view::Notes::default(),
         ..fixture::view()
@@ -434,21 +410,17 @@ fn a_message_moves_from_its_sender_to_its_receiver() {
         let message = &mut snapshot.messages[0];
         message.sent = micros(12_402_000 - permille * 10);
         message.due = micros(12_402_000 + (1000 - permille) * 10);
-        let buffer = screen(&snapshot, &fixture::UNTOLD, &view, (120, 30));
+        let buffer = screen(&snapshot, &fixture::UNTOLD, &view, (200, 50));
         let scene = fixture::scene(&snapshot, &fixture::UNTOLD, &view);
         let cluster = pane::inner(Layout::of(area, &scene).unwrap().cluster.unwrap());
-        let letters = cluster.positions().filter(|&place| {
-            // Find the letter of the message, not an A within a word.
-            buffer[place].symbol() == "A"
-                && !buffer[(place.x + 1, place.y)]
-                    .symbol()
-                    .starts_with(char::is_alphabetic)
-        });
-        seen.push(letters.map(|place| place.x).last().unwrap());
+        let is_sign = |place: &Position| {
+            "▸◂▾▴".contains(buffer[*place].symbol()) && buffer[*place].bg != buffer[(0, 2)].bg
+        };
+        let place = cluster.positions().find(is_sign).unwrap();
+        let card = find(&buffer, "S3 ━").unwrap();
+        seen.push(place.x.abs_diff(card.x) + 2 * place.y.abs_diff(card.y));
     }
-    // S3 is at the bottom, to the right of S4.
-    assert!(seen.is_sorted_by(|before, after| before >= after), "{seen:?}");
-    assert!(seen[0] > seen[4], "{seen:?}");
+    assert!(seen.is_sorted() && seen[0] < seen[4], "{seen:?}");
 }
 
 #[test]

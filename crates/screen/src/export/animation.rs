@@ -369,12 +369,9 @@ mod tests {
     fn a_recording_contains_the_commands_of_the_run() {
         let drawn = record(session(), &shot(450, 560, false), Format::Svg).unwrap();
         assert!(drawn.starts_with("<svg") && drawn.contains("<animate"));
-        assert!(
-            drawn.contains("you crash S1"),
-            "the command is in the recorded part"
-        );
+        assert!(drawn.contains("You crash"), "the command is in the recorded part");
         let before = record(session(), &shot(300, 450, false), Format::Svg).unwrap();
-        assert!(!before.contains("you crash S1"), "it comes later");
+        assert!(!before.contains("You crash"), "it comes later");
     }
 
     /// Each line is JSON, and a player that executes the output shows the last picture.
@@ -395,7 +392,7 @@ mod tests {
         }
         let shown = player.screen().contents();
         assert!(
-            shown.contains("you crash S1") && shown.contains("paper Raft"),
+            shown.contains("You crash S1") && shown.contains("no leader"),
             "{shown}"
         );
     }

@@ -331,7 +331,7 @@ impl Run<'_> {
         }
         let attributes = attributes(modifier);
         // Fonts leave gaps between blocks, so they are drawn as shapes.
-        let blocks = blocks(&self.text, (x, top));
+        let blocks = blocks(&self.text, (x, top)) + &dots(&self.text, (x, top));
         if !blocks.is_empty() {
             put(
                 svg,
@@ -343,7 +343,13 @@ impl Run<'_> {
         let text: String = self
             .text
             .chars()
-            .map(|letter| if quarters(letter) > 0 { ' ' } else { letter })
+            .map(|letter| {
+                if quarters(letter) > 0 || braille(letter) > 0 {
+                    ' '
+                } else {
+                    letter
+                }
+            })
             .collect();
         if text.trim().is_empty() {
             return;
@@ -409,6 +415,28 @@ fn blocks(text: &str, (left, top): (u32, u32)) -> String {
         for (from, to) in halves {
             put(&mut path, format_args!("M{from} {y}H{to}v{half_height}H{from}z"));
         }
+    }
+    path
+}
+
+/// Returns the dots of a Braille pattern as bits, or 0 for other characters.
+fn braille(letter: char) -> u8 {
+    let bits = u32::from(letter).checked_sub(0x2800);
+    bits.and_then(|bits| u8::try_from(bits).ok()).unwrap_or(0)
+}
+
+/// Returns the SVG path of the Braille patterns in a text. Most fonts with a fixed width lack them.
+fn dots(text: &str, (mut left, top): (u32, u32)) -> String {
+    const PLACES: [(u32, u32); 8] = [(2, 1), (2, 5), (2, 10), (6, 1), (6, 5), (6, 10), (2, 14), (6, 14)];
+    let mut path = String::new();
+    for letter in text.chars() {
+        for (_, (x, y)) in (0..)
+            .zip(PLACES)
+            .filter(|(bit, _)| braille(letter) >> bit & 1 == 1)
+        {
+            put(&mut path, format_args!("M{} {}h2v2h-2z", left + x, top + y));
+        }
+        left += CELL.0 * columns(letter.encode_utf8(&mut [0; 4]));
     }
     path
 }

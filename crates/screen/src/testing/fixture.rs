@@ -448,8 +448,8 @@ pub fn story() -> Story {
         line(
             8_000,
             1,
-            "you partition S1 S2 ▒ S3 S4 S5",
-            "you partition the network: S1 S2 ▒ S3 S4 S5",
+            "you partition S1 S2 | S3 S4 S5",
+            "you partition the network: S1 S2 | S3 S4 S5",
             Some(Mark::Cut),
             Weight::Act,
         ),

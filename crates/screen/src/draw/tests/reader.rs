@@ -1,0 +1,284 @@
+//! Reads a screen as a person does: from its cells alone.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use ratatui::buffer::Buffer;
+
+/// The signs of the large font, side by side.
+const SIGNS: &str = "0123456789S-?";
+const FONT: [&str; 5] = [
+    "### .#. ##. ##. #.# ### .## ### ### ### .## ... ##.",
+    "#.# ##. ..# ..# #.# #.. #.. ..# #.# #.# #.. ... ..#",
+    "#.# .#. .#. .#. ### ##. ### .#. ### ### .#. ### .#.",
+    "#.# .#. #.. ..# ..# ..# #.# .#. #.# ..# ..# ... ...",
+    "### ### ### ##. ..# ##. ### .#. ### ##. ##. ... .#.",
+];
+
+/// A server's row in the logs.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Row {
+    pub role: char,
+    pub term: String,
+    pub commit: String,
+    pub last: String,
+}
+
+/// What the logs show.
+#[derive(Debug, Default)]
+pub struct Logs {
+    pub rows: BTreeMap<u64, Row>,
+    pub groups: Vec<BTreeSet<u64>>,
+    /// The indices that have a column of their own.
+    pub columns: BTreeSet<u64>,
+}
+
+/// A server's card.
+#[derive(Debug)]
+pub struct Card {
+    pub role: char,
+    pub term: String,
+    /// The frame around it, by index.
+    pub island: Option<usize>,
+}
+
+pub struct Screen(Vec<Vec<char>>);
+
+impl Screen {
+    pub fn of(buffer: &Buffer) -> Self {
+        let letter = |cell: &ratatui::buffer::Cell| cell.symbol().chars().next().unwrap_or(' ');
+        let rows = buffer.content.chunks(usize::from(buffer.area.width));
+        Self(rows.map(|row| row.iter().map(letter).collect()).collect())
+    }
+
+    fn at(&self, x: usize, y: usize) -> char {
+        *self.0.get(y).and_then(|row| row.get(x)).unwrap_or(&' ')
+    }
+
+    fn from(&self, x: usize, y: usize) -> String {
+        self.0[y].iter().skip(x).collect()
+    }
+
+    fn text(&self) -> String {
+        (0..self.0.len()).map(|y| self.from(0, y) + "\n").collect()
+    }
+
+    fn places(&self) -> impl Iterator<Item = (usize, usize)> + '_ {
+        (0..self.0.len()).flat_map(|y| (0..self.0[y].len()).map(move |x| (x, y)))
+    }
+
+    fn begins(&self, (x, y): (usize, usize), text: &str) -> bool {
+        text.chars().zip(x..).all(|(letter, x)| self.at(x, y) == letter)
+    }
+
+    /// Returns the word that ends before a column.
+    fn word_before(&self, x: usize, y: usize) -> String {
+        let text: String = self.0[y][..x].iter().collect();
+        text.rsplit(' ').next().unwrap().to_owned()
+    }
+
+    /// Returns the number of a server whose name begins here, and the column after the name.
+    fn name(&self, x: usize, y: usize) -> Option<(u64, usize)> {
+        let digits: String = (x + 1..)
+            .map(|x| self.at(x, y))
+            .take_while(char::is_ascii_digit)
+            .collect();
+        Some((digits.parse().ok()?, x + 1 + digits.len()))
+            .filter(|(_, after)| self.at(x, y) == 'S' && self.at(*after, y) == ' ')
+    }
+
+    fn is_separator(&self, x: usize, y: usize) -> bool {
+        let text = self.from(x, y);
+        text.contains("╌╌╌╌") || text.contains("....")
+    }
+
+    /// Returns the large sign whose upper left pixel is here. A cell is two pixels high.
+    fn large(&self, x: usize, top: usize, scale: usize) -> Option<char> {
+        let is_set = |x, y: usize| matches!((self.at(x, y / 2), y % 2), ('█', _) | ('▀', 0) | ('▄', 1));
+        let has = |place: usize| {
+            let is_same = |(across, down): (usize, usize)| {
+                is_set(x + across, top + down)
+                    == (FONT[down / scale].as_bytes()[4 * place + across / scale] == b'#')
+            };
+            (0..5 * scale)
+                .flat_map(|down| (0..3 * scale).map(move |across| (across, down)))
+                .all(is_same)
+        };
+        SIGNS
+            .chars()
+            .enumerate()
+            .find(|(place, _)| has(*place))
+            .map(|(_, sign)| sign)
+    }
+
+    /// Returns the server whose row begins at this line, with the column of its name.
+    fn row(&self, names: std::ops::Range<usize>, ends: [usize; 3], y: usize) -> Option<(u64, usize, Row)> {
+        if let Some((x, (id, after))) = names.clone().find_map(|x| Some((x, self.name(x, y)?))) {
+            let [term, commit, last] = ends.map(|end| self.word_before(end, y));
+            let role = self.from(after, y).trim_start().chars().next()?;
+            return Some((
+                id,
+                x,
+                Row {
+                    role,
+                    term,
+                    commit,
+                    last,
+                },
+            ))
+            .filter(|(.., row)| !row.last.is_empty());
+        }
+        let mut starts = names.flat_map(|x| {
+            [(2 * y, 1), (2 * y + 1, 1), (2 * y, 2), (2 * y + 1, 2)].map(|(top, scale)| (x, top, scale))
+        });
+        let (x, top, scale) = starts.find(|&(x, top, scale)| {
+            "▄█▀".contains(self.at(x + scale, y)) && self.large(x, top, scale) == Some('S')
+        })?;
+        let step = 4 * scale;
+        let id: String = (1..)
+            .map_while(|place| self.large(x + place * step, top, scale))
+            .collect();
+        let number = |end: usize| {
+            let signs =
+                (1..).map_while(|place| self.large((end + scale).checked_sub(place * step)?, top, scale));
+            signs.collect::<Vec<char>>().into_iter().rev().collect::<String>()
+        };
+        let mut lines = y..=(top + 5 * scale - 1) / 2;
+        let after = x + (id.len() + 1) * step - scale;
+        let mut around = lines.clone().flat_map(|y| (after..ends[0]).map(move |x| (x, y)));
+        let row = Row {
+            role: around.find_map(|(x, y)| Some(self.at(x, y)).filter(|sign| "★☆◆◇●○✗‖".contains(*sign)))?,
+            term: number(ends[0]),
+            commit: number(ends[1]),
+            last: lines.find_map(|y| Some(self.word_before(ends[2], y)).filter(|word| !word.is_empty()))?,
+        };
+        Some((id.parse().ok()?, x, row))
+    }
+
+    /// Reads each block of the logs, below its titles.
+    pub fn logs(&self) -> Logs {
+        let mut logs = Logs::default();
+        let mut letter = None;
+        for (x, top) in self.places().filter(|place| self.begins(*place, " commit ")) {
+            let (before, after) = (self.0[top][..x].iter().collect::<String>(), self.from(x + 7, top));
+            if !(before.trim_end().ends_with(" term") && after.trim_start().starts_with("last")) {
+                continue;
+            }
+            let term = before.trim_end().chars().count();
+            let ends = [term, x + 7, x + 7 + after.find("last").unwrap() + 4];
+            logs.columns
+                .extend(after.split(' ').filter_map(|word| word.parse::<u64>().ok()));
+            // The names are left of the titles, and right of the block before.
+            let is_blank = |x: &usize| self.at(*x, top) == ' ';
+            let left = (0..term - 4).rev().take_while(is_blank).last().unwrap_or(0);
+            // The rows end at the lower edge of a frame, or else at the timeline.
+            let frame = (0..left).rev().find(|x| "│|".contains(self.at(*x, top)));
+            let is_inside = |y: &usize| frame.is_none_or(|x| self.at(x, *y) == self.at(x, top));
+            let mut is_new = logs.groups.is_empty();
+            for y in (top + 1..self.0.len() - 2).take_while(is_inside) {
+                is_new |= self.is_separator(left, y);
+                let Some((id, x, row)) = self.row(left..term - 3, ends, y) else {
+                    continue;
+                };
+                let own = Some(self.at(x.saturating_sub(2), y)).filter(char::is_ascii_uppercase);
+                if std::mem::take(&mut is_new) | (std::mem::replace(&mut letter, own) != own) {
+                    logs.groups.push(BTreeSet::new());
+                }
+                logs.groups.last_mut().unwrap().insert(id);
+                assert!(
+                    logs.rows.insert(id, row).is_none(),
+                    "S{id} has two rows\n{}",
+                    self.text()
+                );
+            }
+        }
+        logs
+    }
+
+    /// Returns the title and the area of each dashed frame.
+    pub fn islands(&self) -> Vec<(String, [std::ops::Range<usize>; 2])> {
+        let island = |(x, y): (usize, usize)| {
+            if !("╭+".contains(self.at(x, y)) && "╎:".contains(self.at(x, y + 1))) {
+                return None;
+            }
+            let bottom = (y + 1..self.0.len()).find(|y| !"╎:".contains(self.at(x, *y)))?;
+            let right = (x + 1..self.0[y].len()).find(|x| !"╌.".contains(self.at(*x, bottom)))?;
+            let title: String = self.0[y][x + 1..right].iter().collect();
+            Some((
+                title.trim_matches([' ', '╌', '.']).to_owned(),
+                [x..right, y..bottom],
+            ))
+        };
+        self.places().filter_map(island).collect()
+    }
+
+    /// Reads the cards: `╭▸S1 ─ term 2 ╮` with the role below, or `S1 ★ t2` in one line.
+    pub fn cards(&self) -> BTreeMap<u64, Card> {
+        let islands = self.islands();
+        let mut cards = BTreeMap::new();
+        for (x, y) in self.places() {
+            let Some((id, after)) = self.name(x, y) else {
+                continue;
+            };
+            let has_frame =
+                x > 1 && "╭┏+#".contains(self.at(x - 2, y)) && "│┃|".contains(self.at(x - 2, y + 1));
+            let is_line = self.begins((after + 2, y), " t")
+                && self.at(after + 4, y).is_ascii_digit()
+                && "★☆◆◇●○✗‖*%CPoOx=".contains(self.at(after + 1, y));
+            let rest = self.from(after, y);
+            let (role, rest) = match (has_frame, is_line) {
+                // The pane of a server has its name, too.
+                (true, _)
+                    if rest.contains("Tab: ")
+                        && !rest.split("Tab: ").next().unwrap().contains(['╮', '┓', '+', '#']) =>
+                {
+                    continue;
+                }
+                (true, _) => (
+                    self.at(x, y + 1),
+                    rest.split(['╮', '┓', '+', '#']).next().unwrap(),
+                ),
+                (false, true) => (self.at(after + 1, y), &rest[..]),
+                (false, false) => continue,
+            };
+            let Some((_, term)) = rest.split_once('t') else {
+                continue;
+            };
+            let term = term
+                .trim_start_matches("erm ")
+                .chars()
+                .take_while(char::is_ascii_digit)
+                .collect();
+            let island = islands
+                .iter()
+                .position(|(_, [across, down])| across.contains(&x) && down.contains(&y));
+            assert!(
+                cards.insert(id, Card { role, term, island }).is_none(),
+                "S{id} has two cards\n{}",
+                self.text()
+            );
+        }
+        cards
+    }
+
+    /// Reads the logs of the course, which have no numbers: the groups, and the index above each
+    /// server's last check mark.
+    pub fn course_logs(&self) -> (Vec<BTreeSet<u64>>, BTreeMap<u64, u64>) {
+        let (left, top) = self
+            .places()
+            .find(|place| self.begins(*place, "╭ Logs "))
+            .expect("the logs");
+        let (mut groups, mut commits) = (vec![BTreeSet::new()], BTreeMap::new());
+        for y in (top + 2..).take_while(|y| self.at(left, *y) == '│') {
+            let Some((id, _)) = self.name(left + 2, y) else {
+                groups.push(BTreeSet::new());
+                continue;
+            };
+            groups.last_mut().unwrap().insert(id);
+            let mark = (left..self.0[y].len()).rev().find(|x| self.at(*x, y) == '✓');
+            let titles = mark.map(|x| self.0[top + 1][left + 1..=x].iter().collect::<String>());
+            let index = titles.and_then(|titles| titles.trim_end().rsplit([' ', '…']).next()?.parse().ok());
+            commits.extend(index.map(|index: u64| (id, index)));
+        }
+        (groups, commits)
+    }
+}
