@@ -25,6 +25,7 @@ import { KINDS, drawMessage, paletteOf, widthOf } from "shapes";
 import { openNotes } from "speaker";
 import { drawTable } from "table";
 import { TaskPanel } from "task";
+import { grouped } from "groups";
 import { introduced, knows, messageNames } from "vocabulary";
 
 const MARKUP = `
@@ -525,7 +526,7 @@ class Cluster {
 
     draw(lab) {
         const before = this.#stage;
-        this.#stage = introduced(JSON.parse(lab.view(this.#logs.first)));
+        this.#stage = introduced(grouped(JSON.parse(lab.view(this.#logs.first))));
         const { open, course } = this.#stage;
         if (`${course?.knows}` !== `${before?.course?.knows}`) {
             this.#makeKey();

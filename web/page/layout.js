@@ -108,46 +108,19 @@ function curveOf({ center, places, arc, radius }, from, to) {
     return bend(from, [center.x + dx * push, center.y + dy * push], to);
 }
 
-/** The places that stand together, for each group: `[group, first place, last place]`. */
-function runsOf(groups, places) {
-    const isFirst = (place, at) => groups[place] !== groups[places.at(at - 1)];
-    const starts = places.flatMap((place, at) => (isFirst(place, at) ? [at] : []));
-    const lastOf = (run) => places.at((starts[run + 1] ?? starts[0]) - 1);
-    return starts.map((at, run) => [groups[places[at]], places[at], lastOf(run)]);
-}
-
 /**
- * The lines of the walls between groups; `groups` has the group of each place. `null` if there is no
- * partition, or if the groups stand so that no walls could separate them.
+ * The lines of the walls between groups; `groups` has the group of each place. The servers of a group
+ * stand together. `null` if there is no partition.
  */
 export function wallOf(ring, groups) {
     const center = [ring.center.x, ring.center.y];
-    const between = (gaps) => {
-        const arms = gaps.map((place) => armOf(ring, place));
-        if (arms.length !== 2) {
-            return arms.map((arm) => [...arm, center]);
-        }
-        const [a, b] = arms;
-        return [[...a.slice(0, -1), ...curveOf(ring, a.at(-1), b.at(-1)), ...b.slice(0, -1).toReversed()]];
-    };
-    const walls = [];
-    let places = [...groups.keys()];
-    for (;;) {
-        const runs = runsOf(groups, places);
-        const isWhole = ([group]) => runs.filter(([other]) => other === group).length === 1;
-        if (runs.every(isWhole)) {
-            walls.push(...between(runs.map(([, , last]) => last)));
-            return walls.length ? walls : null;
-        }
-        // A group that stands together between the parts of another one gets a wall of its own.
-        const inner = runs.find(isWhole);
-        if (!inner) {
-            return null;
-        }
-        const [group, first, last] = inner;
-        walls.push(...between([(first + groups.length - 1) % groups.length, last]));
-        places = places.filter((place) => groups[place] !== group);
+    const gaps = [...groups.keys()].filter((place) => groups[place] !== groups[(place + 1) % groups.length]);
+    const arms = gaps.map((place) => armOf(ring, place));
+    if (arms.length !== 2) {
+        return arms.length ? arms.map((arm) => [...arm, center]) : null;
     }
+    const [a, b] = arms;
+    return [[...a.slice(0, -1), ...curveOf(ring, a.at(-1), b.at(-1)), ...b.slice(0, -1).toReversed()]];
 }
 
 /** The share of a lane at which it meets the wall; `null` if it does not. */
@@ -266,11 +239,10 @@ const ROOMY = 9;
 
 /**
  * What is written beside a server: rows of `[text, isStrong]`, and `pips` for votes or copies.
- * `group` is the number of its group, if there are groups that no wall shows. While a note asks for a
- * prediction (`isAsked`), nothing says how many are needed, or why an entry is not committed. In the
- * course, `caption` has the role and the activity, and `isPlain` leaves out all counts.
+ * While a note asks for a prediction (`isAsked`), nothing says how many are needed, or why an entry is
+ * not committed. In the course, `caption` has the role and the activity, and `isPlain` leaves out all counts.
  */
-export function wordsOf(server, { leader, count, group, isAsked, caption, isPlain }) {
+export function wordsOf(server, { leader, count, isAsked, caption, isPlain }) {
     const { role, votedFor, currentTerm, leaseEnd } = server;
     const { votes, pending } = isPlain ? {} : server;
     const isCrowded = count > ROOMY;
@@ -281,10 +253,6 @@ export function wordsOf(server, { leader, count, group, isAsked, caption, isPlai
     }
     if (leaseEnd) {
         rows.push(["holds a lease", false]);
-    }
-    if (group >= 0) {
-        // Servers reach only their own group.
-        rows.push([`▒ group ${"ABCDEFGHIJKLMNOPQRSTUVWXY"[group]}`, true]);
     }
     const share = (name, { has, of, needs }) => [`${name}: ${has} of ${of}${isAsked ? "" : `, needs ${needs}`}`, false];
     const joint = ({ voters, outgoing }) => (outgoing ? [share("old", outgoing), share("new", voters)] : []);

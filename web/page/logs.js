@@ -332,6 +332,9 @@ export class Logs {
         for (const [place, server] of servers.entries()) {
             const { id, role, log, snapshot } = server;
             const y = top + place * row;
+            if (place && stage.groups.some((group) => group.servers[0] === id)) {
+                this.#rows.put(`wall${id}`, "path", { d: `M0,${number(y - (row - tall) / 2)}H${number(width)}`, class: "between" });
+            }
             write(`n${id}`, unit * 0.8, y + tall * 0.5 + unit * 0.4, `${ROLES[role][0]} S${id}`, {
                 size: Math.min(unit * 1.25, tall * 0.8),
                 weight: role === "leader" || pointed === `${id}-null` ? 800 : 600,

@@ -36,6 +36,7 @@ import {
     turn,
     widthOf,
 } from "shapes";
+import { islandsOf, titleOf } from "groups";
 import { knows, messageNames } from "vocabulary";
 
 /** How long the servers are lit that a new sentence names, in milliseconds of the screen. */
@@ -83,7 +84,7 @@ export class Ring {
         this.#context = canvas.getContext("2d");
         const layers = (svg, ...names) => names.map((name) => [name, new Layer(svg)]);
         this.#layers = Object.fromEntries([
-            ...layers(below, "lanes", "wall", "ways", "lit", "servers"),
+            ...layers(below, "islands", "lanes", "wall", "ways", "lit", "servers"),
             ...layers(above, "words", "hits"),
         ]);
         above.addEventListener("click", (event) => this.#click(event), true);
@@ -118,6 +119,9 @@ export class Ring {
         );
         const wall = wallOf(ring, groups);
         const words = this.#placeWords(ring, stage, wall, leader);
+        for (const [at, island] of islandsOf(stage, ring.places).entries()) {
+            this.#layers.islands.put(`island${at}`, "path", { ...island, "stroke-width": number(ring.arc * 2.3) });
+        }
         this.#drawWall(ring, wall, words);
         // What is open covers the links, or asks for something else.
         this.#drawLinks(ring, place, stage, state.link, stage.open || stage.course ? null : this.#hot);
@@ -284,16 +288,15 @@ export class Ring {
     }
 
     #placeWords(ring, stage, wall, leader) {
-        const { servers, partition, note, course } = stage;
+        const { servers, groups, note, course } = stage;
         const { letter } = ring;
         const words = servers.map((server, at) => {
-            const isShown = wall || partition.filter((ids) => ids.length).length < 2;
-            const group = isShown ? -1 : partition.findIndex((ids) => ids.includes(server.id));
             const told = { isAsked: note?.hidesMajority, caption: course?.captions[at], isPlain: !knows(stage, "majority") };
-            const words = wordsOf(server, { leader, count: servers.length, group, ...told });
+            const words = wordsOf(server, { leader, count: servers.length, ...told });
             if (course && ring.radius <= TERM_FITS && knows(stage, "term")) {
                 words.rows[0] = [`${words.rows[0]?.[0] ?? ""}, term ${server.currentTerm}`, words.rows[0]?.[1]];
             }
+            words.rows.unshift(...titleOf(groups, server.id));
             return words;
         });
         const sizes = words.map(({ rows, pips }) => {

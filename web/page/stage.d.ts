@@ -4,6 +4,7 @@ export type Role = "leader" | "follower" | "candidate" | "preCandidate" | "learn
 export type Entry = { index: number; term: number; value: string; isCommitted: boolean };
 export type Members = { voters: number[]; outgoing: number[] | null; learners: number[] };
 export type Request = { sent: string; to: number | null; at: number; state: string; outcome: string };
+export type Group = { servers: number[]; isMajority: boolean | null; share: string; verdict: string | null };
 export type Button = { key: string; label: string };
 export type Question = { text: string; expects: string; choices: string[]; answer: string };
 
@@ -50,6 +51,7 @@ export interface Task {
 }
 
 export interface Stage {
+    groups: Group[];
     now: number;
     end: number;
     title: string | null;

@@ -15,7 +15,7 @@ test("a leader is elected, stores a value, crashes, and is back after a rewind",
     await person.press("n");
     await person.sees("x=1");
     await person.press("c");
-    await person.sees("you crash");
+    await person.sees("You crash");
     await person.press("u");
     await person.sees("before: ");
     await person.leaves();
@@ -115,7 +115,7 @@ test("a finger goes to the text screen and back to the picture", async () => {
 
 test("no action is offered that a page can't perform", async () => {
     const person = await open("#seed=3&view=text");
-    await person.sees("help");
+    await person.sees("more");
     assert.doesNotMatch(await person.screen(), /quit/);
     await person.press("?");
     await person.sees("Esc back");
