@@ -332,7 +332,7 @@ export class Logs {
         for (const [place, server] of servers.entries()) {
             const { id, role, log, snapshot } = server;
             const y = top + place * row;
-            if (place && stage.groups.some((group) => group.servers[0] === id)) {
+            if (place && stage.groups?.some((group) => group.servers[0] === id)) {
                 this.#rows.put(`wall${id}`, "path", { d: `M0,${number(y - (row - tall) / 2)}H${number(width)}`, class: "between" });
             }
             write(`n${id}`, unit * 0.8, y + tall * 0.5 + unit * 0.4, `${ROLES[role][0]} S${id}`, {

@@ -390,16 +390,16 @@ test("the servers of a group stand together, and say if they are a majority", as
     const { page } = person;
     await person.until(leads);
     await person.lab((lab) => ["pause", "partition 1,3,4|2,5"].forEach((words) => lab.command(words)));
-    await page.locator(".stack .island.majority").waitFor();
+    await page.locator(".stack .island.decides").waitFor();
     const isOn = (id) =>
         page.getByRole("button", { name: new RegExp(`^S${id}, `) }).evaluate((server) => {
             const { x, y, width, height } = server.getBoundingClientRect();
-            const island = document.querySelector(".stack .island.majority");
+            const island = document.querySelector(".stack .island.decides");
             return island.isPointInStroke(new DOMPoint(x + width / 2, y + height / 2).matrixTransform(island.getScreenCTM().inverse()));
         });
     assert.deepEqual(await Promise.all([1, 2, 3, 4, 5].map(isOn)), [true, false, true, true, false]);
     const text = await page.locator("#cluster").textContent();
-    assert.match(text, /this side: 3 of 5\s*a majority/);
+    assert.match(text, /this side: 3 of 5.*a majority/);
     assert.match(text, /S1 S3 S4 \| S2 S5/);
     await person.leaves();
 });

@@ -61,26 +61,33 @@ function compare({ servers, requests }, rows, seen) {
     const screen = rows.join("\n");
     for (const { id, role, term, values, log, sets } of servers) {
         const about = `S${id} in\n${screen.replace(/ {9,}|─{9,}/g, "   ")}`;
-        const label = new RegExp(`(\\S) S${id} t(\\d+)( not a member)?`);
-        const row = rows.findIndex((line) => line.startsWith("│") && label.test(line.split("││")[0]));
-        const { 1: sign, 2: number, 3: outside, index } = label.exec(rows[row]);
-        assert.equal(role[0], outside ? "–" : sign.replace("✗", "✕"), about);
+        const heading = new RegExp(`^│.S${id} (\\S) ([a-z -]+?) +(\\d+) +[-\\d]+ +\\d+`);
+        const line = rows.find((line) => heading.test(line));
+        const [, sign, words, number] = heading.exec(line);
+        const outside = words === "not a member";
+        assert.equal(role[0], outside ? "–" : sign.replace("✗", "✕").replace("☆", "★"), about);
         assert.equal(term, `term ${number}`, about);
-        const below = rows[row + 2].slice(Math.max(0, index - 8), index + 24);
-        assert.equal(values, /\w=\d+( \w=\d+)*( \+\d+)?/.exec(below)?.[0] ?? "", about);
-        const line = rows.find((line) => new RegExp(`^│.S${id} \\S t\\d`).test(line));
-        const cells = (line.replace(/^.*? t\d+/, "").match(/\d+ (·|\w=\d+|\{[-\d {}>+]*?(?=[┃~≠]| {2}))/g) ?? []).map((cell) => cell.replace("·", "no-op"));
+        const card = new RegExp(`[╭┏].S${id} [─━]+ term ${number} [╮┓]`);
+        const row = rows.findIndex((line) => card.test(line));
+        const { 0: edge, index } = card.exec(rows[row]);
+        const below = rows[row + 2].slice(index, index + edge.length);
+        // In an election, a card has the votes instead.
+        if (!/ votes?d? /.test(below)) {
+            assert.equal(values, /\w=\d+( \w=\d+)*( \+\d+)?/.exec(below)?.[0] ?? "", about);
+        }
+        const cells = line.replace(heading, "").match(/\d+ (no-op|\w=\d+|\{[-\d {}>+]*?(?=[…~≠]| {2}))/g) ?? [];
         assert.equal(log.length > 0, cells.length > 0, about);
         log.forEach((cell, place) => assert.ok(cells.at(place - log.length)?.startsWith(cell.replace("…", "")), `${cell} of ${about}`));
         const latest = cells.findLast((cell) => cell.includes("{"));
         if (latest && sets) {
             assert.deepEqual(sets, setsOf(latest), about);
         }
-        const kinds = { outside, joint: sets && latest?.includes(">"), snapshot: line.includes("▣"), values };
+        const kinds = { outside, joint: sets && latest?.includes(">"), snapshot: line.includes("snapshot"), values };
         Object.keys(kinds).filter((kind) => kinds[kind]).forEach((kind) => seen.add(kind));
     }
     const told = [...screen.matchAll(/│ client (.*?): (.*?) {2}/g)].map(([, sent, outcome]) => `${sent} ${outcome}`);
-    assert.deepEqual(requests.map((request) => request.replace(/[…✓✕] /, "")), told);
+    // The count of the leader can take the row of the older request.
+    assert.deepEqual(requests.map((request) => request.replace(/[…✓✕] /, "")).slice(-told.length), told);
 }
 
 test("in random runs, the picture has the facts of the text screen", async () => {

@@ -104,7 +104,7 @@ impl<W: Playable> App<W> {
             }
             (Some(first), Some(digit)) => self.update(Action::LinkTo(NodeId::new(10 * first + digit))),
             (Some(first), None) if key.code == KeyCode::Enter => {
-                self.update(Action::LinkTo(NodeId::new(first)))
+                self.update(Action::LinkTo(NodeId::new(first)));
             }
             _ => return false,
         }

@@ -2,7 +2,6 @@
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
-use ratatui::style::Modifier;
 
 use super::text::{Pen, width};
 use crate::draw::theme::Theme;
@@ -30,9 +29,8 @@ fn placed(bar: &[KeyHint], columns: u16) -> Vec<(&KeyHint, u16)> {
 pub fn draw(scene: &Scene<'_>, theme: &Theme, bar: &[KeyHint], area: Rect, buffer: &mut Buffer) {
     let idle = keymap::idle_keys(scene);
     for (hint, column) in placed(bar, area.width) {
-        let dim = theme.faint.add_modifier(Modifier::DIM);
         let (key, what) = if idle.contains(&hint.keys) {
-            (dim, dim)
+            (theme.faint, theme.faint)
         } else {
             (theme.accent, theme.base)
         };

@@ -60,7 +60,14 @@ pub(super) fn draw(scene: &Scene<'_>, island: &Island, theme: &Theme, buffer: &m
         buffer,
     };
     let mut lines: BTreeMap<Link, Style> = BTreeMap::new();
-    let faint = |term| theme.term(term).add_modifier(Modifier::DIM);
+    // The font of the page has no Braille patterns. Single dots are faint enough.
+    let is_plain = theme.is_ascii || scene.view.host == Host::Page;
+    let dim = if is_plain {
+        Modifier::empty()
+    } else {
+        Modifier::DIM
+    };
+    let faint = |term| theme.term(term).add_modifier(dim);
 
     for node in snapshot
         .nodes
@@ -116,8 +123,7 @@ pub(super) fn draw(scene: &Scene<'_>, island: &Island, theme: &Theme, buffer: &m
     for message in messages {
         wires.put_message(scene, message, theme);
     }
-    // The font of the page has no Braille patterns.
-    wires.draw_lines(&lines, theme.is_ascii || scene.view.host == Host::Page);
+    wires.draw_lines(&lines, is_plain);
 }
 
 impl Wires<'_> {
