@@ -118,7 +118,7 @@ test("no action is offered that a page can't perform", async () => {
     await person.sees("more");
     assert.doesNotMatch(await person.screen(), /quit/);
     await person.press("?");
-    await person.sees("Esc back");
+    await person.sees("Esc closes");
     assert.doesNotMatch(await person.screen(), /quit|F5/);
     await person.leaves();
 });
