@@ -46,7 +46,7 @@ pub const SCENES: Included = Included {
         "behind-compaction", "disruptive-server", "duplicate-command", "figure-7", "figure-8", "five-nodes",
         "lost-entry", "lost-vote", "minority-leader", "naive-swap", "one-node", "one-way-link",
         "partial-connectivity", "single-server-bug", "slow-network", "split-vote", "stale-read", "three-groups"
-    ], 2 => ["duplicate-command", "figure-7", "stale-read"]),
+    ], 2 => ["behind-compaction", "duplicate-command", "figure-7", "stale-read"]),
 };
 /// Name of the automatic save.
 #[doc(hidden)]
