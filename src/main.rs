@@ -16,7 +16,7 @@ const COMMIT: &str = git_version::git_version!(
     fallback = "unknown commit"
 );
 
-/// What `-h` alone prints. It fits on a screen of 80×24.
+/// The help for `-h` alone. It fits on a screen of 80×24.
 const SHORT_HELP: &str = "\
 See how Raft works, and break it: crash servers, partition the network,
 go back in time, and ask why each step happened.

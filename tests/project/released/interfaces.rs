@@ -1,4 +1,4 @@
-//! What scripts rely on: options, palette commands, exit codes, fields and columns.
+//! The interfaces that scripts rely on: options, palette commands, exit codes, fields and columns.
 
 use std::collections::BTreeSet;
 use std::fs;

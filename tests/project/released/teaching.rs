@@ -1,4 +1,4 @@
-//! What a class has printed or begun: exams with their keys, and progress in the course.
+//! The material of a class: exams with their keys, and progress in the course.
 
 use std::fs;
 

@@ -89,7 +89,7 @@ impl<W: Playable> App<W> {
         action
     }
 
-    /// Handles a key that names the other end of a link in two steps. Returns false if it is none.
+    /// Handles a key that names the other end of a link in two steps. Returns false for other keys.
     fn names_far_end(&mut self, key: KeyPress) -> bool {
         let first = self.keys.far_end.take();
         if !matches!(self.view.overlay, Some(Overlay::Link { .. })) {
@@ -111,7 +111,7 @@ impl<W: Playable> App<W> {
         true
     }
 
-    /// Handles a key of the search in the help. Returns false if it is none.
+    /// Handles a key of the search in the help. Returns false for other keys.
     fn searches(&mut self, key: KeyPress) -> bool {
         let Some(Overlay::Help(page)) = &mut self.view.overlay else {
             self.keys.search = None;
@@ -148,7 +148,7 @@ impl<W: Playable> App<W> {
         bar
     }
 
-    /// Handles a button of a clicker in a presented lecture. Returns false if the key is none.
+    /// Handles a button of a clicker in a presented lecture. Returns false for other keys.
     fn is_clicked(&mut self, key: KeyPress) -> bool {
         if self.lecture.is_none()
             || !self.view.presents

@@ -20,7 +20,7 @@ pub(crate) struct Group {
     /// The same in few characters: `3/5`.
     #[serde(skip)]
     short: String,
-    /// What that number means: `a majority`. `None` while the picture must not tell.
+    /// The meaning of that number: `a majority`. `None` while the picture must not tell.
     verdict: Option<&'static str>,
 }
 

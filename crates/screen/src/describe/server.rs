@@ -4,7 +4,7 @@ use super::content;
 use super::prediction::{Count, Counted, counted};
 use crate::playground::{Condition, NodeView, Place, RoleView, Snapshot};
 
-/// What a server is now. Its condition hides its role.
+/// The current status of a server. Its condition hides its role.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Standing {
     Leader,

@@ -1,4 +1,4 @@
-//! What clients have asked, and what a leader still waits for.
+//! The requests of clients, and the copies that a leader still waits for.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;

@@ -62,13 +62,13 @@ impl From<VirtualTime> for Millis {
 }
 
 /// Everything that a page needs to draw one moment. [`Stage`] is released and exhaustive, so new
-/// facts go here. In JSON, they stand beside its fields.
+/// facts go here. In JSON, they are next to its fields.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 struct Facts {
     #[serde(flatten)]
     stage: Stage,
-    /// The groups of the partition. One group if there is none.
+    /// The groups of the partition. Without one, all servers are one group.
     groups: Vec<Group>,
 }
 

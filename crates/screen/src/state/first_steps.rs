@@ -56,7 +56,7 @@ impl FirstSteps {
         notes.current = self.reached;
     }
 
-    /// True if the user has healed a partition, or has given so many commands that hints are of no use.
+    /// True if the user has healed a partition, or has given so many commands that hints no longer help.
     pub(crate) fn is_over(&self, snapshot: &Snapshot, commands: usize) -> bool {
         (self.has_parted && snapshot.partition.is_empty()) || commands > COMMANDS_MAX
     }

@@ -6,7 +6,7 @@
 use super::action::Action;
 use crate::playground::Command;
 
-/// What a line of the palette asks for.
+/// The meaning of a line of the palette.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Intent {
     /// A released action.

@@ -1,4 +1,4 @@
-//! What the picture may show of a moment. A note can hide its answer, and the course shows only what
+//! The facts that the picture may show. A note can hide its answer, and the course shows only what
 //! it has introduced.
 
 use super::overlay::Overlay;
@@ -20,7 +20,7 @@ impl<'a> Scene<'a> {
         };
         let groups = groups(self.snapshot, partition, tells_majority);
         let is_early = self.view.vocabulary().is_some_and(|knows| !knows.has("majority"));
-        // Who votes can be the question, unless all do.
+        // A note can ask who votes, unless all do.
         let is_plain = |node: &NodeView| {
             let configuration = self.snapshot.configuration_of(node);
             configuration

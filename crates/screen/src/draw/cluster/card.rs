@@ -11,14 +11,14 @@ use crate::draw::{label, pane};
 use crate::playground::NodeView;
 use crate::state::view::Scene;
 
-/// What a card says. In the course, that is only what its words explain.
+/// The texts of a card. In the course, they use only words that were introduced.
 struct Face {
     standing: Standing,
     /// The word for it in several lengths, longest first.
     words: Vec<&'static str>,
     /// The term. `None` if the course has not introduced terms.
     term: Option<String>,
-    /// What the server is doing, or else its values, in several lengths.
+    /// The activity of the server, or else its values, in several lengths.
     details: Vec<String>,
     time_left: Option<u64>,
 }

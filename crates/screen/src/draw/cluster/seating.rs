@@ -1,4 +1,4 @@
-//! Where the islands and the cards stand. The places depend only on the groups and the area, so cards
+//! The positions of islands and cards. They depend only on the groups and the area, so cards
 //! stay still while the cluster runs.
 
 use ratatui::layout::{Position, Rect, Size};

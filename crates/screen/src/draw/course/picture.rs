@@ -12,7 +12,7 @@ use crate::draw::{logs, status};
 use crate::state::view::Scene;
 use crate::types::NodeId;
 
-/// Minimum width of the servers, and of what stands beside them.
+/// Minimum width of the servers, and of the panes next to them.
 const COLUMNS: u16 = 40;
 
 /// Returns the servers, and the area beside them for the logs, the clients and the legend.

@@ -17,7 +17,7 @@ use crate::types::{LogIndex, NodeId};
 
 /// Width of the questions.
 pub(super) const QUESTION: u16 = 26;
-/// Width from which an answer stands beside its question.
+/// Width from which an answer is in the row of its question.
 const BESIDE_FROM: u16 = 76;
 /// Maximum width of the answer to local reads, which is the state of the state machine.
 const LOCAL: u16 = 24;

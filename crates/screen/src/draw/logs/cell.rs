@@ -1,4 +1,4 @@
-//! What a cell of the logs says, and how it is drawn.
+//! The content and the drawing of a cell in the logs.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -14,14 +14,14 @@ use crate::playground::{Condition, NodeView};
 use crate::state::view::Scene;
 use crate::types::{LogIndex, Payload, Term};
 
-/// What one server has in one column.
+/// The entries of one server in one column.
 pub(super) struct Cell {
     /// The term of its entries. `None` if they have several, or are compacted.
     term: Option<Term>,
     /// The term as it is written. Empty if it is not shown.
     pub(super) number: String,
     pub(super) value: String,
-    /// What stands for the value if that has no room.
+    /// A sign that replaces the value if it does not fit.
     short: Option<char>,
     pub(super) sign: Option<char>,
     pub(super) is_committed: bool,

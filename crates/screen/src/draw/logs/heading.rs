@@ -74,7 +74,7 @@ impl Number {
 pub(super) struct Heading {
     /// The size of large digits. 0 for plain text.
     pub(super) scale: u16,
-    /// The letter of the group. 0 if there is none.
+    /// The letter of the group. 0 without letters.
     letter: u16,
     name: u16,
     role: u16,
@@ -241,7 +241,7 @@ fn draw_role(
         Standing::Leader if area.height > 1 => theme.term_block(node.term),
         _ => label::style(standing, node.term, theme),
     };
-    // The role stands beside the name, or beside its top if that is large.
+    // The role is in the row of the name, or in its top row if the name is large.
     let middle = area.height / 2;
     let above = middle.saturating_sub(1);
     let [role, details, timer] = if is_large {

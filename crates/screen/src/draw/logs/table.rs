@@ -1,4 +1,4 @@
-//! Where the rows of the logs are. Drawing and the mouse both use it.
+//! The layout of the logs. Drawing and the mouse both use it.
 
 use ratatui::layout::Rect;
 

@@ -23,7 +23,7 @@ pub struct Row {
     pub last: String,
 }
 
-/// What the logs show.
+/// The content of the logs.
 #[derive(Debug, Default)]
 pub struct Logs {
     pub rows: BTreeMap<u64, Row>,
