@@ -152,3 +152,15 @@ fn the_buttons_of_a_clicker_turn_a_lecture_and_never_leave_it() {
     assert!(learner.app.scene().view.presents);
     assert!(!learner.command("presenter").app.scene().view.presents);
 }
+
+#[test]
+fn a_joint_configuration_has_a_short_form_and_only_the_copies_of_voters_count() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut learner = Learner::new(folder.path());
+    learner
+        .command("open naive-swap")
+        .sees(&["copies at voters"])
+        .command("voters 3,4,5 force")
+        .run(40)
+        .sees(&["2 joint", "2 {3-5}"]);
+}

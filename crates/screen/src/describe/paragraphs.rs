@@ -65,7 +65,7 @@ impl Rows<'_> {
                 Some((verb, rest)) => format!("{subject} {verb} {}", plural(rest)),
                 None => capitalized(form),
             };
-        let runs = format!("S{}", content::runs(&nodes));
+        let runs = format!("S{}", content::runs(&nodes).replace(' ', " S"));
         let count = format!("{} servers", nodes.len());
         let shortest = if count.len() < runs.len() {
             count

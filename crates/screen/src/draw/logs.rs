@@ -232,14 +232,23 @@ fn draw_copies(scene: &Scene<'_>, table: &Table<'_>, theme: &Theme, row: Rect, b
     } else {
         format!("{}'s copies", node.id)
     };
-    let mut names = vec![format!("{name} on disk"), name.clone()];
+    let all_vote = snapshot
+        .configuration_of(node)
+        .is_none_or(|own| own.voters.len() == snapshot.nodes.len());
+    let place = if all_vote { "on disk" } else { "at voters" };
+    let mut names = vec![format!("{name} {place}"), name.clone()];
     if !is_asked {
         let needed = count.needed();
+        let short = if all_vote {
+            name.clone()
+        } else {
+            format!("{name} {place}")
+        };
         names.splice(
             ..0,
             [
-                format!("{name} on disk ({})", count.majority()),
-                format!("{name} ({needed})"),
+                format!("{name} {place} ({})", count.majority()),
+                format!("{short} ({needed})"),
             ],
         );
     }

@@ -21,8 +21,8 @@ pub(super) struct Cell {
     /// The term as it is written. Empty if it is not shown.
     pub(super) number: String,
     pub(super) value: String,
-    /// A sign that replaces the value if it does not fit.
-    short: Option<char>,
+    /// A sign or a word that replaces the value if it does not fit.
+    short: Option<String>,
     pub(super) sign: Option<char>,
     pub(super) is_committed: bool,
 }
@@ -56,7 +56,7 @@ impl Cell {
                 } else {
                     short.to_string()
                 },
-                short: Some(short),
+                short: Some(short.to_string()),
                 sign: None,
                 is_committed: false,
             });
@@ -69,7 +69,7 @@ impl Cell {
         let (value, short) = match knows {
             _ if span.is_folded() => (
                 format!("×{}", last.number() - first.number() + 1),
-                Some(glyph::ELLIPSIS),
+                Some(glyph::ELLIPSIS.to_string()),
             ),
             Some(knows) => (knows.entry(&entry.payload), None),
             None => (content::entry(entry), None),
@@ -82,7 +82,12 @@ impl Cell {
                 _ => String::new(),
             },
             value,
-            short: short.or(matches!(entry.payload, Payload::Noop).then_some(glyph::DOT)),
+            short: short.or_else(|| match &entry.payload {
+                Payload::Noop => Some(glyph::DOT.to_string()),
+                // Its beginning would look like the old configuration.
+                Payload::Configuration(own) if own.outgoing.is_some() => Some("joint".to_owned()),
+                _ => None,
+            }),
             sign: match knows {
                 Some(_) => is_committed.then_some(glyph::CHECK),
                 None if model.is_some_and(|model| model != entry.term) => Some(glyph::CONFLICT),
@@ -113,10 +118,11 @@ impl Cell {
         let number = if measures.number > 0 { &self.number[..] } else { "" };
         digits::write(number, scale, style, inner, buffer);
         let mut pen = Pen::new(buffer, inner, area.height / 2);
-        let value = match self.short {
-            Some(short) if width(&self.value) > measures.value => short.to_string(),
-            Some(_) | None => fit(&self.value, measures.value).into_owned(),
-        };
+        let short = self
+            .short
+            .as_ref()
+            .filter(|_| width(&self.value) > measures.value);
+        let value = fit(short.unwrap_or(&self.value), measures.value);
         if number.is_empty() {
             pen.write(&value, style);
         } else if measures.value > 0 {
