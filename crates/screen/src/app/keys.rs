@@ -15,7 +15,7 @@ use crate::types::NodeId;
 /// The longest time between the two digits of a server.
 const SECOND_DIGIT: Duration = Duration::from_secs(1);
 
-/// What earlier keys have begun.
+/// The input that earlier keys have begun.
 #[derive(Default)]
 pub(super) struct Keys {
     digit: Option<Digit>,
