@@ -1,20 +1,26 @@
 //! Client requests to a server in the same process.
 
+pub(crate) mod error;
+pub(crate) mod session_client;
+pub(crate) mod streams;
+pub(crate) mod ticket;
+pub(crate) mod watch;
+
 use std::time::Duration;
 
 use bytes::Bytes;
 use crossbeam_channel::Sender;
 
-use super::error::AskError;
-use super::handle::Ended;
-use super::journal::JournalPage;
-use super::mailbox::{Reply, Request, ServerMessage};
-use super::status::{Health, Status};
-use super::streams::Stream;
-use super::ticket::{self, Changed, Done, ReadDone, Ticket};
-use super::watch::Watch;
+use self::error::AskError;
+use self::streams::Stream;
+use self::ticket::{Changed, Done, ReadDone, Ticket};
+use self::watch::Watch;
 use crate::consensus::ReadWay;
+use crate::engine::mailbox::{Reply, Request, ServerMessage};
+use crate::handle::Ended;
 use crate::node::ClientAnswer;
+use crate::reporting::journal::JournalPage;
+use crate::reporting::status::{Health, Status};
 use crate::types::{ClientRequest, JoinToken, MembershipChange, NodeId, SessionCommand, SessionId};
 
 /// Sends requests to a server of this process.
@@ -22,7 +28,7 @@ use crate::types::{ClientRequest, JoinToken, MembershipChange, NodeId, SessionCo
 /// Clones are cheap and belong to the same server. They do not keep it running: after its end, all
 /// requests fail with [`AskError::Stopped`].
 ///
-/// All requests can be sent to any server. A follower [forwards](super::ServerOptions::reroute)
+/// All requests can be sent to any server. A follower [forwards](crate::ServerOptions::reroute)
 /// them to the leader. Requests return a [`Ticket`] at once and never block.
 #[derive(Clone, Debug)]
 pub struct Client {
@@ -71,7 +77,7 @@ impl Client {
         receiver.await.map_err(|_| AskError::Stopped)
     }
 
-    /// Takes a snapshot now, instead of at the usual [length](super::ServerOptions::limits) of the
+    /// Takes a snapshot now, instead of at the usual [length](crate::ServerOptions::limits) of the
     /// log. Does not wait until it is written.
     pub fn take_snapshot(&self) {
         drop(self.mailbox.send(ServerMessage::TakeSnapshot));
@@ -120,7 +126,7 @@ impl Client {
     }
 
     /// Adds a server to the cluster as a learner. Blocks until this is committed, and returns the
-    /// new ID. Start the server with this ID and [`Begin::Join`](super::Begin::Join).
+    /// new ID. Start the server with this ID and [`Begin::Join`](crate::Begin::Join).
     ///
     /// # Errors
     ///

@@ -3,14 +3,14 @@
 use std::path::Path;
 use std::time::Duration;
 
-use super::begin::{Begin, Origin};
-use super::handle::{Server, ServerError};
-use super::options::ServerOptions;
-use super::transport::LocalNetwork;
-use super::{side_file, starts};
 use crate::consensus::RoleName;
+use crate::handle::{Server, ServerError};
+use crate::identity::begin::{Begin, Origin};
+use crate::identity::{side_file, starts};
 use crate::machine::StateMachine;
+use crate::network::transport::LocalNetwork;
 use crate::node::first_nodes;
+use crate::options::ServerOptions;
 use crate::storage::real::RealDisk;
 use crate::types::{Address, Configuration, NodeId};
 
@@ -160,7 +160,7 @@ fn found(servers: u64, directory: &Path) -> Result<(), ServerError> {
     };
     let stored = (1..=u64::MAX).take_while(is_used).last().unwrap_or_default();
     for (options, disk, own_directory) in directories {
-        let is_old = super::adoption::is_needed(&disk).map_err(|error| failed(error.into()))?;
+        let is_old = crate::identity::adoption::is_needed(&disk).map_err(|error| failed(error.into()))?;
         if is_old {
             asked
                 .check(

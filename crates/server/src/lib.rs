@@ -34,69 +34,44 @@
 //!   says so, it also applies commands.
 //! - A snapshot thread. It writes snapshot files.
 
-mod addresses;
-mod adoption;
-mod apply;
-mod begin;
 mod client;
-mod clock;
 mod cluster;
-mod error;
-mod founding;
+mod engine;
 mod handle;
-mod journal;
-mod links;
+mod identity;
 pub mod machine;
-mod mailbox;
-#[cfg(feature = "metrics")]
-mod metrics;
+mod network;
 pub mod node;
 mod observer;
-mod open_requests;
 mod options;
-mod recovery;
 mod renamed;
-mod report;
-mod run;
-mod session_client;
-mod side_file;
-mod snapshots;
-mod starts;
-mod status;
+mod reporting;
 pub mod storage;
-mod streams;
-mod sync;
-mod tcp;
-mod ticket;
-mod timers;
-mod transfer;
-mod transport;
-mod watch;
 pub mod wire;
 
 /// The algorithm.
 pub use raft_consensus as consensus;
 pub use raft_consensus::types;
 
-pub use begin::{Begin, BeginError, Origin};
 pub use client::Client;
+pub use client::error::AskError;
+pub use client::session_client::SessionClient;
+pub use client::streams::Stream;
+pub use client::ticket::{Changed, Done, ReadDone, Ticket};
+pub use client::watch::Watch;
 pub use cluster::{Cluster, ClusterError};
-pub use error::AskError;
+pub use engine::mailbox::{LinkId, Mailbox, StreamAnswer};
 pub use handle::{Ended, Server, ServerError, ServerFailure};
-pub use journal::{JournalPage, JournalWrite, NodeState, Step, Summary, unix_time};
-pub use links::LinkError;
-pub use mailbox::{LinkId, Mailbox, StreamAnswer};
-pub use options::ServerOptions;
-pub use recovery::Recovery;
-pub use session_client::SessionClient;
-pub use status::{Health, PeerStatus, ReplicationStatus, Status};
-pub use streams::Stream;
+pub use identity::begin::{Begin, BeginError, Origin};
+pub use identity::recovery::Recovery;
+pub use network::links::LinkError;
 #[cfg(feature = "tls")]
-pub use tcp::{MutualTls, TlsStream};
-pub use tcp::{PlainTcp, StreamLayer, TcpLinks, TcpTransport};
-pub use ticket::{Changed, Done, ReadDone, Ticket};
-pub use transport::{ByteLinks, LocalNetwork, Transport};
-pub use watch::Watch;
+pub use network::tcp::{MutualTls, TlsStream};
+pub use network::tcp::{PlainTcp, StreamLayer, TcpLinks, TcpTransport};
+pub use network::transport::{ByteLinks, LocalNetwork, Transport};
+pub use options::ServerOptions;
+pub use reporting::journal::{JournalPage, JournalWrite, NodeState, Step, Summary, unix_time};
+pub use reporting::status::{Health, PeerStatus, ReplicationStatus, Status};
 
 #[expect(deprecated, reason = "released names stay")]
 pub use crate::renamed::{FlowStatus, Told};

@@ -1,7 +1,7 @@
 //! Logging of a server with the crate `tracing`. Without the feature `tracing`, nothing is logged.
 
-use super::links::LinkError;
 use crate::consensus::{Event, Observer};
+use crate::network::links::LinkError;
 use crate::types::{LogIndex, NodeId, Term};
 
 /// Logs the events of one server.

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use super::clock::{self, Clock};
 use crate::consensus::{Compaction, Limits, Protections, RuleSet, Settings};
+use crate::engine::clock::{self, Clock};
 use crate::node::{Applying, NodeSettings, ROUTES_MOST, Routes};
 use crate::storage::wal::{Identity, WalOptions};
 use crate::types::{
@@ -29,7 +29,7 @@ pub struct ServerOptions {
     /// ID of the cluster. Messages from other clusters are refused.
     ///
     /// With the default, 0, the first leader draws a number, and all servers store it. That needs a
-    /// transport that [follows](super::Transport::follows_cluster) it. If you choose a number, take a
+    /// transport that [follows](crate::Transport::follows_cluster) it. If you choose a number, take a
     /// new one for each founding.
     pub cluster: ClusterId,
     /// ID of the server. Unique in the cluster, and never reused.

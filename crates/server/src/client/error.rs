@@ -1,0 +1,140 @@
+//! Errors of client requests.
+
+use serde::{Deserialize, Serialize};
+
+use crate::consensus::{ChangeRefusal, ProposalRefusal, TransferRefusal};
+use crate::machine::SessionRefusal;
+use crate::node::ClientAnswer;
+use crate::types::NodeId;
+
+/// Reason why a request failed. Each variant says if the request can have had an effect. Servers
+/// can send it to their clients, as text or with `serde`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
+pub enum AskError {
+    /// The server is not the leader, and did not forward the request. No effect. Try again at the
+    /// leader.
+    #[error("{}", no_leader(*leader))]
+    NotLeader {
+        /// The leader, if the server knows it.
+        leader: Option<NodeId>,
+    },
+    /// The server was removed from the cluster. No effect. Ask a member instead.
+    #[error("this server was removed from the cluster; ask a member")]
+    NotAMember,
+    /// The leader is transferring its leadership. No effect. Try again at the target.
+    #[error("the leader is transferring its leadership to {target}; ask {target}")]
+    Transferring {
+        /// The next leader, if the transfer succeeds.
+        target: NodeId,
+    },
+    /// The leader has too many uncommitted entries. No effect. Try again later.
+    #[error("{weight} bytes wait to be committed, and the limit is {limit}; try again later")]
+    Overloaded {
+        /// Weight of the uncommitted entries in bytes.
+        weight: u64,
+        /// Maximum weight in bytes.
+        limit: u64,
+    },
+    /// The command is too long for a message between servers. No effect. Split the command.
+    #[error("a command of {bytes} bytes is too long; the limit is {limit}")]
+    TooLong {
+        /// Length of the command in bytes.
+        bytes: u64,
+        /// Maximum length in bytes.
+        limit: u64,
+    },
+    /// The membership change was refused. No effect.
+    #[error("the membership change was refused: {0}")]
+    ChangeRefused(ChangeRefusal),
+    /// The leadership transfer was refused. No effect.
+    #[error("the leadership transfer was refused: {0}")]
+    TransferRefused(TransferRefusal),
+    /// The command was not executed, because of its session.
+    #[error("{0}")]
+    Session(#[from] SessionRefusal),
+    /// Another entry was committed in its place. No effect. Try again.
+    #[error("another entry was committed instead; try again")]
+    Overwritten,
+    /// The result is unknown. The request may have taken effect, or may still do so. Repeating a
+    /// command is safe only within a [session](crate::Client::propose_in).
+    #[error("the result is unknown; the request may have taken effect")]
+    Unknown,
+    /// The server has stopped, or is stopping. Earlier requests may still take effect.
+    #[error("the server has stopped")]
+    Stopped,
+}
+
+fn no_leader(leader: Option<NodeId>) -> String {
+    match leader {
+        Some(leader) => format!("this server is not the leader; ask {leader}"),
+        None => "this server knows no leader; try again later".to_owned(),
+    }
+}
+
+impl AskError {
+    /// True if the request had no effect, and will never have one. Then it is safe to send it again
+    /// without a session.
+    pub fn had_no_effect(&self) -> bool {
+        !matches!(
+            self,
+            Self::Unknown | Self::Stopped | Self::Session(SessionRefusal::NoSession)
+        )
+    }
+
+    /// True if the cause usually ends by itself, for example with an election. After a pause, the
+    /// same request can succeed, possibly at another server.
+    pub fn is_temporary(&self) -> bool {
+        match self {
+            Self::NotLeader { .. }
+            | Self::NotAMember
+            | Self::Transferring { .. }
+            | Self::Overloaded { .. }
+            | Self::Overwritten
+            | Self::Stopped
+            | Self::ChangeRefused(
+                ChangeRefusal::NotLeader { .. }
+                | ChangeRefusal::Transferring { .. }
+                | ChangeRefusal::UnderWay { .. }
+                | ChangeRefusal::NothingCommitted { .. }
+                | ChangeRefusal::NotAnswering { .. }
+                | ChangeRefusal::LagsBehind { .. },
+            )
+            | Self::TransferRefused(TransferRefusal::NotLeader { .. } | TransferRefusal::UnderWay { .. }) => {
+                true
+            }
+            Self::TooLong { .. }
+            | Self::ChangeRefused(_)
+            | Self::TransferRefused(_)
+            | Self::Session(_)
+            | Self::Unknown => false,
+        }
+    }
+
+    /// Returns an error if the result is a failure, and the result itself otherwise.
+    pub(crate) fn of(end: ClientAnswer) -> Result<ClientAnswer, Self> {
+        match end {
+            ClientAnswer::Refused(ProposalRefusal::NotLeader { leader }) => Err(Self::NotLeader { leader }),
+            ClientAnswer::Refused(ProposalRefusal::NotAMember) => Err(Self::NotAMember),
+            ClientAnswer::Refused(ProposalRefusal::Transferring { target }) => {
+                Err(Self::Transferring { target })
+            }
+            ClientAnswer::Refused(ProposalRefusal::TooMuchUncommitted { weight, limit }) => {
+                Err(Self::Overloaded { weight, limit })
+            }
+            ClientAnswer::Refused(ProposalRefusal::TooLong { bytes, limit }) => {
+                Err(Self::TooLong { bytes, limit })
+            }
+            ClientAnswer::ChangeRefused(refusal) => Err(Self::ChangeRefused(refusal)),
+            ClientAnswer::TransferRefused(refusal) => Err(Self::TransferRefused(refusal)),
+            ClientAnswer::SessionRefused { reason, .. } => Err(Self::Session(reason)),
+            ClientAnswer::Overwritten { .. } => Err(Self::Overwritten),
+            ClientAnswer::Unknown => Err(Self::Unknown),
+            ClientAnswer::Done { .. }
+            | ClientAnswer::SessionOpened(_)
+            | ClientAnswer::SessionClosed(_)
+            | ClientAnswer::Read { .. }
+            | ClientAnswer::Joined(_)
+            | ClientAnswer::TransferStarted => Ok(end),
+        }
+    }
+}

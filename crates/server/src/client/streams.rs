@@ -1,0 +1,142 @@
+//! Streams: clients that send many commands without waiting for each answer.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use bytes::Bytes;
+use crossbeam_channel::{Receiver, Sender, unbounded};
+
+use crate::consensus::ReadWay;
+use crate::engine::mailbox::{Reply, Request, ServerMessage, StreamAnswer, StreamId};
+use crate::types::{ClientRequest, SessionCommand};
+
+/// Sends many commands and reads without waiting for each answer.
+///
+/// Answers can arrive in another order than the requests. Each has the token of its request.
+/// Dropping the stream discards the remaining answers, but the commands can still take effect.
+#[derive(Debug)]
+pub struct Stream {
+    id: StreamId,
+    mailbox: Sender<ServerMessage>,
+    next: u64,
+    receiver: Receiver<Vec<StreamAnswer>>,
+}
+
+impl Stream {
+    pub(crate) fn open(mailbox: Sender<ServerMessage>) -> Self {
+        let (id, (sender, receiver)) = (StreamId::unique(), unbounded());
+        drop(mailbox.send(ServerMessage::StreamOpened(id, sender)));
+        Self {
+            id,
+            mailbox,
+            next: 0,
+            receiver,
+        }
+    }
+
+    /// Returns the token of the next command.
+    pub fn next_token(&self) -> u64 {
+        self.next
+    }
+
+    /// Replicates a command. Returns its token. Tokens count up from 0. Does not block.
+    pub fn propose(&mut self, command: impl Into<Bytes>) -> u64 {
+        let command = command.into();
+        self.send(|reply| ServerMessage::Command(command, reply))
+    }
+
+    /// Replicates a command of a session, which takes effect at most once. Returns its token.
+    pub fn propose_in(&mut self, guarded: SessionCommand) -> u64 {
+        self.send(|reply| {
+            ServerMessage::Request(
+                Box::new(Request::Client(ClientRequest::ProposeIn(guarded))),
+                reply,
+            )
+        })
+    }
+
+    /// Sends a query to the state machine. Returns its token. The read sees all writes that were
+    /// acknowledged before, but not necessarily the commands that the stream still waits for.
+    pub fn read_by(&mut self, way: ReadWay, query: impl Into<Bytes>) -> u64 {
+        let request = Box::new(Request::Read(way, query.into()));
+        self.send(|reply| ServerMessage::Request(request, reply))
+    }
+
+    fn send(&mut self, message: impl FnOnce(Reply) -> ServerMessage) -> u64 {
+        let token = self.next;
+        self.next += 1;
+        drop(self.mailbox.send(message(Reply::Stream(self.id, token))));
+        token
+    }
+
+    /// Replicates several commands in order. Returns the token of the first. The others have the
+    /// following tokens.
+    pub fn propose_batch(&mut self, commands: Vec<Bytes>) -> u64 {
+        let first = self.next;
+        self.next += commands.len() as u64;
+        drop(
+            self.mailbox
+                .send(ServerMessage::Commands(self.id, first, commands)),
+        );
+        first
+    }
+
+    /// Returns the channel with the answers. Answers that are known at the same time arrive
+    /// together.
+    pub fn answers(&self) -> &Receiver<Vec<StreamAnswer>> {
+        &self.receiver
+    }
+
+    /// Waits for the next answers. Returns an empty list after `timeout`, or if the server has
+    /// stopped.
+    pub fn wait(&self, timeout: Duration) -> Vec<StreamAnswer> {
+        self.receiver.recv_timeout(timeout).unwrap_or_default()
+    }
+}
+
+impl Drop for Stream {
+    fn drop(&mut self) {
+        drop(self.mailbox.send(ServerMessage::StreamClosed(self.id)));
+    }
+}
+
+/// Answers to all streams of a server.
+#[derive(Default)]
+pub(crate) struct Streams {
+    open: BTreeMap<StreamId, OpenStream>,
+}
+
+/// An open stream, with the answers that are not delivered yet.
+struct OpenStream {
+    sender: Sender<Vec<StreamAnswer>>,
+    answers: Vec<StreamAnswer>,
+}
+
+impl Streams {
+    pub(crate) fn begin(&mut self, id: StreamId, sender: Sender<Vec<StreamAnswer>>) {
+        let answers = Vec::new();
+        self.open.insert(id, OpenStream { sender, answers });
+    }
+
+    pub(crate) fn end(&mut self, id: StreamId) {
+        self.open.remove(&id);
+    }
+
+    /// Adds an answer to the next delivery. Ignored if the stream was closed.
+    pub(crate) fn add_answer(&mut self, id: StreamId, answer: StreamAnswer) {
+        if let Some(stream) = self.open.get_mut(&id) {
+            stream.answers.push(answer);
+        }
+    }
+
+    /// Delivers the collected answers.
+    pub(crate) fn flush(&mut self) {
+        for stream in self.open.values_mut() {
+            if !stream.answers.is_empty() {
+                let next = Vec::with_capacity(stream.answers.len());
+                let answers = std::mem::replace(&mut stream.answers, next);
+                drop(stream.sender.send(answers));
+            }
+        }
+    }
+}

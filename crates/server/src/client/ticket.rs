@@ -1,0 +1,155 @@
+//! Answers to client requests.
+
+use std::future::Future;
+use std::pin::Pin;
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use bytes::Bytes;
+
+use crate::client::error::AskError;
+use crate::consensus::ChangeRefusal;
+use crate::node::ClientAnswer;
+use crate::types::{LogIndex, NodeId, SessionId};
+
+/// The future answer to a request. Await it, or block with [`wait`](Self::wait). Dropping it does
+/// not cancel the request.
+#[derive(Debug)]
+#[must_use = "the request can fail, and only the ticket reports it"]
+pub struct Ticket<T> {
+    receiver: oneshot::Receiver<ClientAnswer>,
+    read: fn(&ClientAnswer) -> Option<T>,
+}
+
+/// Answer to a command that was applied.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Done {
+    /// Index of the log entry.
+    pub index: LogIndex,
+    /// Answer of the state machine.
+    pub answer: Bytes,
+}
+
+/// Answer to a read.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ReadDone {
+    /// The read saw all entries up to this index.
+    pub applied: LogIndex,
+    /// Answer of the state machine.
+    pub answer: Bytes,
+}
+
+/// Answer to a membership change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Changed {
+    /// The change is committed.
+    Committed {
+        /// Index of the new configuration in the log.
+        index: LogIndex,
+    },
+    /// A server with this token was added before, under this ID.
+    JoinedBefore(NodeId),
+    /// The members were already as requested, for example because of an earlier request whose
+    /// answer was lost.
+    Before,
+}
+
+impl<T> Ticket<T> {
+    pub(crate) fn new(
+        receiver: oneshot::Receiver<ClientAnswer>,
+        read: fn(&ClientAnswer) -> Option<T>,
+    ) -> Self {
+        Self { receiver, read }
+    }
+
+    /// Blocks until the answer arrives.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error if the request failed or the server has stopped. See [`AskError`] for what
+    /// to do.
+    pub fn wait(self) -> Result<T, AskError> {
+        let end = self.receiver.recv().map_err(|_| AskError::Stopped)?;
+        answer_of(end, self.read)
+    }
+
+    /// Blocks until the answer arrives, up to `most`. After that, returns the ticket again in
+    /// `Err`.
+    ///
+    /// # Errors
+    ///
+    /// The inner error is that of [`wait`](Self::wait).
+    pub fn wait_timeout(self, most: Duration) -> Result<Result<T, AskError>, Self> {
+        match self.receiver.recv_timeout(most) {
+            Ok(end) => Ok(answer_of(end, self.read)),
+            Err(oneshot::RecvTimeoutError::Disconnected) => Ok(Err(AskError::Stopped)),
+            Err(oneshot::RecvTimeoutError::Timeout) => Err(self),
+        }
+    }
+}
+
+impl<T> Future for Ticket<T> {
+    type Output = Result<T, AskError>;
+
+    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
+        let read = self.read;
+        Pin::new(&mut self.receiver)
+            .poll(context)
+            .map(|received| match received {
+                Ok(end) => answer_of(end, read),
+                Err(oneshot::RecvError) => Err(AskError::Stopped),
+            })
+    }
+}
+
+fn answer_of<T>(end: ClientAnswer, read: fn(&ClientAnswer) -> Option<T>) -> Result<T, AskError> {
+    if let Some(answer) = read(&end) {
+        return Ok(answer);
+    }
+    AskError::of(end)?;
+    // A result of the wrong kind says nothing about the request.
+    Err(AskError::Unknown)
+}
+
+pub(crate) fn done(end: &ClientAnswer) -> Option<Done> {
+    let ClientAnswer::Done { index, answer } = end else {
+        return None;
+    };
+    Some(Done {
+        index: *index,
+        answer: answer.clone(),
+    })
+}
+
+pub(crate) fn opened(end: &ClientAnswer) -> Option<SessionId> {
+    let ClientAnswer::SessionOpened(session) = end else {
+        return None;
+    };
+    Some(*session)
+}
+
+pub(crate) fn closed(end: &ClientAnswer) -> Option<()> {
+    matches!(end, ClientAnswer::SessionClosed(_)).then_some(())
+}
+
+pub(crate) fn read(end: &ClientAnswer) -> Option<ReadDone> {
+    let ClientAnswer::Read { applied, answer } = end else {
+        return None;
+    };
+    Some(ReadDone {
+        applied: *applied,
+        answer: answer.clone(),
+    })
+}
+
+pub(crate) fn changed(end: &ClientAnswer) -> Option<Changed> {
+    match end {
+        ClientAnswer::Joined(node) => Some(Changed::JoinedBefore(*node)),
+        ClientAnswer::ChangeRefused(ChangeRefusal::NothingToChange) => Some(Changed::Before),
+        end => done(end).map(|done| Changed::Committed { index: done.index }),
+    }
+}
+
+pub(crate) fn transfer_started(end: &ClientAnswer) -> Option<()> {
+    (*end == ClientAnswer::TransferStarted).then_some(())
+}

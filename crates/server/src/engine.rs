@@ -1,0 +1,11 @@
+//! The threads of a server, and what they wait for.
+
+pub(crate) mod apply;
+pub(crate) mod clock;
+pub(crate) mod mailbox;
+pub(crate) mod open_requests;
+pub(crate) mod run;
+pub(crate) mod snapshots;
+pub(crate) mod sync;
+pub(crate) mod timers;
+pub(crate) mod transfer;

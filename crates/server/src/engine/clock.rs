@@ -1,0 +1,84 @@
+//! A clock that also runs while the computer sleeps.
+//!
+//! A lease is a promise of the other servers, and their clocks run on. On Linux and macOS,
+//! [`Instant`](std::time::Instant) stands still during sleep, so a lease would outlast that promise.
+
+use std::time::Duration;
+
+/// Returns the time since a fixed moment.
+pub(crate) type Clock = fn() -> Duration;
+
+#[cfg(unix)]
+pub(crate) fn system() -> Duration {
+    use rustix::time::{ClockId, clock_gettime};
+
+    #[cfg(any(target_os = "linux", target_os = "android", target_os = "openbsd"))]
+    let clock = ClockId::Boottime;
+    #[cfg(not(any(target_os = "linux", target_os = "android", target_os = "openbsd")))]
+    let clock = ClockId::Monotonic;
+    Duration::try_from(clock_gettime(clock)).expect("these clocks are never negative")
+}
+
+/// On Windows, `Instant` counts sleep.
+#[cfg(not(unix))]
+pub(crate) fn system() -> Duration {
+    static FIRST: std::sync::LazyLock<std::time::Instant> = std::sync::LazyLock::new(std::time::Instant::now);
+    FIRST.elapsed()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Barrier;
+    use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::SeqCst};
+
+    use super::*;
+    use crate::consensus::ReadWay;
+    use crate::machine::KeyValue;
+    use crate::types::Address;
+    use crate::{Cluster, LocalNetwork, Server};
+
+    static WILL_SLEEP: AtomicBool = AtomicBool::new(false);
+    static MEETING: Barrier = Barrier::new(2);
+    static SLEPT: AtomicU64 = AtomicU64::new(0);
+
+    /// Can sleep for an hour between reading the time and returning it.
+    fn sleepy() -> Duration {
+        let time = system() + Duration::from_secs(SLEPT.load(SeqCst));
+        if WILL_SLEEP.swap(false, SeqCst) {
+            MEETING.wait();
+            SLEPT.fetch_add(3600, SeqCst);
+            MEETING.wait();
+        }
+        time
+    }
+
+    #[test]
+    fn read_after_a_sleep_gets_no_lease() {
+        let network = LocalNetwork::new();
+        let cluster = Cluster::start(2, |mut options, begin| {
+            options.protections.lease = true;
+            if options.id.number() == 1 {
+                options.clock = sleepy;
+            } else {
+                options.election_timeout *= 1000;
+                options.protections = crate::consensus::Protections::default();
+            }
+            Server::start_in_memory(&options, begin, KeyValue::default(), |mailbox| {
+                network.connect(options.address.clone(), mailbox);
+                network.clone()
+            })
+        })
+        .unwrap();
+        let leader = cluster.wait_for_leader();
+        leader.read("x").wait().unwrap();
+        network.disconnect(&Address::new("s2").unwrap());
+        WILL_SLEEP.store(true, SeqCst);
+        // This input begins a batch, and the read becomes a part of it.
+        drop(leader.read_local("x"));
+        MEETING.wait();
+        let read = leader.read_by(ReadWay::Lease, "x");
+        MEETING.wait();
+        read.wait()
+            .expect_err("another leader could have acknowledged a write");
+    }
+}

@@ -1,0 +1,128 @@
+//! Requests that wait for an answer.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use crate::engine::mailbox::Reply;
+use crate::types::ProposalId;
+
+/// Maximum distance between the oldest and the newest request ID in the queue, if few requests
+/// wait.
+const MAX_SPARSE_LEN: usize = 4096;
+
+/// Requests that wait for an answer. IDs increase, and the oldest request is usually answered
+/// first.
+#[derive(Default)]
+pub(crate) struct OpenRequests {
+    /// Requests that wait much longer than later ones.
+    late: BTreeMap<ProposalId, Reply>,
+    /// ID of the first request in `replies`.
+    first: u64,
+    replies: VecDeque<Option<Reply>>,
+    count: usize,
+}
+
+impl OpenRequests {
+    pub(crate) fn add(&mut self, reply: Reply) -> ProposalId {
+        let id = ProposalId::new(self.first + self.replies.len() as u64);
+        self.replies.push_back(Some(reply));
+        self.count += 1;
+        id
+    }
+
+    /// Returns the first of the last `count` IDs.
+    pub(crate) fn last_of(&self, count: usize) -> ProposalId {
+        ProposalId::new(self.first + (self.replies.len() - count) as u64)
+    }
+
+    pub(crate) fn take(&mut self, id: ProposalId) -> Option<Reply> {
+        let reply = match id.number().checked_sub(self.first) {
+            None => self.late.remove(&id),
+            Some(place) => {
+                let place = usize::try_from(place).ok()?;
+                self.replies.get_mut(place)?.take()
+            }
+        };
+        self.count -= usize::from(reply.is_some());
+        while self.replies.front().is_some_and(Option::is_none) {
+            self.drop_first();
+        }
+        self.move_late_requests();
+        reply
+    }
+
+    /// Returns the reply channels of all waiting requests.
+    pub(crate) fn into_replies(self) -> impl Iterator<Item = Reply> {
+        let Self { late, replies, .. } = self;
+        late.into_values().chain(replies.into_iter().flatten())
+    }
+
+    /// Returns the number of waiting requests.
+    pub(crate) fn count(&self) -> usize {
+        self.count
+    }
+
+    /// Keeps the queue short if a request is never answered. If most slots are empty, the oldest
+    /// requests move to `late`.
+    fn move_late_requests(&mut self) {
+        while self.replies.len() > MAX_SPARSE_LEN && self.replies.len() / 2 > self.count - self.late.len() {
+            let id = ProposalId::new(self.first);
+            if let Some(reply) = self.drop_first() {
+                self.late.insert(id, reply);
+            }
+        }
+    }
+
+    fn drop_first(&mut self) -> Option<Reply> {
+        self.first += 1;
+        self.replies.pop_front().flatten()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::engine::mailbox::StreamId;
+
+    #[test]
+    fn an_unanswered_request_does_not_grow_the_queue() {
+        let mut open = OpenRequests::default();
+        let stream = StreamId::unique();
+        let token = |reply| match reply {
+            Some(Reply::Stream(_, token)) => Some(token),
+            Some(Reply::Once(_) | Reply::Change(..)) | None => None,
+        };
+        let rounds = 10 * MAX_SPARSE_LEN as u64;
+        let mut waiting = Vec::new();
+        for number in 0..rounds {
+            let id = open.add(Reply::Stream(stream, number));
+            assert_eq!(open.last_of(1), id);
+            if number % 5_000 == 3 {
+                waiting.push((id, number));
+            } else {
+                assert_eq!(token(open.take(id)), Some(number));
+                assert!(open.take(id).is_none(), "a request must be answered only once");
+            }
+            assert!(open.replies.len() <= MAX_SPARSE_LEN + 1);
+        }
+        assert_eq!(open.count(), waiting.len());
+        for (id, number) in waiting {
+            assert_eq!(token(open.take(id)), Some(number));
+        }
+        assert_eq!((open.count(), open.late.len()), (0, 0));
+    }
+
+    /// If many requests wait, all of them stay in the queue.
+    #[test]
+    fn many_waiting_requests_stay_in_the_queue() {
+        let mut open = OpenRequests::default();
+        let stream = StreamId::unique();
+        let ids: Vec<_> = (0..3 * MAX_SPARSE_LEN as u64)
+            .map(|number| open.add(Reply::Stream(stream, number)))
+            .collect();
+        for id in ids {
+            assert!(open.late.is_empty());
+            assert!(open.take(id).is_some());
+        }
+        assert_eq!(open.count(), 0);
+    }
+}

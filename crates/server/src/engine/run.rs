@@ -1,0 +1,626 @@
+//! The main thread of a server.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::task::{Context, Wake, Waker};
+use std::time::Instant;
+
+use bytes::Bytes;
+use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, TryRecvError, select};
+
+use crate::client::streams::Streams;
+use crate::client::watch::Watch;
+use crate::consensus::durable::{Finished, GroupSync, Inbound, Write};
+use crate::consensus::{ChangeRefusal, Role, TransferRefusal};
+use crate::engine::apply::Applier;
+use crate::engine::mailbox::{LinkId, Mailbox, Reply, Request, ServerMessage, StreamAnswer};
+use crate::engine::open_requests::OpenRequests;
+use crate::engine::snapshots::SnapshotThread;
+use crate::engine::sync::Syncer;
+use crate::engine::timers::{ExpiredTimer, Timers};
+use crate::engine::transfer::{ShutdownTransfer, Successor};
+use crate::identity::addresses::Addresses;
+use crate::identity::founding::Founding;
+use crate::machine::StateMachine;
+use crate::network::links::Links;
+use crate::network::transport::Transport;
+use crate::node::{ClientAnswer, Effects, Node, NodeInput, ROUTES_MOST, Worked};
+use crate::observer::TracingObserver;
+use crate::reporting::journal::{Journal, JournalPage};
+use crate::reporting::report::Reporter;
+use crate::reporting::status::{Health, Status};
+use crate::types::{ClientRequest, ClusterId, Configuration, Envelope, LocalTime, MembershipChange, NodeId};
+use crate::wire::{HelloFault, WireError};
+
+/// Maximum number of inputs in a batch.
+const MAX_BATCH_LEN: usize = 4096;
+
+/// Why the server can't continue: a failure of a file, the log store or the state machine.
+type Failure = Box<dyn std::error::Error>;
+
+/// The main thread of a server, with everything that it owns.
+pub(crate) struct Engine<M, S: GroupSync, T> {
+    pub(crate) node: Node<M, S>,
+    pub(crate) effects: Effects<S>,
+    pub(crate) transport: T,
+    pub(crate) mailbox: Mailbox,
+    pub(crate) messages: Receiver<ServerMessage>,
+    pub(crate) synced: Receiver<Finished<S>>,
+    pub(crate) syncer: Syncer<S>,
+    pub(crate) applier: Applier<M>,
+    pub(crate) snapshots: SnapshotThread,
+    pub(crate) timers: Timers,
+    pub(crate) founding: Founding,
+    pub(crate) addresses: Addresses,
+    pub(crate) health: Health,
+    /// Local time, read after the current input had arrived.
+    pub(crate) now: LocalTime,
+    pub(crate) observer: TracingObserver,
+    pub(crate) journal: Journal,
+    /// Observers that read the journal after these positions.
+    pub(crate) journal_reads: Vec<(u64, oneshot::Sender<JournalPage>)>,
+    pub(crate) open_requests: OpenRequests,
+    /// The newest proposed commands. They were not passed to the node yet.
+    pub(crate) commands: Vec<Bytes>,
+    pub(crate) streams: Streams,
+    pub(crate) links: Links,
+    pub(crate) watch: Watch,
+    pub(crate) reporter: Reporter,
+    /// Queries to answer from the state of this server.
+    pub(crate) local_reads: Vec<(Bytes, oneshot::Sender<ClientAnswer>)>,
+    /// Servers that were removed from the cluster, and whether their connections are closed.
+    pub(crate) removed: BTreeMap<NodeId, Connections>,
+    /// Set while a leader is transferring its leadership to shut down.
+    pub(crate) transfer: Option<ShutdownTransfer>,
+}
+
+/// Connections with a removed server.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Connections {
+    /// They are open for up to one more gossip interval. So the removed server can learn of its
+    /// removal, and a removed leader can transfer its leadership.
+    Open,
+    /// They are closed, and messages to the server are dropped.
+    Closed,
+}
+
+/// An input for the main thread.
+enum Event<M, S: GroupSync> {
+    Message(ServerMessage),
+    Synced(Finished<S>),
+    Worked(Box<Worked<M>>),
+    /// All senders of a channel are gone, so the server must stop.
+    Disconnected,
+}
+
+/// Whether the server continues.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum RunState {
+    Running,
+    Stopping,
+}
+
+/// Wakes the main thread when the state machine has finished a snapshot.
+struct SnapshotWaker(Sender<ServerMessage>);
+
+impl Wake for SnapshotWaker {
+    fn wake(self: Arc<Self>) {
+        drop(self.0.send(ServerMessage::SnapshotMade));
+    }
+}
+
+impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
+    /// Runs until the server is shut down or fails. Returns the node, so that the caller can close
+    /// the store last.
+    pub(crate) fn run(mut self) -> Result<Node<M, S>, Failure> {
+        let ended = self.serve();
+        self.answer_rest();
+        ended.map(|()| self.node)
+    }
+
+    fn serve(&mut self) -> Result<(), Failure> {
+        self.addresses.update(&self.node)?;
+        self.execute_effects()?;
+        loop {
+            let run_state = self.receive_inputs()?;
+            self.handle_expired_timers()?;
+            let acted = self.act()?;
+            let transfer = self.transfer.as_ref();
+            let is_transfer_over =
+                transfer.is_some_and(|transfer| transfer.is_over(self.node.state(), self.now));
+            if run_state == RunState::Stopping || acted == RunState::Stopping || is_transfer_over {
+                return self.finish();
+            }
+        }
+    }
+
+    /// Waits for the syncs and for the apply thread, so that their clients get results. The server
+    /// joins these threads anyway, so this does not delay the shutdown.
+    fn finish(&mut self) -> Result<(), Failure> {
+        loop {
+            let event = if self.node.has_writes_under_way() {
+                self.synced.recv().map(Event::Synced)
+            } else if self.node.is_machine_away() {
+                self.applier.wait().map(|worked| Event::Worked(Box::new(worked)))
+            } else {
+                return Ok(());
+            };
+            // If the thread has panicked, there are no more results.
+            let run_state = event.map_or(Ok(RunState::Stopping), |event| self.handle_event(event))?;
+            if run_state == RunState::Stopping || self.act()? == RunState::Stopping {
+                return Ok(());
+            }
+        }
+    }
+
+    /// Answers the requests whose result is still unknown when the server stops. A
+    /// [`Ticket`](crate::Ticket) notices the closed channel, but a stream needs an answer to each
+    /// of its commands.
+    fn answer_rest(&mut self) {
+        for reply in std::mem::take(&mut self.open_requests).into_replies() {
+            if let Reply::Stream(stream, token) = reply {
+                let end = ClientAnswer::Unknown;
+                self.streams.add_answer(stream, StreamAnswer { token, end });
+            }
+        }
+        self.streams.flush();
+    }
+
+    /// Waits for an input. Then passes all available inputs to the node, up to [`MAX_BATCH_LEN`].
+    fn receive_inputs(&mut self) -> Result<RunState, Failure> {
+        let first = self.next().or_else(|| {
+            self.transport.rest();
+            self.publish_status();
+            self.wait()
+        });
+        self.now = self.timers.now();
+        let (mut next, mut room, mut run_state) = (first, MAX_BATCH_LEN, RunState::Running);
+        while let Some(event) = next {
+            run_state = self.handle_event(event)?;
+            room -= 1;
+            // An input that was taken from its channel must be processed. So a full batch takes no
+            // further ones.
+            next = if run_state == RunState::Running && room > 0 {
+                self.next()
+            } else {
+                None
+            };
+        }
+        self.absorb_commands()?;
+        Ok(run_state)
+    }
+
+    fn handle_event(&mut self, event: Event<M, S>) -> Result<RunState, Failure> {
+        match event {
+            Event::Message(message) => return self.handle_message(message),
+            Event::Synced(finished) => self.absorb(NodeInput::Synced(finished))?,
+            Event::Worked(worked) => self.take_back(*worked)?,
+            Event::Disconnected => return Ok(RunState::Stopping),
+        }
+        Ok(RunState::Running)
+    }
+
+    /// Returns an available input, or `None`. Finished syncs come first, because messages and
+    /// clients wait for them.
+    fn next(&self) -> Option<Event<M, S>> {
+        if let Ok(finished) = self.synced.try_recv() {
+            return Some(Event::Synced(finished));
+        }
+        if self.applier.is_busy() {
+            match self.applier.worked.try_recv() {
+                Ok(worked) => return Some(Event::Worked(Box::new(worked))),
+                Err(TryRecvError::Disconnected) => return Some(Event::Disconnected),
+                Err(TryRecvError::Empty) => {}
+            }
+        }
+        match self.messages.try_recv() {
+            Ok(message) => Some(Event::Message(message)),
+            Err(TryRecvError::Disconnected) => Some(Event::Disconnected),
+            Err(TryRecvError::Empty) => None,
+        }
+    }
+
+    /// Waits for an input. Returns `None` when a timer expires.
+    fn wait(&self) -> Option<Event<M, S>> {
+        let deadline = self.timers.next();
+        if !self.syncer.has_thread() && !self.applier.is_busy() {
+            return match self.messages.recv_deadline(deadline) {
+                Ok(message) => Some(Event::Message(message)),
+                Err(RecvTimeoutError::Timeout) => None,
+                Err(RecvTimeoutError::Disconnected) => Some(Event::Disconnected),
+            };
+        }
+        select! {
+            recv(self.synced) -> finished => Some(finished.map_or(Event::Disconnected, Event::Synced)),
+            recv(self.applier.worked) -> worked => Some(worked.map_or(Event::Disconnected, |worked| Event::Worked(Box::new(worked)))),
+            recv(self.messages) -> message => Some(message.map_or(Event::Disconnected, Event::Message)),
+            default(deadline.saturating_duration_since(Instant::now())) => None,
+        }
+    }
+
+    fn handle_message(&mut self, message: ServerMessage) -> Result<RunState, Failure> {
+        // The thread can pause at any point. An earlier time would let a read use a lease that has ended,
+        // or end a follower's promise to its leader too soon.
+        if matches!(
+            message,
+            ServerMessage::Request(..) | ServerMessage::PeerMessage(..) | ServerMessage::Bytes(..)
+        ) {
+            self.now = self.timers.now();
+        }
+        match message {
+            ServerMessage::Command(command, reply) => self.collect_command(command, reply),
+            ServerMessage::Commands(stream, first, commands) => {
+                for (token, command) in (first..).zip(commands) {
+                    self.collect_command(command, Reply::Stream(stream, token));
+                }
+            }
+            ServerMessage::PeerMessage(cluster, envelope) => {
+                let from = Some(envelope.from);
+                if let Some(error) = self.receive(cluster, Inbound::received(*envelope))? {
+                    self.reporter
+                        .link_closed(self.links.note(None, from, error), self.observer);
+                }
+            }
+            ServerMessage::LinkOpened(link, host) => self.links.begin(link, host),
+            ServerMessage::Bytes(link, chunks) => self.on_link_bytes(link, chunks)?,
+            ServerMessage::LinkClosed(link) => {
+                if let Some(from) = self.links.sender_of_last(link) {
+                    self.absorb(NodeInput::Disconnected(from))?;
+                }
+                if let Err(error) = self.links.end(link) {
+                    self.reporter.link_closed(error, self.observer);
+                }
+            }
+            ServerMessage::Insecure(host, reason) => {
+                let error = self.links.note_insecure(host, reason);
+                self.reporter.link_closed(error, self.observer);
+            }
+            ServerMessage::LinkReport(to, failure) => {
+                // New servers hear of removed ones by gossip, but need not reach them.
+                if !self.node.has_removed(to) && self.links.note_outgoing(to, failure.as_deref()) {
+                    self.observer.link_changed(to, failure.as_deref());
+                }
+            }
+            ServerMessage::ReadJournal(after, sender) => self.journal_reads.push((after, sender)),
+            ServerMessage::ReadLocal(query, sender) => self.local_reads.push((query, sender)),
+            ServerMessage::TakeSnapshot => self.absorb(NodeInput::TakeSnapshot)?,
+            ServerMessage::Request(request, reply) => self.on_request(*request, reply)?,
+            ServerMessage::StreamOpened(stream, sender) => self.streams.begin(stream, sender),
+            ServerMessage::StreamClosed(stream) => self.streams.end(stream),
+            ServerMessage::SnapshotMade => {}
+            ServerMessage::SnapshotWritten(written) => self.absorb(NodeInput::SnapshotWritten(*written))?,
+            ServerMessage::SnapshotReceived(received) => {
+                self.absorb(NodeInput::SnapshotReceived(*received))?;
+            }
+            ServerMessage::Shutdown => return self.shut_down(),
+        }
+        Ok(RunState::Running)
+    }
+
+    /// Stops at once, or starts a leadership transfer. After a transfer was started, the server
+    /// runs until it has ended.
+    fn shut_down(&mut self) -> Result<RunState, Failure> {
+        let election_timeout = self.node.settings().raft.election_timeout;
+        let heartbeat_interval = self.timers.heartbeat_interval;
+        self.transfer =
+            ShutdownTransfer::begin(self.node.state(), self.now, heartbeat_interval, election_timeout);
+        let Some(target) = self.transfer.as_ref().map(|transfer| transfer.target) else {
+            return Ok(RunState::Stopping);
+        };
+        // If another transfer is running, this one is refused, and the server waits for the other.
+        let (unused, _) = oneshot::channel();
+        self.on_request(
+            Request::Client(ClientRequest::Transfer(target)),
+            Reply::Once(unused),
+        )?;
+        Ok(RunState::Running)
+    }
+
+    /// Processes the messages in the next bytes of a link. Closes the link if the bytes are
+    /// invalid.
+    fn on_link_bytes(&mut self, link: LinkId, chunks: Vec<Bytes>) -> Result<(), Failure> {
+        let length = chunks.iter().map(Bytes::len).sum();
+        self.mailbox.unread.fetch_sub(length, Ordering::Relaxed);
+        let Some(mut incoming) = self.links.take(link, chunks) else {
+            return Ok(());
+        };
+        let closed = loop {
+            let refusal = match (incoming.decoder.next_message(), incoming.decoder.hello()) {
+                (Ok(Some(message)), Some(hello)) => self.receive(hello.cluster, message)?,
+                (Ok(_), _) => break self.links.keep(link, incoming, self.now),
+                (Err(error), _) => Some(error),
+            };
+            if let Some(error) = refusal {
+                break Err(self.links.refuse(link, &incoming, error));
+            }
+        };
+        if let Err(error) = closed {
+            self.reporter.link_closed(error, self.observer);
+        }
+        Ok(())
+    }
+
+    /// Passes a message to the node. Returns the reason if it is of another founding.
+    fn receive(
+        &mut self,
+        found: ClusterId,
+        message: Inbound<Envelope>,
+    ) -> Result<Option<WireError>, Failure> {
+        let log = &self.node.state().persistent.log;
+        if !self.founding.admit(found, &message.get().message, log)? {
+            let expected = self.founding.cluster(log);
+            return Ok(Some(WireError {
+                offset: 0,
+                fault: HelloFault::Cluster { found, expected }.into(),
+            }));
+        }
+        let cluster = self.node.settings().cluster;
+        self.absorb(NodeInput::Receive { cluster, message })?;
+        Ok(None)
+    }
+
+    /// Collects a command, so that commands that arrive together are proposed together.
+    fn collect_command(&mut self, command: Bytes, reply: Reply) {
+        self.open_requests.add(reply);
+        self.commands.push(command);
+    }
+
+    /// Proposes the collected commands. No other request came after the first of them, so their IDs
+    /// are consecutive.
+    fn absorb_commands(&mut self) -> Result<(), Failure> {
+        if self.commands.is_empty() {
+            return Ok(());
+        }
+        let commands = std::mem::take(&mut self.commands);
+        let first = self.open_requests.last_of(commands.len());
+        self.absorb(NodeInput::ProposeMany { first, commands })
+    }
+
+    fn on_request(&mut self, request: Request, reply: Reply) -> Result<(), Failure> {
+        self.absorb_commands()?;
+        let id = self.open_requests.add(reply);
+        self.absorb(match request {
+            Request::Client(request) => NodeInput::Request { id, request },
+            Request::Read(way, query) => NodeInput::Read { id, way, query },
+            Request::StepDown => match self.successor() {
+                Ok(target) => NodeInput::Request {
+                    id,
+                    request: ClientRequest::Transfer(target),
+                },
+                Err(refusal) => {
+                    let answer = (id, ClientAnswer::TransferRefused(refusal));
+                    self.effects.answers.push(answer);
+                    return Ok(());
+                }
+            },
+        })
+    }
+
+    /// Returns the next leader if this server steps down. A follower must not forward such a
+    /// request, because another server would step down.
+    fn successor(&self) -> Result<NodeId, TransferRefusal> {
+        let role = &self.node.state().role;
+        if !matches!(role, Role::Leader(_)) {
+            let leader = role.leader();
+            return Err(TransferRefusal::NotLeader { leader });
+        }
+        let successor = Successor::of(self.node.state(), self.now, self.timers.heartbeat_interval);
+        let successor = successor.ok_or(TransferRefusal::NoSuchTarget)?;
+        Ok(successor.id)
+    }
+
+    fn handle_expired_timers(&mut self) -> Result<(), Failure> {
+        while let Some(timer) = self.timers.take_expired() {
+            if timer == ExpiredTimer::Gossip {
+                self.disconnect_removed();
+            }
+            self.absorb(match timer {
+                ExpiredTimer::Election => NodeInput::ElectionTimeout,
+                ExpiredTimer::Heartbeat => NodeInput::HeartbeatTimeout,
+                ExpiredTimer::Waits => NodeInput::EndWaits,
+                ExpiredTimer::Gossip => NodeInput::Gossip {
+                    draw: fastrand::u64(..),
+                },
+            })?;
+        }
+        self.write_snapshot();
+        Ok(())
+    }
+
+    /// Closes the connections with servers that were removed before the last call.
+    fn disconnect_removed(&mut self) {
+        let before = std::mem::take(&mut self.removed);
+        let known = self.node.routes().known().keys();
+        for &node in known.filter(|node| self.node.has_removed(**node)) {
+            let connections = match before.get(&node) {
+                None => Connections::Open,
+                Some(Connections::Open) => {
+                    self.transport.disconnect(node);
+                    Connections::Closed
+                }
+                Some(Connections::Closed) => Connections::Closed,
+            };
+            if connections == Connections::Closed && self.links.close_removed(node) {
+                self.observer.removed_disconnected(node);
+            }
+            self.removed.insert(node, connections);
+        }
+        // Over the months, removed servers would fill the table and keep new ones out.
+        for &oldest in self.removed.keys().rev().skip(ROUTES_MOST / 4) {
+            self.transport.disconnect(oldest);
+            self.node.routes_mut().forget(oldest);
+        }
+    }
+
+    /// Passes a finished snapshot of the state machine to the snapshot thread. If the state machine
+    /// is still busy, it wakes the main thread later.
+    fn write_snapshot(&mut self) {
+        if self.node.taking().is_none() {
+            return;
+        }
+        let waker = Waker::from(Arc::new(SnapshotWaker(self.mailbox.messages.clone())));
+        if self.node.is_snapshot_made(&mut Context::from_waker(&waker)) {
+            let job = self.node.write_snapshot(&mut self.effects);
+            if let Some(job) = job {
+                self.snapshots.write(job);
+            }
+        }
+    }
+
+    fn absorb(&mut self, input: NodeInput<S>) -> Result<(), Failure> {
+        Ok(self
+            .node
+            .absorb(self.now, input, &mut self.effects, &mut self.journal)?)
+    }
+
+    fn take_back(&mut self, worked: Worked<M>) -> Result<(), Failure> {
+        self.applier.end();
+        let (effects, observer) = (&mut self.effects, &mut self.journal);
+        Ok(self.node.take_back(self.now, worked, effects, observer)?)
+    }
+
+    /// Acts on all inputs, until no immediate work is left.
+    fn act(&mut self) -> Result<RunState, Failure> {
+        loop {
+            self.founding
+                .advance(self.node.state(), self.transport.follows_cluster())?;
+            self.health.cluster = self.founding.cluster(&self.node.state().persistent.log);
+            self.node.act(self.now, &mut self.effects, &mut self.journal)?;
+            let write = self.effects.write.as_ref().map(|(write, _)| write);
+            self.journal.add_step(self.node.state(), write);
+            // Between two steps, the state does not contain parts of the next one.
+            for (after, sender) in self.journal_reads.drain(..) {
+                drop(sender.send(self.journal.read(after, &self.node)));
+            }
+            // A client that gets an answer must see its effect in the status.
+            self.publish_status();
+            let has_more_work = self.execute_effects()?;
+            self.answer_local_reads();
+            if let Some(work) = self.node.take_work() {
+                self.applier.begin(work);
+            }
+            if !has_more_work {
+                return Ok(RunState::Running);
+            }
+        }
+    }
+
+    /// If another thread has the state machine, the queries wait until it is back.
+    fn answer_local_reads(&mut self) {
+        if self.local_reads.is_empty() || self.node.is_machine_away() {
+            return;
+        }
+        let applied = self.node.state().volatile.applied;
+        for (query, sender) in self.local_reads.drain(..) {
+            let answer = self.node.machine().query(&query);
+            drop(sender.send(ClientAnswer::Read { applied, answer }));
+        }
+    }
+
+    fn publish_status(&mut self) {
+        let open = self.open_requests.count();
+        let status = Status::of(&self.node, open, &self.links, self.now);
+        self.reporter.update(&status, self.observer);
+        if !self.node.is_machine_away() {
+            self.health.sessions = self.node.sessions().len();
+        }
+        self.watch.publish(status, self.health.clone());
+    }
+
+    /// True if the main thread should sync this write itself. This saves two switches between
+    /// threads, which a client with a single open command would notice. It must not delay other
+    /// work: the server is a follower, the write has one entry, no other write is running, and no
+    /// input waits.
+    fn should_sync_here(&self, write: &Write) -> bool {
+        let is_follower = matches!(self.node.state().role, Role::Follower(_));
+        let is_small = write.append.len() == 1 && write.snapshot.is_none();
+        is_follower && is_small && self.node.has_one_write_under_way() && self.messages.is_empty()
+    }
+
+    /// Executes the effects of the node. Returns true if a write is already durable, so that there
+    /// is more to do.
+    fn execute_effects(&mut self) -> Result<bool, Failure> {
+        let cluster = self.health.cluster;
+        for sent in self.effects.sent.drain(..) {
+            let to = sent.message.get().to;
+            if self.removed.get(&to) == Some(&Connections::Closed) {
+                continue;
+            }
+            if self.links.note_address(to, sent.address.is_some()) {
+                let reason = self.links.unreachable.get(&to).map(String::as_str);
+                self.observer.link_changed(to, reason);
+            }
+            self.transport.send(cluster, sent);
+        }
+        self.transport.flush();
+        if let Some(change) = self.effects.election.take() {
+            self.timers.change_election(change);
+        }
+        if let Some(change) = self.effects.heartbeat.take() {
+            self.timers.change_heartbeat(change);
+        }
+        if let Some(due) = self.effects.waits_due.take() {
+            self.timers.await_end_of_waits(due.since(self.now));
+        }
+        for (id, end) in self.effects.answers.drain(..) {
+            match self.open_requests.take(id) {
+                Some(Reply::Once(sender)) => drop(sender.send(end)),
+                Some(Reply::Change(change, sender)) => {
+                    let configuration = self.node.state().persistent.log.configuration();
+                    let is_done = matches!(end, ClientAnswer::ChangeRefused(ChangeRefusal::NoSuchServer(_)))
+                        && is_in(configuration, &change);
+                    let done = ClientAnswer::ChangeRefused(ChangeRefusal::NothingToChange);
+                    drop(sender.send(if is_done { done } else { end }));
+                }
+                Some(Reply::Stream(stream, token)) => {
+                    self.streams.add_answer(stream, StreamAnswer { token, end });
+                }
+                None => {}
+            }
+        }
+        self.streams.flush();
+        for piece in self.effects.pieces.drain(..) {
+            self.snapshots.write_piece(piece);
+        }
+        if let Some(reason) = self.effects.snapshot_failure.take() {
+            self.observer.snapshot_failed(&reason);
+            self.health.snapshot_failures += 1;
+            self.health.last_snapshot_failure = Some(reason.into());
+        }
+        if !std::mem::take(&mut self.effects.routes).is_empty() {
+            self.addresses.update(&self.node)?;
+        }
+        self.effects.applied.clear();
+        self.effects.commit = None;
+        let Some((write, pending)) = self.effects.write.take() else {
+            return Ok(false);
+        };
+        let finished = if self.should_sync_here(&write) {
+            let begun = Instant::now();
+            let finished = pending.sync();
+            self.reporter.sync_time().record(begun.elapsed());
+            finished
+        } else if let Some(finished) = self.syncer.sync(pending) {
+            finished
+        } else {
+            return Ok(false);
+        };
+        self.absorb(NodeInput::Synced(finished))?;
+        Ok(true)
+    }
+}
+
+/// True if the leader refused a change with [`ChangeRefusal::NoSuchServer`] because the members
+/// already are as requested.
+fn is_in(configuration: &Configuration, change: &MembershipChange) -> bool {
+    match change {
+        MembershipChange::Promote(id) | MembershipChange::ForcePromote(id) => configuration.is_voter(*id),
+        MembershipChange::Demote(id) => configuration.learners.contains(id),
+        // The server is no member, but it was one if its ID was assigned.
+        MembershipChange::Remove(id) => (NodeId::new(1)..=configuration.last_id).contains(id),
+        MembershipChange::Join(_)
+        | MembershipChange::Replace { .. }
+        | MembershipChange::ForceReplace { .. } => false,
+    }
+}

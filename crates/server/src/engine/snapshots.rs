@@ -1,0 +1,96 @@
+//! The snapshot thread. It writes snapshot files, so that clients and heartbeats do not wait for
+//! them.
+
+use std::io;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread::{self, JoinHandle};
+use std::time::{Duration, Instant};
+
+use crossbeam_channel::{Receiver, Sender, unbounded};
+
+use crate::engine::mailbox::ServerMessage;
+use crate::node::snapshot::{PieceJob, PieceKeeper, SnapshotJob};
+
+/// Longest pause after a part of a snapshot.
+const MAX_PAUSE: Duration = Duration::from_millis(100);
+
+/// A job for the thread.
+enum Job {
+    /// Write a snapshot of the state machine.
+    WriteSnapshot(SnapshotJob),
+    /// Write a piece of the leader's snapshot.
+    WritePiece(PieceJob),
+}
+
+/// Handle of the snapshot thread. When it is dropped, the thread ends after the current part.
+pub(crate) struct SnapshotThread {
+    jobs: Sender<Job>,
+    is_stopping: Arc<AtomicBool>,
+}
+
+impl SnapshotThread {
+    /// Starts the thread. It sends its results to `messages`.
+    pub(crate) fn start(name: String, messages: Sender<ServerMessage>) -> io::Result<(Self, JoinHandle<()>)> {
+        let (jobs, received) = unbounded();
+        let is_stopping = Arc::new(AtomicBool::new(false));
+        let stop = Arc::clone(&is_stopping);
+        let work = move || work(&received, &messages, &stop);
+        let thread = thread::Builder::new().name(name).spawn(work)?;
+        Ok((Self { jobs, is_stopping }, thread))
+    }
+
+    /// Writes a snapshot of the state machine. If the thread has panicked, the job is dropped. The
+    /// server reports the panic when it stops.
+    pub(crate) fn write(&self, job: SnapshotJob) {
+        drop(self.jobs.send(Job::WriteSnapshot(job)));
+    }
+
+    /// Writes a piece of the leader's snapshot. Pieces must come in order.
+    pub(crate) fn write_piece(&self, piece: PieceJob) {
+        drop(self.jobs.send(Job::WritePiece(piece)));
+    }
+}
+
+impl Drop for SnapshotThread {
+    fn drop(&mut self) {
+        self.is_stopping.store(true, Ordering::Relaxed);
+    }
+}
+
+/// Limits the load on the disk: after each part of a snapshot, the thread sleeps as long as the
+/// part took.
+struct Pace<'a> {
+    is_stopping: &'a AtomicBool,
+    since: Instant,
+}
+
+impl Pace<'_> {
+    /// Sleeps. Call this after each part. Returns true if the thread must stop.
+    fn pause(&mut self) -> bool {
+        thread::sleep(self.since.elapsed().min(MAX_PAUSE));
+        self.since = Instant::now();
+        self.is_stopping.load(Ordering::Relaxed)
+    }
+}
+
+fn work(jobs: &Receiver<Job>, messages: &Sender<ServerMessage>, is_stopping: &AtomicBool) {
+    let mut keeper = PieceKeeper::default();
+    for job in jobs.iter().take_while(|_| !is_stopping.load(Ordering::Relaxed)) {
+        let mut pace = Pace {
+            is_stopping,
+            since: Instant::now(),
+        };
+        let result = match job {
+            Job::WriteSnapshot(job) => {
+                Some(ServerMessage::SnapshotWritten(Box::new(job.run(|| pace.pause()))))
+            }
+            Job::WritePiece(piece) => keeper
+                .keep(piece)
+                .map(|received| ServerMessage::SnapshotReceived(Box::new(received))),
+        };
+        if let Some(message) = result {
+            drop(messages.send(message));
+        }
+    }
+}

@@ -1,0 +1,117 @@
+//! Timers of a server. They may expire late, but the local time must be right.
+
+use std::time::{Duration, Instant};
+
+use crate::consensus::TimerChange;
+use crate::engine::clock::Clock;
+use crate::options::ServerOptions;
+use crate::types::LocalTime;
+
+/// Difference between the longest and the shortest election timeout, as a part of the shortest. It
+/// must be much longer than a round trip, so that one server usually times out first. But a larger
+/// difference means that a cluster is longer without a leader after a crash.
+const TIMEOUT_SPREAD: f64 = 0.4;
+
+/// The clock and the timers of a server.
+pub(crate) struct Timers {
+    clock: Clock,
+    started: Duration,
+    election_timeout: Duration,
+    pub(crate) heartbeat_interval: Duration,
+    gossip_interval: Duration,
+    election: Option<Instant>,
+    heartbeat: Option<Instant>,
+    gossip: Instant,
+    /// When the node must check its waiting requests, or `None` if no request waits.
+    waits: Option<Instant>,
+}
+
+/// A timer that has expired.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum ExpiredTimer {
+    Election,
+    Heartbeat,
+    Gossip,
+    Waits,
+}
+
+impl Timers {
+    pub(crate) fn new(options: &ServerOptions) -> Self {
+        let &ServerOptions {
+            clock,
+            election_timeout,
+            heartbeat_interval,
+            gossip_interval,
+            ..
+        } = options;
+        Self {
+            clock,
+            started: clock(),
+            election_timeout,
+            heartbeat_interval,
+            gossip_interval,
+            election: None,
+            heartbeat: None,
+            gossip: Instant::now() + gossip_interval,
+            waits: None,
+        }
+    }
+
+    /// Returns the local time: the time since the start of the server.
+    pub(crate) fn now(&self) -> LocalTime {
+        LocalTime::default().after((self.clock)().saturating_sub(self.started))
+    }
+
+    pub(crate) fn change_election(&mut self, change: TimerChange) {
+        self.election = match change {
+            TimerChange::Restart => Some(Instant::now() + self.random_timeout()),
+            TimerChange::Stop => None,
+        };
+    }
+
+    pub(crate) fn change_heartbeat(&mut self, change: TimerChange) {
+        self.heartbeat = match change {
+            TimerChange::Restart => Some(Instant::now() + self.heartbeat_interval),
+            TimerChange::Stop => None,
+        };
+    }
+
+    /// Sets when the node must check its waiting requests. An earlier time stays set, because the
+    /// node names the next one when it expires.
+    pub(crate) fn await_end_of_waits(&mut self, left: Duration) {
+        let due = Instant::now() + left;
+        if self.waits.is_none_or(|waits| due < waits) {
+            self.waits = Some(due);
+        }
+    }
+
+    /// Returns a random election timeout, between 1 and 1.4 times the configured value (§5.2).
+    fn random_timeout(&self) -> Duration {
+        self.election_timeout
+            .mul_f64(1.0 + fastrand::f64() * TIMEOUT_SPREAD)
+    }
+
+    /// Returns when the next timer expires.
+    pub(crate) fn next(&self) -> Instant {
+        let running = self.election.into_iter().chain(self.heartbeat).chain(self.waits);
+        running.fold(self.gossip, Instant::min)
+    }
+
+    /// Returns a timer that has expired, and stops it. The gossip timer starts again.
+    pub(crate) fn take_expired(&mut self) -> Option<ExpiredTimer> {
+        let now = Instant::now();
+        let has_expired = |timer: &mut Instant| *timer <= now;
+        if self.election.take_if(has_expired).is_some() {
+            Some(ExpiredTimer::Election)
+        } else if self.heartbeat.take_if(has_expired).is_some() {
+            Some(ExpiredTimer::Heartbeat)
+        } else if self.waits.take_if(has_expired).is_some() {
+            Some(ExpiredTimer::Waits)
+        } else if self.gossip <= now {
+            self.gossip = now + self.gossip_interval;
+            Some(ExpiredTimer::Gossip)
+        } else {
+            None
+        }
+    }
+}

@@ -1,0 +1,81 @@
+//! Selects the next leader when a leader steps down, and transfers the leadership at shutdown.
+//! Without a transfer, the cluster would have no leader until an election timeout.
+
+use std::time::Duration;
+
+use crate::consensus::{Progress, Role, State};
+use crate::types::{LocalTime, LogIndex, NodeId};
+
+/// A voter that has not answered for this many heartbeat intervals counts as unreachable.
+const MISSED_HEARTBEATS: u32 = 3;
+
+/// The voter that should lead next.
+pub(crate) struct Successor {
+    pub(crate) id: NodeId,
+    /// True if it has answered recently.
+    is_reachable: bool,
+}
+
+impl Successor {
+    /// Selects the most up-to-date voter, and prefers voters that answer. Returns `None` if there
+    /// is no other voter, or if this server is not the leader.
+    pub(crate) fn of(state: &State, now: LocalTime, heartbeat_interval: Duration) -> Option<Self> {
+        let Role::Leader(leader) = &state.role else {
+            return None;
+        };
+        let is_reachable = |progress: &Progress| {
+            // `heard` is also set when the leadership begins. Only a match proves that the voter
+            // has answered.
+            let limit = heartbeat_interval * MISSED_HEARTBEATS;
+            progress.matched > LogIndex::GENESIS && now.since(progress.heard) <= limit
+        };
+        let voters = leader.peers.iter();
+        let voters = voters.filter(|(id, _)| state.configuration().is_voter(**id));
+        let (&id, best) =
+            voters.max_by_key(|(_, progress)| (is_reachable(progress), progress.matched, progress.heard))?;
+        let is_reachable = is_reachable(best);
+        Some(Self { id, is_reachable })
+    }
+}
+
+/// The leadership transfer of a leader that is shutting down.
+pub(crate) struct ShutdownTransfer {
+    pub(crate) target: NodeId,
+    begun: LocalTime,
+    /// The target must answer within this time.
+    answer_timeout: Duration,
+    /// The transfer must end within this time.
+    election_timeout: Duration,
+}
+
+impl ShutdownTransfer {
+    /// Selects the most up-to-date voter that answers. Returns `None` if there is none, or if this
+    /// server is not the leader.
+    pub(crate) fn begin(
+        state: &State,
+        now: LocalTime,
+        heartbeat_interval: Duration,
+        election_timeout: Duration,
+    ) -> Option<Self> {
+        let successor = Successor::of(state, now, heartbeat_interval)?;
+        let target = successor.is_reachable.then_some(successor.id)?;
+        let answer_timeout = heartbeat_interval * MISSED_HEARTBEATS;
+        Some(Self {
+            target,
+            begun: now,
+            answer_timeout,
+            election_timeout,
+        })
+    }
+
+    /// True if the server can stop: it is no longer the leader, or the time is over.
+    pub(crate) fn is_over(&self, state: &State, now: LocalTime) -> bool {
+        let Role::Leader(leader) = &state.role else {
+            return true;
+        };
+        let waited = now.since(self.begun);
+        let target = leader.peers.get(&self.target);
+        let is_silent = target.is_none_or(|target| target.heard <= self.begun);
+        waited >= self.election_timeout || (is_silent && waited >= self.answer_timeout)
+    }
+}

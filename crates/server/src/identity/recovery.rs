@@ -1,0 +1,214 @@
+//! Recovery of a cluster that has permanently lost a majority of its voters.
+
+use std::io;
+use std::panic::{RefUnwindSafe, UnwindSafe};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use crate::consensus::Persistent;
+use crate::consensus::durable::{Metadata, Store, Write};
+use crate::handle::ServerError;
+use crate::identity::begin::{Begin, BeginError};
+use crate::identity::{addresses, founding};
+use crate::machine::{SerialCheck, SessionTable, Sessions, StateMachine};
+use crate::node::{StartError, recovered_state, snapshot};
+use crate::options::ServerOptions;
+use crate::reporting::journal::unix_time;
+use crate::storage::real::RealDisk;
+use crate::storage::wal::{Wal, WalError};
+use crate::types::disk::Disk;
+use crate::types::{
+    ClusterId, Configuration, Entries, Entry, Incarnation, LogIndex, LogPosition, NodeId, Snapshot,
+    WriteSequence,
+};
+
+/// Minimum distance between the logs of an old cluster and a new one.
+const INDEX_GAP: u64 = 1 << 32;
+
+/// A stopped server that can continue without the majority of its old cluster.
+///
+/// **This can lose acknowledged writes**: the lost servers may have had entries that no other
+/// server has. Use it only if the lost servers and their data never come back. If they run again,
+/// there are two clusters with different data.
+///
+/// Of the servers that are left, take the one whose [`last`](Self::last) entry has the highest
+/// term, and of these the one with the highest index. Remove the data of the lost servers, and let
+/// new servers join under new IDs.
+///
+/// ```no_run
+/// use raft_server::{Recovery, ServerOptions};
+/// use raft_server::types::{Address, Configuration, NodeId};
+///
+/// let id = NodeId::new(2);
+/// let address = Address::new("server-2:7101").expect("a host and a port");
+/// let recovery = Recovery::open(&ServerOptions::new(id, address), "data".as_ref())?;
+/// println!("{id} has the entries up to {}", recovery.last());
+/// recovery.continue_with(Configuration::of_voters([id]))?;
+/// // Now start the server with `Begin::Continue`.
+/// # Ok::<(), raft_server::ServerError>(())
+/// ```
+#[derive(Debug)]
+pub struct Recovery {
+    id: NodeId,
+    directory: PathBuf,
+    wal: Wal<RealDisk>,
+    content: Persistent,
+    /// True if a leader has drawn the number of the cluster, so that new servers accept another one.
+    has_drawn_number: bool,
+}
+
+// These are part of the public interface. The content is only read, or consumed.
+impl UnwindSafe for Recovery {}
+impl RefUnwindSafe for Recovery {}
+
+impl Recovery {
+    /// Opens the directory of a stopped server. Changes nothing but a torn tail of the log, like a
+    /// start of the server.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error if the server is running, or can't start from this directory.
+    pub fn open(options: &ServerOptions, directory: &Path) -> Result<Self, ServerError> {
+        let (disk, genesis) = Begin::Continue
+            .prepare(RealDisk::open(directory)?, options.identity(), options.wal)
+            .map_err(|source| ServerError::begin(directory, source))?;
+        let opened = Wal::open(disk, options.identity(), options.wal);
+        let (wal, recovered) = opened.map_err(StartError::from)?;
+        let settings = options.node_settings(genesis, Incarnation::default());
+        let content = recovered_state(&settings, recovered);
+        let founding = founding::Founding::open(wal.disk().share(), options.cluster, &content.log)
+            .map_err(ServerError::Io)?;
+        Ok(Self {
+            id: options.id,
+            directory: directory.into(),
+            wal,
+            has_drawn_number: founding.cluster(&content.log) != options.cluster,
+            content,
+        })
+    }
+
+    /// Returns the position of the last entry in the log.
+    pub fn last(&self) -> LogPosition {
+        self.content.log.last_position()
+    }
+
+    /// Returns the latest configuration in the log.
+    pub fn configuration(&self) -> &Configuration {
+        self.content.log.configuration()
+    }
+
+    /// Appends a configuration to the log, without asking any other server. When the server starts
+    /// again, it needs only the majority of these voters.
+    ///
+    /// Call it on one server only. If other servers are left, the configuration can contain them.
+    /// They then take over the log of this server. If none is left, a number that the cluster has drawn
+    /// is replaced. For a copy of a running cluster, use [`found_new_cluster`](Self::found_new_cluster).
+    ///
+    /// # Errors
+    ///
+    /// Returns an error if this server is not a voter of the configuration, or if the disk fails.
+    pub fn continue_with(mut self, configuration: Configuration) -> Result<(), ServerError> {
+        if configuration.is_joint() || !configuration.is_voter(self.id) {
+            let source = BeginError::Configuration {
+                node: self.id,
+                configuration: Box::new(configuration),
+                reason: "the server must be a voter, and the configuration must not be joint",
+            };
+            return Err(ServerError::begin(&self.directory, source));
+        }
+        if self.has_drawn_number && configuration.members().len() == 1 {
+            self.separate()?;
+        }
+        let configuration = Configuration {
+            // IDs of lost servers must not be used again.
+            last_id: configuration.last_id.max(self.configuration().last_id),
+            ..configuration
+        };
+        let entry = Entry::configuration(self.content.metadata.term.next(), configuration);
+        let append = Entries::new(self.last().index.next(), vec![entry]);
+        self.write(None, append)
+    }
+
+    /// Makes the server the only member of a new cluster with the same state, and returns the number of
+    /// that cluster. The old and the new cluster refuse each other. This server keeps its options, and
+    /// servers that join use the new number, or 0.
+    ///
+    /// The log is applied to `machine`, and replaced by a snapshot. The old cluster may have used
+    /// further indices, and clients may remember them. So the new log begins far beyond this one and
+    /// beyond `used`, at least at the number of microseconds since 1970. All sessions end.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error if the state machine or the disk fails. The call can then be repeated.
+    pub fn found_new_cluster(
+        mut self,
+        machine: impl StateMachine,
+        used: LogIndex,
+    ) -> Result<ClusterId, ServerError> {
+        let mut machine = Sessions::around(machine);
+        let mut applied = LogIndex::GENESIS;
+        if let Some(snapshot) = &self.content.snapshot {
+            snapshot::restore_if_behind(&mut machine, snapshot).map_err(StartError::from)?;
+            applied = snapshot.last.index;
+        }
+        for (index, entry) in self.content.log.iter().filter(|(index, _)| *index > applied) {
+            machine.apply(index, &entry.payload, SerialCheck::Kept);
+        }
+        machine.check().map_err(StartError::from)?;
+        let beyond = used
+            .max(self.last().index)
+            .number()
+            .saturating_add(INDEX_GAP + fastrand::u64(..INDEX_GAP));
+        let index = LogIndex::new(beyond.max(unix_time() / 1000));
+        let state = state_of(machine.machine_mut(), index).map_err(ServerError::Io)?;
+        let snapshot = Snapshot {
+            last: LogPosition::new(index, self.content.metadata.term.next()),
+            configuration: Arc::new(Configuration {
+                last_id: self.configuration().last_id.max(self.id),
+                ..Configuration::of_voters([self.id])
+            }),
+            data: snapshot::encode(&SessionTable::default(), &state).into(),
+        };
+        let cluster = self.separate()?;
+        self.write(Some(snapshot), Entries::new(index.next(), Vec::new()))?;
+        Ok(cluster)
+    }
+
+    /// Ends all contact with the old cluster. This comes first, so that it also holds after a crash.
+    fn separate(&mut self) -> Result<ClusterId, ServerError> {
+        let disk = self.wal.disk_mut();
+        addresses::forget(disk)
+            .and_then(|()| founding::renew(disk))
+            .map_err(ServerError::Io)
+    }
+
+    fn write(mut self, snapshot: Option<Snapshot>, append: Entries) -> Result<(), ServerError> {
+        let write = Write {
+            sequence: WriteSequence::default().next(),
+            // The server acts like a leader of the next term. With its vote for itself, no other server
+            // can lead in this term.
+            metadata: Some(Metadata {
+                term: self.content.metadata.term.next(),
+                vote: Some(self.id),
+            }),
+            compact: snapshot.as_ref().map(|snapshot| snapshot.last),
+            snapshot,
+            truncate: None,
+            append,
+        };
+        let failed = |error: WalError| ServerError::Io(io::Error::other(error));
+        let sync = self.wal.begin(&write).map_err(failed)?;
+        let synced = Wal::<RealDisk>::sync(sync).map_err(failed)?;
+        self.wal.settle(synced);
+        drop(self.wal.close());
+        Ok(())
+    }
+}
+
+fn state_of(machine: &mut impl StateMachine, index: LogIndex) -> io::Result<bytes::Bytes> {
+    machine.perform_snapshot(index).wait().map_err(io::Error::other)?;
+    machine
+        .snapshot()
+        .ok_or_else(|| io::Error::other("the state machine made no snapshot"))?
+        .into_bytes()
+}

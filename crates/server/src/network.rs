@@ -1,0 +1,5 @@
+//! How messages reach other servers.
+
+pub(crate) mod links;
+pub(crate) mod tcp;
+pub(crate) mod transport;

@@ -1,0 +1,279 @@
+//! The receiving ends of links. They decode the messages of other servers.
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+use std::sync::{Arc, PoisonError};
+use std::time::Duration;
+
+use bytes::Bytes;
+
+use crate::engine::mailbox::{LinkId, Mailbox};
+use crate::types::{ClusterId, LocalTime, NodeId};
+use crate::wire::{Decoder, Fault, Hello, HelloFault, Limits, Versions, WireError};
+
+/// Slowest accepted transfer of a frame, in bytes per second.
+const MIN_BYTES_PER_SECOND: u64 = 1 << 20;
+
+/// Why a server is unreachable if its address is neither in the options nor known by gossip.
+const NO_ADDRESS: &str = "no address is known";
+
+/// Errors of closed links, for their transports. An entry stays until the transport closes its end.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ClosedLinks {
+    #[expect(
+        clippy::disallowed_types,
+        reason = "shared with all transports; changes only when a link fails"
+    )]
+    errors: Arc<std::sync::RwLock<BTreeMap<LinkId, WireError>>>,
+}
+
+impl ClosedLinks {
+    /// Returns why the server closed a link, or `None` if it did not.
+    pub(crate) fn error(&self, link: LinkId) -> Option<WireError> {
+        let errors = self.errors.read().unwrap_or_else(PoisonError::into_inner);
+        errors.get(&link).cloned()
+    }
+
+    fn insert(&self, link: LinkId, error: WireError) {
+        let mut errors = self.errors.write().unwrap_or_else(PoisonError::into_inner);
+        errors.insert(link, error);
+    }
+
+    fn remove(&self, link: LinkId) {
+        let mut errors = self.errors.write().unwrap_or_else(PoisonError::into_inner);
+        errors.remove(&link);
+    }
+}
+
+/// Versions of the protocol that the servers support, for the links to them.
+#[derive(Clone, Debug)]
+pub(crate) struct PeerVersions {
+    /// Versions that this server supports.
+    pub(crate) own: Versions,
+    #[expect(
+        clippy::disallowed_types,
+        reason = "shared with all transports; changes only when another version of a server starts"
+    )]
+    peers: Arc<std::sync::RwLock<BTreeMap<NodeId, Versions>>>,
+}
+
+impl PeerVersions {
+    pub(crate) fn new(own: Versions) -> Self {
+        let peers = Arc::default();
+        Self { own, peers }
+    }
+
+    /// Returns the version for a link to this server.
+    pub(crate) fn choose(&self, to: NodeId) -> u16 {
+        let peers = self.peers.read().unwrap_or_else(PoisonError::into_inner);
+        self.own.choose(peers.get(&to).copied())
+    }
+
+    fn learn(&self, hello: &Hello) {
+        let mut peers = self.peers.write().unwrap_or_else(PoisonError::into_inner);
+        peers.insert(hello.from, hello.supported);
+    }
+}
+
+/// A link that the server refused or closed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LinkError {
+    /// The computer that opened the link, if the transport [reported](crate::Mailbox::open) it.
+    pub host: Option<IpAddr>,
+    /// The sender, if a valid hello arrived.
+    pub from: Option<NodeId>,
+    /// What was wrong.
+    pub error: WireError,
+}
+
+/// All links to a server.
+pub(crate) struct Links {
+    cluster: ClusterId,
+    own: NodeId,
+    election_timeout: Duration,
+    open: BTreeMap<LinkId, Incoming>,
+    /// The computers that opened the links.
+    hosts: BTreeMap<LinkId, IpAddr>,
+    closed: ClosedLinks,
+    versions: PeerVersions,
+    /// Number of links that were closed because of invalid bytes.
+    pub(crate) errors: u64,
+    pub(crate) last_error: Option<LinkError>,
+    /// Why the links to other servers fail. Links that work are not listed.
+    pub(crate) unreachable: BTreeMap<NodeId, String>,
+}
+
+/// The receiving end of one link.
+pub(crate) struct Incoming {
+    pub(crate) decoder: Decoder,
+    /// True until the hello was accepted.
+    is_new: bool,
+    /// Offset of the incomplete frame at the end, and when its first bytes arrived.
+    incomplete: Option<(u64, LocalTime)>,
+}
+
+impl Incoming {
+    fn sender(&self) -> Option<NodeId> {
+        self.decoder.hello().map(|hello| hello.from)
+    }
+}
+
+impl Links {
+    pub(crate) fn new(mailbox: &Mailbox, election_timeout: Duration) -> Self {
+        Self {
+            cluster: mailbox.cluster,
+            own: mailbox.node,
+            election_timeout,
+            open: BTreeMap::new(),
+            hosts: BTreeMap::new(),
+            closed: mailbox.closed_links.clone(),
+            versions: mailbox.versions.clone(),
+            errors: 0,
+            last_error: None,
+            unreachable: BTreeMap::new(),
+        }
+    }
+
+    /// Records which computer opened a link.
+    pub(crate) fn begin(&mut self, link: LinkId, host: IpAddr) {
+        self.hosts.insert(link, host);
+    }
+
+    /// Takes a link out of the map to decode its messages, after adding the received bytes. Returns
+    /// `None` if the link was closed because of invalid bytes.
+    pub(crate) fn take(&mut self, link: LinkId, chunks: Vec<Bytes>) -> Option<Incoming> {
+        let known = self.open.remove(&link);
+        if known.is_none() && self.closed.error(link).is_some() {
+            return None;
+        }
+        let mut incoming = known.unwrap_or_else(|| Incoming {
+            decoder: Decoder::new(self.cluster, self.own, Limits::default())
+                .with_versions(self.versions.own)
+                .following_cluster(),
+            is_new: true,
+            incomplete: None,
+        });
+        for chunk in chunks {
+            incoming.decoder.feed(chunk);
+        }
+        Some(incoming)
+    }
+
+    /// Puts a link back into the map after all complete messages were taken.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error if the last frame has been incomplete for too long. A wrong length or lost
+    /// bytes could otherwise make one frame swallow minutes of messages.
+    pub(crate) fn keep(
+        &mut self,
+        link: LinkId,
+        mut incoming: Incoming,
+        now: LocalTime,
+    ) -> Result<(), LinkError> {
+        if let Some(hello) = incoming.decoder.hello().filter(|_| incoming.is_new) {
+            self.versions.learn(hello);
+            incoming.is_new = false;
+        }
+        let begun = incoming.decoder.incomplete();
+        incoming.incomplete = begun.map(|(offset, _)| match incoming.incomplete {
+            Some((before, since)) if before == offset => (offset, since),
+            Some(_) | None => (offset, now),
+        });
+        if let (Some((offset, length)), Some((_, since))) = (begun, incoming.incomplete) {
+            let timeout = 2 * self.election_timeout + Duration::from_secs(length / MIN_BYTES_PER_SECOND);
+            let waited = now.since(since);
+            if waited > timeout {
+                let fault = Fault::Stalled(waited);
+                return Err(self.refuse(link, &incoming, WireError { offset, fault }));
+            }
+        }
+        self.open.insert(link, incoming);
+        Ok(())
+    }
+
+    /// Closes a link because of invalid bytes. Later bytes of the link are ignored.
+    pub(crate) fn refuse(&mut self, link: LinkId, incoming: &Incoming, error: WireError) -> LinkError {
+        self.closed.insert(link, error.clone());
+        let host = self.hosts.get(&link).copied();
+        self.note(host, incoming.sender(), error)
+    }
+
+    /// Closes the links of a server that was removed from the cluster, and forgets it. Returns true
+    /// if there were any.
+    pub(crate) fn close_removed(&mut self, node: NodeId) -> bool {
+        self.unreachable.remove(&node);
+        let is_from = |incoming: &Incoming| incoming.sender() == Some(node);
+        let error = WireError {
+            offset: 0,
+            fault: HelloFault::Removed(node).into(),
+        };
+        for (&link, _) in self.open.iter().filter(|(_, incoming)| is_from(incoming)) {
+            self.closed.insert(link, error.clone());
+        }
+        let before = self.open.len();
+        self.open.retain(|_, incoming| !is_from(incoming));
+        self.open.len() < before
+    }
+
+    /// Returns the server that opened a link. Returns `None` if it has another link to this server.
+    pub(crate) fn sender_of_last(&self, link: LinkId) -> Option<NodeId> {
+        let sender = self.open.get(&link)?.sender()?;
+        let mut others = self.open.iter().filter(|(other, _)| **other != link);
+        let is_last = others.all(|(_, other)| other.sender() != Some(sender));
+        is_last.then_some(sender)
+    }
+
+    /// Removes a link that the transport has closed.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error if the link ended within a frame.
+    pub(crate) fn end(&mut self, link: LinkId) -> Result<(), LinkError> {
+        self.closed.remove(link);
+        let host = self.hosts.remove(&link);
+        let Some(incoming) = self.open.remove(&link) else {
+            return Ok(());
+        };
+        let ended = incoming.decoder.end();
+        ended.map_err(|error| self.note(host, incoming.sender(), error))
+    }
+
+    /// Records that the link to another server has failed or works again. Returns true if that is
+    /// news.
+    pub(crate) fn note_outgoing(&mut self, to: NodeId, failure: Option<&str>) -> bool {
+        match failure {
+            Some(failure) => {
+                let before = self.unreachable.insert(to, failure.to_owned());
+                before.as_deref() != Some(failure)
+            }
+            None => self.unreachable.remove(&to).is_some(),
+        }
+    }
+
+    /// Records whether the address of another server is known. Returns true if that is news.
+    pub(crate) fn note_address(&mut self, to: NodeId, is_known: bool) -> bool {
+        let had_none = self
+            .unreachable
+            .get(&to)
+            .is_some_and(|reason| reason == NO_ADDRESS);
+        let is_news = had_none == is_known;
+        if is_news {
+            self.note_outgoing(to, (!is_known).then_some(NO_ADDRESS));
+        }
+        is_news
+    }
+
+    /// Records a connection that could not be secured.
+    pub(crate) fn note_insecure(&mut self, host: IpAddr, reason: String) -> LinkError {
+        let (offset, fault) = (0, Fault::Insecure(reason));
+        self.note(Some(host), None, WireError { offset, fault })
+    }
+
+    pub(crate) fn note(&mut self, host: Option<IpAddr>, from: Option<NodeId>, error: WireError) -> LinkError {
+        let error = LinkError { host, from, error };
+        self.errors += 1;
+        self.last_error = Some(error.clone());
+        error
+    }
+}

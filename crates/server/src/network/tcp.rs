@@ -1,0 +1,166 @@
+//! Links between servers in different processes, over TCP.
+//!
+//! Each link carries the messages of one server to one other server, so two servers have two
+//! connections. A link begins with a [`Hello`], and then carries frames (see
+//! [`wire`](crate::wire)). The receiver sends nothing, unless it refuses the link: then it sends
+//! the reason as text and closes the connection.
+
+mod incoming;
+mod outgoing;
+mod stream;
+#[cfg(feature = "tls")]
+mod tls;
+#[cfg(test)]
+mod upgrade;
+
+use std::collections::BTreeMap;
+use std::io;
+use std::net::{SocketAddr, TcpListener, TcpStream};
+use std::sync::Arc;
+
+use self::incoming::{Acceptor, HttpHandler};
+use self::outgoing::Outgoing;
+pub use self::stream::{PlainTcp, StreamLayer};
+#[cfg(feature = "tls")]
+pub use self::tls::{MutualTls, TlsStream};
+use crate::engine::mailbox::Mailbox;
+use crate::network::transport::Transport;
+use crate::node::Sent;
+use crate::types::{ClusterId, NodeId};
+use crate::wire::{Encoder, Limits};
+
+/// The address on which a server accepts links, before the server runs.
+///
+/// ```no_run
+/// use raft_server::machine::KeyValue;
+/// use raft_server::{Begin, Server, ServerOptions, TcpLinks};
+/// use raft_server::types::{Address, Configuration, NodeId};
+///
+/// let [id, other] = [1, 2].map(NodeId::new);
+/// let address = |text| Address::new(text).expect("a host and a port");
+/// let mut options = ServerOptions::new(id, address("server-1:7101"));
+/// options.peers.push((other, address("server-2:7101")));
+/// let begin = Begin::Found(Configuration::of_voters([id, other]));
+/// let links = TcpLinks::bind("0.0.0.0:7101")?;
+/// let directory = std::path::Path::new("data");
+/// let server = Server::start(&options, begin, directory, KeyValue::default(), |mailbox| {
+///     links.open(mailbox)
+/// })?;
+/// # drop(server);
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+#[derive(Debug)]
+pub struct TcpLinks<L = PlainTcp> {
+    acceptor: Acceptor,
+    layer: Arc<L>,
+    http: Option<HttpHandler>,
+}
+
+impl TcpLinks {
+    /// Listens on an address such as `127.0.0.1:7101`. Port 0 means any free port.
+    ///
+    /// The connections are neither encrypted nor authenticated: use them only in a network where
+    /// you trust every computer, or [`with_layer`](Self::with_layer).
+    ///
+    /// # Errors
+    ///
+    /// If the address can't be used, for example because another program listens on it.
+    pub fn bind(address: &str) -> io::Result<Self> {
+        Self::with_layer(address, PlainTcp)
+    }
+
+    /// Passes connections that begin with an HTTP request to `handler`. So one port serves the other
+    /// servers and an HTTP interface. The handler must not block.
+    pub fn pass_on_http(&mut self, handler: impl Fn(TcpStream) + Send + Sync + 'static) {
+        self.http = Some(HttpHandler::new(handler));
+    }
+}
+
+impl<L: StreamLayer> TcpLinks<L> {
+    /// Does the same as [`bind`](TcpLinks::bind), with connections that `layer` makes secure.
+    ///
+    /// # Errors
+    ///
+    /// If the address can't be used.
+    pub fn with_layer(address: &str, layer: L) -> io::Result<Self> {
+        let layer = Arc::new(layer);
+        let acceptor = Acceptor::start(TcpListener::bind(address)?, Arc::clone(&layer))?;
+        Ok(Self {
+            acceptor,
+            layer,
+            http: None,
+        })
+    }
+
+    /// The address on which it listens, with the actual port.
+    pub fn local_address(&self) -> SocketAddr {
+        self.acceptor.address
+    }
+
+    /// Opens the links of the server with this mailbox.
+    pub fn open(self, mailbox: Mailbox) -> TcpTransport<L> {
+        let encoder = Encoder::new(mailbox.node, Limits::default());
+        let mut acceptor = self.acceptor;
+        acceptor.open(mailbox.clone(), self.http);
+        TcpTransport {
+            _acceptor: acceptor,
+            layer: self.layer,
+            own: mailbox,
+            encoder,
+            links: BTreeMap::new(),
+        }
+    }
+}
+
+/// The TCP links of a running server. They close when it is dropped.
+#[derive(Debug)]
+pub struct TcpTransport<L = PlainTcp> {
+    /// Stops to accept links when it is dropped.
+    _acceptor: Acceptor,
+    layer: Arc<L>,
+    own: Mailbox,
+    encoder: Encoder,
+    links: BTreeMap<NodeId, Outgoing>,
+}
+
+impl<L: StreamLayer> Transport for TcpTransport<L> {
+    fn follows_cluster(&self) -> bool {
+        true
+    }
+
+    fn send(&mut self, cluster: ClusterId, sent: Sent) {
+        let Some(address) = sent.address else {
+            return;
+        };
+        // A message that is too large for a frame is lost, like a message on a broken connection.
+        let Ok(frame) = self.encoder.encode(&sent.message) else {
+            return;
+        };
+        let hello = self.own.hello(sent.message.get().to);
+        let is_usable = |link: &Outgoing| link.version == hello.version && link.address == address;
+        if self.links.get(&hello.to).is_some_and(|link| !is_usable(link)) {
+            // Its thread sends what is waiting, and closes the connection.
+            self.links.remove(&hello.to);
+        }
+        let (own, layer) = (&self.own, &self.layer);
+        let link = self
+            .links
+            .entry(hello.to)
+            .or_insert_with(|| Outgoing::start(own, hello, address, Arc::clone(layer)));
+        link.push(cluster, frame);
+    }
+
+    fn flush(&mut self) {
+        for link in self.links.values_mut() {
+            link.flush();
+        }
+    }
+
+    fn disconnect(&mut self, node: NodeId) {
+        self.links.remove(&node);
+    }
+
+    fn rest(&mut self) {
+        self.encoder.forget();
+    }
+}

@@ -1,0 +1,342 @@
+//! Links to other servers.
+
+use std::io::{self, BufWriter, Read, Write};
+use std::net::{TcpStream, ToSocketAddrs};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use crossbeam_channel::{Receiver, Sender, unbounded};
+
+use super::stream::StreamLayer;
+use crate::engine::mailbox::Mailbox;
+use crate::types::{Address, ClusterId};
+use crate::wire::Hello;
+
+/// The most bytes that wait for one receiver. Further messages are lost; Raft sends them again.
+const QUEUED_MAX: usize = 64 << 20;
+
+/// A write fails after this. So does a connection whose other end does not acknowledge anything.
+const PATIENCE: Duration = Duration::from_secs(3);
+
+/// A connection attempt fails after this. The operating system would wait longer and longer between
+/// its own attempts, so a server whose cable is plugged in again would come back late.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// The pause after the first failed attempt to connect. It doubles with each further one.
+const PAUSE_MIN: Duration = Duration::from_millis(10);
+/// The longest pause. It is well below an election timeout, so that a server which comes back gets
+/// its votes.
+const PAUSE_MAX: Duration = Duration::from_millis(250);
+
+/// A connection that lasts this long counts as working. A server that refuses a link needs a moment
+/// to do so.
+const SETTLED: Duration = Duration::from_secs(2);
+
+/// First byte of an alert (RFC 8446, section 5.1). A server with TLS answers a plain link with it.
+const TLS_ALERT: u8 = 21;
+
+/// The link to one other server. A thread connects and writes.
+#[derive(Debug)]
+pub(super) struct Outgoing {
+    pub(super) address: Address,
+    /// Version of the protocol.
+    pub(super) version: u16,
+    /// Frames for the next flush.
+    frames: Vec<Bytes>,
+    /// The cluster of the sender for these frames.
+    cluster: ClusterId,
+    /// `None` if the operating system has no thread for this link.
+    queue: Option<Sender<(ClusterId, Vec<Bytes>)>>,
+    queued: Arc<AtomicUsize>,
+}
+
+impl Outgoing {
+    /// Starts a link, without waiting for the connection.
+    pub(super) fn start<L: StreamLayer>(
+        own: &Mailbox,
+        hello: Hello,
+        address: Address,
+        layer: Arc<L>,
+    ) -> Self {
+        let (queue, frames) = unbounded();
+        let queued = Arc::new(AtomicUsize::new(0));
+        let writer = Writer {
+            hello,
+            address: address.clone(),
+            layer,
+            own: own.clone(),
+            connection: None,
+            connected: Instant::now(),
+            is_settled: false,
+            failures: 0,
+            next_attempt: Instant::now(),
+        };
+        let write = {
+            let queued = Arc::clone(&queued);
+            move || writer.run(&frames, &queued)
+        };
+        let name = format!("raft-link-{}", hello.to.number());
+        let thread = thread::Builder::new().name(name).spawn(write);
+        if let Err(error) = &thread {
+            own.report_link(hello.to, Some(format!("no thread for the link: {error}")));
+        }
+        Self {
+            address,
+            version: hello.version,
+            frames: Vec::new(),
+            cluster: hello.cluster,
+            queue: thread.is_ok().then_some(queue),
+            queued,
+        }
+    }
+
+    /// Adds a frame to the next flush.
+    pub(super) fn push(&mut self, cluster: ClusterId, frame: Bytes) {
+        if cluster != self.cluster {
+            self.flush();
+            self.cluster = cluster;
+        }
+        let queued = self.queued.load(Ordering::Relaxed);
+        // The longest frame must fit into an empty queue.
+        if queued == 0 || queued + frame.len() <= QUEUED_MAX {
+            self.queued.fetch_add(frame.len(), Ordering::Relaxed);
+            self.frames.push(frame);
+        }
+    }
+
+    pub(super) fn flush(&mut self) {
+        if self.frames.is_empty() {
+            return;
+        }
+        let frames = std::mem::take(&mut self.frames);
+        if let Some(queue) = &self.queue {
+            drop(queue.send((self.cluster, frames)));
+        }
+    }
+}
+
+/// The thread's side of a link.
+struct Writer<L: StreamLayer> {
+    hello: Hello,
+    address: Address,
+    layer: Arc<L>,
+    /// The server that the link belongs to.
+    own: Mailbox,
+    connection: Option<BufWriter<L::Stream>>,
+    /// When the last connection was opened.
+    connected: Instant,
+    /// True if the connection works, and the server knows it.
+    is_settled: bool,
+    /// Number of failures since a connection has worked.
+    failures: u32,
+    next_attempt: Instant,
+}
+
+impl<L: StreamLayer> Writer<L> {
+    fn run(mut self, queue: &Receiver<(ClusterId, Vec<Bytes>)>, queued: &AtomicUsize) {
+        while let Ok((cluster, frames)) = queue.recv() {
+            let length: usize = frames.iter().map(Bytes::len).sum();
+            if let Err(error) = self.write(cluster, &frames) {
+                self.fail(error);
+                // These messages have become old while the link failed.
+                for (_, frames) in queue.try_iter() {
+                    queued.fetch_sub(frames.iter().map(Bytes::len).sum(), Ordering::Relaxed);
+                }
+            }
+            queued.fetch_sub(length, Ordering::Relaxed);
+        }
+    }
+
+    /// Writes frames, on a new connection if necessary. During the pause after a failure, they are
+    /// discarded.
+    fn write(&mut self, cluster: ClusterId, frames: &[Bytes]) -> io::Result<()> {
+        let before = std::mem::replace(&mut self.hello.cluster, cluster);
+        if let Some(connection) = &mut self.connection {
+            check::<L>(connection.get_mut())?;
+            if cluster != before {
+                connection.write_all(&self.hello.encode())?;
+            }
+            if !self.is_settled && self.connected.elapsed() > SETTLED {
+                (self.is_settled, self.failures) = (true, 0);
+                self.own.report_link(self.hello.to, None);
+            }
+        } else if Instant::now() < self.next_attempt {
+            return Ok(());
+        }
+        let connection = if let Some(connection) = &mut self.connection {
+            connection
+        } else {
+            let stream = self.layer.connect(connect(&self.address)?, &self.address)?;
+            self.connected = Instant::now();
+            let connection = self.connection.insert(BufWriter::new(stream));
+            connection.write_all(&self.hello.encode())?;
+            connection
+        };
+        for frame in frames {
+            connection.write_all(frame)?;
+        }
+        connection.flush()
+    }
+
+    fn fail(&mut self, mut error: io::Error) {
+        if let Some(connection) = self.connection.take() {
+            // Bytes that are still in the buffer are discarded.
+            let (mut stream, _) = connection.into_parts();
+            // If the other server has refused the link during a write, its reason says more than a
+            // broken pipe.
+            if let Err(refusal) = check::<L>(&mut stream)
+                && refusal.kind() == io::ErrorKind::ConnectionRefused
+            {
+                error = refusal;
+            }
+        }
+        self.is_settled = false;
+        let pause = PAUSE_MIN
+            .saturating_mul(1 << self.failures.min(10))
+            .min(PAUSE_MAX);
+        self.failures += 1;
+        self.next_attempt = Instant::now() + pause.mul_f64(0.5 + fastrand::f64() / 2.0);
+        self.own.report_link(self.hello.to, Some(reason_of(&error)));
+    }
+}
+
+/// Says why a link fails. If a computer does not answer, the operating system alternates between several
+/// errors, and each would be logged.
+fn reason_of(error: &io::Error) -> String {
+    match error.kind() {
+        io::ErrorKind::HostUnreachable
+        | io::ErrorKind::NetworkUnreachable
+        | io::ErrorKind::TimedOut
+        | io::ErrorKind::WouldBlock => "it does not answer".to_owned(),
+        _ => error.to_string(),
+    }
+}
+
+/// Connects to the first of the address's hosts that accepts.
+fn connect(address: &Address) -> io::Result<TcpStream> {
+    let mut last = None;
+    for host in address.text().to_socket_addrs()? {
+        match TcpStream::connect_timeout(&host, CONNECT_TIMEOUT) {
+            Ok(socket) => {
+                // Without these options, the link is slower, but it works.
+                let options = [close_when_dead(&socket), socket.set_nodelay(true)];
+                options
+                    .into_iter()
+                    .filter_map(Result::err)
+                    .for_each(|error| warn_of_option(&error));
+                socket.set_read_timeout(Some(PATIENCE))?;
+                socket.set_write_timeout(Some(PATIENCE))?;
+                return Ok(socket);
+            }
+            Err(error) => last = Some(error),
+        }
+    }
+    Err(last.unwrap_or_else(|| io::Error::new(io::ErrorKind::NotFound, "the name has no address")))
+}
+
+/// Logs the first socket option that the system refuses.
+#[cfg(feature = "tracing")]
+fn warn_of_option(error: &io::Error) {
+    static ONCE: std::sync::Once = std::sync::Once::new();
+    ONCE.call_once(|| {
+        tracing::warn!("the system refuses a TCP option, so links can recover slowly: {error}");
+    });
+}
+
+#[cfg(not(feature = "tracing"))]
+fn warn_of_option(_: &io::Error) {}
+
+/// Lets the operating system close the connection if the other computer can't be reached for
+/// [`PATIENCE`]. Otherwise it would send everything again after pauses of up to two minutes, and the
+/// link would fail that long after the network works again.
+#[cfg(not(target_family = "wasm"))]
+fn close_when_dead(socket: &TcpStream) -> io::Result<()> {
+    let second = Duration::from_secs(1);
+    let socket = socket2::SockRef::from(socket);
+    let keepalive = socket2::TcpKeepalive::new().with_time(second);
+    #[cfg(any(target_os = "linux", target_os = "macos", target_os = "windows"))]
+    let keepalive = keepalive.with_interval(second).with_retries(2);
+    socket.set_tcp_keepalive(&keepalive)?;
+    // Linux sends no keepalives while other data waits for its acknowledgement.
+    #[cfg(target_os = "linux")]
+    socket.set_tcp_user_timeout(Some(PATIENCE))?;
+    Ok(())
+}
+
+#[cfg(target_family = "wasm")]
+fn close_when_dead(_: &TcpStream) -> io::Result<()> {
+    Ok(())
+}
+
+/// The receiver sends nothing unless it closes the connection, so a look before each write avoids
+/// that messages get lost on a connection that is closed already.
+///
+/// # Errors
+///
+/// If the connection is closed, with the receiver's reason if it gave one.
+fn check<L: StreamLayer>(stream: &mut L::Stream) -> io::Result<()> {
+    let mut reason = [0; 512];
+    L::socket(stream).set_nonblocking(true)?;
+    let read = stream.read(&mut reason);
+    L::socket(stream).set_nonblocking(false)?;
+    match read {
+        Ok(0) => Err(io::Error::new(
+            io::ErrorKind::ConnectionAborted,
+            "the other server closed the connection",
+        )),
+        Ok(length) => {
+            let reason = if reason[0] == TLS_ALERT {
+                "it accepts only links with TLS".to_owned()
+            } else {
+                let reason = String::from_utf8_lossy(&reason[..length]);
+                reason.escape_debug().to_string()
+            };
+            Err(io::Error::new(
+                io::ErrorKind::ConnectionRefused,
+                format!("the other server refused the link: {reason}"),
+            ))
+        }
+        Err(error)
+            if matches!(
+                error.kind(),
+                io::ErrorKind::WouldBlock | io::ErrorKind::Interrupted
+            ) =>
+        {
+            Ok(())
+        }
+        Err(error) => Err(error),
+    }
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    use std::net::TcpListener;
+
+    use super::*;
+
+    /// The same happens if a cable is unplugged: the other computer acknowledges nothing more.
+    #[test]
+    fn a_connection_on_which_nothing_is_acknowledged_ends() {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let address = Address::new(&listener.local_addr().unwrap().to_string()).unwrap();
+        let mut socket = connect(&address).unwrap();
+        // The other end never reads, so its memory is full soon.
+        let _silent = listener.accept().unwrap();
+        socket.set_nonblocking(true).unwrap();
+        let begun = Instant::now();
+        let error = loop {
+            match socket.write(&[0; 4 << 10]) {
+                Ok(_) => {}
+                Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
+                    assert!(begun.elapsed() < 10 * PATIENCE, "the connection stays open");
+                    thread::sleep(Duration::from_millis(10));
+                }
+                Err(error) => break error,
+            }
+        };
+        assert_eq!(error.kind(), io::ErrorKind::TimedOut);
+    }
+}

@@ -1,0 +1,333 @@
+//! Sending messages between servers.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use bytes::Bytes;
+
+use crate::engine::mailbox::{LinkId, Mailbox};
+use crate::node::Sent;
+use crate::types::{Address, ClusterId, NodeId};
+use crate::wire::{Encoder, Hello, Limits};
+
+/// Sends the messages of one server.
+///
+/// Raft tolerates messages that are lost, duplicated or reordered, so a transport needs neither
+/// retries nor acknowledgements. It must not change their content. The methods run on the main
+/// thread of the server.
+pub trait Transport: Send + 'static {
+    /// Sends a message. If `sent` has no address, the message can't be delivered and is dropped.
+    ///
+    /// Must not block: the server does nothing else in the meantime. Drop messages if the
+    /// connection is too slow.
+    fn send(&mut self, cluster: ClusterId, sent: Sent);
+
+    /// True if each receiver learns the `cluster` that [`send`](Self::send) got. It can change at the
+    /// founding. A link with bytes then sends its hello again, with the new cluster.
+    ///
+    /// Only with such a transport does a new cluster [draw its number](crate::ServerOptions::cluster).
+    fn follows_cluster(&self) -> bool {
+        false
+    }
+
+    /// Called after a batch of messages. Implementations that buffer messages must send them now.
+    fn flush(&mut self) {}
+
+    /// Called after a server was removed from the cluster. Close the connections with it.
+    fn disconnect(&mut self, _: NodeId) {}
+
+    /// Called when the server is idle. Implementations can drop cached frames.
+    fn rest(&mut self) {}
+}
+
+/// Connects servers in one process by channels. Clones belong to the same network.
+#[derive(Clone, Debug, Default)]
+pub struct LocalNetwork {
+    #[expect(
+        clippy::disallowed_types,
+        reason = "shared by all senders; changes only when a server starts or stops"
+    )]
+    directory: Arc<std::sync::RwLock<BTreeMap<Address, Mailbox>>>,
+}
+
+impl LocalNetwork {
+    /// Creates a network without servers.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Delivers messages for `address` to this mailbox from now on.
+    pub fn connect(&self, address: Address, mailbox: Mailbox) {
+        let mut directory = self
+            .directory
+            .write()
+            .unwrap_or_else(std::sync::PoisonError::into_inner);
+        directory.insert(address, mailbox);
+    }
+
+    /// Drops messages for `address` from now on.
+    pub fn disconnect(&self, address: &Address) {
+        let mut directory = self
+            .directory
+            .write()
+            .unwrap_or_else(std::sync::PoisonError::into_inner);
+        directory.remove(address);
+    }
+
+    /// Returns the mailbox for an address.
+    fn find(&self, address: &Address) -> Option<Mailbox> {
+        let directory = self
+            .directory
+            .read()
+            .unwrap_or_else(std::sync::PoisonError::into_inner);
+        directory.get(address).cloned()
+    }
+}
+
+impl Transport for LocalNetwork {
+    fn follows_cluster(&self) -> bool {
+        true
+    }
+    fn send(&mut self, cluster: ClusterId, sent: Sent) {
+        if let Some(receiver) = sent.address.as_ref().and_then(|address| self.find(address)) {
+            receiver.deliver(cluster, sent.message);
+        }
+    }
+}
+
+/// Sends encoded messages over a [`LocalNetwork`]. It shows how to use [`wire`](crate::wire) for a
+/// transport over sockets.
+#[derive(Debug)]
+pub struct ByteLinks {
+    network: LocalNetwork,
+    own: Mailbox,
+    encoder: Encoder,
+    links: BTreeMap<NodeId, Link>,
+}
+
+/// A link to one start of a server.
+#[derive(Debug)]
+struct Link {
+    id: LinkId,
+    hello: Hello,
+    to: Mailbox,
+    /// Frames for the next flush.
+    chunks: Vec<Bytes>,
+}
+
+impl ByteLinks {
+    /// Creates the transport of the server that owns the mailbox `own`.
+    pub fn new(network: LocalNetwork, own: Mailbox) -> Self {
+        let encoder = Encoder::new(own.node, Limits::default());
+        Self {
+            network,
+            own,
+            encoder,
+            links: BTreeMap::new(),
+        }
+    }
+
+    /// Returns the link to a server. If the receiver was restarted or has closed the link, opens a
+    /// new one that begins with a hello.
+    fn link(&mut self, cluster: ClusterId, node: NodeId, to: Mailbox) -> &mut Link {
+        let hello = Hello {
+            cluster,
+            ..self.own.hello(node)
+        };
+        let is_usable = |link: &Link| link.hello.version == hello.version && link.reaches(&to);
+        if self.links.get(&node).is_some_and(|link| !is_usable(link)) {
+            self.links.remove(&node);
+        }
+        let link = self.links.entry(node).or_insert_with(|| Link {
+            id: LinkId::unique(),
+            hello,
+            to,
+            chunks: vec![hello.encode()],
+        });
+        if std::mem::replace(&mut link.hello, hello) != hello {
+            link.chunks.push(hello.encode());
+        }
+        link
+    }
+}
+
+impl Transport for ByteLinks {
+    fn follows_cluster(&self) -> bool {
+        true
+    }
+
+    fn send(&mut self, cluster: ClusterId, sent: Sent) {
+        let Some(to) = sent
+            .address
+            .as_ref()
+            .and_then(|address| self.network.find(address))
+        else {
+            return;
+        };
+        // Messages that are too large are dropped.
+        if let Ok(frame) = self.encoder.encode(&sent.message) {
+            self.link(cluster, sent.message.get().to, to).chunks.push(frame);
+        }
+    }
+
+    fn flush(&mut self) {
+        // If the receiver has just closed the link, these messages are lost. The next message opens
+        // a new link.
+        self.links.retain(|_, link| {
+            let chunks = std::mem::take(&mut link.chunks);
+            chunks.is_empty() || link.to.deliver_bytes(link.id, chunks).is_ok()
+        });
+    }
+
+    fn disconnect(&mut self, node: NodeId) {
+        self.links.remove(&node);
+    }
+
+    fn rest(&mut self) {
+        self.encoder.forget();
+    }
+}
+
+impl Link {
+    /// True if bytes sent now can still reach this mailbox.
+    fn reaches(&self, to: &Mailbox) -> bool {
+        // If messages wait for the next flush, the link was checked before.
+        self.to.is_same(to) && (!self.chunks.is_empty() || to.link_error(self.id).is_none())
+    }
+}
+
+impl Drop for Link {
+    fn drop(&mut self) {
+        self.to.close(self.id);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::{Duration, Instant};
+
+    use crossbeam_channel::{Receiver, unbounded};
+
+    use super::*;
+    use crate::consensus::RoleName;
+    use crate::machine::KeyValue;
+    use crate::{Cluster, Server};
+
+    /// Longer than any step of the test can take.
+    const TIMEOUT: Duration = Duration::from_secs(60);
+
+    /// Damage to the bytes of the next flush.
+    #[derive(Clone, Copy, Debug)]
+    enum Damage {
+        /// Flips these bits of one byte. Positions past the end mean the last byte.
+        Byte(usize, u8),
+        /// The same on a new link, which begins with its hello.
+        FirstByte(usize, u8),
+        /// Drops the last bytes. The link stays open.
+        Truncated(usize),
+        /// Appends a length that exceeds the limit.
+        Oversized,
+        /// Drops the last bytes, and closes the link.
+        Closed(usize),
+    }
+
+    /// Damages links when the test orders it.
+    struct Damaged {
+        links: ByteLinks,
+        orders: Receiver<Damage>,
+        next: Option<Damage>,
+    }
+
+    impl Transport for Damaged {
+        fn send(&mut self, cluster: ClusterId, sent: Sent) {
+            if self.next.is_none() {
+                self.next = self.orders.try_recv().ok();
+                if let Some(Damage::FirstByte(..)) = self.next {
+                    self.links.links.clear();
+                }
+            }
+            self.links.send(cluster, sent);
+        }
+
+        fn flush(&mut self) {
+            let link = self.links.links.values_mut().find(|link| !link.chunks.is_empty());
+            let Some((link, damage)) = link.and_then(|link| Some((link, self.next.take()?))) else {
+                return self.links.flush();
+            };
+            let mut bytes = link.chunks.concat();
+            match damage {
+                Damage::Byte(position, bits) | Damage::FirstByte(position, bits) => {
+                    let last = bytes.len() - 1;
+                    bytes[position.min(last)] ^= bits;
+                }
+                Damage::Truncated(count) | Damage::Closed(count) => bytes.truncate(bytes.len() - count),
+                Damage::Oversized => bytes.extend([0xff, 0xff, 0xff, 0xff, 0x0f]),
+            }
+            link.chunks = vec![bytes.into()];
+            self.links.flush();
+            if let Damage::Closed(_) = damage {
+                self.links.links.clear();
+            }
+        }
+    }
+
+    fn wait_until(what: &str, mut condition: impl FnMut() -> bool) {
+        let begun = Instant::now();
+        while !condition() {
+            assert!(begun.elapsed() < TIMEOUT, "still waiting until {what}");
+            std::thread::sleep(Duration::from_millis(2));
+        }
+    }
+
+    /// There are two servers, so every commit needs both links.
+    #[test]
+    fn a_damaged_link_is_closed_and_replaced() {
+        let network = LocalNetwork::new();
+        let mut orders = Vec::new();
+        let cluster = Cluster::start(2, |mut options, begin| {
+            options.election_timeout = Duration::from_millis(100);
+            options.heartbeat_interval = Duration::from_millis(10);
+            let (sender, receiver) = unbounded();
+            orders.push(sender);
+            Server::start_in_memory(&options, begin, KeyValue::default(), |mailbox| {
+                network.connect(options.address.clone(), mailbox.clone());
+                Damaged {
+                    links: ByteLinks::new(network.clone(), mailbox),
+                    orders: receiver,
+                    next: None,
+                }
+            })
+        })
+        .unwrap();
+        let hello = [0, 1, 2, 9, 11, 12, 15].map(|position| Damage::FirstByte(position, 1));
+        // The length, the kind, the body and the checksum of a frame.
+        let frame = [0, 1, 2, 5, usize::MAX].map(|position| Damage::Byte(position, 0x10));
+        // If the top bit of a length is set, the length continues in the next byte. So the frame
+        // claims to be much longer.
+        let length = [Damage::Byte(0, 0x80)];
+        let others = [
+            Damage::Truncated(1),
+            Damage::Truncated(6),
+            Damage::Closed(3),
+            Damage::Oversized,
+        ];
+        for damage in hello.into_iter().chain(frame).chain(length).chain(others) {
+            for (sender, receiver) in [(0, 1), (1, 0)] {
+                let errors = || cluster.servers()[receiver].status().unwrap().link_errors;
+                let before = errors();
+                orders[sender].send(damage).unwrap();
+                wait_until(&format!("{damage:?} is noticed"), || errors() > before);
+                let status = cluster.servers()[receiver].status().unwrap();
+                let from = status.last_link_error.unwrap().from;
+                if !matches!(damage, Damage::FirstByte(..)) {
+                    assert_eq!(from, Some(cluster.servers()[sender].id()));
+                }
+                wait_until(&format!("a command is committed after {damage:?}"), || {
+                    let mut servers = cluster.servers().iter();
+                    let leader = servers.find(|server| server.status().unwrap().role == RoleName::Leader);
+                    leader.is_some_and(|leader| leader.propose_command("x=1").wait().is_ok())
+                });
+            }
+        }
+    }
+}

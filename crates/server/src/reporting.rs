@@ -1,0 +1,7 @@
+//! What a server tells its operator and its observers.
+
+pub(crate) mod journal;
+#[cfg(feature = "metrics")]
+pub(crate) mod metrics;
+pub(crate) mod report;
+pub(crate) mod status;

@@ -1,0 +1,142 @@
+//! Measurements of a server, for the recorder of the application.
+
+use std::collections::BTreeMap;
+use std::time::Instant;
+
+use metrics::{Counter, Gauge, Histogram};
+
+use crate::consensus::RoleName;
+use crate::reporting::status::Status;
+use crate::types::{LogIndex, NodeId};
+
+/// Returns the value of a gauge.
+type Value = fn(&Status) -> u64;
+
+/// Names and descriptions of the gauges.
+const GAUGES: [(&str, &str, Value); 12] = [
+    ("raft_is_leader", "1 if the server is the leader", |status| {
+        u64::from(status.role == RoleName::Leader)
+    }),
+    ("raft_term", "Current term", |status| status.term.number()),
+    ("raft_last_index", "Index of the last log entry", |status| {
+        status.last.number()
+    }),
+    (
+        "raft_durable_index",
+        "Index of the last entry on disk",
+        |status| status.durable.number(),
+    ),
+    (
+        "raft_commit_index",
+        "Index of the last committed entry",
+        |status| status.commit.number(),
+    ),
+    (
+        "raft_applied_index",
+        "Index of the last applied entry",
+        |status| status.applied.number(),
+    ),
+    (
+        "raft_snapshot_index",
+        "Index of the last entry in the snapshot",
+        |status| status.snapshot.number(),
+    ),
+    ("raft_log_bytes", "Size of the log in memory", |status| {
+        status.log_weight
+    }),
+    ("raft_open_requests", "Requests without an answer", |status| {
+        status.open as u64
+    }),
+    ("raft_voters", "Number of voters", |status| {
+        status.configuration.voters.len() as u64
+    }),
+    (
+        "raft_unreachable_servers",
+        "Servers that this server can't send to",
+        |status| status.unreachable.len() as u64,
+    ),
+    (
+        "raft_link_errors",
+        "Links that were closed because of invalid bytes, since the start",
+        |status| status.link_errors,
+    ),
+];
+
+/// The metrics of one server. Each has the label `server`.
+pub(crate) struct Metrics {
+    server: String,
+    gauges: [(Gauge, Value); GAUGES.len()],
+    /// Entries that each follower lacks.
+    lags: BTreeMap<NodeId, Gauge>,
+    elections: Counter,
+    commit_time: Histogram,
+    /// The entry whose commit is measured, and when the leader had it. One at a time is enough.
+    measured: Option<(LogIndex, Instant)>,
+}
+
+impl Metrics {
+    pub(crate) fn new(node: NodeId) -> Self {
+        let server = node.number().to_string();
+        metrics::describe_gauge!("raft_lag", "Entries that a follower lacks");
+        metrics::describe_counter!("raft_elections_total", "Elections that the server started");
+        metrics::describe_histogram!(
+            "raft_commit_seconds",
+            "Time until an entry of the leader is committed"
+        );
+        Self {
+            gauges: GAUGES.map(|(name, description, value)| {
+                metrics::describe_gauge!(name, description);
+                (metrics::gauge!(name, "server" => server.clone()), value)
+            }),
+            lags: BTreeMap::new(),
+            elections: metrics::counter!("raft_elections_total", "server" => server.clone()),
+            commit_time: metrics::histogram!("raft_commit_seconds", "server" => server.clone()),
+            measured: None,
+            server,
+        }
+    }
+
+    pub(crate) fn update(&mut self, status: &Status, is_new_term: bool) {
+        for (gauge, value) in &self.gauges {
+            #[expect(clippy::cast_precision_loss, reason = "exact up to 2^53")]
+            gauge.set(value(status) as f64);
+        }
+        if is_new_term && matches!(status.role, RoleName::Candidate | RoleName::Leader) {
+            self.elections.increment(1);
+        }
+        self.update_lags(status);
+        self.measure_commit(status);
+    }
+
+    /// Followers that were removed or have another leader have no lag here.
+    fn update_lags(&mut self, status: &Status) {
+        for (follower, gauge) in &self.lags {
+            if !status.peers.iter().any(|peer| peer.id == *follower) {
+                gauge.set(0.0);
+            }
+        }
+        for peer in &status.peers {
+            let gauge = self.lags.entry(peer.id).or_insert_with(|| {
+                let follower = peer.id.number().to_string();
+                metrics::gauge!("raft_lag", "server" => self.server.clone(), "follower" => follower)
+            });
+            #[expect(clippy::cast_precision_loss, reason = "exact up to 2^53")]
+            gauge.set(peer.lag as f64);
+        }
+    }
+
+    fn measure_commit(&mut self, status: &Status) {
+        if status.role != RoleName::Leader {
+            self.measured = None;
+            return;
+        }
+        match self.measured {
+            Some((index, since)) if status.commit >= index => {
+                self.commit_time.record(since.elapsed());
+                self.measured = None;
+            }
+            None if status.last > status.commit => self.measured = Some((status.last, Instant::now())),
+            Some(_) | None => {}
+        }
+    }
+}

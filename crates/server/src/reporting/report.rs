@@ -1,0 +1,115 @@
+//! Reports of a server about itself: log messages, and metrics through the crate `metrics`.
+//!
+//! Both follow from changes of the [`Status`]. Without the feature `metrics`, no metrics are kept.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::time::{Duration, Instant};
+
+use crate::network::links::LinkError;
+use crate::observer::TracingObserver;
+#[cfg(feature = "metrics")]
+use crate::reporting::metrics::Metrics;
+use crate::reporting::status::Status;
+use crate::types::{NodeId, Term};
+
+/// While a link keeps failing, its error is logged once in this time.
+const LINK_ERROR_INTERVAL: Duration = Duration::from_secs(60);
+
+/// Maximum number of link errors that are remembered, so that they are not logged again.
+const MAX_LINK_ERRORS: usize = 16;
+
+/// Reports the changes of one server.
+pub(crate) struct Reporter {
+    term: Term,
+    leader: Option<NodeId>,
+    /// Followers whose loss of data was reported in this term.
+    damaged: BTreeSet<NodeId>,
+    /// The link errors that were logged last, oldest first.
+    link_errors: VecDeque<(Instant, LinkError)>,
+    #[cfg(feature = "metrics")]
+    metrics: Metrics,
+    sync_time: SyncTime,
+}
+
+impl Reporter {
+    pub(crate) fn new(node: NodeId) -> Self {
+        Self {
+            term: Term::default(),
+            leader: None,
+            damaged: BTreeSet::new(),
+            link_errors: VecDeque::new(),
+            #[cfg(feature = "metrics")]
+            metrics: Metrics::new(node),
+            sync_time: SyncTime::of(node),
+        }
+    }
+
+    pub(crate) fn update(&mut self, status: &Status, log: TracingObserver) {
+        #[cfg(feature = "metrics")]
+        self.metrics.update(status, status.term > self.term);
+        if status.term > self.term {
+            self.damaged.clear();
+        }
+        // A new term usually begins without a leader. That is not worth a message.
+        let has_leader_changed = status.leader != self.leader || status.term > self.term;
+        if has_leader_changed && (status.leader.is_some() || self.leader.is_some()) {
+            log.leader_changed(status.leader, status.term);
+        }
+        (self.term, self.leader) = (status.term, status.leader);
+        for peer in &status.peers {
+            if let Some(acknowledged) = peer.lost_data.filter(|_| self.damaged.insert(peer.id)) {
+                log.data_lost(peer.id, acknowledged);
+            }
+        }
+    }
+
+    /// Reports why a link was closed. The sender tries again several times per second, so the same
+    /// error is logged only once in [`LINK_ERROR_INTERVAL`].
+    pub(crate) fn link_closed(&mut self, error: LinkError, log: TracingObserver) {
+        let now = Instant::now();
+        self.link_errors
+            .retain(|(logged, _)| now.duration_since(*logged) < LINK_ERROR_INTERVAL);
+        if self.link_errors.iter().any(|(_, logged)| *logged == error) {
+            return;
+        }
+        log.link_closed(&error);
+        if self.link_errors.len() == MAX_LINK_ERRORS {
+            self.link_errors.pop_front();
+        }
+        self.link_errors.push_back((now, error));
+    }
+
+    pub(crate) fn sync_time(&self) -> &SyncTime {
+        &self.sync_time
+    }
+}
+
+/// Durations of the syncs of the log.
+pub(crate) struct SyncTime {
+    #[cfg(feature = "metrics")]
+    histogram: metrics::Histogram,
+}
+
+#[cfg(feature = "metrics")]
+impl SyncTime {
+    pub(crate) fn of(node: NodeId) -> Self {
+        let server = node.number().to_string();
+        metrics::describe_histogram!("raft_sync_seconds", "Duration of a sync of the log");
+        let histogram = metrics::histogram!("raft_sync_seconds", "server" => server);
+        Self { histogram }
+    }
+
+    pub(crate) fn record(&self, duration: Duration) {
+        self.histogram.record(duration);
+    }
+}
+
+#[cfg(not(feature = "metrics"))]
+impl SyncTime {
+    pub(crate) fn of(_: NodeId) -> Self {
+        Self {}
+    }
+
+    #[expect(clippy::unused_self, reason = "the feature `metrics` needs it")]
+    pub(crate) fn record(&self, _: Duration) {}
+}

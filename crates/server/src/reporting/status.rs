@@ -1,0 +1,167 @@
+//! Status of a server, for operators.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use crate::consensus::durable::Store;
+use crate::consensus::{Progress, ReplicationState, Role, RoleName};
+use crate::machine::StateMachine;
+use crate::network::links::{LinkError, Links};
+use crate::node::Node;
+use crate::types::{ClusterId, Configuration, LocalTime, LogIndex, NodeId, Term};
+
+/// Status of a server.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Status {
+    /// ID of the server.
+    pub id: NodeId,
+    /// Role of the server.
+    pub role: RoleName,
+    /// Current term.
+    pub term: Term,
+    /// The leader, if the server knows it.
+    pub leader: Option<NodeId>,
+    /// Current configuration, committed or not.
+    pub configuration: Arc<Configuration>,
+    /// Index of the last entry in the log.
+    pub last: LogIndex,
+    /// Index of the last entry that is durable.
+    pub durable: LogIndex,
+    /// Commit index, as far as the server knows it.
+    pub commit: LogIndex,
+    /// Index of the last applied entry.
+    pub applied: LogIndex,
+    /// Index of the last entry in the snapshot.
+    pub snapshot: LogIndex,
+    /// Weight of the entries in the log, in bytes.
+    pub log_weight: u64,
+    /// Number of requests to this server that wait for an answer.
+    pub open: usize,
+    /// Status of each other server. Empty unless this server is the leader.
+    pub peers: Vec<PeerStatus>,
+    /// Number of links that this server closed because of invalid bytes since its start.
+    pub link_errors: u64,
+    /// The last of these errors. It shows servers of another cluster or version, and damaged
+    /// connections.
+    pub last_link_error: Option<LinkError>,
+    /// The servers that it can't send to, with the reasons. Not every transport reports this.
+    pub unreachable: BTreeMap<NodeId, String>,
+}
+
+/// Facts about a server that change rarely.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Health {
+    /// The number by which the servers of this founding know each other. It can change until the
+    /// first entry is committed.
+    pub cluster: ClusterId,
+    /// Number of open client sessions.
+    pub sessions: usize,
+    /// Number of snapshots that could not be taken, read or written since the start.
+    pub snapshot_failures: u64,
+    /// The reason for the last of them.
+    pub last_snapshot_failure: Option<Arc<str>>,
+}
+
+/// Status of another server, as the leader sees it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct PeerStatus {
+    /// ID of the server.
+    pub id: NodeId,
+    /// Match index: last entry that is known to be durable on the server.
+    pub matched: LogIndex,
+    /// Number of entries that the server lacks.
+    pub lag: u64,
+    /// Weight of the sent entries that were not acknowledged yet, in bytes.
+    pub in_flight: u64,
+    /// How the leader sends entries to it.
+    pub flow: ReplicationStatus,
+    /// Time since the last message from the server.
+    pub heard: Duration,
+    /// Set if the server lost data: the last index that it had acknowledged before. The leader
+    /// sends the entries again, but votes may be lost as well. Remove the server from the cluster,
+    /// and add a new one.
+    pub lost_data: Option<LogIndex>,
+}
+
+/// How the leader sends entries to a follower.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ReplicationStatus {
+    /// The leader is looking for the last matching entry.
+    Probe,
+    /// Entries are sent without waiting for each response.
+    Replicate,
+    /// A snapshot is being sent.
+    Snapshot {
+        /// Number of bytes that the follower has received.
+        received: u64,
+    },
+}
+
+impl Status {
+    pub(crate) fn of<M: StateMachine, S: Store>(
+        node: &Node<M, S>,
+        open: usize,
+        links: &Links,
+        now: LocalTime,
+    ) -> Self {
+        let (id, state) = (node.settings().raft.id, node.state());
+        let log = &state.persistent.log;
+        let last = log.last_index();
+        let (leader, peers) = match &state.role {
+            Role::Leader(leader) => {
+                let peers = leader.peers.iter();
+                let peers = peers.map(|(&peer, progress)| PeerStatus::of(peer, progress, last, now));
+                (Some(id), peers.collect())
+            }
+            Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => {
+                (state.role.leader(), Vec::new())
+            }
+        };
+        let snapshot = state.persistent.snapshot.as_ref();
+        Self {
+            id,
+            role: state.role.name(),
+            term: state.persistent.metadata.term,
+            leader,
+            configuration: Arc::clone(&log.latest_configuration().1),
+            last,
+            durable: state.volatile.durability.through,
+            commit: state.volatile.commit,
+            applied: state.volatile.applied,
+            snapshot: snapshot.map_or(LogIndex::GENESIS, |snapshot| snapshot.last.index),
+            log_weight: log.weight(),
+            open,
+            peers,
+            link_errors: links.errors,
+            last_link_error: links.last_error.clone(),
+            unreachable: links.unreachable.clone(),
+        }
+    }
+}
+
+impl PeerStatus {
+    fn of(id: NodeId, progress: &Progress, last: LogIndex, now: LocalTime) -> Self {
+        let (flow, in_flight) = match &progress.flow {
+            ReplicationState::Probe(_) => (ReplicationStatus::Probe, 0),
+            ReplicationState::Replicate { in_flight } => {
+                let weights = in_flight.iter().map(|request| request.weight);
+                (ReplicationStatus::Replicate, weights.fold(0, u64::saturating_add))
+            }
+            ReplicationState::Snapshot(sending) => {
+                let received = sending.received;
+                (ReplicationStatus::Snapshot { received }, 0)
+            }
+        };
+        Self {
+            id,
+            matched: progress.matched,
+            lag: last.since(progress.matched),
+            in_flight,
+            flow,
+            heard: now.since(progress.heard),
+            lost_data: progress.lost.map(|lost| lost.acknowledged),
+        }
+    }
+}
