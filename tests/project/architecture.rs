@@ -169,7 +169,7 @@ const CRATES: &[Crate] = &[
                 never: SCREENS,
             },
             Layer {
-                module: "homework",
+                module: "teaching::homework",
                 may_use: &[
                     "types",
                     "consensus",
@@ -197,22 +197,22 @@ const CRATES: &[Crate] = &[
                 never: PURE,
             },
             Layer {
-                module: "possible",
+                module: "teaching::possible",
                 may_use: &["lesson", "save", "playground", "machine", "consensus", "types"],
                 never: SCREENS,
             },
             Layer {
-                module: "quiz",
+                module: "teaching::quiz",
                 may_use: &["course", "possible"],
                 never: SCREENS,
             },
             Layer {
-                module: "course",
+                module: "teaching::course",
                 may_use: &["lesson", "save", "playground", "included"],
                 never: SCREENS,
             },
             Layer {
-                module: "lecture",
+                module: "teaching::lecture",
                 may_use: &["lesson", "save", "included"],
                 never: SCREENS,
             },
@@ -222,7 +222,7 @@ const CRATES: &[Crate] = &[
                 never: SCREENS,
             },
         ],
-        top: Some(&["lib", "renamed"]),
+        top: Some(&["lib", "renamed", "teaching"]),
     },
     Crate {
         folder: "crates/screen",
@@ -242,6 +242,21 @@ const CRATES: &[Crate] = &[
             Layer {
                 module: "programs",
                 may_use: &["types", "consensus", "playground", "system"],
+                never: SCREENS,
+            },
+            Layer {
+                module: "lab",
+                may_use: &[
+                    "types",
+                    "consensus",
+                    "machine",
+                    "check",
+                    "playground",
+                    "fuzz",
+                    "lesson",
+                    "programs",
+                    "save",
+                ],
                 never: SCREENS,
             },
             Layer {
@@ -332,7 +347,8 @@ impl Crate {
     }
 
     fn layer_of(&self, source: &Source) -> Option<&Layer> {
-        self.layers.iter().find(|layer| layer.module == source.module())
+        let path = source.module_path();
+        self.layers.iter().find(|layer| is_within(&path, layer.module))
     }
 }
 
@@ -369,7 +385,9 @@ fn modules_use_only_what_stands_below_them() {
                 .into_iter()
                 .filter(|used| used[0] != "renamed")
             {
-                let is_own = used.first().is_some_and(|first| first == layer.module);
+                // The root of a crate exports the modules of a folder under their own names.
+                let is_own =
+                    is_within(&used, layer.module) || layer.module.rsplit("::").next() == Some(&used[0]);
                 if !is_own && !layer.may_use.iter().any(|allowed| is_within(&used, allowed)) {
                     findings.push(format!("{} uses crate::{}", row.name(&source), used.join("::")));
                 }

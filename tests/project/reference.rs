@@ -238,15 +238,15 @@ fn limits() {
         ("Share codes", "crates/files/src/save/share.rs"),
         (
             "Lectures",
-            "crates/files/src/lecture.rs crates/screen/src/app/lecture.rs",
+            "crates/files/src/teaching/lecture.rs crates/screen/src/app/lecture.rs",
         ),
         (
             "Tasks",
-            "crates/files/src/homework/task.rs crates/files/src/homework/variant.rs",
+            "crates/files/src/teaching/homework/task.rs crates/files/src/teaching/homework/variant.rs",
         ),
         (
             "Grading",
-            "crates/files/src/homework.rs crates/files/src/homework/grade.rs src/cli/grade/submissions.rs",
+            "crates/files/src/teaching/homework.rs crates/files/src/teaching/homework/grade.rs src/cli/grade/submissions.rs",
         ),
         ("Experiments", "src/experiment/file.rs src/experiment/trial.rs"),
         ("Animations", "crates/screen/src/export/animation.rs"),

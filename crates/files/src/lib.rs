@@ -4,20 +4,17 @@
 //! `raft_play`.
 
 #[doc(hidden)]
-pub mod course;
-#[doc(hidden)]
 pub mod digest;
-pub mod homework;
-pub mod lecture;
 pub mod lesson;
-#[doc(hidden)]
-pub mod possible;
-#[doc(hidden)]
-pub mod quiz;
 #[cfg(feature = "system")]
 pub mod recording;
 mod renamed;
 pub mod save;
+mod teaching;
+
+#[doc(hidden)]
+pub use teaching::{course, possible, quiz};
+pub use teaching::{homework, lecture};
 
 use raft_consensus as consensus;
 use raft_consensus::types;

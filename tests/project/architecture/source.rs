@@ -51,7 +51,7 @@ impl Source {
         self.module_path().swap_remove(0)
     }
 
-    fn module_path(&self) -> Vec<String> {
+    pub fn module_path(&self) -> Vec<String> {
         let parts = self.path.with_extension("");
         parts
             .iter()

@@ -1,0 +1,10 @@
+//! What is taught with the files. The rest of the crate uses none of it.
+
+#[doc(hidden)]
+pub mod course;
+pub mod homework;
+pub mod lecture;
+#[doc(hidden)]
+pub mod possible;
+#[doc(hidden)]
+pub mod quiz;
