@@ -12,6 +12,8 @@ pub mod experiment;
 #[cfg(any(feature = "serve", feature = "web"))]
 mod http_server;
 #[cfg(feature = "cli")]
+mod lab;
+#[cfg(feature = "cli")]
 mod output;
 #[cfg(feature = "cli")]
 pub mod programs;

@@ -1,14 +1,75 @@
 //! `raft-play check-history`: checks if a history is linearizable.
 
 use std::io::{self, Write};
+use std::path::PathBuf;
 use std::process::ExitCode;
 
-use super::CheckHistoryArgs;
 use super::error::CliError;
 use super::progress::timed;
-use crate::linear::{self, Failure, History, Limits, Report, Stretch, Verdict, judge, shorten};
+use crate::linear::{self, Failure, Form, History, Limits, Report, Stretch, Verdict, judge, shorten};
 use crate::output;
 use crate::save::{self, Overwrite, TextError};
+
+pub(super) const EXAMPLES: &str = "\
+Examples:
+  raft-play run --for 10s --commands homework.ron --history seen.ron
+  raft-play check-history seen.ron --picture why.svg
+  raft-play check-history jepsen.log
+
+A history, as RON or as JSON of the same form. Only the order of the times matters:
+  (history: 1, operations: [
+      (client: 1, at: 10, do: Set(\"x\", \"1\"), until: 20, answer: Done),
+      (client: 2, at: 12, do: Get(\"x\"), until: 18, answer: Value(\"1\")),
+      (client: 1, at: 25, do: Append(\"x\", \"b\")),
+  ])
+Other operations are Cas(key, expected, new) and Delete(key). Answers are Done, Value, Mismatch, and
+Failed if the operation had no effect. Without an answer, the outcome is unknown.
+
+Exit codes: 0 linearizable; 1 not linearizable; 2 not a history; 3 not enough memory to decide.";
+
+/// Options for checking a history.
+#[derive(Clone, Debug, clap::Args)]
+pub struct CheckHistoryArgs {
+    /// History of this program, of Jepsen, Maelstrom or Porcupine
+    #[arg(value_name = "FILE")]
+    pub file: PathBuf,
+    /// Format of the file [default: detected]
+    #[arg(long, value_enum)]
+    pub format: Option<HistoryFormat>,
+    /// If the history is not linearizable, draw a short part that shows it
+    #[arg(long, value_name = "OUT.svg")]
+    pub picture: Option<PathBuf>,
+    /// Largest file size, in bytes
+    #[arg(long, value_name = "N", default_value_t = crate::save::BYTES_MAX)]
+    pub max_bytes: u64,
+    /// Memory limit for each key, in MiB
+    #[arg(long, value_name = "MIB", default_value_t = 1024)]
+    pub max_memory: u64,
+}
+
+/// File format of a history.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+pub enum HistoryFormat {
+    /// This program's, as RON.
+    Ron,
+    /// This program's, as JSON.
+    Json,
+    /// A log or a `history.edn` of Jepsen or Maelstrom.
+    Jepsen,
+    /// Porcupine's log of a key-value store.
+    Porcupine,
+}
+
+impl From<HistoryFormat> for Form {
+    fn from(format: HistoryFormat) -> Self {
+        match format {
+            HistoryFormat::Ron => Self::Ron,
+            HistoryFormat::Json => Self::Json,
+            HistoryFormat::Jepsen => Self::Jepsen,
+            HistoryFormat::Porcupine => Self::Porcupine,
+        }
+    }
+}
 
 /// Maximum number of keys whose violations are printed.
 const TOLD: usize = 5;

@@ -19,13 +19,41 @@ use serde::de::{Error as _, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 
 use super::error::CliError;
-use super::{ConfigArgs, Motion, Theme, values};
+use super::{Motion, Theme, values};
 use crate::save;
 use crate::save::scalar::brief;
 use crate::save::text::read_text;
 use crate::syntax::Problem;
 use raft_play_screen::cluster::speed::parse_speed;
 use raft_play_screen::input::keymap::{self, Key, UserKeys, UserLine};
+
+pub(super) const EXAMPLES: &str = "\
+Examples:
+  raft-play config                           show where the file is
+  raft-play config --print                   print all settings
+  raft-play config --print > my.ron          create a file to edit
+  raft-play --config my.ron
+
+A configuration file. Every line is optional:
+  (
+      theme: \"light\",
+      speed: \"1/20\",
+      paused: true,
+      keys: {\"heal\": [\"F3\"], \"partition 1,2|3,4,5\": [\"F4\"]},
+  )
+
+Options on the command line override the file.";
+
+/// The configuration.
+#[derive(Clone, Debug, clap::Args)]
+pub struct ConfigArgs {
+    /// Print all settings
+    #[arg(long)]
+    pub print: bool,
+    /// Use this file instead of the default one
+    #[arg(long, value_name = "FILE.ron")]
+    pub config: Option<PathBuf>,
+}
 
 /// Maximum size of the file, in bytes.
 const BYTES_MAX: u64 = 1 << 20;

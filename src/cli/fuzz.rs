@@ -6,22 +6,83 @@ mod mutants;
 use std::io::{self, Write};
 use std::num::NonZeroUsize;
 use std::ops::ControlFlow;
+use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use super::FuzzArgs;
 use super::error::CliError;
 use super::progress::ProgressLine;
-use super::values::Seeds;
-use crate::consensus::RuleSet;
+use super::values::{self, Seeds};
+use crate::consensus::{Rule, RuleSet};
 use crate::fuzz::{Campaign, Counter, Coverage, Options, Run};
 use crate::machine::KeyValue;
 use crate::playground::ProgramSource;
-use crate::programs::{Programs, TimeTravel, clusters_at_once};
+use crate::programs::{NamedProgram, Programs, TimeTravel, clusters_at_once};
 use crate::system::signals::{self, Signal};
+
+pub(super) const EXAMPLES: &str = "\
+Examples:
+  raft-play fuzz                                a minute, on all cores
+  raft-play fuzz --seeds 1..100000
+  raft-play fuzz --seed 17 --nodes 5            repeat one seed
+  raft-play fuzz --break up-to-date-check       would the checks notice?
+  raft-play fuzz --mutants                      and all other rules?
+  raft-play fuzz --program \"python3 raft.py\"    test your own Raft, see docs/PROTOCOL.md
+
+Exit codes: 0 no violation; 1 a violation, or too few events; 2 a wrong command line; 130 Ctrl-C.";
+
+/// Options for fuzzing.
+#[derive(Clone, Debug, clap::Args)]
+pub struct FuzzArgs {
+    /// Run one seed
+    #[arg(long, value_name = "S", conflicts_with_all = ["seeds", "time"])]
+    pub seed: Option<u64>,
+    /// Run the seeds from A to B, without B. `A..` has no end [default: 1..]
+    #[arg(long, value_name = "A..B", value_parser = values::seeds)]
+    pub seeds: Option<Seeds>,
+    /// Real time to run: 60s, 10m [default: 60s if the seeds have no end]
+    #[arg(long, value_name = "TIME", value_parser = values::duration)]
+    pub time: Option<Duration>,
+    /// Number of servers, 1 to 25 [default: depends on the seed]
+    #[arg(long, short, value_name = "N", value_parser = values::nodes)]
+    pub nodes: Option<u64>,
+    /// Test your own program: as all servers, or as one of ours: "3=./mine". Can be repeated. There
+    /// are 3 servers, unless you choose another number
+    #[arg(long = "program", value_name = "COMMAND", conflicts_with = "mutants", value_parser = NamedProgram::parse)]
+    pub programs: Vec<NamedProgram>,
+    /// Break a rule of Raft in every run. Can be repeated
+    #[arg(long = "break", value_name = "RULE", value_parser = values::rule_name(), hide_possible_values = true)]
+    pub rules: Vec<Rule>,
+    /// Approximate simulated time of each run
+    #[arg(long = "for", value_name = "TIME", default_value = "20s", value_parser = values::duration)]
+    pub duration: Duration,
+    /// Number of threads [default: number of cores]
+    #[arg(long, value_name = "N")]
+    pub threads: Option<NonZeroUsize>,
+    /// Check the determinism of every Nth seed; 0 for none
+    #[arg(long, value_name = "N", default_value_t = 500)]
+    pub twice_every: u64,
+    /// Time limit for shrinking a failure
+    #[arg(long, value_name = "TIME", default_value = "30s", value_parser = values::duration)]
+    pub shrink: Duration,
+    /// Break each rule in turn, and measure how soon the checks notice
+    #[arg(long, conflicts_with_all = ["seed", "seeds", "time", "rules", "keep_going"])]
+    pub mutants: bool,
+    /// Folder for failed runs
+    #[arg(long, value_name = "DIR", default_value = "fuzz-failures")]
+    pub out: PathBuf,
+    /// Continue after a failure
+    #[arg(long)]
+    pub keep_going: bool,
+}
+
+impl FuzzArgs {
+    /// Default simulated time of a run.
+    const USUAL_LENGTH: Duration = Duration::from_secs(20);
+}
 
 /// Default duration, if neither the seeds nor the time are limited.
 const USUAL_TIME: Duration = Duration::from_secs(60);

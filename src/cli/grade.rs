@@ -7,9 +7,10 @@ mod text;
 
 use std::collections::BTreeMap;
 use std::io::Write;
+use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::PoisonError;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use rayon::iter::{IntoParallelIterator, ParallelIterator};
 
@@ -17,11 +18,57 @@ use self::submissions::Submission;
 use super::error::CliError;
 use super::marks::{self, Mark, Outcome, Sheet};
 use super::progress::ProgressLine;
-use super::{GradeArgs, GradeFormat};
+use super::{GradeFormat, values};
 use crate::digest::digest;
 use crate::homework::{self, Grade, Task, TaskText, plain_name};
 use crate::save::scalar::neutralised;
 use crate::save::script::Script;
+
+pub(super) const EXAMPLES: &str = "\
+Examples:
+  raft-play --task lost-value --student anna        solve it; :script anna.ron saves the solution
+  raft-play grade lost-value anna.ron               check each goal
+  raft-play grade ./my-task.ron anna.ron --format json
+  raft-play grade lost-value class --format csv > grades.csv      a folder
+
+Included tasks: choose-leader, two-down, split-twice, lost-value, no-quorum, high-term, grow,
+count-too-much, second-vote. To write your own:
+  (
+      title: \"Who wins?\",
+      notes: [\"Make S2 the leader of term 5.\"],
+      start: (nodes: 3),
+      permit: [\"crash\", \"restart\", \"time\"],
+      goals: [\"S2 leads term 5\", (text: \"No guarantee is violated\", keep: \"no violation\")],
+      questions: [\"How did you do it?\"],
+  )
+
+Exit codes: 0 every goal is met; 1 a goal is not met; 2 a file can't be read; 3 a person must decide.";
+
+/// Options for grading.
+#[derive(Clone, Debug, clap::Args)]
+pub struct GradeArgs {
+    /// Task: a file, or the name of an included task
+    #[arg(value_name = "TASK", required_unless_present = "words", value_parser = values::task_name(), hide_possible_values = true)]
+    pub task: Option<String>,
+    /// Solutions: scripts that `:script` has written, or folders and zip archives with them
+    #[arg(value_name = "SOLUTION.ron", required_unless_present_any = ["words", "handout"])]
+    pub submissions: Vec<PathBuf>,
+    /// List all conditions and commands, to write your own tasks and scenes
+    #[arg(long, exclusive = true)]
+    pub words: bool,
+    /// Format of the grades
+    #[arg(long, value_enum, default_value = "text")]
+    pub format: GradeFormat,
+    /// Real time limit. A solution that takes longer fails
+    #[arg(long, value_name = "TIME", default_value = "30s", value_parser = values::duration)]
+    pub time: Duration,
+    /// The student whose solution it must be
+    #[arg(long, value_name = "NAME")]
+    pub student: Option<String>,
+    /// Print the task without its answers and comments, for students
+    #[arg(long, conflicts_with = "submissions")]
+    pub handout: bool,
+}
 
 /// Number of other files that a row names as possible copies.
 const NAMED_COPIES: usize = 3;

@@ -1,11 +1,6 @@
 //! `raft-play lab`: tests a program of the user, stage by stage.
 
-mod random;
-mod situation;
-mod stages;
 mod starters;
-#[cfg(test)]
-mod tests;
 
 use std::fs;
 use std::io::{self, Write};
@@ -16,13 +11,14 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use serde_json::json;
 
-use self::situation::Mistake;
-use self::stages::{STAGES, Situation, Stage, stage_of};
 pub use self::starters::Language;
 use super::error::CliError;
 use super::fuzz::failure::explanation;
 use super::marks::{self, Mark, Outcome, Points, Sheet};
-use super::{Format, GradeFormat, LabArgs};
+use super::{Format, GradeFormat};
+use crate::lab::situation::{Mistake, StartError};
+use crate::lab::stages::{STAGES, Situation, Stage, stage_of};
+use crate::lab::{SEEDS, random};
 use crate::playground::{ProgramSource, StepRule};
 use crate::programs::{NamedProgram, Programs, TimeTravel, interrupt_on_signals};
 use crate::save::scalar::neutralised;
@@ -30,6 +26,32 @@ use crate::save::script::SCRIPT_BYTES_MAX;
 use crate::save::{self, Overwrite, SaveError};
 use crate::system::shell::{SHELL, with_python};
 use crate::types::NodeId;
+
+/// Options for testing a program of the user.
+#[derive(Clone, Debug, clap::Args)]
+pub struct LabArgs {
+    /// Number of the stage, or `all`. Without it, the stages are listed
+    #[arg(value_name = "STAGE", value_parser = stage)]
+    pub stage: Option<usize>,
+    /// Write a starter for your program to the current folder
+    #[arg(long, value_name = "LANGUAGE", value_enum, conflicts_with = "stage")]
+    pub starter: Option<Language>,
+    /// Folder for the scripts of failed runs
+    #[arg(long, value_name = "DIR", default_value = "lab-failures")]
+    pub out: PathBuf,
+    /// First seed. A grader can use one that students don't know
+    #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u64).range(..=SEED_MAX))]
+    pub seed: u64,
+    /// Format of the result, unless `output` names one.
+    #[arg(skip = Format::Text)]
+    pub format: Format,
+    /// Format of the result [default: text]
+    #[arg(long = "format", value_name = "FORMAT", value_enum)]
+    pub output: Option<GradeFormat>,
+    /// Your program and its arguments
+    #[arg(last = true, value_name = "PROGRAM")]
+    pub program: Vec<String>,
+}
 
 pub(super) const EXAMPLES: &str = "\
 Examples:
@@ -42,9 +64,6 @@ Examples:
 docs/PROTOCOL.md describes how a program runs as a server.
 
 Exit codes: 0 the program passes; 1 it does not; 2 a wrong command line, or it can't be started.";
-
-/// Each situation is repeated with this number of seeds. They change the timing.
-const SEEDS: u64 = 10;
 
 /// Maximum first seed.
 pub(super) const SEED_MAX: u64 = u64::MAX - 1_000;
@@ -338,7 +357,10 @@ impl Tester<'_> {
                 writeln!(self.out, "      but a later stage can fail: {step}")?;
             }
         }
-        mistake.transpose()
+        mistake.transpose().map_err(|error| match error {
+            StartError::Programs(reason) => CliError::Usage(reason),
+            StartError::World(error) => error.into(),
+        })
     }
 
     /// Explains a mistake: what a correct program does, what happened, which steps led to it, and which

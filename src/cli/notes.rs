@@ -13,7 +13,6 @@ use crossterm::event::{self, Event, KeyCode, KeyEventKind, KeyModifiers};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 
-use super::NotesArgs;
 use super::error::CliError;
 use super::screen::theme;
 use crate::system::signals::{self, Signal};
@@ -22,6 +21,19 @@ use raft_play_screen::draw::theme::Theme;
 use raft_play_screen::hosts::event_loop::ScreenError;
 use raft_play_screen::hosts::speaker::{Found, Shared, find, now_ms};
 use raft_play_screen::hosts::terminal::{self, Mouse, Screen};
+
+pub(super) const EXAMPLES: &str = "\
+Examples:
+  raft-play --lecture 45-minutes             on the projector; the clicker's keys go to this window
+  raft-play notes                            on the lecturer's own screen";
+
+/// The speaker notes.
+#[derive(Clone, Debug, clap::Args)]
+pub struct NotesArgs {
+    /// Colours
+    #[arg(long, value_name = "T")]
+    pub theme: Option<super::Theme>,
+}
 
 /// Time between two looks at the file.
 const FRAME: Duration = Duration::from_millis(200);

@@ -9,6 +9,17 @@ use clap_mangen::Man;
 use super::error::CliError;
 use super::{CommandLine, values};
 
+pub(super) const COMPLETIONS_EXAMPLES: &str = "\
+Examples:
+  raft-play completions bash > ~/.local/share/bash-completion/completions/raft-play
+  raft-play completions zsh > ~/.zfunc/_raft-play
+  raft-play completions fish > ~/.config/fish/completions/raft-play.fish";
+
+pub(super) const MAN_EXAMPLES: &str = "\
+Examples:
+  raft-play man > raft-play.1 && man ./raft-play.1
+  raft-play man fuzz > raft-play-fuzz.1";
+
 /// Writes the completions for a shell.
 pub(super) fn completions(shell: Shell, out: &mut impl Write) -> io::Result<()> {
     // The generator panics if the output is closed, so it writes to memory first.

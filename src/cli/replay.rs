@@ -2,17 +2,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write;
+use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::{Arc, LazyLock};
 
 use regex::{Captures, Regex};
 use serde::Serialize;
 
+use super::Format;
 use super::error::CliError;
 use super::report::Report;
 use super::run::{print_line, terminal_columns};
 use super::start::{self, Begun, Source};
-use super::{Format, ReplayArgs};
 use crate::check::Property;
 use crate::machine::KeyValue;
 use crate::output;
@@ -20,6 +21,29 @@ use crate::playground::{HostKind, RecordedServers, Recording, Unknown, Weight};
 use crate::replay::{self, Logs, Mapping, Run};
 #[cfg(feature = "tui")]
 use crate::types::VirtualTime;
+
+/// Options for showing a log.
+#[derive(Clone, Debug, clap::Args)]
+pub struct ReplayArgs {
+    /// The log: one line per event. `-` reads standard input
+    #[arg(value_name = "TRACE")]
+    pub file: PathBuf,
+    /// Logs of other servers of the same cluster
+    #[arg(value_name = "MORE")]
+    pub more: Vec<PathBuf>,
+    /// Only this run, if the log has several [default on the screen: the first with a violation]
+    #[arg(long, value_name = "N")]
+    pub run: Option<usize>,
+    /// File with regular expressions that translate the lines of the log
+    #[arg(long, value_name = "FILE.ron")]
+    pub mapping: Option<PathBuf>,
+    /// Print the events as text, or one JSON object at the end. Without it, the screen opens
+    #[arg(long, value_enum)]
+    pub format: Option<Format>,
+    /// Also print heartbeats and their effects
+    #[arg(long)]
+    pub all: bool,
+}
 
 pub(super) const EXAMPLES: &str = "\
 Examples:

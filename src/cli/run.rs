@@ -10,21 +10,102 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 use super::error::CliError;
 use super::progress::ProgressLine;
 use super::report::{Report, hash_text};
 use super::start::{self, Begun, Lab};
-use super::values::Expectation;
-use super::{Format, RunArgs};
+use super::values::{self, Expectation};
+use super::{Format, Host};
 use crate::linear::{History, json_text, ron_text};
 use crate::machine::KeyValue;
 use crate::playground::{Narrator, Record, Spacetime, StoryLine, TimedCommand, TraceEvent, Weight};
-use crate::programs::{Programs, TimeTravel, interrupt_on_signals};
+use crate::programs::{NamedProgram, Programs, TimeTravel, interrupt_on_signals};
 use crate::save::script::Script;
 use crate::save::{self, Overwrite};
 use crate::types::VirtualTime;
 use raft_play_files::possible;
+
+pub(super) const EXAMPLES: &str = "\
+Examples:
+  raft-play run --for 5s
+  raft-play run minority-leader --for 2s
+  raft-play run --nodes 3 --seed 7 --for 1m --commands homework.ron --format json
+  raft-play run figure-8 --for 1s --lamport figure-8.svg --stretch 0..0.2
+  raft-play run election --for 1s --record election.svg --stretch 0.1..0.3
+  raft-play run broken.ron --for 10s --expect violation:LeaderCompleteness
+
+A script:
+  (commands: [
+      (at: 1.5, do: Propose(command: \"x=1\")),
+      (at: 2.0, do: Partition([[1, 2], [3, 4, 5]])),
+      (at: 4.0, do: Heal),
+  ])
+
+Exit codes: 0 no guarantee is violated, or the expected one is; 1 otherwise; 2 a wrong command line or file.";
+
+/// A run without a screen.
+#[derive(Clone, Debug, clap::Args)]
+#[command(group(clap::ArgGroup::new("drawn").multiple(true)))]
+pub struct RunArgs {
+    /// Start from a save: a path, the name of a scene, or `last`
+    #[arg(value_name = "SAVE", conflicts_with_all = ["nodes", "seed"], value_parser = values::save_name(), hide_possible_values = true)]
+    pub save_to_load: Option<String>,
+    /// Number of servers, 1 to 25 [default: 5, or the number in the data directory]
+    #[arg(long, short, value_name = "N", value_parser = values::nodes)]
+    pub nodes: Option<u64>,
+    /// Seed for everything random
+    #[arg(long, value_name = "S", default_value_t = 1)]
+    pub seed: u64,
+    /// Simulated time: 500ms, 10s, 2m
+    #[arg(long = "for", value_name = "TIME", default_value = "10s", value_parser = values::duration)]
+    pub duration: Duration,
+    /// Script with commands and their times
+    #[arg(long, value_name = "FILE.ron")]
+    pub commands: Option<PathBuf>,
+    /// Run your own program as all servers, or as one: "3=./mine". Can be repeated
+    #[arg(long = "program", value_name = "COMMAND", conflicts_with_all = ["save_to_load", "data_dir", "save"], value_parser = NamedProgram::parse)]
+    pub programs: Vec<NamedProgram>,
+    /// Threads of the servers. The result is the same
+    #[arg(long, value_enum, default_value = "inline")]
+    pub host: Host,
+    /// Output: each event as text, or one JSON object at the end
+    #[arg(long, value_enum, default_value = "text")]
+    pub format: Format,
+    /// Also print heartbeats and their effects
+    #[arg(long)]
+    pub all: bool,
+    /// The largest save that is read or written, in MiB
+    #[arg(long, value_name = "MIB", default_value_t = crate::save::BYTES_MAX >> 20, value_parser = values::save_limit)]
+    pub save_limit: u64,
+    /// Folder for the servers' files. A second run continues from them
+    #[arg(long, value_name = "DIR")]
+    pub data_dir: Option<PathBuf>,
+    /// Save the final state of the cluster
+    #[arg(long, value_name = "OUT.ron")]
+    pub save: Option<PathBuf>,
+    /// Write the client history for `check-history`, as JSON if the name ends in .json
+    #[arg(long, value_name = "OUT.ron")]
+    pub history: Option<PathBuf>,
+    /// Draw a space-time diagram: a line for each server, an arrow for each message
+    #[arg(long, value_name = "OUT.svg", group = "drawn")]
+    pub lamport: Option<PathBuf>,
+    /// Record the run as an animated SVG for slides, or as a terminal recording (.cast)
+    #[cfg(feature = "tui")]
+    #[arg(long, value_name = "OUT.svg", group = "drawn", conflicts_with_all = ["programs", "data_dir"])]
+    pub record: Option<PathBuf>,
+    /// Record only what happens, without waiting and heartbeats
+    #[cfg(feature = "tui")]
+    #[arg(long, requires = "record")]
+    pub steps: bool,
+    /// Draw or record only this part of the run, in seconds of simulated time
+    #[arg(long, value_name = "FROM..TO", requires = "drawn", value_parser = values::stretch)]
+    pub stretch: Option<(VirtualTime, VirtualTime)>,
+    /// Expected result for exit code 0: none, or violation:NAME
+    #[arg(long, value_name = "WHAT", default_value = "none", value_parser = values::expectation)]
+    pub expect: Expectation,
+}
 
 /// Number of events between two outputs. Limits the memory that long runs need.
 const EVENTS_AT_ONCE: u32 = 1024;

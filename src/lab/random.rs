@@ -15,12 +15,12 @@ use crate::programs::{Programs, clusters_at_once};
 use crate::save::script::Script;
 
 /// The rule behind a failure that is not a violated guarantee.
-pub(super) const RULE: &str = "§5.2, §5.3: while a majority of the servers is up and connected, they elect a \
+pub(crate) const RULE: &str = "§5.2, §5.3: while a majority of the servers is up and connected, they elect a \
     leader, commit commands, and get the same log.";
 
 /// Numbers of servers. Some mistakes need three, and others need five: if one vote counts twice, it makes
 /// no difference with three servers.
-pub(super) const NODES: [u64; 2] = [3, 5];
+pub(crate) const NODES: [u64; 2] = [3, 5];
 /// Virtual time of a run.
 const LENGTH: Duration = Duration::from_secs(10);
 /// Real time for shortening a failed run.
@@ -28,7 +28,7 @@ const PATIENCE: Duration = Duration::from_secs(10);
 
 /// Runs the program with random faults. Returns its first mistake, in a run that is as short as
 /// possible.
-pub(super) fn mistake(
+pub(crate) fn mistake(
     programs: &Programs,
     seed: u64,
     runs: u64,
@@ -40,7 +40,7 @@ pub(super) fn mistake(
 }
 
 /// Returns the options of a run with this number of servers.
-pub(super) fn options(programs: &Programs, nodes: u64) -> Options {
+pub(crate) fn options(programs: &Programs, nodes: u64) -> Options {
     Options {
         nodes: Some(nodes),
         length: LENGTH,

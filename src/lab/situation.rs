@@ -2,39 +2,48 @@
 
 use super::stages::{Situation, stage_of};
 use crate::check::Property;
-use crate::cli::error::CliError;
-use crate::cli::start::Lab;
 use crate::lesson::{Condition, Watch};
+use crate::machine::KeyValue;
+use crate::playground::WorldError;
 use crate::playground::{HostKind, ProgramSource, Settings, TimedCommand, World, WorldOptions, WrongStep};
 use crate::programs::Programs;
 use crate::save::script::Script;
 use crate::types::VirtualTime;
 
+/// Why a cluster of the user's programs can't start.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum StartError {
+    #[error("{0}")]
+    Programs(String),
+    #[error(transparent)]
+    World(#[from] WorldError),
+}
+
 /// A run in which the program made a mistake.
-pub(super) struct Mistake {
+pub(crate) struct Mistake {
     /// What is wrong, in a sentence.
-    pub(super) sentence: String,
+    pub(crate) sentence: String,
     /// The steps that broke a rule of Figure 2. They led to the mistake.
-    pub(super) wrong_steps: Vec<WrongStep>,
+    pub(crate) wrong_steps: Vec<WrongStep>,
     /// The rule that the program broke, if a check found the mistake.
-    pub(super) rule: Option<String>,
+    pub(crate) rule: Option<String>,
     /// True if the program crashed, hung, or gave an answer that the protocol does not have.
-    pub(super) is_protocol: bool,
-    pub(super) nodes: u64,
-    pub(super) seed: u64,
+    pub(crate) is_protocol: bool,
+    pub(crate) nodes: u64,
+    pub(crate) seed: u64,
     /// The commands, up to the mistake.
-    pub(super) script: Script,
+    pub(crate) script: Script,
 }
 
 impl Situation {
     /// Runs the situation. Returns the first mistake of the program, if it makes one. Adds the steps
     /// that break a rule of a later stage to `wrong_steps`.
-    pub(super) fn mistake(
+    pub(crate) fn mistake(
         &self,
         programs: &Programs,
         (stage, seed): (usize, u64),
         wrong_steps: &mut Vec<WrongStep>,
-    ) -> Result<Option<Mistake>, CliError> {
+    ) -> Result<Option<Mistake>, StartError> {
         let mut commands = self.script();
         let mut attempt = self.attempt(programs, seed, &commands)?;
         wrong_steps.extend_from_slice(attempt.world.wrong_steps());
@@ -90,7 +99,7 @@ impl Situation {
 
     /// Like [`mistake`](Self::mistake), but only says what is wrong, and so needs a single run.
     #[cfg(test)]
-    pub(super) fn finds(&self, programs: &Programs, (stage, seed): (usize, u64)) -> Option<String> {
+    pub(crate) fn finds(&self, programs: &Programs, (stage, seed): (usize, u64)) -> Option<String> {
         let attempt = self
             .attempt(programs, seed, &self.script())
             .expect("the program starts");
@@ -109,7 +118,7 @@ impl Situation {
         programs: &Programs,
         seed: u64,
         commands: &[TimedCommand],
-    ) -> Result<Attempt, CliError> {
+    ) -> Result<Attempt, StartError> {
         let options = WorldOptions {
             nodes: self.nodes,
             seed,
@@ -117,7 +126,7 @@ impl Situation {
             host: HostKind::Inline,
             data_dir: None,
         };
-        let started = programs.start(self.nodes).map_err(CliError::Usage)?;
+        let started = programs.start(self.nodes).map_err(StartError::Programs)?;
         let mut world = World::with_programs(options, started)?;
         let mut executed = 0;
         let wrong = self.play(&mut world, commands, &mut executed);
@@ -130,7 +139,12 @@ impl Situation {
 
     /// Executes the commands up to the first mistake, and counts them in `executed`. Checks the
     /// facts. Returns what is wrong.
-    fn play(&self, world: &mut Lab, commands: &[TimedCommand], executed: &mut usize) -> Option<String> {
+    fn play(
+        &self,
+        world: &mut World<KeyValue>,
+        commands: &[TimedCommand],
+        executed: &mut usize,
+    ) -> Option<String> {
         for &(millis, fact) in self.facts {
             let at = VirtualTime::from_nanos(millis * 1_000_000);
             while let Some(timed) = commands.get(*executed).filter(|timed| timed.at < at) {
@@ -159,7 +173,7 @@ impl Situation {
 
 /// Returns the first step against a rule of this stage or an earlier one. It can be harmless in this
 /// run, and harmful with another seed.
-fn wrong_step(world: &Lab, stage: usize) -> Option<&WrongStep> {
+fn wrong_step(world: &World<KeyValue>, stage: usize) -> Option<&WrongStep> {
     world
         .wrong_steps()
         .iter()
@@ -168,7 +182,7 @@ fn wrong_step(world: &Lab, stage: usize) -> Option<&WrongStep> {
 
 /// A cluster after the commands of a situation.
 struct Attempt {
-    world: Lab,
+    world: World<KeyValue>,
     /// Number of commands up to the first mistake.
     executed: usize,
     /// The first mistake, in a sentence.
@@ -182,7 +196,7 @@ impl Attempt {
 }
 
 /// Returns the rule behind a property, in a sentence.
-pub(super) fn rule_of(property: Property) -> String {
+pub(crate) fn rule_of(property: Property) -> String {
     match property {
         Property::SyncedSurvives => {
             "Figure 2: currentTerm, votedFor and log are saved, and restored after a restart.".to_owned()

@@ -7,30 +7,30 @@ mod safety;
 use crate::playground::StepRule;
 
 /// A part of Raft, which can be tested without the later ones.
-pub(super) struct Stage {
-    pub(super) title: &'static str,
+pub(crate) struct Stage {
+    pub(crate) title: &'static str,
     /// Abilities that the program needs.
-    pub(super) task: &'static str,
-    pub(super) situations: &'static [Situation],
+    pub(crate) task: &'static str,
+    pub(crate) situations: &'static [Situation],
     /// Number of additional runs with random faults.
-    pub(super) random_runs: u64,
+    pub(crate) random_runs: u64,
 }
 
 /// Commands, and what must be true afterwards.
-pub(super) struct Situation {
+pub(crate) struct Situation {
     /// Behaviour of a correct program.
-    pub(super) expected: &'static str,
+    pub(crate) expected: &'static str,
     /// The rule of the paper that decides here.
-    pub(super) rule: &'static str,
+    pub(crate) rule: &'static str,
     /// Number of servers.
-    pub(super) nodes: u64,
+    pub(crate) nodes: u64,
     /// The server that runs the program, among ours. `None` means that all servers run it.
-    pub(super) server: Option<u64>,
+    pub(crate) server: Option<u64>,
     /// The commands of a [`Script`](crate::save::script::Script).
-    pub(super) commands: &'static str,
+    pub(crate) commands: &'static str,
     /// Facts that must be true at a time in milliseconds, in order of time. The last one ends the
     /// run.
-    pub(super) facts: &'static [(u64, &'static str)],
+    pub(crate) facts: &'static [(u64, &'static str)],
 }
 
 /// The stages.
@@ -38,7 +38,7 @@ pub(super) struct Situation {
 /// The situations leave all freedom that the paper leaves. For example, a server may ignore candidates
 /// while it has a leader (§6). So before `FireTimer`, the voters that have heard from a leader restart:
 /// they forget it.
-pub(super) const STAGES: &[Stage] = &[
+pub(crate) const STAGES: &[Stage] = &[
     elections::VOTE,
     elections::ELECT,
     elections::KEEP,
@@ -50,7 +50,7 @@ pub(super) const STAGES: &[Stage] = &[
 ];
 
 /// Returns the first stage that fails if a step breaks a rule.
-pub(super) fn stage_of(rule: StepRule) -> usize {
+pub(crate) fn stage_of(rule: StepRule) -> usize {
     use StepRule as Rule;
     match rule {
         Rule::TermIncreases | Rule::VoteOnce | Rule::RecordVote | Rule::ResetVote => 1,

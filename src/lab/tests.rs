@@ -1,6 +1,6 @@
 //! Single runs of the lab's tests. `tests/lab` has the slow tests of whole stages.
 
-#[path = "../../../tests/lab/wrong_programs.rs"]
+#[path = "../../tests/lab/wrong_programs.rs"]
 mod wrong_programs;
 
 use std::fs;
