@@ -139,6 +139,7 @@ pub(super) fn read(named: Option<&Path>) -> Result<Config, CliError> {
 
 /// Parses a configuration. Errors contain the line, the column and the problem.
 fn parse(text: &str) -> Result<Config, String> {
+    save::document::refuse_later(text, 1)?;
     save::ron_options().from_str(text).map_err(|error| {
         let Problem { line, column, what } = Problem::in_ron(&error, text, "(theme: \"light\")");
         format!("line {line}, column {column}: {what}")

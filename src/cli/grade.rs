@@ -20,9 +20,8 @@ use super::marks::{self, Mark, Outcome, Sheet};
 use super::progress::ProgressLine;
 use super::{GradeFormat, values};
 use crate::digest::digest;
-use crate::homework::{self, Grade, Task, TaskText, plain_name};
+use crate::homework::{self, Grade, Solution, Task, TaskText, plain_name};
 use crate::save::scalar::neutralised;
-use crate::save::script::Script;
 
 pub(super) const EXAMPLES: &str = "\
 Examples:
@@ -234,11 +233,12 @@ fn grade_all(args: &GradeArgs, task: &TaskText, submissions: Vec<Submission>) ->
     rows.collect()
 }
 
-fn grade_one(args: &GradeArgs, task: &TaskText, script: &Script) -> Result<Graded, CliError> {
-    let (today, task) = (task.task(script.student.as_deref())?, task.task_of(script)?);
+fn grade_one(args: &GradeArgs, task: &TaskText, solution: &Solution) -> Result<Graded, CliError> {
+    let script = &solution.script;
+    let (today, task) = (task.task(script.student.as_deref())?, solution.task(task)?);
     let play = |task: &Task| {
         let begun = Instant::now();
-        homework::grade_while(task, script, &mut |_| begun.elapsed() < args.time)
+        solution.grade(task, &mut |_| begun.elapsed() < args.time)
     };
     let mut grade = play(&task)?;
     let revision = task.revision.filter(|_| task.revision != today.revision);
@@ -276,6 +276,8 @@ fn grade_one(args: &GradeArgs, task: &TaskText, script: &Script) -> Result<Grade
     let remarks = [
         revision.map(|revision| format!("graded by revision {revision} of the task, which the student had")),
         title.map(|title| format!("the variant is that for the title `{}`", line_of(title))),
+        (revision.is_none() && title.is_none() && task.variant != today.variant)
+            .then(|| "graded with the values that the student had. The task now gives others".to_owned()),
         grade.unrepeatable.clone(),
     ];
     Ok(Graded {

@@ -315,7 +315,7 @@ fn wrong_files_are_exit_code_2_and_say_where() {
         path,
         "run --commands later.ron",
         2,
-        &["script version 9", "reads up to 2"],
+        &["script version 9", "reads up to 3"],
     );
     fs::write(path.join("far.ron"), "(commands: [(at: 1, do: Crash(7))])").expect("a file");
     let ended = raft_play_in(path, "run --commands far.ron");
@@ -932,4 +932,52 @@ fn session_after_a_quiet_time_has_its_whole_timeout() {
 fn joint_configuration_outlasts_a_failed_transfer() {
     let ended = raft_play("run tests/cases/failed-transfer-in-joint.ron --for 1s");
     assert_eq!(ended.code, Some(0), "{}", ended.out);
+}
+
+#[test]
+fn a_file_of_a_later_format_is_refused_with_its_version_and_stays() {
+    let files = [
+        ("f.ron", "(version: 99, more: 1, nodes: 3)", "run f.ron"),
+        (
+            "f.ron",
+            "(version: 99, more: 1, commands: [])",
+            "run --commands f.ron",
+        ),
+        (
+            "f.ron",
+            "(version: 99, more: 1, commands: [])",
+            "grade two-down f.ron",
+        ),
+        (
+            "f.ron",
+            "(version: 99, more: 1, solution: (), nodes: 3)",
+            "grade two-down f.ron",
+        ),
+        (
+            "f.ron",
+            "(version: 99, more: 1, goals: [])",
+            "grade f.ron --handout",
+        ),
+        ("f.ron", "(version: 99, more: 1)", "experiment f.ron"),
+        ("f.ron", "(history: 99, more: 1)", "check-history f.ron"),
+        ("f.json", r#"{"history": 99, "more": 1}"#, "check-history f.json"),
+        ("d/cluster.ron", "(version: 99, more: 1)", "run --data-dir d"),
+        #[cfg(feature = "tui")]
+        ("f.ron", "(version: 99, more: 1, scenes: [])", "--load f.ron"),
+        #[cfg(feature = "tui")]
+        ("f.ron", "(version: 99, more: 1)", "config --print --config f.ron"),
+        #[cfg(feature = "serve")]
+        ("d/service.ron", "(version: 99, more: 1)", "serve --data-dir d"),
+    ];
+    for (file, text, arguments) in files {
+        let folder = tempfile::tempdir().unwrap();
+        fs::create_dir(folder.path().join("d")).unwrap();
+        fs::write(folder.path().join(file), text).unwrap();
+        let Ended { code, error, .. } = raft_play_in(folder.path(), arguments);
+        assert!(
+            code != Some(0) && error.contains("version 99"),
+            "{arguments}: {error}"
+        );
+        assert_eq!(fs::read_to_string(folder.path().join(file)).unwrap(), text);
+    }
 }

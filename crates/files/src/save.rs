@@ -54,7 +54,7 @@ mod outline;
 pub mod past;
 pub mod place;
 mod recent;
-mod render;
+pub(crate) mod render;
 #[doc(hidden)]
 pub mod revision;
 #[doc(hidden)]
@@ -102,7 +102,9 @@ use crate::playground::{COUNT_MAX, CommandError, HostKind, NODES_MAX, TimedComma
 use crate::syntax::{past, position};
 
 /// The latest version of the format. This build also reads all earlier ones.
-pub const SAVE_VERSION: u64 = 3;
+pub const SAVE_VERSION: u64 = 4;
+/// Version of a save with a past that is paused and has no redo.
+const PAST_VERSION: u64 = 3;
 /// Version of a save without a past, which earlier programs can read.
 const STATE_VERSION: u64 = 2;
 /// The shortest valid save.
@@ -156,10 +158,12 @@ impl SavedRun {
             problem: format!("{problem}. Delete `past` to open only the cluster"),
         })?;
         let save = save_of(file, text, name)?;
-        Ok(if past.is_some() {
-            Self { save, past }
-        } else {
-            save.into()
+        Ok(match past {
+            Some((past, pose)) => Self {
+                pose,
+                ..Self::new(save, Some(past))
+            },
+            None => save.into(),
         })
     }
 
@@ -175,7 +179,9 @@ impl SavedRun {
     fn file(&self) -> Result<SaveFile, SaveError> {
         let mut file = to_file::file_of(&self.save);
         if let Some(past) = &self.past {
-            (file.version, file.past) = (Some(SAVE_VERSION), Some(PastFile::of(past)?));
+            let is_plain = self.pose == past::Pose::default();
+            file.version = Some(if is_plain { PAST_VERSION } else { SAVE_VERSION });
+            file.past = Some(PastFile::of(past, &self.pose)?);
         }
         Ok(file)
     }
@@ -330,13 +336,24 @@ fn save_of(file: SaveFile, text: &str, name: &str) -> Result<Save, SaveError> {
     })
 }
 
-/// Describes the first note that waits for a server that does not exist, or that has a command that
+/// Describes the first note that waits for a server that can't exist, or that has a command that
 /// can never be executed. Also returns its position in the list, from 0.
 fn impossible_note(notes: &[Step], world: &World<KeyValue>, size: u64) -> Option<(usize, String)> {
     let can_grow = notes.iter().any(Step::adds_servers);
-    let sizes = size..=if can_grow { NODES_MAX } else { size };
+    let in_lecture = size..=if can_grow { NODES_MAX } else { size };
     notes.iter().enumerate().find_map(|(place, note)| {
-        let condition = note.conditions().find_map(|until| until.impossible_with(&sizes));
+        // On the screen, the user can add servers while a note waits.
+        let shown = note
+            .until
+            .as_ref()
+            .and_then(|until| until.impossible_with(&(size..=NODES_MAX)));
+        let condition = shown.or_else(|| {
+            note.lecture
+                .as_ref()?
+                .until
+                .as_ref()?
+                .impossible_with(&in_lecture)
+        });
         let commands = || note.lecture.iter().flat_map(|lecture| &lecture.commands);
         let command = || {
             let error = commands().find_map(|command| world.never_possible(command))?;

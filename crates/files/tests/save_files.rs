@@ -88,8 +88,8 @@ fn a_mistake_in_the_form_is_told_with_its_place() {
             "line 1, column 12: there is no field `colour` here; the fields are `version`,",
         ),
         (
-            "(version: 4, nodes: what(ever), more: 3)",
-            "save version 4, but this program reads up to 3",
+            "(version: 5, nodes: what(ever), more: 3)",
+            "save version 5, but this program reads up to 4",
         ),
         (
             "(version: 1, trace: 17, nodes: [(writes: [(number: 1, through: 0)])])",
@@ -283,8 +283,8 @@ fn a_note_about_a_missing_server_is_refused() {
         );
     }
     assert_refused([(
-        "(notes: [(text: \"one\", until: \"S1 leads or S9 leads\")], nodes: 5)",
-        "line 1, column 10: there is no S9. The servers are S1 to S5",
+        "(notes: [(text: \"one\", until: \"S1 leads or S26 leads\")], nodes: 5)",
+        "line 1, column 10: there is no S26",
     )]);
     // Whether these are possible depends on the moment, or on the user.
     for rest in [
@@ -293,8 +293,7 @@ fn a_note_about_a_missing_server_is_refused() {
     ] {
         save::parse(&lecture(rest), "x.ron").unwrap_or_else(|error| panic!("{error}"));
     }
-    let joins =
-        "(notes: [\"`:join` adds a server.\", (text: \"Wait.\", until: \"voters 1,2,3,4\")], nodes: 3)";
+    let joins = "(notes: [\"Add a fourth server.\", (text: \"Wait.\", until: \"voters 1,2,3,4\")], nodes: 3)";
     save::parse(joins, "x.ron").unwrap_or_else(|error| panic!("{error}"));
 }
 

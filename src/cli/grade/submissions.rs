@@ -7,8 +7,7 @@ use std::path::{Path, PathBuf};
 
 use zip::ZipArchive;
 
-use crate::homework::{SUBMISSION_BYTES_MAX, parse_solution};
-use crate::save::script::Script;
+use crate::homework::{SUBMISSION_BYTES_MAX, Solution};
 use crate::save::text::{bytes_of, read_bytes, text_of};
 
 /// Maximum number of zip archives inside each other.
@@ -24,7 +23,7 @@ const INNER_ARCHIVE_MAX: u64 = 32 << 20;
 pub(super) struct Submission {
     pub(super) file: String,
     /// The solution, or a sentence with the name of the file that says why there is none.
-    pub(super) script: Result<Script, String>,
+    pub(super) script: Result<Solution, String>,
 }
 
 #[derive(Default)]
@@ -132,7 +131,7 @@ impl Found {
         match text_of(bytes) {
             Ok(text) => self.submissions.push(Submission {
                 file: path.display().to_string(),
-                script: parse_solution(&text, path).map_err(|error| error.to_string()),
+                script: Solution::parse(&text, path).map_err(|error| error.to_string()),
             }),
             Err(error) => self.refuse(path, error),
         }

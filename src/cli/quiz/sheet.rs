@@ -22,6 +22,7 @@ pub(super) fn questions(exercises: &[Exercise]) -> String {
 
 /// Returns the answers. `address` is that of the web page.
 pub(super) fn key(exercises: &[Exercise], seed: u64, address: &str) -> String {
+    let seed = raft_play_files::quiz::seed_text(seed);
     let introduction = format!(
         "<p><code>raft-play quiz --seed {seed} --questions {}</code> asks the same questions. The links need the web page at <code>{}</code>.</p>",
         exercises.len(),

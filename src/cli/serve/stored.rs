@@ -142,9 +142,13 @@ impl Stored {
         let path = directory.join(FILE);
         let unreadable = |reason: String| CliError::Serve(format!("{}: {reason}", path.display()));
         match std::fs::read_to_string(&path) {
-            Ok(text) => ron::from_str(&crate::save::text::tidy(text))
-                .map(Some)
-                .map_err(|error| unreadable(error.to_string())),
+            Ok(text) => {
+                let text = save::text::tidy(text);
+                save::document::refuse_later(&text, 1).map_err(unreadable)?;
+                ron::from_str(&text)
+                    .map(Some)
+                    .map_err(|error| unreadable(error.to_string()))
+            }
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
             Err(error) => Err(unreadable(error.to_string())),
         }

@@ -45,11 +45,11 @@ impl Step {
         self.asks() || self.until.is_some() && self.text.contains(['?', '？', '؟'])
     }
 
-    /// Returns true if the step adds servers to the cluster, or tells the user how to.
+    /// Returns true if the step adds servers to the cluster in a lecture.
     pub fn adds_servers(&self) -> bool {
         let commands = self.lecture.iter().flat_map(|note| &note.commands);
         let mut kinds = commands.map(CommandKind::of);
-        self.text.contains("join") || kinds.any(|kind| kind == CommandKind::Join)
+        kinds.any(|kind| kind == CommandKind::Join)
     }
 
     /// Returns the conditions that the step waits for, on the screen and in a lecture.

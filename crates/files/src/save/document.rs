@@ -114,3 +114,21 @@ pub fn path_named(name: &str, exists: fn(&Path) -> bool) -> Option<PathBuf> {
     let found = paths.find(|path| exists(path));
     found.or_else(|| (name == STDIN).then(|| STDIN.into()))
 }
+
+/// Checks the field `version` of a file in RON, before a later version's fields can look like mistakes.
+///
+/// # Errors
+///
+/// Names the version if it is above `latest`.
+pub fn refuse_later(text: &str, latest: u64) -> Result<(), String> {
+    #[derive(serde::Deserialize)]
+    struct Head {
+        version: u64,
+    }
+    match super::ron_options().from_str(text) {
+        Ok(Head { version }) if version > latest => Err(format!(
+            "it has version {version}, but this program reads up to {latest}. Use a newer raft-play"
+        )),
+        Ok(_) | Err(_) => Ok(()),
+    }
+}

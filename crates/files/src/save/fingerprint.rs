@@ -17,6 +17,10 @@ impl Fingerprint {
         Self(number_below(1 << 32, text))
     }
 
+    pub(crate) const fn number(self) -> u64 {
+        self.0
+    }
+
     /// Returns the fingerprint of the visible state: the time, and each server's role, term, vote,
     /// commit index and log. Unlike the hash of the trace, most changes of the simulator keep it.
     #[doc(hidden)]

@@ -15,6 +15,18 @@ pub struct SavedRun {
     pub save: Save,
     /// `None` for scenes, and for saves before version 3.
     pub past: Option<Past>,
+    /// How the user left the screen. It is stored only together with a past.
+    pub pose: Pose,
+}
+
+/// The state of the screen that is no part of the run.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Pose {
+    /// True if time was running.
+    pub is_running: bool,
+    /// The positions that redo returns to, newest last.
+    pub redo: Vec<Position>,
 }
 
 /// Starting point of a run.
@@ -98,7 +110,11 @@ impl Begun {
 impl SavedRun {
     /// Returns a state with the past that led to it.
     pub const fn new(save: Save, past: Option<Past>) -> Self {
-        Self { save, past }
+        let pose = Pose {
+            is_running: false,
+            redo: Vec::new(),
+        };
+        Self { save, past, pose }
     }
 }
 
@@ -118,7 +134,7 @@ impl From<Save> for SavedRun {
             );
             past
         });
-        Self { save, past }
+        Self::new(save, past)
     }
 }
 

@@ -9,8 +9,7 @@ use super::ron_options;
 use super::scalar::is_default;
 use super::script::line_of;
 
-/// It must not change: solutions contain a hash of a save's text.
-const HEADER: &str = "\
+pub(crate) const HEADER: &str = "\
 // A save of raft-play: open it with `raft-play --load` and this file's name.
 // Times are in seconds, or without a point in nanoseconds. An entry of a log is its term, or
 // (term, \"command\"). The `disk` of a node is there to go on exactly: after a change to term, vote or
@@ -76,7 +75,7 @@ pub(super) fn text_of(file: &SaveFile) -> Result<String, String> {
     }
     if let Some(solution) = solution {
         solution.check().map_err(|error| error.to_string())?;
-        let value = solution.ron(&ron_options());
+        let value = solution.ron(None, &ron_options());
         let value = value.trim_end().replace('\n', &format!("\n{INDENT}"));
         text.extend([INDENT, "solution: ", &value, ",\n"]);
     }

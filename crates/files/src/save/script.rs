@@ -20,6 +20,7 @@
 //! run. A solution of [`homework`](crate::homework) also contains its starting state, its end, the
 //! state that it reached, and the student's answers.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use ron::Options;
@@ -33,8 +34,9 @@ use crate::playground::{Command, TRACE_VERSION, TimedCommand};
 use crate::syntax::Problem;
 use crate::types::VirtualTime;
 
-/// The latest version of the format. A script without `revision`, `variant` and `result` has version 1.
-pub const SCRIPT_VERSION: u32 = 2;
+/// The latest version of the format. A script without `revision`, `variant` and `result` has version 1,
+/// and one without `basis` has at most version 2.
+pub const SCRIPT_VERSION: u32 = 3;
 /// Version of the trace in the first release.
 const FIRST_TRACE: u32 = 15;
 /// Maximum size of a file, in bytes.
@@ -184,6 +186,26 @@ struct ScriptFile {
     variant: Option<String>,
     #[serde(default)]
     result: Option<(Fingerprint, Fingerprint)>,
+    #[serde(default)]
+    basis: Option<Basis>,
+}
+
+/// What a task meant when a student solved it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Basis {
+    /// The version of the program.
+    pub(crate) program: String,
+    /// The student's seed.
+    pub(crate) seed: Option<u64>,
+    /// The student's value of each placeholder.
+    pub(crate) values: BTreeMap<String, String>,
+    /// The starting state, together with the seed and the values.
+    pub(crate) state: Fingerprint,
+    /// The conditions of the goals, and the limits.
+    pub(crate) goals: Fingerprint,
+    /// The question that each answer belongs to.
+    pub(crate) questions: Vec<Fingerprint>,
 }
 
 /// Structure of a command in the file.
@@ -230,6 +252,10 @@ impl Script {
 
     /// Reads a script from a text.
     pub fn parse(text: &str) -> Result<Self, FormatError> {
+        Self::parse_with_basis(text).map(|(script, _)| script)
+    }
+
+    pub(crate) fn parse_with_basis(text: &str) -> Result<(Self, Option<Basis>), FormatError> {
         if text.len() as u64 > SCRIPT_BYTES_MAX {
             return Err(FormatError::Large(SCRIPT_BYTES_MAX));
         }
@@ -239,7 +265,7 @@ impl Script {
         {
             return Err(FormatError::Version { found });
         }
-        let file: ScriptFile = super::ron_options().from_str(text).map_err(|error| {
+        let mut file: ScriptFile = super::ron_options().from_str(text).map_err(|error| {
             let Problem { line, column, what } = Problem::in_ron(&error, text, "(commands: [])");
             FormatError::Syntax {
                 line,
@@ -247,7 +273,8 @@ impl Script {
                 reason: what,
             }
         })?;
-        Self::try_from(file)
+        let basis = file.basis.take();
+        Ok((Self::try_from(file)?, basis))
     }
 
     /// Returns the [`text`](Self::text) if a reader with a limit of `most` bytes can read it.
@@ -300,12 +327,16 @@ impl Script {
     /// Returns the text, with one command per line. `comment` is at the beginning, for example how
     /// to run the script.
     pub fn text(&self, comment: &str) -> String {
+        self.text_with(None, comment)
+    }
+
+    pub(crate) fn text_with(&self, basis: Option<&Basis>, comment: &str) -> String {
         let comment: Vec<String> = comment.lines().map(|line| format!("// {line}\n")).collect();
-        comment.concat() + &self.ron(&options())
+        comment.concat() + &self.ron(basis, &options())
     }
 
     /// Returns the text without a comment, for a reader with these options.
-    pub(super) fn ron(&self, options: &Options) -> String {
+    pub(super) fn ron(&self, basis: Option<&Basis>, options: &Options) -> String {
         let ron_of = |text: &String| ron_with(options, text);
         let commands = self.commands.iter().cloned();
         let commands: String = commands.map(|timed| line_of(&timed.into(), options)).collect();
@@ -339,9 +370,10 @@ impl Script {
             .result
             .map(|result| field("result", ron_with(options, &result)));
         let is_new = revision.is_some() || variant.is_some() || result.is_some();
-        let version = if is_new { SCRIPT_VERSION } else { 1 };
+        let version = basis.map_or(1 + u32::from(is_new), |_| SCRIPT_VERSION);
+        let basis = basis.map(|basis| field("basis", ron_with(options, basis)));
         let optional: String = [
-            task, revision, task_text, student, variant, trace, start, until, after, result, answers,
+            task, revision, task_text, student, variant, trace, start, basis, until, after, result, answers,
         ]
         .into_iter()
         .flatten()
@@ -540,7 +572,7 @@ mod tests {
                 error("(commands: [\n  (at: 1.0, do: Heal, when: 3),\n])"),
                 error("(commands: [\n  (at: 1.0, do: Crash(three)),\n])"),
                 error("(commands: [(do: Heal)])"),
-                error("(version: 3, lessons: [])"),
+                error("(version: 4, lessons: [])"),
                 error("(commands: [], answer: \"\\u{1b}[2J\")"),
                 error("()"),
             ]
@@ -552,7 +584,7 @@ mod tests {
         line 2, column 23: there is no field `when` here; the fields are `at`, `after`, `do`
         line 2, column 28: expected a server: its number, or `leader`
         line 1, column 22: the field `at` is missing
-        script version 3, but this program reads up to 2. Use a newer raft-play
+        script version 4, but this program reads up to 3. Use a newer raft-play
         an answer contains an invisible or control character. Delete it
         line 1, column 2: the field `commands` is missing
         "

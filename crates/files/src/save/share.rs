@@ -127,7 +127,7 @@ impl Shared {
     ///
     /// Those of [`Code::parse`].
     pub fn parse(code: &str) -> Result<Self, ShareError> {
-        let SavedRun { save, past } = match Code::parse(code)? {
+        let SavedRun { save, past, .. } = match Code::parse(code)? {
             Code::Commands(shared) => return Ok(*shared),
             Code::Run(run) => *run,
         };
@@ -176,10 +176,7 @@ impl Code {
         Ok(match begun {
             // A shared task is a save of it.
             Begun::Save(save) if save.solution.is_some() && script.commands.is_empty() => {
-                Self::Run(Box::new(SavedRun {
-                    save: *save,
-                    past: None,
-                }))
+                Self::Run(Box::new(SavedRun::new(*save, None)))
             }
             begun => Self::Commands(Box::new(Shared { begun, script })),
         })

@@ -133,6 +133,17 @@ impl Shelf {
         Self { bytes_max, ..self }
     }
 
+    /// Returns the limit for the size of a save, in bytes.
+    pub const fn bytes_max(&self) -> u64 {
+        self.bytes_max
+    }
+
+    /// Returns the file of the history with this name, if it exists.
+    fn earlier_work(&self, name: &str) -> Option<PathBuf> {
+        self.automatic(name)
+            .filter(|path| is_earlier_work(name) && path.is_file())
+    }
+
     /// Returns the path of the automatic save, whether it exists or not.
     pub(super) fn last(&self) -> Option<&Path> {
         self.last.as_deref()
@@ -164,6 +175,9 @@ impl Shelf {
                 None => Err(self.unknown(name)),
             };
         }
+        if let Some(path) = self.earlier_work(name) {
+            return self.read(&path);
+        }
         if name == STDIN {
             return self.read(Path::new(name));
         }
@@ -180,7 +194,7 @@ impl Shelf {
 
     /// Returns the file that [`load`](Self::load) reads for this name, or `None` if it reads none.
     pub fn file_of(&self, name: &str) -> Option<PathBuf> {
-        if is_automatic(name) {
+        if is_automatic(name) || self.earlier_work(name).is_some() {
             return None;
         }
         if is_path(name) {
@@ -205,7 +219,7 @@ impl Shelf {
                 None => Err(bad_name(name)),
             };
         }
-        if is_automatic(name) {
+        if is_automatic(name) || is_earlier_work(name) {
             return Err(SaveError::Reserved);
         }
         if !is_slug(name) {
@@ -264,6 +278,12 @@ impl Shelf {
             }
         }
         for (name, path) in files {
+            // An earlier release allowed the user to take a name of the history.
+            let name = if is_earlier_work(&name) {
+                path.display().to_string()
+            } else {
+                name
+            };
             if !listed.iter().any(|other| other.name == name) {
                 listed.extend(list_file(&name, &path, Origin::File(path.clone()), &mut room));
             }
@@ -571,6 +591,12 @@ fn ron_files_in(folder: &Path) -> Vec<(String, PathBuf)> {
 /// True for the names of the saves that the program writes on its own.
 fn is_automatic(name: &str) -> bool {
     [LAST, SPARE].contains(&name) || PREVIOUS.contains(&name) || is_unfinished(name)
+}
+
+/// True for the names of the history after `previous`, such as `previous-12`.
+fn is_earlier_work(name: &str) -> bool {
+    let number = name.strip_prefix("previous-");
+    number.is_some_and(|number| number.parse::<u8>().is_ok())
 }
 
 fn is_unfinished(name: &str) -> bool {

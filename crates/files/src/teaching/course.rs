@@ -98,6 +98,8 @@ pub enum Start {
 #[serde(default, deny_unknown_fields)]
 #[non_exhaustive]
 pub struct CourseStep {
+    /// The name in links and in the stored progress. It never changes.
+    pub name: String,
     /// The explanation or the question.
     pub text: String,
     /// The possible predictions.
@@ -144,6 +146,30 @@ impl Course {
         }
     }
 
+    /// Returns the chapter and the step that a link names, both from 1. A link has names, as in
+    /// `elections.terms`, or the numbers of `assets/course/numbers.ron`. The step is optional.
+    ///
+    /// # Errors
+    ///
+    /// Says what exists instead.
+    pub fn find(&self, place: &str) -> Result<(usize, usize), String> {
+        let place = match parse_place(place) {
+            Ok(numbers) => numbered(numbers)?,
+            Err(_) => place.to_owned(),
+        };
+        let (chapter, step) = place.split_once('.').unzip();
+        let chapters = self.chapters.iter().map(|chapter| chapter.name.as_str());
+        let number = place_among(chapters, chapter.unwrap_or(&place), "chapter")?;
+        let steps = self.chapters[number - 1]
+            .steps
+            .iter()
+            .map(|step| step.name.as_str());
+        Ok((
+            number,
+            step.map_or(Ok(1), |step| place_among(steps, step, "step"))?,
+        ))
+    }
+
     /// Returns the names of the words that the learner has met at a step. Both numbers are indices.
     /// `is_played` is true if the learner also sees the end of the step.
     pub fn known_at(&self, (chapter, step): (usize, usize), is_played: bool) -> BTreeSet<String> {
@@ -171,6 +197,44 @@ impl Course {
         let has_form = |word: &&Word| is_form(&word.name) || word.forms.iter().any(is_form);
         self.words.iter().find(has_form)
     }
+}
+
+/// Returns the names of the chapters and their steps, by their numbers in links.
+fn numbers() -> Vec<(String, Vec<String>)> {
+    let table = save::ron_options().from_str(included!("assets/course/numbers.ron"));
+    table.expect("a test reads the numbers")
+}
+
+/// Returns the names that the numbers of a chapter and a step mean.
+fn numbered((chapter, step): (usize, usize)) -> Result<String, String> {
+    let all = numbers();
+    let (name, steps) = all.get(chapter.wrapping_sub(1)).ok_or_else(|| {
+        format!(
+            "There is no chapter {chapter}. The chapters are 1 to {}.",
+            all.len()
+        )
+    })?;
+    let found = steps.get(step.wrapping_sub(1));
+    let step = found.ok_or_else(|| {
+        format!(
+            "Chapter {chapter} has no step {step}. Its steps are 1 to {}.",
+            steps.len()
+        )
+    })?;
+    Ok(format!("{name}.{step}"))
+}
+
+/// Returns the place of a name, from 1.
+fn place_among<'a>(names: impl Iterator<Item = &'a str>, name: &str, kind: &str) -> Result<usize, String> {
+    let names: Vec<&str> = names.collect();
+    let place = names.iter().position(|other| other.eq_ignore_ascii_case(name));
+    place.map(|place| place + 1).ok_or_else(|| {
+        format!(
+            "There is no {kind} `{}`. Give a number, or one of {}.",
+            save::scalar::brief(name),
+            names.join(", ")
+        )
+    })
 }
 
 /// Splits a text into parts. The flag is true for a word that the text introduces.
@@ -244,4 +308,57 @@ pub fn parse_place(text: &str) -> Result<(usize, usize), String> {
     place.ok_or_else(|| {
         "Expected the number of a chapter, such as 3, or of a step in it, such as 3.2".to_owned()
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn links_and_progress_survive_another_order() {
+        let (course, mut other) = (Course::included(), Course::included());
+        other.chapters.rotate_left(3);
+        other
+            .chapters
+            .iter_mut()
+            .for_each(|chapter| chapter.steps.reverse());
+        let text = |course: &Course, (chapter, step): (usize, usize)| {
+            course.chapters[chapter - 1].steps[step - 1].text.clone()
+        };
+        for ((chapter, steps), number) in numbers().into_iter().zip(1..) {
+            for (step, place) in steps.iter().zip(1..) {
+                let found = course.find(&format!("{chapter}.{step}")).unwrap();
+                let mut reached = Progress::default();
+                reached.reach(&course.chapters[found.0 - 1], found.1);
+                let stored = [
+                    reached.text(),
+                    format!("(version:1,chapter:{chapter:?},step:{place})"),
+                ];
+                let stored = stored.map(|text| Progress::parse(&text).unwrap().place(&other));
+                let links = [format!("{number}.{place}"), format!("{chapter}.{step}")];
+                for moved in links
+                    .map(|link| other.find(&link).unwrap())
+                    .into_iter()
+                    .chain(stored)
+                {
+                    assert_eq!(text(&other, moved), text(&course, found), "{chapter}.{step}");
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn each_step_has_a_name_of_its_own() {
+        for chapter in Course::included().chapters {
+            let names: BTreeSet<&str> = chapter.steps.iter().map(|step| step.name.as_str()).collect();
+            assert_eq!(names.len(), chapter.steps.len(), "{}", chapter.name);
+            let is_plain = |name: &&str| {
+                !name.is_empty()
+                    && name
+                        .chars()
+                        .all(|letter| letter.is_ascii_lowercase() || letter == '-')
+            };
+            assert!(names.iter().all(is_plain), "{names:?}");
+        }
+    }
 }

@@ -55,7 +55,7 @@ pub use question::Question;
 #[cfg(test)]
 pub(crate) use shipped::TASKS;
 pub use shipped::{TaskText, named, shipped_names};
-pub use solution::{parse_solution, read_solution};
+pub use solution::{Solution, parse_solution, read_solution};
 pub use task::{Aim, Goal, Task, file_name, is_task};
 pub use variant::{Variant, plain_name};
 pub use words::{COMBINED, COMMANDS, CONDITIONS, words};

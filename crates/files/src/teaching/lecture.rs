@@ -19,11 +19,14 @@
 //! The scenes contain the text and the commands of each note, see [`LectureNote`]. The lecturer reads
 //! [`SpeakerNotes`] in another window.
 
+mod numbers;
+
 use std::path::Path;
 
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Deserializer, Serialize};
 
+pub use self::numbers::note_position;
 use crate::included;
 use crate::lesson::{LectureNote, Step, text_or_fields};
 use crate::save::document::{DocumentKind, path_named};
@@ -171,14 +174,16 @@ impl Lecture {
     /// if the user has saves with their names.
     #[doc(hidden)]
     pub fn source_of(&self, scene: &LectureScene) -> String {
-        let included = KIND
-            .shipped_text(&self.name)
-            .and_then(|text| Self::parse(text, &self.name).ok());
-        if included.as_ref() == Some(self) {
+        if self.is_included() {
             save::SCENES.pinned(&scene.name)
         } else {
             scene.name.clone()
         }
+    }
+
+    fn is_included(&self) -> bool {
+        let text = KIND.shipped_text(&self.name);
+        text.is_some_and(|text| Self::parse(text, &self.name).is_ok_and(|included| included == *self))
     }
 
     /// Reads a lecture from a text. Errors use `name` for the file.

@@ -130,8 +130,12 @@ pub fn obstacle(snapshot: &Snapshot) -> Option<String> {
 
 /// Returns why Raft can't reach this moment and what would repair it, or `None` if there is no known reason.
 pub fn warning(snapshot: &Snapshot) -> Option<String> {
-    let reason = refutation(&plain_state(snapshot).ok()?, Syntax::Save)?;
-    Some(format!("Raft can't reach this state. {reason}"))
+    objection(snapshot).map(|reason| format!("Raft can't reach this state. {reason}"))
+}
+
+/// Returns the reason in the [`warning`].
+pub fn objection(snapshot: &Snapshot) -> Option<String> {
+    refutation(&plain_state(snapshot).ok()?, Syntax::Save)
 }
 
 /// Returns the state of a cluster that has had no snapshot and no change of its members.

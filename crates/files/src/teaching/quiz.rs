@@ -12,6 +12,34 @@ pub const EXERCISES: usize = 10;
 /// with few copies can always be lost.
 const TRIES: usize = 300;
 
+/// The generator of [`exercises`]. Printed keys name it, so another choice of exercises needs another
+/// number, and this generator must stay.
+const GENERATOR: u32 = 1;
+
+/// Returns a seed as keys and links print it, with its generator: `g1-7`.
+pub fn seed_text(seed: u64) -> String {
+    format!("g{GENERATOR}-{seed}")
+}
+
+/// Reads a seed. A plain number means the first generator.
+///
+/// # Errors
+///
+/// If it is no seed, or if it needs a later generator.
+pub fn parse_seed(text: &str) -> Result<u64, String> {
+    let (generator, seed) = text
+        .strip_prefix(['g', 'G'])
+        .and_then(|rest| rest.split_once('-'))
+        .unwrap_or(("1", text));
+    match (generator.parse::<u32>(), seed.parse()) {
+        (Ok(GENERATOR), Ok(seed)) => Ok(seed),
+        (Ok(later @ 2..), _) => Err(format!(
+            "This seed needs generator {later}, but this program has up to {GENERATOR}. Use a newer raft-play"
+        )),
+        _ => Err("The seed of a quiz is a number, or as a key prints it: g1-7".to_owned()),
+    }
+}
+
 /// A question about a state, with its answer.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
@@ -220,6 +248,17 @@ mod tests {
     }
 
     #[test]
+    fn a_seed_names_its_generator() {
+        assert_eq!([parse_seed("7"), parse_seed(&seed_text(7))], [Ok(7), Ok(7)]);
+        assert!(parse_seed("g2-7").unwrap_err().contains("generator 2"));
+        assert!(
+            ["g0-7", "g1-", "seven"]
+                .iter()
+                .all(|text| parse_seed(text).is_err())
+        );
+    }
+
+    #[test]
     fn most_exercises_mislead_and_no_answer_dominates() {
         let all: Vec<Exercise> = (0..12).flat_map(|seed| exercises(seed, EXERCISES)).collect();
         let is_yes = |exercise: &Exercise| exercise.answer.answer == Verdict::Yes;
@@ -229,6 +268,12 @@ mod tests {
             .count();
         let yes = all.iter().filter(|exercise| is_yes(exercise)).count();
         assert_eq!(all.len(), 120);
+        let asked: Vec<String> = all
+            .iter()
+            .map(|it| format!("{} {}", it.state, it.question))
+            .collect();
+        // If this changes, printed keys no longer fit their questions. See `GENERATOR`.
+        insta::assert_snapshot!(crate::digest::digest(&asked.concat()), @"324697102860848047537194953539289918225");
         assert!(
             misleading > 70 && (40..=80).contains(&yes),
             "{misleading} mislead, {yes} yes"

@@ -14,13 +14,29 @@ pub(crate) fn read<T: DeserializeOwned>(disk: &impl Disk, file: &str) -> io::Res
         return Ok(None);
     }
     let bytes = disk.read(file)?;
-    let value = std::str::from_utf8(&bytes).ok().and_then(|text| {
-        let (checksum, text) = text.split_once(' ')?;
-        let is_sound = checksum == checksum_of(text);
-        is_sound.then(|| ron::from_str(text).ok()).flatten()
-    });
-    let damaged = || io::Error::new(io::ErrorKind::InvalidData, format!("{file}: damaged; {LOST}"));
-    value.map(Some).ok_or_else(damaged)
+    let invalid = |problem: String| io::Error::new(io::ErrorKind::InvalidData, format!("{file}: {problem}"));
+    let parts = std::str::from_utf8(&bytes)
+        .ok()
+        .and_then(|text| text.split_once(' '));
+    let Some((_, text)) = parts.filter(|(checksum, text)| *checksum == checksum_of(text)) else {
+        return Err(invalid(format!("damaged; {LOST}")));
+    };
+    // The checksum holds, so a program has written exactly this.
+    let later = |version: &str| {
+        invalid(format!(
+            "intact, but of {version}. This program reads version 1. Use a newer raft-play"
+        ))
+    };
+    match ron::from_str(text) {
+        Ok(Head { version }) if version > 1 => Err(later(&format!("version {version}"))),
+        Ok(_) | Err(_) => ron::from_str(text).map(Some).map_err(|_| later("a later format")),
+    }
+}
+
+/// The first version of each file has no such field.
+#[derive(serde::Deserialize)]
+struct Head {
+    version: u64,
 }
 
 pub(crate) fn write(disk: &mut impl Disk, file: &str, value: &impl Serialize) -> io::Result<()> {
@@ -47,4 +63,23 @@ pub(crate) fn exists(disk: &impl Disk, file: &str) -> io::Result<bool> {
 
 fn checksum_of(text: &str) -> String {
     format!("{:08x}", crc32c::crc32c(text.as_bytes()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::storage::simulated::SimulatedDisk;
+
+    #[test]
+    fn a_later_format_is_not_called_damaged() {
+        let mut disk = SimulatedDisk::new();
+        for (text, expected) in [
+            ("(version:2,more:1)", "of version 2"),
+            ("Other", "a later format"),
+        ] {
+            replace(&mut disk, "file", &format!("{} {text}", checksum_of(text))).unwrap();
+            let error = read::<u64>(&disk, "file").unwrap_err().to_string();
+            assert!(error.contains(expected) && !error.contains(LOST), "{error}");
+        }
+    }
 }

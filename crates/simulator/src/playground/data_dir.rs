@@ -75,7 +75,7 @@ pub enum DataDirError {
         problem: String,
     },
     /// The folder was written by a later version.
-    #[error("{path} has version {found}, but this program reads version {VERSION}", path = path.display())]
+    #[error("{path} has version {found}, but this program reads version {VERSION}. Use a newer raft-play", path = path.display())]
     Version {
         /// The file that contains the version.
         path: PathBuf,
@@ -148,21 +148,23 @@ fn stored_note(folder: &Path) -> Result<Option<Note>, DataDirError> {
 }
 
 fn read_note(path: &Path, text: &str) -> Result<Note, DataDirError> {
-    let note: Note = ron::from_str(text).map_err(|error| {
-        let problem = format!("{}: {}", error.span.start, error.code);
-        DataDirError::Note {
-            path: path.to_owned(),
-            problem,
-        }
-    })?;
-    if note.version == VERSION {
-        Ok(note)
-    } else {
-        Err(DataDirError::Version {
-            path: path.to_owned(),
-            found: note.version,
-        })
+    #[derive(Deserialize)]
+    struct Head {
+        version: u32,
     }
+    // A later version can have other fields.
+    if let Ok(Head { version: found }) = ron::from_str(text)
+        && found != VERSION
+    {
+        return Err(DataDirError::Version {
+            path: path.to_owned(),
+            found,
+        });
+    }
+    ron::from_str(text).map_err(|error| DataDirError::Note {
+        path: path.to_owned(),
+        problem: format!("{}: {}", error.span.start, error.code),
+    })
 }
 
 /// Prepares a data directory for a cluster: for a new one, or for the one that it contains. A new

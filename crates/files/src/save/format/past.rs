@@ -3,7 +3,7 @@
 use ron::value::RawValue;
 use serde::{Deserialize, Serialize};
 
-use super::super::past::{Begun, Past, PastBranch, Position};
+use super::super::past::{Begun, Past, PastBranch, Pose, Position};
 use super::super::scalar::{List, Seconds, is_default, neutralised};
 use super::super::script::LineFile;
 use super::super::{Fingerprint, SCENES, SaveError, file_of, save_of, text_of};
@@ -28,6 +28,10 @@ pub(in crate::save) struct PastFile {
     note: usize,
     #[serde(default, skip_serializing_if = "is_default")]
     answered: bool,
+    #[serde(default, skip_serializing_if = "is_default")]
+    running: bool,
+    #[serde(default, skip_serializing_if = "is_default")]
+    redo: List<PositionFile, MANY>,
     start: StartFile,
 }
 
@@ -105,7 +109,7 @@ fn last_position(branches: &[PastBranch]) -> Option<Position> {
 }
 
 impl PastFile {
-    pub(in crate::save) fn of(past: &Past) -> Result<Self, SaveError> {
+    pub(in crate::save) fn of(past: &Past, pose: &Pose) -> Result<Self, SaveError> {
         let branch = |branch: &PastBranch| BranchFile {
             from: branch.from.map(PositionFile::from),
             commands: branch.commands.iter().cloned().map(LineFile::from).collect(),
@@ -143,12 +147,14 @@ impl PastFile {
                 .collect(),
             note: past.note,
             answered: past.is_answered,
+            running: pose.is_running,
+            redo: pose.redo.iter().copied().map(PositionFile::from).collect(),
             start,
         })
     }
 
     /// Checks the invariant of [`Past`].
-    pub(in crate::save) fn into_past(self) -> Result<Past, String> {
+    pub(in crate::save) fn into_past(self) -> Result<(Past, Pose), String> {
         let mut branches = Vec::new();
         for file in self.branches {
             let from = file.from.map(|from| from.within(&branches)).transpose()?;
@@ -184,7 +190,12 @@ impl PastFile {
         let shown = self.shown.map(|shown| shown.within(&branches)).transpose()?;
         let bookmark =
             |(name, position): &(String, PositionFile)| Ok((neutralised(name), position.within(&branches)?));
-        Ok(Past {
+        let redo = self.redo.iter().map(|position| position.within(&branches));
+        let pose = Pose {
+            is_running: self.running,
+            redo: redo.collect::<Result<_, _>>()?,
+        };
+        let past = Past {
             start,
             shown: shown
                 .or_else(|| last_position(&branches))
@@ -198,6 +209,7 @@ impl PastFile {
             note: self.note,
             is_answered: self.answered,
             branches,
-        })
+        };
+        Ok((past, pose))
     }
 }

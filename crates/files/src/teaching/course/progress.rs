@@ -8,9 +8,9 @@ use super::Course;
 use crate::save;
 
 /// Version of the format.
-const VERSION: u64 = 1;
+const VERSION: u64 = 2;
 
-/// The stored progress. It names chapters, so that a release can add some.
+/// The stored progress. It names chapters and steps, so that a release can add and move them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
@@ -18,8 +18,12 @@ pub struct Progress {
     version: u64,
     /// The chapter that the learner saw last.
     chapter: String,
-    /// Its step, from 1.
+    /// In version 1: the number of its step, as in a link.
+    #[serde(default, skip_serializing)]
     step: usize,
+    /// The name of its step.
+    #[serde(default)]
+    name: String,
     /// The chapters that the learner has finished.
     #[serde(default)]
     pub finished: BTreeSet<String>,
@@ -31,6 +35,7 @@ impl Default for Progress {
             version: VERSION,
             chapter: String::new(),
             step: 1,
+            name: String::new(),
             finished: BTreeSet::new(),
         }
     }
@@ -47,13 +52,20 @@ impl Progress {
         if text.trim().is_empty() {
             return Ok(Self::default());
         }
-        let read = save::ron_options().from_str::<Self>(text);
-        match read.map_err(|error| error.to_string())? {
-            Self { version, .. } if version != VERSION => Err(format!(
-                "it has version {version}, but this program reads version {VERSION}"
-            )),
-            progress => Ok(progress),
+        save::document::refuse_later(text, VERSION)?;
+        let mut progress: Self = save::ron_options()
+            .from_str(text)
+            .map_err(|error| error.to_string())?;
+        let mut chapters = super::numbers()
+            .into_iter()
+            .filter(|_| progress.version < VERSION);
+        if let Some((_, mut steps)) = chapters.find(|(name, _)| *name == progress.chapter) {
+            progress.name = steps.swap_remove(progress.step.clamp(1, steps.len()) - 1);
         }
+        Ok(Self {
+            version: VERSION,
+            ..progress
+        })
     }
 
     /// Returns the text to store.
@@ -63,16 +75,17 @@ impl Progress {
 
     /// Returns the chapter and the step at which the learner continues, from 1.
     pub fn place(&self, course: &Course) -> (usize, usize) {
-        let mut chapters = course.chapters.iter().zip(1..);
-        let found = chapters.find(|(chapter, _)| chapter.name == self.chapter);
-        found.map_or((1, 1), |(chapter, number)| {
-            (number, self.step.clamp(1, chapter.steps.len()))
-        })
+        let step = course.find(&format!("{}.{}", self.chapter, self.name));
+        step.or_else(|_| course.find(&self.chapter)).unwrap_or((1, 1))
     }
 
     /// Records the step that the learner sees, from 1.
     pub fn reach(&mut self, chapter: &super::Chapter, step: usize) {
-        (self.chapter, self.step) = (chapter.name.clone(), step);
+        let name = chapter
+            .steps
+            .get(step.wrapping_sub(1))
+            .map(|step| step.name.clone());
+        (self.chapter, self.name) = (chapter.name.clone(), name.unwrap_or_default());
         if step == chapter.steps.len() {
             self.finished.insert(chapter.name.clone());
         }
@@ -99,9 +112,9 @@ mod tests {
             Ok((1, 1))
         );
         assert!(
-            place(r#"(version:2,chapter:"log",step:2)"#)
+            place(r#"(version:3,place:"log")"#)
                 .unwrap_err()
-                .contains("version 2")
+                .contains("version 3")
         );
     }
 }

@@ -68,7 +68,7 @@ impl Question {
     }
 
     /// Returns the choice that an answer names by its text or its letter.
-    fn chosen(&self, given: &str) -> Option<usize> {
+    pub(super) fn chosen(&self, given: &str) -> Option<usize> {
         let by_text = self
             .choices
             .iter()

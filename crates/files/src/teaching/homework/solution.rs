@@ -1,11 +1,16 @@
-//! Reading solutions that students hand in.
+//! Solutions that students hand in, and how they fit a task that may have been edited since.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 
-use super::SUBMISSION_BYTES_MAX;
-use crate::save;
-use crate::save::script::{Script, ScriptError};
+use super::{Grade, SUBMISSION_BYTES_MAX, Task, TaskText, grade_while};
+use crate::machine::KeyValue;
+use crate::playground::{HostKind, ImageError, World};
+use crate::save::scalar::brief;
+use crate::save::script::{Basis, FormatError, Script, ScriptError};
 use crate::save::text::read_text;
+use crate::save::{self, DocumentError, Fingerprint};
+use crate::types::VirtualTime;
 
 /// Reads a solution: a script, or a save of the task, which contains one.
 ///
@@ -27,22 +32,262 @@ pub fn read_solution(path: &Path) -> Result<Script, ScriptError> {
 ///
 /// If the text contains no solution.
 pub fn parse_solution(text: &str, path: &Path) -> Result<Script, ScriptError> {
-    if !save::place_of(text, "solution").is_empty()
-        && let Ok(save) = save::parse(text, &path.display().to_string())
-        && let Some(solution) = save.solution
-    {
-        return Ok(*solution);
-    }
-    let mut script = Script::parse(text).map_err(|source| ScriptError::Format {
-        path: path.to_owned(),
-        source,
-    })?;
-    if script.student.is_some() && script.variant.is_none() {
-        // In version 1, only the first comment has the title that selected the variant.
-        let comment = text.lines().next().and_then(|line| line.strip_prefix("// "));
-        script.variant = comment
-            .and_then(|line| line.rsplit_once(": raft-play grade "))
-            .map(|(title, _)| title.to_owned());
-    }
-    Ok(script)
+    Solution::parse(text, path).map(|solution| solution.script)
 }
+
+/// A script, with what its task meant when the student solved it. So its grade does not depend on the
+/// wording or the order of the task's text.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Solution {
+    /// The commands and the answers.
+    pub script: Script,
+    /// `None` for scripts of earlier releases, and for those that a person wrote.
+    basis: Option<Basis>,
+}
+
+impl Solution {
+    /// Returns the solution of a task. An answer that names a choice becomes the text of that choice.
+    pub fn of(task: &Task, mut script: Script) -> Self {
+        for (question, answer) in task.questions.iter().zip(&mut script.answers) {
+            if let Some(place) = question.chosen(answer) {
+                answer.clone_from(&question.choices[place]);
+            }
+        }
+        let values = task.variant.values();
+        let basis = Basis {
+            program: env!("CARGO_PKG_VERSION").to_owned(),
+            seed: task.variant.seed,
+            state: state_of(task, &values),
+            values,
+            goals: goals_of(task),
+            questions: questions_of(task),
+        };
+        Self {
+            script,
+            basis: Some(basis),
+        }
+    }
+
+    /// Reads a script, or a save of the task, which contains one. Errors use `path` for the file.
+    ///
+    /// # Errors
+    ///
+    /// If the text contains no solution.
+    pub fn parse(text: &str, path: &Path) -> Result<Self, ScriptError> {
+        if !save::place_of(text, "solution").is_empty() {
+            match save::parse(text, &path.display().to_string()) {
+                Ok(save::Save {
+                    solution: Some(script),
+                    ..
+                }) => return Ok(Self::saved(*script)),
+                Err(error @ save::SaveError::Version { .. }) => {
+                    let source = save::TextError::Read(std::io::Error::other(error));
+                    return Err(ScriptError::Read {
+                        path: path.to_owned(),
+                        source,
+                    });
+                }
+                Ok(_) | Err(_) => {}
+            }
+        }
+        let (mut script, basis) = Script::parse_with_basis(text).map_err(|source| ScriptError::Format {
+            path: path.to_owned(),
+            source,
+        })?;
+        if script.student.is_some() && script.variant.is_none() {
+            // In version 1, only the first comment has the title that selected the variant.
+            let comment = text.lines().next().and_then(|line| line.strip_prefix("// "));
+            script.variant = comment
+                .and_then(|line| line.rsplit_once(": raft-play grade "))
+                .map(|(title, _)| title.to_owned());
+        }
+        Ok(Self { script, basis })
+    }
+
+    /// A save contains a teacher's task as the student had it.
+    fn saved(script: Script) -> Self {
+        let text = script.task_text.clone().zip(script.task.as_deref());
+        let task = text.and_then(|(text, name)| TaskText::of(text, name).task_of(&script).ok());
+        match task.filter(|task| task.is_start_of(&script) == Some(true)) {
+            Some(task) => Self::of(&task, script),
+            None => Self { script, basis: None },
+        }
+    }
+
+    /// Returns the text of the file. `comment` is at its beginning.
+    ///
+    /// # Errors
+    ///
+    /// If it exceeds the limits of a solution.
+    pub fn text(&self, comment: &str) -> Result<String, FormatError> {
+        self.script.check()?;
+        let text = self.script.text_with(self.basis.as_ref(), comment);
+        if text.len() as u64 > SUBMISSION_BYTES_MAX {
+            return Err(FormatError::Large(SUBMISSION_BYTES_MAX));
+        }
+        Ok(text)
+    }
+
+    /// Returns the task in the revision and the variant that the student had, as far as its text still
+    /// offers them.
+    ///
+    /// # Errors
+    ///
+    /// Those of [`TaskText::task_of`].
+    pub fn task(&self, text: &TaskText) -> Result<Task, DocumentError> {
+        let Some(basis) = &self.basis else {
+            return text.task_of(&self.script);
+        };
+        let task = text.task_of(&Script {
+            start: None,
+            ..self.script.clone()
+        })?;
+        let chosen = text
+            .own_text()
+            .and_then(|text| task.with_values(text, &basis.values));
+        let task = chosen.unwrap_or(task);
+        let fits = |task: &Task| state_of(task, &basis.values) == basis.state;
+        Ok(if fits(&task) {
+            task
+        } else {
+            task.with_earlier_start(fits)
+        })
+    }
+
+    /// Like [`grade_while`], for the result of [`task`](Self::task). If the task has changed so that the
+    /// solution can't be judged, the verdict is unknown, and [`Grade::unrepeatable`] says why.
+    ///
+    /// # Errors
+    ///
+    /// Those of [`grade_while`].
+    pub fn grade(
+        &self,
+        task: &Task,
+        goes_on: &mut dyn FnMut(VirtualTime) -> bool,
+    ) -> Result<Grade, ImageError> {
+        let Some(basis) = &self.basis else {
+            return grade_while(task, &self.script, goes_on);
+        };
+        let other_start = other_start(task, basis);
+        // A copy of another student's file, or a solution of another task, is not excused.
+        let is_own = basis.seed == task.variant.seed
+            && (other_start.is_none() || self.script.task.as_ref() == Some(&task.name));
+        let script = Script {
+            start: Some(if is_own {
+                task.start_hash()
+            } else {
+                !task.start_hash()
+            }),
+            answers: answers_in_order(&self.script.answers, &basis.questions, &questions_of(task)),
+            ..self.script.clone()
+        };
+        let mut grade = grade_while(task, &script, goes_on)?;
+        let change = other_start.clone().or_else(|| self.other_demands(task, basis));
+        if let Some(change) = change.filter(|_| is_own) {
+            grade
+                .faults
+                .extend(other_start.map(|_| "the solution is for another start".to_owned()));
+            grade.unrepeatable = Some(format!(
+                "the task has changed since the student solved it with raft-play {}: {change}. Grade it with the task as it was",
+                brief(&basis.program)
+            ));
+        }
+        Ok(grade)
+    }
+
+    /// Says what a teacher's task asks for that it did not ask of the student.
+    fn other_demands(&self, task: &Task, basis: &Basis) -> Option<String> {
+        let is_forbidden = |timed: &crate::playground::TimedCommand| task.permits(&timed.command).is_err();
+        let (had, has) = (basis.questions.len(), task.questions.len());
+        if task.revision.is_some() {
+            None
+        } else if basis.goals != goals_of(task) {
+            Some("it has other goals or limits".to_owned())
+        } else if has != had {
+            Some(format!("it has {has} questions, and had {had}"))
+        } else {
+            // The screen records no forbidden command, so only an edited script can have had one.
+            let is_recorded = self.script.expected().is_some();
+            (is_recorded && self.script.commands.iter().any(is_forbidden))
+                .then(|| "it permits other commands".to_owned())
+        }
+    }
+}
+
+/// Says why the task does not start as it did for the student.
+fn other_start(task: &Task, basis: &Basis) -> Option<String> {
+    let values = task.variant.values();
+    match basis
+        .values
+        .iter()
+        .find(|(name, value)| values.get(*name) != Some(value))
+    {
+        Some((name, value)) => Some(format!("`{}` can't be `{}` any more", brief(name), brief(value))),
+        None => {
+            (state_of(task, &basis.values) != basis.state).then(|| "it starts from another state".to_owned())
+        }
+    }
+}
+
+/// The result is stored in files, so it must be the same in every version. A difference that it misses
+/// shows in the state that the commands reach.
+fn state_of(task: &Task, values: &BTreeMap<String, String>) -> Fingerprint {
+    let Ok(mut world) = World::<KeyValue>::restore(task.start.image.clone(), HostKind::Inline, None) else {
+        return Fingerprint::of_text("");
+    };
+    let seen = world.snapshot();
+    let mut lines = vec![format!("{} {}", Fingerprint::of(&seen).number(), seen.seed)];
+    lines.extend(
+        seen.cut
+            .iter()
+            .map(|(from, to)| format!("{} {}", from.number(), to.number())),
+    );
+    lines.extend(seen.settings.rules.broken().map(|rule| rule.word().to_owned()));
+    lines.extend(values.iter().map(|(name, value)| format!("{name}={value}")));
+    Fingerprint::of_text(&lines.join("\n"))
+}
+
+fn goals_of(task: &Task) -> Fingerprint {
+    let goals = task
+        .goals
+        .iter()
+        .map(|goal| format!("{} {}", goal.aim.word(), goal.aim.condition()));
+    let mut lines: Vec<String> = goals.collect();
+    lines.sort();
+    Fingerprint::of_text(&format!(
+        "{} {} {}",
+        task.most,
+        task.time.as_nanos(),
+        lines.join("\n")
+    ))
+}
+
+fn questions_of(task: &Task) -> Vec<Fingerprint> {
+    task.questions
+        .iter()
+        .map(|question| Fingerprint::of_text(&question.text))
+        .collect()
+}
+
+/// Returns the answers in the order of today's questions. A question that moved keeps its answer. The
+/// others count as reworded if their number is the same, and else have no answer.
+fn answers_in_order(answers: &[String], asked: &[Fingerprint], today: &[Fingerprint]) -> Vec<String> {
+    let mut left: Vec<_> = asked.iter().zip(answers).collect();
+    let mut take = |question| {
+        let place = left.iter().position(|(asked, _)| *asked == question)?;
+        Some(left.remove(place).1)
+    };
+    let found: Vec<_> = today.iter().map(&mut take).collect();
+    let mut reworded = left
+        .into_iter()
+        .map(|(_, answer)| answer)
+        .filter(|_| asked.len() == today.len());
+    let answers = found.into_iter().map(|answer| answer.or_else(|| reworded.next()));
+    answers
+        .map(|answer| answer.cloned().unwrap_or_default())
+        .collect()
+}
+
+#[cfg(test)]
+mod tests;

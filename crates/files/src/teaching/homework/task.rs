@@ -35,6 +35,13 @@ const TIME_MAX: Duration = Duration::from_secs(600);
 const NAME_MAX: usize = 80;
 /// Maximum number of goals, questions or notes.
 const ITEMS_MAX: usize = 50;
+/// The comment of a save in the releases whose solutions are matched by [`Task::start_hash`].
+const HASHED_HEADER: &str = "\
+// A save of raft-play: open it with `raft-play --load` and this file's name.
+// Times are in seconds, or without a point in nanoseconds. An entry of a log is its term, or
+// (term, \"command\"). The `disk` of a node is there to go on exactly: after a change to term, vote or
+// log, delete it, with `writes` and `held`.
+";
 
 /// A task for students.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -186,6 +193,19 @@ impl Task {
         variants.try_for_each(|variant| Self::filled(text, name, variant).map(drop))
     }
 
+    /// Returns this task with other values of its placeholders. `text` is its text. Returns `None` if the
+    /// task does not offer them.
+    pub(super) fn with_values(&self, text: &str, values: &BTreeMap<String, String>) -> Option<Self> {
+        let variant = self
+            .variant
+            .with(values, &Head::of(text, &self.name).ok()?.variants)?;
+        let task = Self::filled(text, &self.name, variant).ok()?;
+        Some(Self {
+            name: self.name.clone(),
+            ..task
+        })
+    }
+
     /// Reads a variant.
     pub(super) fn filled(text: &str, name: &str, variant: Variant) -> Result<Self, DocumentError> {
         if let Some(unused) = variant.unused(text) {
@@ -263,12 +283,21 @@ impl Task {
         };
         // The starting state was read from a text, so writing it can't fail.
         let text = save::text_of(&bare, u64::MAX).unwrap_or_default();
-        // Solutions contain this hash, so it must not follow the version of the trace.
+        // Released solutions contain this hash, so it must follow neither the comment nor the version of
+        // the trace.
+        let text = text.replacen(save::render::HEADER, HASHED_HEADER, 1);
         digest(&text.replacen(&format!("trace: {TRACE_VERSION},"), "trace: 18,", 1))
     }
 
     /// If the task starts from a scene, takes the revision from which a solution started.
     pub(super) fn with_start_of(self, solution: &Script) -> Self {
+        self.with_earlier_start(|task| {
+            solution.is_of_first_release() || solution.start == Some(task.start_hash())
+        })
+    }
+
+    /// If the task starts from a scene, takes the first earlier revision that fits.
+    pub(super) fn with_earlier_start(self, fits: impl Fn(&Self) -> bool) -> Self {
         let Some(scene) = self.scene.as_deref().filter(|scene| !scene.contains('@')) else {
             return self;
         };
@@ -284,8 +313,7 @@ impl Task {
                 ..self.clone()
             })
         });
-        let found = { earlier }
-            .find(|task| solution.is_of_first_release() || solution.start == Some(task.start_hash()));
+        let found = { earlier }.find(fits);
         found.unwrap_or(self)
     }
 

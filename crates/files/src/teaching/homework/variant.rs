@@ -94,6 +94,35 @@ impl Variant {
         (0..most.max(1)).map(nth).collect()
     }
 
+    /// Returns the value of each placeholder, by its name.
+    pub(super) fn values(&self) -> BTreeMap<String, String> {
+        let named = |(placeholder, value): &(String, String)| {
+            (placeholder.trim_matches(['{', '}']).to_owned(), value.clone())
+        };
+        self.values.iter().map(named).collect()
+    }
+
+    /// Returns this variant with chosen values, or `None` if `variants` does not offer one of them. Other
+    /// placeholders keep their values.
+    pub(super) fn with(
+        &self,
+        chosen: &BTreeMap<String, String>,
+        variants: &BTreeMap<String, Vec<String>>,
+    ) -> Option<Self> {
+        let mut values = self.values();
+        for (name, value) in chosen {
+            let offered = variants.get(name)?.iter().find(|offered| *offered == value)?;
+            values.insert(name.clone(), offered.clone());
+        }
+        let values = values
+            .into_iter()
+            .map(|(name, value)| (format!("{{{name}}}"), value));
+        Some(Self {
+            values: values.collect(),
+            ..self.clone()
+        })
+    }
+
     /// Replaces the placeholders in a text.
     pub fn fill(&self, text: &str) -> String {
         let replace =

@@ -1,0 +1,148 @@
+//! A teacher edits a task after students have solved it.
+
+use super::*;
+use crate::playground::{Command, TRACE_VERSION, TimedCommand};
+use crate::types::NodeId;
+
+const TASK: &str = r#"(
+    title: "One down",
+    variants: {"n": ["1", "2", "3"]},
+    start: (nodes: 3),
+    permit: ["crash"],
+    time: 1,
+    goals: [(text: "Stop S{n}", reach: "S{n} is down"), (text: "Be safe", keep: "no violation")],
+    questions: [
+        (text: "Which server?", right: "S{n}"),
+        (text: "Do they go on?", choices: ["They stop", "They go on"], right: "They go on"),
+    ],
+)"#;
+const STUDENTS: [&str; 6] = ["Ada", "Ben", "Cem", "Dee", "Eve", "Fay"];
+
+/// Returns the file of a student who solves the task, and chooses this letter.
+fn handed_in(student: &str, letter: &str) -> String {
+    let task = TaskText::of(TASK.to_owned(), "down").task(Some(student)).unwrap();
+    let number = task.variant.fill("{n}");
+    let (at, command) = (
+        VirtualTime::default(),
+        Command::Crash(NodeId::new(number.parse().unwrap())),
+    );
+    let mut world = World::<KeyValue>::restore(task.start.image.clone(), HostKind::Inline, None).unwrap();
+    world.command(command.clone()).unwrap();
+    let script = Script {
+        task: Some(task.name.clone()),
+        student: Some(student.to_owned()),
+        variant: task.variant.key.clone(),
+        trace: Some(TRACE_VERSION),
+        start: Some(task.start_hash()),
+        until: Some(at),
+        after: Some(0),
+        answers: vec![format!("S{number}"), letter.to_owned()],
+        commands: vec![TimedCommand {
+            at,
+            after: 0,
+            command,
+        }],
+        ..Script::default()
+    };
+    let script = script.reaching(Fingerprint::of(&world.snapshot()));
+    Solution::of(&task, script).text("").unwrap()
+}
+
+fn graded(file: &str, (from, to): (&str, &str)) -> Grade {
+    assert!(TASK.contains(from), "{from}");
+    let solution = Solution::parse(file, Path::new("file")).unwrap();
+    let task = solution
+        .task(&TaskText::of(TASK.replace(from, to), "down"))
+        .unwrap();
+    solution.grade(&task, &mut |_| true).unwrap()
+}
+
+#[test]
+fn an_edit_that_keeps_the_meaning_keeps_each_verdict() {
+    let first = "        (text: \"Which server?\", right: \"S{n}\"),\n";
+    let moved = TASK
+        .replace(first, "")
+        .replace("    ],\n)", &format!("{first}    ],\n)"));
+    let edits = [
+        ("One down", "Two up"),
+        (r#""3"]"#, r#""3", "1"]"#),
+        (r#"["1", "2", "3"]"#, r#"["3", "1", "2"]"#),
+        (
+            r#"["They stop", "They go on"]"#,
+            r#"["They go on", "They wait", "They stop"]"#,
+        ),
+        ("Which server?", "Which one did you stop?"),
+        ("Be safe", "Violate nothing"),
+        ("(nodes: 3)", "(/* three */ nodes: 3, notes: [\"Hello\"])"),
+        (TASK, &moved),
+    ];
+    for student in STUDENTS {
+        for (letter, passes) in [("b", true), ("a", false)] {
+            for edit in edits {
+                let grade = graded(&handed_in(student, letter), edit);
+                assert_eq!(
+                    (grade.verdict(), &grade.unrepeatable),
+                    (Some(passes), &None),
+                    "{student} {edit:?}"
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn a_task_that_has_really_changed_gives_no_verdict_and_a_reason() {
+    let edits = [
+        (("(nodes: 3)", "(nodes: 5)"), "starts from another state"),
+        ((r#"["1", "2", "3"]"#, r#"["01", "02", "03"]"#), "can't be"),
+        (("no violation", "a leader"), "other goals"),
+        ((r#"["crash"]"#, r#"["heal"]"#), "permits other commands"),
+        (
+            ("questions: [", "questions: [\"Why?\","),
+            "has 3 questions, and had 2",
+        ),
+    ];
+    for (edit, reason) in edits {
+        let grade = graded(&handed_in("Ada", "b"), edit);
+        assert_eq!(grade.verdict(), None, "{edit:?}");
+        let told = grade.unrepeatable.unwrap();
+        assert!(
+            told.contains(reason) && told.contains(env!("CARGO_PKG_VERSION")),
+            "{told}"
+        );
+    }
+}
+
+#[test]
+fn a_copy_or_other_values_never_pass() {
+    let file = handed_in("Ada", "b");
+    assert_eq!(
+        graded(&file.replace("Ada", "Ben"), ("", "")).verdict(),
+        Some(false)
+    );
+    let own = Solution::parse(&file, Path::new("file"))
+        .unwrap()
+        .basis
+        .unwrap()
+        .values["n"]
+        .clone();
+    let other = if own == "1" { "2" } else { "1" };
+    let forged = [r#""n":"N""#, "Crash(N)", "\"SN\""]
+        .iter()
+        .fold(file, |file, part| {
+            assert!(file.contains(&part.replace('N', &own)), "{part} {file}");
+            file.replace(&part.replace('N', &own), &part.replace('N', other))
+        });
+    assert_eq!(graded(&forged, ("", "")).verdict(), None);
+}
+
+/// Students' files contain these numbers.
+#[test]
+fn the_basis_is_the_same_in_every_version() {
+    let basis = Solution::parse(&handed_in("Ada", "b"), Path::new("file"))
+        .unwrap()
+        .basis
+        .unwrap();
+    let numbers = [basis.state, basis.goals, basis.questions[0]].map(Fingerprint::number);
+    insta::assert_snapshot!(format!("{numbers:?}"), @"[4094274475, 2131859735, 387443188]");
+}
