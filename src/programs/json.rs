@@ -59,8 +59,10 @@ pub(super) fn read<'a, T: Deserialize<'a>>(text: &'a str, place: &str) -> Result
         Category::Io | Category::Syntax | Category::Eof => Mistake::NotJson,
         Category::Data => {
             let what = error.to_string();
-            let what = what.split_once(" at line ").map_or(&*what, |(what, _)| what);
-            Mistake::Wrong(format!("{what}{place}"))
+            let position = format!(" at line {} column {}", error.line(), error.column());
+            let what = what.strip_suffix(&position).unwrap_or(&what);
+            let read = text.get(..error.column()).map(str::to_owned);
+            Mistake::Wrong(format!("{what}{place}"), read)
         }
     })
 }
@@ -68,18 +70,19 @@ pub(super) fn read<'a, T: Deserialize<'a>>(text: &'a str, place: &str) -> Result
 /// A mistake in a line.
 pub(super) enum Mistake {
     NotJson,
-    Wrong(String),
+    /// What is wrong, and a part of the line that ends at the mistake.
+    Wrong(String, Option<String>),
 }
 
 impl Mistake {
     pub(super) fn wrong(what: impl Into<String>) -> Self {
-        Self::Wrong(what.into())
+        Self::Wrong(what.into(), None)
     }
 
     pub(super) fn into_text(self) -> String {
         match self {
             Self::NotJson => "this is not JSON".to_owned(),
-            Self::Wrong(what) => what,
+            Self::Wrong(what, _) => what,
         }
     }
 
@@ -89,25 +92,20 @@ impl Mistake {
                 "answered `{event}` with a line that is not JSON. Print everything but the answer to standard error. The line: {}",
                 shortened(line)
             ),
-            Self::Wrong(what) => {
-                let line = part_with_mistake(line, &what);
+            Self::Wrong(what, part) => {
+                let line = part_with_mistake(line, part.as_deref());
                 format!("gave a wrong answer to `{event}`: {what}. The line: {line}")
             }
         }
     }
 }
 
-/// Returns the part of a long line that contains an unknown field, or its beginning.
-fn part_with_mistake(line: &str, what: &str) -> String {
+/// Returns the part of a long line that contains the end of `part`, or its beginning.
+fn part_with_mistake(line: &str, part: Option<&str>) -> String {
     const BEFORE: usize = 100;
     let beginning = shortened(line);
-    let field = what
-        .strip_prefix("there is no field `")
-        .and_then(|rest| rest.split('`').next());
-    let place = field.and_then(|field| {
-        let field = format!("\"{field}\"");
-        line.find(&field).filter(|_| !beginning.contains(&field))
-    });
+    let place = part.and_then(|part| Some(line.find(part)? + part.len()));
+    let place = place.filter(|end| !beginning.starts_with(&line[..*end]));
     let Some(place) = place else { return beginning };
     let mut before = line[..place].char_indices();
     let begin = before.nth_back(BEFORE).map_or(0, |(begin, _)| begin);

@@ -269,7 +269,8 @@ pub(super) fn answer_of(
 
 /// Returns a part of an answer that has no unknown fields. They would have no effect.
 fn only_known<T>(part: Checked<T>) -> Result<T, Mistake> {
-    part.only_known().map_err(Mistake::Wrong)
+    let field = part.unknown().first().map(|name| format!("\"{name}\""));
+    part.only_known().map_err(|what| Mistake::Wrong(what, field))
 }
 
 /// Converts a reported state. Only the changed end of the log is kept, because most programs report

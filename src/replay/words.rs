@@ -180,7 +180,8 @@ fn read_plain(text: &str, own: Option<u64>, unknown: &mut BTreeSet<String>) -> R
     // A log can have more fields than those of the protocol.
     let line: Checked<Line<'_>> = serde_json::from_str(text).map_err(|error| {
         let what = error.to_string();
-        let what = what.split_once(" at line ").map_or(&*what, |(what, _)| what);
+        let position = format!(" at line {} column {}", error.line(), error.column());
+        let what = what.strip_suffix(&position).unwrap_or(&what);
         if error.is_data() {
             what.to_owned()
         } else {
