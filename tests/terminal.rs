@@ -284,9 +284,9 @@ fn homework() {
     person.types("q");
     person.leaves(0);
     let mut person = person.starts_again(&["--load", "last", "--speed", "1"]);
-    person.sees("PAUSED").sees("S3 ☆ stale").sees("x=lost");
+    person.sees("RUNNING").sees("S3 ☆ stale").sees("x=lost");
     // The majority needs a leader before it can accept the command.
-    person.types(" ").sees_any(&["★ S2", "★ S4", "★ S5"]);
+    person.sees_any(&["★ S2", "★ S4", "★ S5"]);
     person.types("N").types("x=kept\r").sees("x=kept");
     person.sees_any(&["x=kept → S2: ok", "x=kept → S4: ok", "x=kept → S5: ok"]);
     person.types(":crash 1\r").sees("does not allow").types("\x1b");
@@ -454,6 +454,41 @@ fn ways_out() {
         );
         assert!(person.last_save().is_file(), "{way}");
     }
+}
+
+#[test]
+fn a_killed_lecture_keeps_the_lecturer_s_value() {
+    let mut person = Person::starts(&["--lecture", "figure-7"]);
+    person.sees("asks for votes in term 8").types(":propose 1 x=mine\r");
+    let begun = std::time::Instant::now();
+    while !person.last_save().exists() {
+        assert!(begun.elapsed().as_secs() < 30, "{}", person.screen());
+        std::thread::sleep(std::time::Duration::from_millis(50));
+    }
+    person.signals("KILL");
+    person.starts_again(&["--load", "last"]).sees("x=mine");
+}
+
+#[test]
+fn work_that_is_dropped_is_exit_code_1() {
+    let mut person = Person::starts_with(&[("XDG_STATE_HOME", "/dev/null")], &["--seed", "1"]);
+    person.sees("RUNNING").types("2c").sees("NOT SAVED");
+    person.types("q").sees("quit again").presses("q");
+    person.leaves(1);
+}
+
+#[test]
+fn load_opens_a_task_and_a_lecture() {
+    let mut first = Person::starts(&["--load", "task two-down"]);
+    first.sees("hand in");
+    std::fs::write(first.folder().join("talk.ron"), "(scenes: [\"figure-7\"])").unwrap();
+    first.starts_again(&["--load", "talk.ron"]).sees("asks for votes in term 8");
+    std::fs::write(
+        first.folder().join("own.ron"),
+        "(title: \"T\", start: (nodes: 3), goals: [\"S2 is down\"])",
+    )
+    .unwrap();
+    first.starts_again(&["--load", "own.ron"]).sees("S2 is down");
 }
 
 /// Ctrl-C exits even from a prompt that accepts text.

@@ -3,10 +3,10 @@
 use std::process::ExitCode;
 
 use clap::Args;
-use raft_play_files::course::parse_place;
+use raft_play_screen::state::opening::Opening;
 
 use super::error::CliError;
-use super::screen::{Look, show_prepared};
+use super::screen::{Look, show_opening};
 
 pub(super) const EXAMPLES: &str = "\
 Examples:
@@ -18,13 +18,13 @@ Examples:
 #[derive(Clone, Debug, Args)]
 #[non_exhaustive]
 pub struct LearnArgs {
-    /// Begin at this chapter, or at a step of it, as in 4 or 4.3 [default: where you left]
-    #[arg(value_name = "CHAPTER", value_parser = parse_place)]
-    place: Option<(usize, usize)>,
+    /// Begin at this chapter, or at a step of it, as in 4, 4.3 or elections.terms [default: where you left]
+    #[arg(value_name = "CHAPTER")]
+    place: Option<String>,
     #[command(flatten)]
     look: Look,
 }
 
 pub(super) fn learn(args: &LearnArgs) -> Result<ExitCode, CliError> {
-    show_prepared(&args.look, &|app| app.begin_course(args.place))
+    show_opening(&args.look, Opening::Course(args.place.clone()))
 }

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::Args;
-use raft_play_files::quiz::{EXERCISES, exercises};
+use raft_play_files::quiz::{EXERCISES, exercises, parse_seed, seed_text};
 
 use super::error::CliError;
 use crate::save::{self, Overwrite, SaveError};
@@ -22,8 +22,8 @@ Examples:
 #[derive(Clone, Debug, Args)]
 #[non_exhaustive]
 pub struct QuizArgs {
-    /// The same seed and number give the same questions [default: random]
-    #[arg(long, value_name = "S")]
+    /// The same seed and number give the same questions: 7, or g1-7 as on a key [default: random]
+    #[arg(long, value_name = "S", value_parser = parse_seed)]
     seed: Option<u64>,
     /// Number of questions, 1 to 100
     #[arg(long, value_name = "N", default_value_t = EXERCISES, value_parser = clap::builder::RangedU64ValueParser::<usize>::new().range(1..=100))]
@@ -48,7 +48,10 @@ pub(super) fn quiz(args: &QuizArgs, out: &mut impl Write) -> Result<ExitCode, Cl
     match &args.sheet {
         Some(path) => write_sheets(path, args, out),
         #[cfg(feature = "tui")]
-        None => super::screen::show_prepared(&args.look, &|app| app.begin_quiz(args.seed, args.questions)),
+        None => super::screen::show_opening(
+            &args.look,
+            raft_play_screen::state::opening::Opening::Quiz(args.seed, args.questions),
+        ),
         #[cfg(not(feature = "tui"))]
         None => Err(CliError::Usage(
             "this build has no screen. Use --sheet".to_owned(),
@@ -74,9 +77,10 @@ fn write_sheets(path: &Path, args: &QuizArgs, out: &mut impl Write) -> Result<Ex
     save::write_text(&key, &sheet::key(&exercises, seed, &args.page), Overwrite::Ask)?;
     writeln!(
         out,
-        "The questions are in {}, and the answers in {}. The seed is {seed}.",
+        "The questions are in {}, and the answers in {}. The seed is {}.",
         path.display(),
-        key.display()
+        key.display(),
+        seed_text(seed)
     )?;
     Ok(ExitCode::SUCCESS)
 }

@@ -18,7 +18,7 @@ pub struct ScreenArgs {
     /// Seed for everything random. The same seed repeats the same run [default: random]
     #[arg(long, value_name = "S")]
     pub seed: Option<u64>,
-    /// Start from a save: a path, the name of a scene, or `last`
+    /// Open a scene, `last`, or a file: a save, a task or a lecture
     #[arg(long, value_name = "SAVE", conflicts_with_all = ["nodes", "seed"], value_parser = values::save_name(), hide_possible_values = true)]
     pub load: Option<String>,
     /// Start with these logs, written as the terms of their entries: "1 1 2 / - / 1 3"

@@ -107,23 +107,6 @@ pub(super) fn begin(
     }
 }
 
-/// Returns the source for the starting point of a shared run.
-#[cfg(feature = "tui")]
-pub(super) fn source_of(begun: &crate::save::share::Begun) -> Result<Source, CliError> {
-    use crate::save::share::Begun as From;
-    Ok(match begun {
-        From::Fresh { nodes, seed } => Source::Fresh {
-            nodes: Some(*nodes),
-            seed: *seed,
-        },
-        From::Shipped(name) => Source::Save(Box::new(match crate::save::shipped(name) {
-            Some(save) => save?,
-            None => return Err(CliError::Usage(format!("there is no scene `{name}`"))),
-        })),
-        From::Save(save) => Source::Save(save.clone()),
-    })
-}
-
 /// Saves a cluster. Replaces an existing save, because the user has named it on the command line.
 pub(super) fn save(
     world: &mut Lab,

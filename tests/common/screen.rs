@@ -39,6 +39,15 @@ impl Screen {
         Self::showing(desk::begin(&desk.begun, HostKind::Inline).unwrap(), desk)
     }
 
+    /// Like [`new`](Self::new), but as the program starts it. The others use only what is released.
+    pub fn of_today(folder: &Path, seed: u64) -> Self {
+        let opening = raft_play_screen::state::opening::Opening::New(None, Some(seed));
+        let mut screen =
+            Self(App::showing(opening, (desk(folder, seed), None), None, Start::default()).unwrap());
+        screen.does("pause; speed 1");
+        screen
+    }
+
     pub fn load(folder: &Path, name: &str) -> Self {
         let mut screen = Self::new(folder, 0);
         screen.0.update(Action::open(name));

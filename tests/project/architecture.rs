@@ -330,8 +330,8 @@ const CRATES: &[Crate] = &[
 ];
 
 /// The folders of the screen. Each uses only those after it.
-const SCREEN: [&str; 9] = [
-    "hosts", "app", "store", "export", "draw", "input", "state", "describe", "cluster",
+const SCREEN: [&str; 10] = [
+    "hosts", "app", "activity", "store", "export", "draw", "input", "state", "describe", "cluster",
 ];
 
 impl Crate {

@@ -234,11 +234,15 @@ fn limits() {
             "Saves",
             "crates/files/src/save.rs crates/simulator/src/playground/world/start.rs crates/screen/src/cluster/session/past.rs",
         ),
+        (
+            "The history of your work",
+            "crates/screen/src/store/history.rs crates/screen/src/hosts/slots.rs web/src/store.rs",
+        ),
         ("Scripts", "crates/files/src/save/script.rs"),
         ("Share codes", "crates/files/src/save/share.rs"),
         (
             "Lectures",
-            "crates/files/src/teaching/lecture.rs crates/screen/src/app/lecture.rs",
+            "crates/files/src/teaching/lecture.rs crates/screen/src/activity/playback.rs",
         ),
         (
             "Tasks",

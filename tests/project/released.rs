@@ -185,7 +185,7 @@ fn new_title_of_a_task_keeps_the_grades() {
     for (file, expected) in stored("solutions", "ron").filter(|(file, _)| file.contains("student")) {
         let name = expected["task"].as_str().unwrap();
         let included = format!("{}/assets/tasks/{name}.ron", env!("CARGO_MANIFEST_DIR"));
-        let revision = if file.contains("e7408841") {
+        let revision = if file.contains("e7408841") || file.contains("save-4") {
             "@3.ron"
         } else {
             "@2.ron"
@@ -389,6 +389,7 @@ fn store(release: &Path) {
             "branches",
             "600; propose x=1; 100; bookmark first; crash leader; 600; undo; crash 1; 300; previous",
         ),
+        ("redo", "600; crash 2; 100; undo"),
         ("scene", "open figure-8; fire-timer 5; 15"),
         ("own-start", "open own; 600; join; 300; propose x=1; 12"),
         (
@@ -399,7 +400,7 @@ fn store(release: &Path) {
         let folder = tempfile::tempdir().unwrap();
         let read = |name: &str| fs::read_to_string(folder.path().join(name)).unwrap();
         fs::write(folder.path().join("own.ron"), "(nodes: 2, notes: [\"Two\"])").unwrap();
-        let mut screen = Screen::new(folder.path(), 42);
+        let mut screen = Screen::of_today(folder.path(), 42);
         let shows = shown(screen.does(lines), folder.path());
         let later = report(&folder, &["run", "shown", "--for", "8ms"]);
         put(

@@ -1,9 +1,9 @@
 //! The functions of the browser that the lab calls. Tests without a browser use stand-ins.
 
 #[cfg(not(target_arch = "wasm32"))]
-pub use stand_in::{CLOCK, report_panics, saved, saved_names, seed, store};
+pub use stand_in::{CLOCK, date, remove, report_panics, saved, saved_names, seed, store};
 #[cfg(target_arch = "wasm32")]
-pub use web::{CLOCK, report_panics, saved, saved_names, seed, store};
+pub use web::{CLOCK, date, remove, report_panics, saved, saved_names, seed, store};
 
 #[cfg(target_arch = "wasm32")]
 mod web {
@@ -30,6 +30,29 @@ mod web {
         fn set_item(key: &str, value: &str) -> Result<(), JsValue>;
         #[wasm_bindgen(catch, js_namespace = localStorage, js_name = key)]
         fn key_at(index: u32) -> Result<Option<String>, JsValue>;
+        #[wasm_bindgen(catch, js_namespace = localStorage, js_name = removeItem)]
+        fn remove_item(key: &str) -> Result<(), JsValue>;
+
+        type Date;
+        #[wasm_bindgen(constructor)]
+        fn new() -> Date;
+        #[wasm_bindgen(method, js_name = toLocaleString)]
+        fn to_locale_string(this: &Date, locale: &str) -> String;
+    }
+
+    /// Returns the local date and time, to the minute.
+    pub fn date() -> String {
+        // Swedish writes dates as ISO 8601 does.
+        Date::new()
+            .to_locale_string("sv")
+            .chars()
+            .take("2026-12-26 09:41".len())
+            .collect()
+    }
+
+    pub fn remove(name: &str) {
+        // A page without storage has nothing to remove.
+        let _ = remove_item(name);
     }
 
     pub const CLOCK: Clock = Clock(|| Duration::try_from_secs_f64(now() / 1_000.0).unwrap_or_default());
@@ -76,6 +99,14 @@ mod stand_in {
     }
 
     pub fn report_panics() {}
+
+    pub fn date() -> String {
+        "2026-12-26 09:41".to_owned()
+    }
+
+    pub fn remove(name: &str) {
+        STORAGE.with_borrow_mut(|storage| storage.remove(name));
+    }
 
     pub fn seed() -> u64 {
         42

@@ -23,6 +23,8 @@
 //! lab.saveAutomatically()    from now on, keeps the cluster in the browser after each action
 //! lab.changedRun()           the run as a save for `Options::resume`, if the user has changed it
 //! lab.leave()                keeps the cluster in the browser, because the page may be closed
+//! lab.position()             the parts of the address that follow the screen, as JSON
+//! lab.isUnsaved()            true if closing the page would lose work
 //! lab.seek(seconds)          moves the time line
 //! lab.key(name, ctrl, alt, shift)   a key press, named like `KeyboardEvent.key`. Returns false if the
 //!                            page should leave the key to the browser
@@ -42,12 +44,13 @@ mod paint;
 mod store;
 
 use std::rc::Rc;
+use std::sync::Arc;
 use std::time::Duration;
 
 use raft_consensus::types::{NodeId, VirtualTime};
 use raft_play_files::lecture::{Lecture, SpeakerNotes};
-use raft_play_files::save::script::{Script, check_student};
-use raft_play_files::save::share::{Begun, Code, Shared};
+use raft_play_files::save::script::check_student;
+use raft_play_files::save::share::Begun;
 use raft_play_files::save::{BYTES_MAX, SavedRun};
 use raft_play_screen::app::{App, AppRequest, Start};
 use raft_play_screen::cluster::progress::Watcher;
@@ -59,9 +62,11 @@ use raft_play_screen::input::key::{KeyCode, Modifiers};
 use raft_play_screen::input::keymap::KeyHint;
 use raft_play_screen::input::keymap::{self, Mode, UserKeys, UserLine};
 use raft_play_screen::state::action::{Action, Place, Size};
+use raft_play_screen::state::opening::Opening;
 use raft_play_screen::state::view::{Host, ThemeName};
-use raft_play_screen::store::library::{Library, Opened};
-use raft_play_screen::store::simulated::{self, Desk, Store as _};
+use raft_play_screen::store::history::Slots;
+use raft_play_screen::store::library::Opened;
+use raft_play_screen::store::simulated::{self, Desk};
 use raft_server::machine::KeyValue;
 use raft_simulator::playground::HostKind;
 use ratatui::Terminal;
@@ -70,8 +75,8 @@ use serde::{Deserialize, Serialize};
 use wasm_bindgen::prelude::*;
 
 use paint::Painter;
-use raft_play_files::{course, quiz};
-use store::{BrowserStore, Requests, Uploads};
+use raft_play_files::quiz;
+use store::{BrowserSlots, BrowserStore, Requests, Uploads};
 
 /// How the page starts the lab.
 #[derive(Debug, Deserialize)]
@@ -107,6 +112,9 @@ struct Options {
     /// Names and texts of files that the user added before the page was loaded again.
     #[serde(default)]
     files: Vec<(String, String)>,
+    /// True inside another page, which keeps no history of the work.
+    #[serde(default)]
+    embedded: bool,
     /// The colours of the text screen.
     theme: Theme,
 }
@@ -176,13 +184,10 @@ impl Lab {
         browser::report_panics();
         keymap::install(keys()?);
         let options: Options = serde_json::from_str(options).map_err(|error| error.to_string())?;
+        let opening = options.opening()?;
         let (requests, uploads) = (Requests::default(), Uploads::default());
         uploads.borrow_mut().extend(options.files);
-        let begun = Begun::Fresh {
-            nodes: options.nodes.unwrap_or(NODES),
-            seed: options.seed.unwrap_or_else(browser::seed),
-        };
-        let mut desk = Desk {
+        let desk = Desk {
             store: BrowserStore {
                 requests: Rc::clone(&requests),
                 uploads: Rc::clone(&uploads),
@@ -190,60 +195,34 @@ impl Lab {
             host: HostKind::Inline,
             title: None,
             notes: Vec::new(),
-            headless: simulated::headless(&begun),
+            headless: String::new(),
             task: None,
             student: options.student.filter(|name| check_student(name).is_ok()),
-            begun,
+            begun: Begun::Fresh {
+                nodes: NODES,
+                seed: 0,
+            },
             programs: None,
             watcher: Watcher::default(),
         };
-        let lecture = options.open.as_deref().and_then(lecture_in).map(|name| {
-            let added = desk.store.lecture(name);
-            added.unwrap_or_else(|| Lecture::listed(name))
-        });
-        let (opened, script) = match &options.resume {
-            Some(text) => (
-                desk.open_run(
-                    SavedRun::parse(text, "your run").map_err(|error| error.to_string())?,
-                    "SAVE",
-                )?,
-                None,
-            ),
-            None => open(options.open.as_deref(), &mut desk)?,
-        };
-        let is_moment = options.resume.is_some()
-            || options
-                .open
-                .as_ref()
-                .is_some_and(|what| what.starts_with("share="));
         let start = Start {
-            is_paused: !opened.notes.is_empty() || is_moment,
             host: Host::Page,
-            title: opened.title,
-            notes: opened.notes,
-            first_steps: options.open.is_none() && !is_moment,
+            first_steps: true,
             theme: match options.theme {
                 Theme::Light => ThemeName::Light,
                 Theme::Dark => ThemeName::Dark,
             },
             ..Start::default()
         };
-        let mut app = App::new(opened.world, Box::new(desk), start);
-        if let Some(lecture) = lecture {
-            let lecture = lecture.map_err(|error| error.to_string())?;
-            app.begin_lecture(lecture, options.from.unwrap_or((1, 1)))?;
-        }
+        let history = (!options.embedded).then(|| Arc::new(BrowserSlots) as Arc<dyn Slots>);
+        let mut app =
+            App::showing(opening, (desk, history), None, start).map_err(|error| error.to_string())?;
         app.limit_work(WORK_LIMIT, browser::CLOCK);
-        if let Some((kind, what)) = options
-            .open
-            .as_deref()
-            .and_then(|what| what.split_once('='))
-            .filter(|_| options.resume.is_none())
-        {
-            begin(&mut app, kind, what, options.possible.as_deref())?;
-        }
-        if let Some(script) = script {
-            app.repeat_script(script);
+        if let Some(question) = options.possible.filter(|_| options.resume.is_none()) {
+            // The search needs the limit.
+            app.update(Action::Possible(question.parse()?));
+            // The address names all this already.
+            app.take_navigation();
         }
         let terminal = Terminal::new(TestBackend::new(options.columns, options.rows));
         let mut lab = Self {
@@ -304,6 +283,23 @@ impl Lab {
     #[wasm_bindgen(js_name = changedRun)]
     pub fn changed_run(&mut self) -> Option<String> {
         self.app.changed_run()?.text(BYTES_MAX).ok()
+    }
+
+    /// Returns the parts of the address that follow the screen, as JSON.
+    pub fn position(&self) -> String {
+        json(&self.app.position())
+    }
+
+    /// True if the user's work is in no save, because saving fails.
+    #[wasm_bindgen(js_name = isUnsaved)]
+    pub fn is_unsaved(&self) -> bool {
+        self.app.unsaved().is_some()
+    }
+
+    /// Returns the position of the note that has this number in a link to a scene.
+    #[wasm_bindgen(js_name = notePosition)]
+    pub fn note_position(scene: &str, number: usize) -> usize {
+        raft_play_files::lecture::note_position(scene, number)
     }
 
     /// The moment on the screen, for the graphical view.
@@ -481,72 +477,32 @@ impl Lab {
 /// The most columns and rows of the text screen.
 const SIDE_MAX: u16 = 500;
 
-type Begins = (Opened<NarratedWorld<KeyValue>>, Option<Script>);
-
-fn open(what: Option<&str>, desk: &mut Desk<BrowserStore>) -> Result<Begins, String> {
-    // The screen opens these itself.
-    let is_later = |what: &str| {
-        ["lecture=", "learn=", "quiz=", "logs="]
-            .iter()
-            .any(|kind| what.starts_with(kind))
-    };
-    let (kind, name) = match what.filter(|what| !is_later(what)) {
-        None => return Ok((simulated::begin(&desk.begun, HostKind::Inline)?, None)),
-        Some(what) => what.split_once('=').unwrap_or((what, "")),
-    };
-    match kind {
-        "scene" => Ok((desk.open(name)?, None)),
-        "task" => Ok((desk.open(&format!("task {name}"))?, None)),
-        "share" => {
-            let Shared { begun, script } = match Code::parse(name).map_err(|error| error.to_string())? {
-                Code::Run(run) => return Ok((desk.open_run(*run, "SAVE")?, None)),
-                Code::Commands(shared) => *shared,
-                _ => return Err("This page can't open such a link".to_owned()),
-            };
-            let opened = simulated::begin(&begun, HostKind::Inline)?;
-            (desk.title, desk.notes) = (opened.title.clone(), opened.notes.clone());
-            (desk.headless, desk.begun) = (simulated::headless(&begun), begun);
-            Ok((opened, Some(script)))
+impl Options {
+    fn opening(&self) -> Result<Opening, String> {
+        if let Some(text) = &self.resume {
+            let run = SavedRun::parse(text, "your run").map_err(|error| error.to_string())?;
+            return Ok(Opening::Run(Box::new(run)));
         }
-        other => Err(format!(
-            "This page can't open `{other}`. A link ends with #scene=, #lecture=, #task=, #learn or #share="
-        )),
-    }
-}
-
-/// Opens the course, a quiz or typed logs.
-fn begin(
-    app: &mut App<NarratedWorld<KeyValue>>,
-    kind: &str,
-    what: &str,
-    question: Option<&str>,
-) -> Result<(), String> {
-    let given = Some(what).filter(|what| !what.is_empty());
-    match kind {
-        "learn" => app.begin_course(given.map(course::parse_place).transpose()?)?,
-        "quiz" => app.begin_quiz(
-            given
-                .map(str::parse)
-                .transpose()
-                .map_err(|_| "The seed of a quiz is a number")?,
-            quiz::EXERCISES,
-        )?,
-        "logs" => {
-            app.begin_logs(&what.parse()?)?;
-            if let Some(question) = question {
-                app.update(Action::Possible(question.parse()?));
+        let Some(open) = &self.open else {
+            return Ok(Opening::New(self.nodes, self.seed));
+        };
+        let (kind, what) = open.split_once('=').unwrap_or((open, ""));
+        let given = Some(what).filter(|what| !what.is_empty());
+        Ok(match kind {
+            "scene" => Opening::Name(what.to_owned()),
+            "task" => Opening::Name(format!("task {what}")),
+            "share" => Opening::Code(what.to_owned()),
+            "lecture" => Opening::Lecture(what.to_owned(), self.from.unwrap_or((1, 1))),
+            "learn" => Opening::Course(given.map(str::to_owned)),
+            "quiz" => Opening::Quiz(given.map(quiz::parse_seed).transpose()?, quiz::EXERCISES),
+            "logs" => Opening::Logs(what.parse()?, None),
+            other => {
+                return Err(format!(
+                    "This page can't open `{other}`. A link ends with #scene=, #lecture=, #task=, #learn or #share="
+                ));
             }
-            // The address names all this already.
-            app.take_navigation();
-        }
-        _ => {}
+        })
     }
-    Ok(())
-}
-
-/// Returns the name of the lecture to open, or `None` if it is no lecture.
-fn lecture_in(what: &str) -> Option<&str> {
-    what.strip_prefix("lecture=")
 }
 
 /// The keys that differ from a terminal. A page can't quit, and F5 belongs to the browser.
@@ -608,3 +564,9 @@ fn hash_text(hash: u128) -> String {
 fn json(value: &impl Serialize) -> String {
     serde_json::to_string(value).expect("the page's data have string keys")
 }
+
+#[cfg(test)]
+#[path = "../../crates/screen/tests/keeping/pairs.rs"]
+mod pairs;
+#[cfg(test)]
+mod tests;

@@ -10,6 +10,7 @@ use raft_play_files::lecture::{Lecture, SpeakerNotes};
 use raft_play_files::save::{self, DocumentError, Save, SaveError, SavedRun, Shelf, UNFINISHED};
 use raft_play_screen::cluster::progress::Watcher;
 use raft_play_screen::state::view::OpenRow;
+use raft_play_screen::store::history::Slots;
 use raft_play_screen::store::library::{Overwrite, Refusal};
 use raft_play_screen::store::simulated::Store;
 
@@ -217,6 +218,46 @@ impl Store for BrowserStore {
 
     fn seed(&self) -> u64 {
         browser::seed()
+    }
+}
+
+/// Maximum size of the history in a browser, in bytes. Browsers give a site about 5 MB.
+const HISTORY_BYTES_MAX: u64 = 2 << 20;
+
+/// The history of the user's work in the browser's storage.
+pub(crate) struct BrowserSlots;
+
+impl Slots for BrowserSlots {
+    fn size(&self, name: &str) -> Option<u64> {
+        browser::saved(&place(name)).map(|text| text.len() as u64)
+    }
+
+    fn read(&self, name: &str, most: usize) -> Option<String> {
+        let text = browser::saved(&place(name))?;
+        Some(String::from_utf8_lossy(&text.as_bytes()[..most.min(text.len())]).into_owned())
+    }
+
+    fn write(&self, name: &str, text: &str) -> Result<(), String> {
+        keep(&place(name), text)
+    }
+
+    fn rename(&self, from: &str, to: &str) -> Result<(), String> {
+        let text = browser::saved(&place(from)).ok_or("another tab has moved the save")?;
+        self.write(to, &text)?;
+        self.remove(from);
+        Ok(())
+    }
+
+    fn remove(&self, name: &str) {
+        browser::remove(&place(name));
+    }
+
+    fn limits(&self) -> (u64, u64) {
+        (save::BYTES_MAX, HISTORY_BYTES_MAX)
+    }
+
+    fn date(&self) -> String {
+        browser::date()
     }
 }
 

@@ -6,33 +6,40 @@
 //! the terminal.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 mod act;
+mod doing;
 mod hand;
 mod homework;
 mod keeping;
 mod keys;
-mod lecture;
 mod links;
-mod notes;
+mod opening;
 mod overlay;
 mod panes;
 mod point;
 mod pointer;
 mod possible;
 mod recovery;
+mod released;
 mod time;
 mod travel;
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
 
-pub use keeping::Navigation;
-pub use lecture::NextTurn;
+pub(crate) use doing::Doing;
+pub use opening::Navigation;
 use overlay::{Touch, Typed};
 use pointer::Press;
 
+use crate::activity::Activity;
+use crate::activity::context::{self, Messages};
+use crate::activity::course::Request;
+use crate::activity::free::Free;
+use crate::activity::keeping::Keeping;
+use crate::activity::notes::with_steps;
+pub use crate::activity::playback::NextTurn;
 use crate::cluster::filter::Filter;
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::Recording;
@@ -44,36 +51,34 @@ use crate::describe::request;
 use crate::input::keymap;
 use crate::input::keymap::KeyHint;
 use crate::input::palette::Context;
-use crate::lesson::{Guide, Step as Note};
+use crate::lesson::Step as Note;
 use crate::state::action::{Action, Exit, Size};
+use crate::state::course::Learn;
 use crate::state::first_steps::FirstSteps;
 use crate::state::intent::Intent;
+use crate::state::opening::Opening;
 use crate::state::overlay::Mode;
 use crate::state::prompt::History;
 use crate::state::servers::Servers;
-use crate::state::view::{Host, Motion, OpenRow, Overlay, Pace, Scene, Tab, Toast, View};
+use crate::state::view::{Host, Motion, OpenRow, Overlay, Pace, Scene, Tab, View};
 use crate::store::library::Library;
 pub use crate::store::library::Repeat;
+use crate::store::open::Files;
 
 /// The application: a cluster, the user's view of it, and the saves.
 pub struct App<W: Playable> {
     session: Session<W>,
     view: View,
-    library: Box<dyn Library<W>>,
-    first_steps: Option<FirstSteps>,
-    /// The lecture that `PgDn` goes through.
-    lecture: Option<Box<lecture::Running>>,
-    /// Turns the notes of a save when their conditions are met.
-    guide: Guide,
+    library: Files<W>,
+    activity: Activity,
+    trail: opening::Trail,
     /// All saves, unfiltered. The open dialog shows those that match its filter.
     shelf: Vec<OpenRow>,
     /// Cached previews of saves, by name. Valid while the open dialog is open.
     previews: BTreeMap<String, Vec<String>>,
     /// The number in the last proposal of [`Action::ProposeNext`].
     proposed: u64,
-    toast_left: Duration,
-    /// Lines for the log file. `None` if logging is off.
-    journal: Option<Vec<String>>,
+    messages: Messages,
     size: Size,
     pressed: Option<Press>,
     request: Option<AppRequest>,
@@ -88,8 +93,7 @@ pub struct App<W: Playable> {
     /// Time stands still until the past of an opened save is recovered.
     recovery: Option<Box<Recovery<W>>>,
     keys: keys::Keys,
-    keeping: keeping::Keeping,
-    grading: homework::Grading,
+    keeping: Keeping,
 }
 
 /// A request to the host of the screen.
@@ -128,15 +132,18 @@ pub struct Start {
     pub motion: Motion,
 }
 
-/// How long a toast is visible.
-const TOAST: Duration = Duration::from_secs(4);
-
 impl<W: Playable> App<W> {
     /// Creates an application that shows this world.
-    pub fn new(world: W, mut library: Box<dyn Library<W>>, start: Start) -> Self {
+    pub fn new(world: W, library: Box<dyn Library<W>>, start: Start) -> Self {
+        let mut app = Self::with(world, Files::Released(library), start);
+        app.begin_play(None);
+        app.follow(Some(std::time::Duration::ZERO));
+        app
+    }
+
+    fn with(world: W, library: Files<W>, start: Start) -> Self {
         let mut session = Session::new(world);
         session.end_at(library.ends_at());
-        let to_repeat = library.take_run();
         let servers = match (session.is_live(), session.snapshot().is_observed) {
             (true, _) => Servers::Live,
             (false, true) => Servers::Recorded,
@@ -146,7 +153,7 @@ impl<W: Playable> App<W> {
             let (first_steps, notes) = FirstSteps::new(session.snapshot());
             (Some(first_steps), notes)
         } else {
-            (None, notes::with_steps(start.notes))
+            (None, with_steps(start.notes))
         };
         let view = View {
             pace: if start.is_paused {
@@ -167,18 +174,18 @@ impl<W: Playable> App<W> {
             welcomes: first_steps.is_some(),
             ..View::default()
         };
+        let mut free = Box::<Free>::default();
+        free.first_steps = first_steps;
         let mut app = Self {
             session,
             view,
             library,
-            first_steps,
-            lecture: None,
-            guide: Guide::default(),
+            activity: Activity::Free(free),
+            trail: opening::Trail::default(),
             shelf: Vec::new(),
             previews: BTreeMap::new(),
             proposed: 0,
-            toast_left: Duration::ZERO,
-            journal: None,
+            messages: Messages::default(),
             size: Size {
                 width: 80,
                 height: 24,
@@ -187,18 +194,39 @@ impl<W: Playable> App<W> {
             request: None,
             shared: None,
             typed: BTreeMap::new(),
-            to_repeat,
+            to_repeat: None,
             repeated: None,
             recovery: None,
             keys: keys::Keys::default(),
-            keeping: keeping::Keeping::default(),
-            grading: homework::Grading::default(),
+            keeping: Keeping::default(),
         };
-        app.begin_recovery();
-        app.follow_servers();
-        app.follow_task(None);
-        app.warn_of_start();
+        app.cx().begin_keeping(None);
         app
+    }
+
+    /// Returns the activity, and everything that it may use.
+    fn parts(&mut self) -> (&mut Activity, context::Context<'_, W>) {
+        let cx = context::Context {
+            session: &mut self.session,
+            view: &mut self.view,
+            library: &mut self.library,
+            messages: &mut self.messages,
+            keeping: &mut self.keeping,
+            recovery: &mut self.recovery,
+            proposed: &mut self.proposed,
+        };
+        (&mut self.activity, cx)
+    }
+
+    fn cx(&mut self) -> context::Context<'_, W> {
+        self.parts().1
+    }
+
+    /// Must be called after each action, and after each tick with its wall time.
+    fn follow(&mut self, wall: Option<std::time::Duration>) {
+        let (activity, mut cx) = self.parts();
+        activity.follow(&mut cx, wall);
+        cx.keep(wall.unwrap_or_default());
     }
 
     /// Updates the servers that keys act on: the followed leader, and the server that `r` restarts.
@@ -206,8 +234,8 @@ impl<W: Playable> App<W> {
         self.view.last_leader = self.view.followed_leader(self.session.snapshot());
         self.view.stopped_last = self.stopped_last();
         self.view.requests = self.session.requests(request::SHOWN);
-        self.view.welcomes &= self.first_steps.is_some() && self.session.commands().is_empty();
-        self.guide.look(self.session.snapshot());
+        self.view.welcomes &= self.has_first_steps() && self.session.commands().is_empty();
+        self.activity.look(self.session.snapshot());
     }
 
     /// Returns everything that is needed to draw a frame.
@@ -229,12 +257,22 @@ impl<W: Playable> App<W> {
 
     /// Returns true if the notes are the hints for a user's first cluster.
     pub fn has_first_steps(&self) -> bool {
-        self.first_steps.is_some()
+        matches!(&self.activity, Activity::Free(free) if free.first_steps.is_some())
+    }
+
+    /// Returns what `PgDn` does next. `None` if no lecture runs.
+    pub fn next_turn(&self) -> Option<NextTurn> {
+        self.activity.next_turn()
+    }
+
+    /// Returns true while a note of the lecture is being played.
+    pub fn is_playing_note(&self) -> bool {
+        self.next_turn() == Some(NextTurn::Skip)
     }
 
     /// Returns the saves that can be opened.
     pub fn saves(&self) -> Vec<OpenRow> {
-        self.library.list()
+        self.list_saves()
     }
 
     /// Returns the current key mode.
@@ -312,14 +350,6 @@ impl<W: Playable> App<W> {
         self.follow_servers();
     }
 
-    /// Returns the sentence for the user who has left the screen.
-    pub fn farewell(&self) -> String {
-        match self.continuation() {
-            Some(command) => format!("To continue: {command}"),
-            None => self.library.farewell(),
-        }
-    }
-
     /// Reports the progress of long work to this watcher, which can stop the work.
     pub fn watch(&mut self, watcher: Watcher) {
         self.library.watch(&watcher);
@@ -335,6 +365,9 @@ impl<W: Playable> App<W> {
             }
             action => {
                 let toast = self.view.toast.take();
+                if action == Action::Back {
+                    self.keeping.asked = None;
+                }
                 // If an error is shown, `Esc` only closes it.
                 let is_read = action == Action::Back
                     && self.view.overlay.is_none()
@@ -343,9 +376,7 @@ impl<W: Playable> App<W> {
                     self.carry_out(action);
                 }
                 self.follow_servers();
-                self.follow_first_steps(false);
-                self.follow_task(None);
-                self.follow_course();
+                self.follow(None);
             }
         }
         self.read_disk();
@@ -364,9 +395,13 @@ impl<W: Playable> App<W> {
         if !self.view.servers.allow(&action) {
             return self.complain(self.view.servers.refusal());
         }
+        self.note_action(&action);
         if self.recover_before(&action) {
-            self.note_action(&action);
+            let work = self.session.work_done();
             self.execute(action);
+            if self.session.work_done() > work {
+                self.keeping.asked = None;
+            }
         }
     }
 
@@ -384,6 +419,7 @@ impl<W: Playable> App<W> {
             Action::GoTo(at) => self.go_to_time(at),
             Action::GoToBookmark(name) => self.go_to_bookmark(&name),
             Action::Bookmark(name) => self.bookmark(&name),
+            Action::Undo if self.can_return() => self.return_to_left(),
             Action::Undo => self.undo(),
             Action::Redo => self.redo(),
             Action::Branch(name) => self.show_branch(&name),
@@ -416,14 +452,17 @@ impl<W: Playable> App<W> {
             Action::WhyOf(thing) => self.why_of(thing, None),
             Action::WhyChosen => self.why_chosen(),
             Action::Help => (self.view.overlay, self.keys.search) = (Some(Overlay::Help(0)), None),
-            Action::TurnNotes(step) => self.turn_notes(step),
-            Action::Lecture(name) => self.open_lecture(&name),
+            Action::TurnNotes(step) => {
+                let (activity, mut cx) = self.parts();
+                activity.turn(&mut cx, step);
+            }
+            Action::Lecture(name) => self.try_open(Opening::Lecture(name, (1, 1))),
             Action::Learn(action) => self.learn(action),
-            Action::Logs(state) => self.open_logs(&state),
+            Action::Logs(state) => self.type_logs(state),
             Action::EditLogs(edit) => self.edit_logs(edit),
             Action::Possible(question) => self.ask_possible(question),
             Action::PossibleHere(outcome) => self.ask_here(outcome),
-            Action::ShowNotes(shown) => self.show_notes(shown),
+            Action::ShowNotes(shown) => self.view.notes.hidden = !shown,
             Action::Scroll(step) => self.scroll(step),
             Action::CycleZoom => self.cycle_zoom(),
             Action::TogglePresenter => self.view.presents = !self.view.presents,
@@ -444,8 +483,8 @@ impl<W: Playable> App<W> {
             Action::SetTheme(theme) => self.view.theme = theme,
             Action::SetMotion(motion) => self.view.motion = motion,
             Action::Save(name) => self.save(&name),
-            Action::Open(name) => self.open(&name),
-            Action::NewCluster(nodes) => self.new_cluster(nodes),
+            Action::Open(name) => self.try_open(Opening::Name(name)),
+            Action::NewCluster(nodes) => self.try_open(Opening::New(Some(nodes), None)),
             Action::Script(name) => self.script(&name),
             Action::Share(file) => self.share(file.as_deref()),
             Action::Lamport { file, stretch } => self.lamport(&file, stretch),
@@ -453,7 +492,7 @@ impl<W: Playable> App<W> {
             Action::Grade => self.grade(),
             Action::Answer(question, text) => self.answer(question, &text),
             Action::EditAnswer(question) => self.edit_answer(question),
-            Action::Student(name) => self.name_student(&name),
+            Action::Student(name) => self.try_open(Opening::Student(name)),
             Action::HandIn => self.hand_in(),
             Action::Export(name) => self.export(&name),
             Action::Confirm => self.touch(Touch::Confirm),
@@ -473,7 +512,7 @@ impl<W: Playable> App<W> {
             Action::Leave(_) | Action::Suspend if self.view.host == Host::Page => {
                 self.complain("Close the page to leave.");
             }
-            Action::Leave(exit) => self.request = Some(AppRequest::Leave(exit)),
+            Action::Leave(exit) => self.quit(exit),
             Action::Suspend => self.request = Some(AppRequest::Suspend),
             Action::Repaint => self.request = Some(AppRequest::Repaint),
         }
@@ -503,28 +542,23 @@ impl<W: Playable> App<W> {
     /// Starts the journal of events and messages to the user, see
     /// [`drain_journal`](Self::drain_journal).
     pub fn keep_journal(&mut self) {
-        self.journal = Some(Vec::new());
+        self.messages.journal = Some(Vec::new());
         self.session.keep_journal();
     }
 
     /// Returns the journal lines since the last call. Empty if no journal is kept.
     pub fn drain_journal(&mut self) -> Vec<String> {
-        self.note_story();
-        self.journal.as_mut().map_or_else(Vec::new, std::mem::take)
+        self.cx().note_story();
+        self.messages
+            .journal
+            .as_mut()
+            .map_or_else(Vec::new, std::mem::take)
     }
 
     /// Shows a problem outside of the cluster, and ends the journal.
     pub fn warn(&mut self, sentence: &str) {
-        self.journal = None;
+        self.messages.journal = None;
         self.complain(sentence);
-    }
-
-    fn note_story(&mut self) {
-        let lines = self.session.drain_journal();
-        if let Some(journal) = &mut self.journal {
-            let lines = lines.iter().map(|line| format!("{:>9}  {}", line.at, line.long));
-            journal.extend(lines);
-        }
     }
 
     /// Runs the palette command that a key is bound to.
@@ -539,6 +573,31 @@ impl<W: Playable> App<W> {
                     }
                 }
             }
+            Ok(Intent::Open(_)) if self.view.servers != Servers::Simulated => {
+                self.complain(self.view.servers.refusal());
+            }
+            Ok(Intent::Open(opening)) => self.try_open(opening),
+            Err(sentence) => self.complain(sentence),
+        }
+    }
+
+    fn learn(&mut self, action: Learn) {
+        let done = match (action, self.parts()) {
+            (Learn::Begin(place), _) => {
+                let place = place.map(|(chapter, step)| format!("{chapter}.{step}"));
+                Ok(Some(Request::Open(Opening::Course(place))))
+            }
+            (Learn::Quiz(seed), _) => Ok(Some(Request::Open(Opening::Quiz(seed, crate::quiz::EXERCISES)))),
+            (action, (Activity::Course(learning) | Activity::Quiz(learning), mut cx)) => {
+                learning.act(&mut cx, action)
+            }
+            _ => Err("The course is not open. :learn opens it".to_owned()),
+        };
+        match done {
+            Ok(Some(Request::Pick(id))) => self.pick(id),
+            Ok(Some(Request::Open(opening))) => self.try_open(opening),
+            Ok(Some(Request::Leave)) => self.leave_course(),
+            Ok(None) => {}
             Err(sentence) => self.complain(sentence),
         }
     }
@@ -556,45 +615,23 @@ impl<W: Playable> App<W> {
     }
 
     fn tell(&mut self, text: impl Into<String>) {
-        self.toast(text.into(), false);
+        self.cx().tell(text);
     }
 
-    /// Shows a message that names keys. Hosts with buttons show `for_buttons`.
     fn tell_keys(&mut self, text: impl Into<String>, for_buttons: impl Into<String>) {
-        self.tell(text);
-        self.reword_for_buttons(for_buttons.into());
-    }
-
-    fn reword_for_buttons(&mut self, text: String) {
-        if let Some(toast) = &mut self.view.toast {
-            toast.for_buttons = Some(text);
-        }
+        self.cx().tell_keys(text, for_buttons);
     }
 
     fn complain(&mut self, text: impl Into<String>) {
-        self.toast(text.into(), true);
-    }
-
-    fn toast(&mut self, text: String, is_error: bool) {
-        self.note_story();
-        if let Some(journal) = &mut self.journal {
-            let now = self.session.snapshot().now;
-            let sign = if is_error { '!' } else { '-' };
-            journal.push(format!("{now:>9}  {sign} {text}"));
-        }
-        self.view.toast = Some(Toast {
-            text,
-            for_buttons: None,
-            is_error,
-        });
-        self.toast_left = TOAST;
+        self.cx().complain(text);
     }
 
     /// Draws a frame. `help` lists all keys. The keys for the key bar are computed here.
     pub fn draw(&self, help: &[KeyHint], frame: &mut Frame<'_>) {
         let bar = self.bar(frame.area().width);
         let help = self.found_keys(help);
-        crate::draw::draw_searching(&self.scene(), (&help, self.search()), &bar, frame);
+        let unsaved = self.unsaved().is_some();
+        crate::draw::draw_all(&self.scene(), (&help, self.search()), (&bar, unsaved), frame);
     }
 }
 

@@ -109,30 +109,42 @@ pub fn key_at(scene: &Scene<'_>, bar: &[KeyHint], area: Rect, place: Position) -
 /// Draws a frame. `keys` are the rows of the help. `bar` are the hints of the key bar, most
 /// important first. The last hint of `bar` is always shown.
 pub fn draw(scene: &Scene<'_>, keys: &[KeyHint], bar: &[KeyHint], frame: &mut Frame<'_>) {
-    draw_searching(scene, (keys, None), bar, frame);
+    draw_all(scene, (keys, None), (bar, false), frame);
 }
 
 /// The rows of the help, and the text that the user searches for in them.
 pub(crate) type Help<'a> = (&'a [KeyHint], Option<&'a str>);
 
-/// Like [`draw`], with a search in the help.
-pub(crate) fn draw_searching(
+/// Like [`draw`], with a search in the help, and with a sign if saving fails.
+pub(crate) fn draw_all(
     scene: &Scene<'_>,
     (keys, search): Help<'_>,
-    bar: &[KeyHint],
+    (bar, is_unsaved): (&[KeyHint], bool),
     frame: &mut Frame<'_>,
 ) {
     let theme = Theme::of(scene.view);
     if scene.view.ascii {
         let spelled = |hints: &[KeyHint]| hints.iter().map(|hint| hint.spelled(&theme)).collect::<Vec<_>>();
-        draw_frame(scene, (&spelled(keys), search), &spelled(bar), &theme, frame);
+        draw_frame(
+            scene,
+            (&spelled(keys), search),
+            (&spelled(bar), is_unsaved),
+            &theme,
+            frame,
+        );
         to_ascii(frame.buffer_mut());
     } else {
-        draw_frame(scene, (keys, search), bar, &theme, frame);
+        draw_frame(scene, (keys, search), (bar, is_unsaved), &theme, frame);
     }
 }
 
-fn draw_frame(scene: &Scene<'_>, keys: Help<'_>, bar: &[KeyHint], theme: &Theme, frame: &mut Frame<'_>) {
+fn draw_frame(
+    scene: &Scene<'_>,
+    keys: Help<'_>,
+    (bar, is_unsaved): (&[KeyHint], bool),
+    theme: &Theme,
+    frame: &mut Frame<'_>,
+) {
     let area = frame.area();
     let buffer = frame.buffer_mut();
     buffer.set_style(area, theme.base);
@@ -140,6 +152,9 @@ fn draw_frame(scene: &Scene<'_>, keys: Help<'_>, bar: &[KeyHint], theme: &Theme,
         match &scene.view.course {
             Some(panel) => course::draw(scene, panel, theme, area, buffer),
             None => draw_main(scene, theme, &layout, bar, buffer),
+        }
+        if is_unsaved {
+            header::draw_unsaved(theme, layout.header, buffer);
         }
         let cursor = over::draw(scene, theme, &layout, keys, buffer);
         // The toast is drawn last, so that nothing covers it.

@@ -6,6 +6,8 @@ pub mod disk;
 pub mod event_loop;
 pub mod page;
 #[cfg(feature = "terminal")]
+mod slots;
+#[cfg(feature = "terminal")]
 pub mod speaker;
 #[cfg(feature = "terminal")]
 pub mod terminal;

@@ -7,6 +7,7 @@
 //! |---|---|
 //! | [`hosts`] | Where does it run? |
 //! | [`app`] | What does an action do? |
+//! | `activity` | What is the user doing? |
 //! | [`store`] | How is it saved and opened? |
 //! | [`export`] | How does it become an image? |
 //! | [`draw`] | What does it look like? |
@@ -17,6 +18,7 @@
 //!
 //! **This crate is internal to raft-play, and not meant for outside use.** Use `raft_play::ui`.
 
+mod activity;
 pub mod app;
 pub mod cluster;
 pub mod describe;
@@ -35,7 +37,7 @@ use raft_consensus as consensus;
 use raft_consensus::types;
 #[cfg(feature = "terminal")]
 use raft_play_files::recording;
-use raft_play_files::{course, homework, lecture, lesson, possible, quiz, save};
+use raft_play_files::{course, digest, homework, lecture, lesson, possible, quiz, save};
 use raft_play_syntax::nearest;
 #[cfg(feature = "terminal")]
 use raft_play_system as system;

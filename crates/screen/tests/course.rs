@@ -266,11 +266,11 @@ fn the_next_start_continues_and_unreadable_progress_stays() {
     assert!(learner.command("learn 99").toast().contains("no chapter 99"));
 
     let file = folder.path().join("state/course.ron");
-    std::fs::write(&file, "(version: 2, chapter: \"log\", step: 1)").unwrap();
+    std::fs::write(&file, "(version: 3, chapter: \"log\", step: 1)").unwrap();
     let mut learner = Learner::new(folder.path());
-    assert!(learner.press("H").toast().contains("version 2"));
+    assert!(learner.press("H").toast().contains("version 3"));
     learner.press("Enter");
-    assert!(std::fs::read_to_string(&file).unwrap().contains("version: 2"));
+    assert!(std::fs::read_to_string(&file).unwrap().contains("version: 3"));
 }
 
 #[test]

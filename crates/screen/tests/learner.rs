@@ -1,18 +1,21 @@
 //! A person in front of a terminal of 80×24, with files in a temporary folder.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
 
 use raft_play_files::save::Shelf;
 use raft_play_files::save::share::Begun;
 use raft_play_screen::app::{App, Start};
+use raft_play_screen::cluster::clock::Clock;
 use raft_play_screen::cluster::progress::Watcher;
 use raft_play_screen::cluster::simulated::NarratedWorld;
 use raft_play_screen::cluster::speed::Speed;
 use raft_play_screen::input::keymap::{self, parse_key};
 use raft_play_screen::state::action::Action;
 use raft_play_screen::state::course::Panel;
-use raft_play_screen::store::simulated::{self, Desk};
+use raft_play_screen::state::opening::Opening;
+use raft_play_screen::store::simulated::Desk;
 use raft_server::machine::KeyValue;
 use raft_simulator::playground::HostKind;
 use ratatui::Terminal;
@@ -24,34 +27,39 @@ pub(crate) struct Learner {
 
 impl Learner {
     pub(crate) fn new(folder: &Path) -> Self {
-        let begun = Begun::Fresh { nodes: 5, seed: 1 };
-        let world = simulated::begin(&begun, HostKind::Inline)
-            .expect("five servers start")
-            .world;
+        Self::opens(folder, Opening::New(None, Some(1)), None)
+    }
+
+    /// Starts the program, with or without a data folder.
+    pub(crate) fn opens(folder: &Path, opening: Opening, data_dir: Option<PathBuf>) -> Self {
+        let shelf = Shelf::new(folder, Some(folder.join("state/last.ron")));
         let desk = Desk {
-            store: Shelf::new(folder, Some(folder.join("state/last.ron"))),
+            store: shelf.clone(),
             host: HostKind::Inline,
             title: None,
             notes: Vec::new(),
             headless: String::new(),
             task: None,
             student: None,
-            begun,
+            begun: Begun::Fresh { nodes: 5, seed: 1 },
             programs: None,
             watcher: Watcher::default(),
         };
+        let is_paused = matches!(opening, Opening::New(..));
         let start = Start {
             speed: Some(Speed::Times {
                 numerator: 1,
                 denominator: 4,
             }),
             first_steps: true,
-            is_paused: true,
+            is_paused,
             ..Start::default()
         };
-        Self {
-            app: App::new(world, Box::new(desk), start),
-        }
+        let app = App::showing(opening, (desk, Some(Arc::new(shelf))), data_dir, start);
+        let mut app = app.unwrap_or_else(|error| panic!("{error}"));
+        app.save_automatically(Clock::STOPPED);
+        app.catch_up();
+        Self { app }
     }
 
     pub(crate) fn press(&mut self, key: &str) -> &mut Self {

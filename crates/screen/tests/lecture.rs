@@ -139,6 +139,7 @@ impl Hall {
         };
         let mut app = App::new(world, Box::new(desk), start);
         let lecture = Lecture::named(lecture).unwrap_or_else(|error| panic!("{error}"));
+        #[expect(deprecated, reason = "the released way must keep working")]
         app.begin_lecture(lecture, from)?;
         Ok(Self { app, notes })
     }

@@ -3,6 +3,8 @@
 #[cfg(feature = "terminal")]
 mod course;
 #[cfg(feature = "terminal")]
+mod keeping;
+#[cfg(feature = "terminal")]
 mod learner;
 #[cfg(feature = "terminal")]
 mod lecture;

@@ -41,6 +41,7 @@ fn the_course_continues_at_its_step() {
     for (file, expected) in stored("course", "tar.gz") {
         let folder = unpacked(file);
         let mut screen = Screen::new(folder.path(), 0);
+        #[expect(deprecated, reason = "the released way must keep working")]
         screen.0.begin_course(None).unwrap();
         let panel = screen.0.scene().view.course.clone().unwrap();
         assert_eq!(panel.title, expected["title"]);

@@ -3,13 +3,12 @@
 use super::{App, AppRequest};
 use crate::cluster::session::{Playable, Session};
 use crate::export::animation::Shot;
-use crate::lesson::Guide;
-use crate::playground::{Command, CommandError, Condition, Load, NodeView, Snapshot};
+use crate::playground::{Command, CommandError, Condition, Load, NodeView};
 use crate::state::action::Verb;
-use crate::state::view::{Host, Overlay, SaveDialog, Selection};
-use crate::store::library::{Library, Opened, Overwrite, Refusal};
-use crate::store::simulated::TASK;
-use crate::types::{LogIndex, NodeId, VirtualTime};
+use crate::state::view::{Host, Overlay, SaveDialog};
+use crate::store::library::{Overwrite, Refusal};
+use crate::store::open::Files;
+use crate::types::{NodeId, VirtualTime};
 
 /// Length of a space-time diagram if the user gives no times. Enough for an election and its
 /// consequences.
@@ -84,13 +83,8 @@ impl<W: Playable> App<W> {
         selected.chain(by_user).chain(others).find(is_stopped)
     }
 
-    /// Returns a value for `x` that is higher than all earlier ones.
-    pub(super) fn next_value(&self) -> u64 {
-        self.proposed.max(highest_proposed(self.session.snapshot())) + 1
-    }
-
     pub(super) fn propose_next(&mut self) {
-        let next = self.next_value();
+        let next = self.cx().next_value();
         if self.propose(None, &format!("x={next}")) {
             self.proposed = next;
         }
@@ -142,7 +136,8 @@ impl<W: Playable> App<W> {
             }
             Err(error @ CommandError::NoLeader) => {
                 self.complain(format!("{error}: :propose 3 x=1"));
-                self.reword_for_buttons("There is no leader now. Press ▶ until there is one.".to_owned());
+                self.cx()
+                    .reword_for_buttons("There is no leader now. Press ▶ until there is one.".to_owned());
                 false
             }
             Err(error) => {
@@ -158,9 +153,14 @@ impl<W: Playable> App<W> {
 
     /// Saves the cluster. If the file exists, asks the user first.
     pub(super) fn write_save(&mut self, name: &str, overwrite: Overwrite) {
-        self.prepare_save();
-        match self.library.save(self.session.world_mut(), name, overwrite) {
+        let pose = self.cx().prepare_save();
+        let saved = match &mut self.library {
+            Files::Own(library) => library.save_posed(self.session.world_mut(), pose, (name, overwrite)),
+            Files::Released(library) => library.save(self.session.world_mut(), name, overwrite),
+        };
+        match saved {
             Ok(path) => {
+                self.keeping.keeper.settled = Some(self.session.work_done());
                 self.view.overlay = None;
                 self.tell(format!("Saved as {}", path.display()));
             }
@@ -174,93 +174,14 @@ impl<W: Playable> App<W> {
         }
     }
 
-    pub(super) fn open(&mut self, name: &str) {
-        if let Some(lecture) = self.library.lecture(name) {
-            return self.give_lecture(lecture);
-        }
-        let part = match name.strip_prefix(TASK) {
-            Some(task) => ("task", task.to_owned()),
-            None => ("scene", name.to_owned()),
-        };
-        self.replace(Some(name), |_| vec![part], |library| library.open(name));
-    }
-
-    /// Replaces the cluster with a new one.
-    pub(super) fn new_cluster(&mut self, nodes: u64) {
-        let address = |seen: &Snapshot| vec![("nodes", nodes.to_string()), ("seed", seen.seed.to_string())];
-        self.replace(None, address, |library| library.new_cluster(nodes));
-    }
-
-    /// Opens another cluster. If the user has changed the current one, it is saved as `previous`.
-    pub(super) fn replace(
-        &mut self,
-        name: Option<&str>,
-        address: impl FnOnce(&Snapshot) -> Vec<(&'static str, String)>,
-        open: impl FnOnce(&mut dyn Library<W>) -> Result<Opened<W>, String>,
-    ) {
-        let left = self.before_opening();
-        let opened = match open(&mut *self.library) {
-            Ok(opened) => opened,
-            Err(sentence) => return self.complain(sentence),
-        };
-        let kept = self.keep_left(&left);
-        self.leave_course();
-        self.show(opened, name.unwrap_or("new cluster"), kept == Ok(true));
-        if let Err(sentence) = kept {
-            self.complain(sentence);
-        }
-        // A lecture goes on after a look at another cluster.
-        if self.lecture.is_none() {
-            let address = address(self.session.snapshot());
-            self.navigate(left, address);
-        }
-    }
-
-    pub(super) fn show(&mut self, opened: Opened<W>, name: &str, is_previous_saved: bool) {
-        self.leave_lecture();
-        let Opened { world, title, notes } = opened;
-        let what_next = match (notes.is_empty(), is_previous_saved) {
-            (true, false) => "Opened. Space starts it",
-            (false, false) => "Opened. Follow the notes",
-            (true, true) => "Opened. Space starts it. Your cluster is saved as `previous`",
-            (false, true) => "Opened. Follow the notes. Your cluster is saved as `previous`",
-        };
-        let mut session = Session::new(world);
-        if self.journal.is_some() {
-            session.keep_journal();
-        }
-        let before = std::mem::replace(&mut self.session, session);
-        self.session.take_over(before);
-        self.session.sync_files();
-        self.view.permitted = self.library.permitted();
-        (self.first_steps, self.view.welcomes) = (None, false);
-        self.guide = Guide::default();
-        self.proposed = 0;
-        self.grading.forget();
-        self.view.selection = Selection::Leader;
-        self.view.last_leader = None;
-        self.view.overlay = None;
-        self.view.pace = crate::state::view::Pace::Paused;
-        self.view.notes = super::notes::with_steps(notes);
-        self.view.log_scroll = None;
-        self.view.story_scroll = None;
-        self.view.disk_scroll = None;
-        self.view.violation = self.session.violation();
-        self.view.title = Some(title.unwrap_or_else(|| name.to_owned()));
-        let saved = "Your cluster is saved as “previous” in the list of scenes";
-        self.tell_keys(what_next, if is_previous_saved { saved } else { "" });
-        self.session.end_at(self.library.ends_at());
-        self.to_repeat = self.library.take_run();
-        self.warn_of_start();
-        self.begin_recovery();
-        self.catch_up();
-    }
-
     pub(super) fn script(&mut self, name: &str) {
         let state = crate::save::Fingerprint::of(self.session.snapshot());
         let written = self
             .library
             .script_reaching(name, self.session.run_so_far(), state);
+        if written.is_ok() && !self.library.saves_last() {
+            self.keeping.keeper.settled = Some(self.session.work_done());
+        }
         // Otherwise a user who looks at the past could hand in half of a solution.
         let is_past = self.session.journey().past.is_some();
         let now = self.session.snapshot().now;
@@ -274,7 +195,7 @@ impl<W: Playable> App<W> {
     /// Creates a share code, in the clipboard or in a file. If the run is too long, the code
     /// contains only the current state.
     pub(super) fn share(&mut self, file: Option<&str>) {
-        self.prepare_save();
+        self.cx().prepare_save();
         let whole = if let Some(code) = self.library.share_run(self.session.world_mut()) {
             Ok(code)
         } else if self.session.is_repeatable() {
@@ -390,22 +311,4 @@ fn scene<'a, W: Playable>(
         clients: (view.tab == crate::state::view::Tab::Clients).then(|| session.clients()),
         disk: session.disk(),
     }
-}
-
-/// Returns the highest number in a proposal `x=…` of any log. New proposals continue from there.
-fn highest_proposed(snapshot: &Snapshot) -> u64 {
-    let numbers = snapshot.nodes.iter().flat_map(|node| {
-        let first = node.log.first_index();
-        let last = node.log.last_index().number();
-        (first.number()..=last).filter_map(|index| {
-            let command = node.log.entry(LogIndex::new(index))?.payload.command()?;
-            let number = std::str::from_utf8(command).ok()?.strip_prefix("x=")?;
-            number.parse().ok()
-        })
-    });
-    // The user can propose any number, but the next one must not overflow.
-    numbers
-        .filter(|number| *number < u64::from(u32::MAX))
-        .max()
-        .unwrap_or(0)
 }

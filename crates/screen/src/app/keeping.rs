@@ -1,204 +1,141 @@
-//! When the user's work is saved: soon after each action, before another cluster opens, and at the end.
+//! What hosts ask about the user's work, and the end of the program.
 
 use std::path::PathBuf;
-use std::time::Duration;
 
-use super::App;
+use super::{App, AppRequest, Navigation};
+use crate::activity::Activity;
+use crate::activity::keeping::Leaving;
 use crate::cluster::clock::Clock;
 use crate::cluster::session::Playable;
-use crate::playground::Moment;
-use crate::save::{Past, SavedRun};
-use crate::state::action::Action;
-use crate::state::view::Host;
+use crate::save::SavedRun;
+use crate::save::shelf::{LAST, SPARE};
+use crate::state::action::Exit;
+use crate::state::opening::Opening;
+use crate::state::view::OpenRow;
 
-/// Time between an action and its automatic save.
-const DELAY: Duration = Duration::from_secs(1);
-/// The delay is at least this many times as long as the last save took.
-const DELAY_PER_COST: u32 = 10;
-
-/// State of the automatic saves.
-#[derive(Debug, Default)]
-pub(super) struct Keeping {
-    /// `None` if the host wants no automatic saves.
-    clock: Option<Clock>,
-    /// True if the user has done more than to look.
-    is_touched: bool,
-    /// Wall time until the next save.
-    pub(super) due: Option<Duration>,
-    cost: Duration,
-    /// The ends of the branches at the last save. `None` if something else has changed since.
-    saved: Option<Vec<Moment>>,
-    has_failed: bool,
-    navigation: Option<Navigation>,
-}
-
-/// The user has opened something else. A page makes an entry in the browser's history for it.
-#[derive(Debug)]
-#[non_exhaustive]
-pub struct Navigation {
-    /// The open scene, as parameters of the page's address.
-    pub address: Vec<(&'static str, String)>,
-    /// The run that was open before, unless it was a lecture.
-    pub left: Option<SavedRun>,
-}
-
-/// The cluster before another one is opened.
-pub(super) struct Left {
-    run: Option<SavedRun>,
-    is_changed: bool,
-    was_lecture: bool,
-}
+/// Number of automatic saves at the top of the list. Older ones follow the scenes.
+const LISTED_FIRST: usize = 6;
 
 impl<W: Playable> App<W> {
-    /// Saves the cluster as `last` soon after each action from now on. Earlier actions count as the
+    /// Saves the user's work as `last` soon after each action from now on. Earlier actions count as the
     /// host's, not the user's.
     pub fn save_automatically(&mut self, clock: Clock) {
-        self.keeping = Keeping {
-            clock: Some(clock),
-            ..Keeping::default()
-        };
+        (self.keeping.keeper.clock, self.trail.actions) = (Some(clock), 0);
     }
 
     /// Saves the cluster as `last` and returns the path of the save.
     pub fn save_last(&mut self) -> Result<PathBuf, String> {
+        self.keeping.keeper.wait();
         self.session.sync_files();
-        self.prepare_save();
+        self.cx().prepare_save();
         self.library.save_last(self.session.world_mut())
     }
 
-    /// Saves the cluster as `last`, unless the user has only looked at it and `last` exists. Returns the
+    /// Asks to end the program, unless work would be lost without a warning.
+    pub(super) fn quit(&mut self, exit: Exit) {
+        let has_user = matches!(exit, Exit::Quit | Exit::Interrupt);
+        match has_user.then(|| self.cx().keep_before(Leaving::Quitting)) {
+            Some(Err(question)) => self.cx().doubt(question),
+            Some(Ok(())) | None => self.end(exit),
+        }
+    }
+
+    /// Asks to end the program.
+    pub(crate) fn end(&mut self, exit: Exit) {
+        self.request = Some(AppRequest::Leave(exit));
+    }
+
+    /// Saves the cluster as `last`, unless the user has only looked at it and `last` has work. Returns the
     /// sentence for the user who leaves.
     pub fn leave(&mut self) -> Result<String, String> {
-        if self.view.course.is_some() {
-            // The course stores its own progress, and its clusters are not the user's work.
+        const UNCHANGED: &str = "You changed nothing. To continue your earlier work: raft-play --load last";
+        self.session.sync_files();
+        let has_work = self.cx().has_work();
+        if self.activity.is_scripted() && !has_work {
             return Ok(self.farewell());
         }
-        if self.keeping.is_touched || !self.library.saves_last() || !self.library.has_last() {
-            return self.save_last().map(|_| self.farewell());
+        if self.keeping.keeper.slots.is_none() || !self.library.saves_last() {
+            let is_needed =
+                has_work || self.trail.actions > 0 || !self.library.saves_last() || !self.library.has_last();
+            return if is_needed {
+                self.save_last().map(|_| self.farewell())
+            } else {
+                Ok(UNCHANGED.to_owned())
+            };
         }
-        self.session.sync_files();
-        Ok("You changed nothing. To continue your earlier work: raft-play --load last".to_owned())
+        self.keeping.keeper.wait();
+        self.keeping.keeper.saved = None;
+        self.cx().flush()?;
+        let saved = match self.keeping.keeper.name {
+            None => return Ok(self.continuation().unwrap_or_else(|| UNCHANGED.to_owned())),
+            Some(name) => format!("raft-play --load {name}"),
+        };
+        Ok(match (self.continuation(), &self.activity) {
+            (Some(continuation), _) if has_work => format!("Your own actions: {saved}\n{continuation}"),
+            (Some(continuation), _) => continuation,
+            (None, Activity::Task(_)) => self.library.farewell(),
+            (None, _) if self.keeping.keeper.name == Some(SPARE) => {
+                format!("`{LAST}` can't be read, and stays as it is. To continue: {saved}")
+            }
+            (None, _) => format!("To continue: {saved}"),
+        })
+    }
+
+    /// Returns the sentence for the user who has left the screen.
+    pub fn farewell(&self) -> String {
+        self.continuation().unwrap_or_else(|| self.library.farewell())
+    }
+
+    /// Says how to continue a lecture, the course or a quiz.
+    fn continuation(&self) -> Option<String> {
+        let position = self
+            .activity
+            .position()
+            .filter(|at| !matches!(at, Opening::Lecture(_, (1, 1))))?;
+        Some(format!("To continue: {}", position.command_line()?))
+    }
+
+    /// Returns why the user's work is in no save, or `None` if nothing would be lost now.
+    pub fn unsaved(&self) -> Option<&str> {
+        let (work, keeper) = (self.session.work_done(), &self.keeping.keeper);
+        keeper
+            .failure
+            .as_deref()
+            .filter(|_| work > 0 && keeper.settled != Some(work))
     }
 
     /// Returns the current run, or `None` if opening the same address again gives the same.
     pub fn changed_run(&mut self) -> Option<SavedRun> {
-        (self.keeping.is_touched && self.lecture.is_none()).then(|| self.current_run())?
+        let is_in_address = self.activity.position().is_some() || self.is_editing_logs();
+        let is_changed = self.trail.actions > 0 || self.cx().has_work();
+        (is_changed && !is_in_address).then(|| self.cx().current_run())?
     }
 
     /// Returns what the user has opened since the last call. Only pages are told.
     pub fn take_navigation(&mut self) -> Option<Navigation> {
-        self.keeping.navigation.take()
+        self.trail.navigation.take()
     }
 
-    /// Takes the latest navigation back.
-    pub(super) fn restore_navigation(&mut self, earlier: Option<Navigation>) {
-        self.keeping.navigation = earlier;
-    }
-
-    fn current_run(&mut self) -> Option<SavedRun> {
-        self.prepare_save();
-        self.library.current_run(self.session.world_mut())
-    }
-
-    /// Gives the library what it needs besides the cluster.
-    pub(super) fn prepare_save(&mut self) {
-        let (note, is_answered) = (self.view.notes.current, self.view.notes.is_answered);
-        let past = if let Some(recovery) = &self.recovery {
-            recovery.past().clone()
-        } else {
-            self.library.update_progress(self.session.whole_run(), note);
-            self.session.past()
-        };
-        self.session.world_mut().replace_past(Some(Past {
-            note,
-            is_answered,
-            ..past
-        }));
-    }
-
-    /// Must be called before the library opens another cluster.
-    pub(super) fn before_opening(&mut self) -> Left {
-        self.session.sync_files();
-        let is_changed =
-            self.session.extent().iter().any(|end| end.commands > 0) || self.library.has_answers();
-        let run = (is_changed || self.view.host == Host::Page).then(|| self.current_run());
-        Left {
-            run: run.flatten(),
-            is_changed,
-            was_lecture: self.lecture.is_some(),
-        }
-    }
-
-    /// Saves a changed cluster as `previous`, and returns whether it did. This must follow the opening,
-    /// because the user may open `previous` itself.
-    pub(super) fn keep_left(&mut self, left: &Left) -> Result<bool, String> {
-        self.keeping.saved = None;
-        let kept = left
-            .run
+    /// Returns the rows of the list of saves.
+    pub(super) fn list_saves(&self) -> Vec<OpenRow> {
+        let mut others = self.library.list();
+        let mut rows = self
+            .keeping
+            .keeper
+            .slots
             .as_ref()
-            .filter(|_| left.is_changed)
-            .map(|run| self.library.keep_previous(run))
-            .transpose();
-        kept.map(|kept| kept.is_some())
-            .map_err(|reason| format!("The cluster that you left was not saved: {reason}"))
-    }
-
-    pub(super) fn navigate(&mut self, left: Left, address: Vec<(&'static str, String)>) {
-        if self.view.host == Host::Page {
-            self.keeping.navigation = Some(Navigation {
-                address,
-                left: left.run.filter(|_| !left.was_lecture),
-            });
-        }
-    }
-
-    /// Schedules the automatic save after an action.
-    pub(super) fn note_action(&mut self, action: &Action) {
-        match action {
-            Action::Resize(_)
-            | Action::Leave(_)
-            | Action::Suspend
-            | Action::Repaint
-            | Action::Help
-            | Action::Back
-            | Action::Unbound(_)
-            | Action::Ask(_)
-            | Action::Edit(_)
-            | Action::Words(_) => return,
-            // The command in the palette is an action of its own.
-            Action::Confirm if self.mode() == crate::state::overlay::Mode::Palette => return,
-            Action::Answer(..) | Action::Bookmark(_) | Action::TurnNotes(_) | Action::Undo | Action::Redo => {
-                self.keeping.saved = None;
+            .map_or_else(Vec::new, |slots| slots.rows());
+        for row in &mut rows {
+            // The library knows the title of a save without a label, or why it can't be read.
+            let other = others
+                .iter()
+                .position(|other| other.name == row.name)
+                .map(|place| others.remove(place));
+            if let Some(other) = other.filter(|_| row.title.is_empty()) {
+                *row = other;
             }
-            _ => {}
         }
-        self.keeping.is_touched = true;
-        if self.keeping.clock.is_some() && self.lecture.is_none() && self.library.saves_last() {
-            self.keeping
-                .due
-                .get_or_insert(DELAY.max(self.keeping.cost * DELAY_PER_COST));
-        }
-    }
-
-    /// Saves if that is due. Going back and forth in time alone is not worth a sync.
-    pub(super) fn keep(&mut self, wall: Duration) {
-        self.keeping.due = self.keeping.due.map(|due| due.saturating_sub(wall));
-        let (Some(_), Some(clock)) = (self.keeping.due.take_if(|due| due.is_zero()), self.keeping.clock)
-        else {
-            return;
-        };
-        let extent = Some(self.session.extent());
-        if self.keeping.saved == extent || self.lecture.is_some() || !self.library.saves_last() {
-            return;
-        }
-        let begun = clock.now();
-        let saved = self.save_last();
-        self.keeping.cost = clock.since(begun);
-        let had_failed = std::mem::replace(&mut self.keeping.has_failed, saved.is_err());
-        match saved {
-            Ok(_) => self.keeping.saved = extent,
-            Err(_) if had_failed => {}
-            Err(reason) => self.complain(format!("Your work is not saved automatically: {reason}")),
-        }
+        let older = rows.split_off(rows.len().min(LISTED_FIRST));
+        [rows, others, older].concat()
     }
 }

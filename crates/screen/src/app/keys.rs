@@ -54,7 +54,7 @@ impl<W: Playable> App<W> {
     pub fn press_key(&mut self, key: KeyPress) {
         self.view.last_key = Some(key.to_string());
         // A clicker has no `Esc`, so it can turn to the next note from any window.
-        if matches!(key.code, KeyCode::PageDown | KeyCode::PageUp) && self.lecture.is_some() {
+        if matches!(key.code, KeyCode::PageDown | KeyCode::PageUp) && self.activity.next_turn().is_some() {
             self.view.overlay = None;
         }
         let first = self.keys.digit.take();
@@ -144,17 +144,13 @@ impl<W: Playable> App<W> {
     pub(super) fn bar(&self, width: u16) -> Vec<KeyHint> {
         let mut bar = keymap::bar(&self.scene(), width);
         // In a lecture, this key is the start button of a clicker.
-        bar.retain(|hint| self.lecture.is_none() || hint.keys != KeyCode::F(5).to_string());
+        bar.retain(|hint| self.activity.lecture().is_none() || hint.keys != KeyCode::F(5).to_string());
         bar
     }
 
     /// Handles a button of a clicker in a presented lecture. Returns false for other keys.
     fn is_clicked(&mut self, key: KeyPress) -> bool {
-        if self.lecture.is_none()
-            || !self.view.presents
-            || self.view.overlay.is_some()
-            || self.view.course.is_some()
-        {
+        if self.activity.lecture().is_none() || !self.view.presents || self.view.overlay.is_some() {
             return false;
         }
         let is_plain = self.view.zoom.is_none() && self.session.story().filter().is_none();

@@ -12,6 +12,7 @@ use crate::input::palette::{self, Entered};
 use crate::playground::{Command, Weight};
 use crate::state::action::Question;
 use crate::state::explanation::{self, AskedIn, Because, Explainable};
+use crate::state::opening::Opening;
 use crate::state::prompt;
 use crate::state::sliders::Slider;
 use crate::state::view::{OpenDialog, Overlay, SaveDialog};
@@ -86,7 +87,11 @@ impl<W: Playable> App<W> {
     }
 
     fn open_dialog(&mut self) -> OpenDialog {
-        self.shelf = self.library.list();
+        // The names in the history must not move while the user chooses. The header shows a failure.
+        if self.keeping.keeper.clock.is_some() && self.cx().has_work() && self.library.saves_last() {
+            let _ = self.cx().flush();
+        }
+        self.shelf = self.list_saves();
         self.previews.clear();
         let mut dialog = OpenDialog {
             rows: self.shelf.clone(),
@@ -372,9 +377,9 @@ impl<W: Playable> App<W> {
     fn open_chosen(&mut self, dialog: &OpenDialog) {
         let typed = dialog.filter.value().trim();
         match dialog.rows.get(dialog.chosen) {
-            Some(row) => self.open(&row.name),
+            Some(row) => self.try_open(Opening::Name(row.name.clone())),
             // If no row matches, the typed text can be a path.
-            None if !typed.is_empty() => self.open(typed),
+            None if !typed.is_empty() => self.try_open(Opening::Name(typed.to_owned())),
             None => self.complain("No saves found. Type the path of one."),
         }
     }

@@ -3,12 +3,14 @@
 use std::time::Duration;
 
 use super::App;
-use super::recovery::LONG_TOAST;
+use super::opening::Relation;
+use crate::activity::free::Free;
+use crate::activity::{Activity, context};
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
-use crate::lesson::Guide;
 use crate::possible::{self, Answer, Question, State, Verdict};
 use crate::state::action::{LogEdit, Outcome};
+use crate::state::opening::Opening;
 use crate::state::view::{Host, Overlay, Pace, Selection};
 use crate::types::LogIndex;
 
@@ -18,68 +20,67 @@ const PAGE_LIMIT: Duration = Duration::from_secs(3);
 impl<W: Playable> App<W> {
     /// Says so if Raft can't reach the state that was opened.
     pub(super) fn warn_of_start(&mut self) {
-        let warning = self
+        let reason = self
             .session
             .has_impossible_start()
-            .then(|| possible::warning(self.session.snapshot()));
-        if let Some(warning) = warning.flatten() {
-            self.doubt(warning);
+            .then(|| possible::objection(self.session.snapshot()));
+        if let Some(reason) = reason.flatten() {
+            self.refute(&reason);
         }
     }
 
-    /// Opens a cluster with these logs, and says whether it is possible.
-    ///
-    /// # Errors
-    ///
-    /// Returns a message for the user if no single server can have its log.
-    pub fn begin_logs(&mut self, state: &State) -> Result<(), String> {
-        state
-            .servers
-            .iter()
-            .find_map(possible::wrong_alone)
-            .map_or(Ok(()), Err)?;
-        let save = state.save().map_err(|error| error.to_string())?;
-        let address = vec![("logs", state.to_string())];
-        self.replace(Some("logs"), |_| address, |library| library.open_state(save));
-        let is_kept = self
-            .view
-            .toast
-            .as_ref()
-            .is_some_and(|toast| !toast.is_error && toast.text.contains("`previous`"));
-        self.judge(state);
-        if let Some(toast) = self.view.toast.as_mut().filter(|_| is_kept) {
-            for text in [Some(&mut toast.text), toast.for_buttons.as_mut()]
-                .into_iter()
-                .flatten()
-            {
-                *text = format!(
-                    "{}. Your cluster is saved as `previous`.",
-                    text.trim_end_matches('.')
-                );
-            }
+    /// Opens logs that the user has typed.
+    pub(super) fn type_logs(&mut self, state: State) {
+        match self.open(Opening::Logs(state, None)) {
+            Ok(()) => self.session.note_work(),
+            Err(sentence) => self.complain(sentence),
         }
-        Ok(())
     }
 
-    pub(super) fn open_logs(&mut self, state: &State) {
-        if let Err(sentence) = self.begin_logs(state) {
-            self.complain(sentence);
-        }
+    /// True if the cluster is nothing but typed logs.
+    pub(super) fn is_editing_logs(&self) -> bool {
+        let journey = self.session.journey();
+        let is_bare = self.session.extent().2.commands == 0
+            && journey.branches.is_empty()
+            && journey.bookmarks.is_empty();
+        is_bare && matches!(&self.activity, Activity::Free(free) if free.has_typed_logs)
     }
 
     /// Says at once whether typed logs are possible.
-    fn judge(&mut self, state: &State) {
+    pub(super) fn judge(&mut self, state: &State) {
         let Ok(answer) = possible::ask_of_logs(state, Question::Occurs, &mut || false) else {
             return;
         };
         match answer.answer {
-            Verdict::Yes => self.tell_keys(
-                "This state is possible. :possible shows how, and e edits it",
-                "This state is possible.",
-            ),
-            Verdict::Never => self.doubt(format!("Raft can't reach this state. {}", answer.reason)),
-            _ => self.tell("A short search found no run that leads to this state, and no reason against one"),
+            Verdict::Yes => {
+                self.tell_keys(
+                    "This state is possible. :possible shows how, and e edits it",
+                    "This state is possible.",
+                );
+                self.give_verdict("This state is possible.", "");
+            }
+            Verdict::Never => self.refute(&answer.reason),
+            _ => {
+                let text = "A short search found no run that leads to this state, and no reason against one";
+                self.tell(text);
+                self.give_verdict(text, "");
+            }
         }
+    }
+
+    fn refute(&mut self, reason: &str) {
+        const HEADLINE: &str = "Raft can't reach this state.";
+        self.cx().doubt(format!("{HEADLINE} {reason}"));
+        self.give_verdict(HEADLINE, reason);
+    }
+
+    /// Gives a page the parts of the toast.
+    fn give_verdict(&mut self, headline: &str, reason: &str) {
+        self.messages.verdict = self.view.toast.as_ref().map(|toast| context::Verdict {
+            headline: headline.to_owned(),
+            reason: reason.to_owned(),
+            is_bad: toast.is_error,
+        });
     }
 
     pub(super) fn edit_logs(&mut self, edit: LogEdit) {
@@ -87,7 +88,7 @@ impl<W: Playable> App<W> {
             self.view.finger().flatten(),
             self.view.selected(self.session.snapshot()),
         );
-        let edited = self.check_free().and_then(|()| {
+        let edited = self.activity.check_may_ask(&self.view).and_then(|()| {
             let mut state = possible::plain_state(self.session.snapshot()).map_err(
                 |_| "Only logs without snapshots, changes of the members and broken rules can be edited",
             )?;
@@ -104,27 +105,14 @@ impl<W: Playable> App<W> {
             Ok(edited) => edited,
             Err(sentence) => return self.complain(sentence),
         };
-        let is_next_edit =
-            self.view.title.as_deref() == Some(possible::TITLE) && self.session.commands().is_empty();
-        let earlier = is_next_edit.then(|| self.take_navigation());
-        self.open_logs(&state);
-        if let Some(earlier) = earlier {
-            // A row of edits is one entry in the browser's history.
-            self.restore_navigation(earlier);
+        // A series of edits is one piece of work, and one entry in the browser's history.
+        let relation = self.is_editing_logs().then_some(Relation::NextEdit);
+        if let Err(sentence) = self.replace(|library| library.find(Opening::Logs(state, None)), relation) {
+            return self.complain(sentence);
         }
+        self.session.note_work();
         self.view.selection = selection.map_or(Selection::Leader, Selection::Node);
         self.view.overlay = Some(Overlay::Point(cursor.map(LogIndex::new)));
-    }
-
-    /// Returns an error while the user must find answers alone.
-    fn check_free(&self) -> Result<(), String> {
-        if self.view.assignment.is_some() {
-            Err("This is off during a task".to_owned())
-        } else if self.view.notes.ask() || self.view.course.is_some() {
-            Err("This is off while a question is open. Answer the note, or hide it".to_owned())
-        } else {
-            Ok(())
-        }
     }
 
     pub(super) fn ask_here(&mut self, outcome: Outcome) {
@@ -150,27 +138,34 @@ impl<W: Playable> App<W> {
     }
 
     pub(super) fn ask_possible(&mut self, question: Question) {
-        match self.answer_of(question) {
-            Ok((answer, can_branch)) => {
-                self.show_run(&answer, question, can_branch);
-                let text = format!("{} {}", question.sentence(), answer.sentence());
-                if answer.run.is_some() {
-                    self.tell_keys(
-                        format!("{text} Space plays the run"),
-                        format!("{text} ▶ plays the run."),
-                    );
-                } else {
-                    self.tell(text);
-                }
-                self.toast_left = LONG_TOAST;
-            }
-            Err(sentence) => self.complain(sentence),
-        }
+        let shown = self.answer_of(question).and_then(|(answer, can_branch)| {
+            self.show_run(&answer, question, can_branch)?;
+            Ok(answer)
+        });
+        let answer = match shown {
+            Ok(answer) => answer,
+            Err(sentence) => return self.complain(sentence),
+        };
+        let text = format!("{} {}", question.sentence(), answer.sentence());
+        let button = if answer.run.is_some() {
+            " ▶ plays the run."
+        } else {
+            ""
+        };
+        let key = if answer.run.is_some() {
+            " Space plays the run"
+        } else {
+            ""
+        };
+        self.tell_keys(format!("{text}{key}"), format!("{text}{button}"));
+        self.cx().prolong();
+        let headline = format!("{} {:?}.", question.sentence(), answer.answer);
+        self.give_verdict(&headline, &format!("{}{button}", answer.reason));
     }
 
     /// Returns the answer, and true if its run can continue this one.
     fn answer_of(&mut self, question: Question) -> Result<(Answer, bool), String> {
-        self.check_free()?;
+        self.activity.check_may_ask(&self.view)?;
         let save = self
             .library
             .current(self.session.world_mut())
@@ -186,23 +181,31 @@ impl<W: Playable> App<W> {
     }
 
     /// Opens the run of an answer at its beginning, with its notes.
-    fn show_run(&mut self, answer: &Answer, question: Question, can_branch: bool) {
+    fn show_run(&mut self, answer: &Answer, question: Question, can_branch: bool) -> Result<(), String> {
         let Some(save) = answer.save(question) else {
-            return;
+            return Ok(());
         };
-        if can_branch && self.session.add_branch(&save.then) {
-            (self.first_steps, self.guide) = (None, Guide::default());
-            (self.view.overlay, self.view.pace) = (None, Pace::Paused);
-            self.library.replace_notes(&save.notes);
-            self.view.notes = super::notes::with_steps(save.notes);
-        } else {
-            let logs = possible::plain_state(self.session.snapshot()).map(|state| state.to_string());
-            let address = logs.map_or_else(
-                |_| Vec::new(),
-                |logs| vec![("logs", logs), ("possible", question.to_string())],
-            );
-            self.replace(Some("run"), |_| address, |library| library.open_state(save));
+        // A lecture goes on after the answer, as after a look at another cluster.
+        if let (Activity::Lecture(lecture), true) = (&self.activity, can_branch) {
+            let mut free = Box::<Free>::default();
+            free.lecture = Some(lecture.set_aside());
+            self.activity = Activity::Free(free);
         }
+        if can_branch && self.session.add_branch(&save.then) {
+            (self.view.overlay, self.view.pace) = (None, Pace::Paused);
+            if let (Activity::Free(free), mut cx) = self.parts() {
+                free.explain_branch(&mut cx, save.notes);
+            }
+            return Ok(());
+        }
+        let asked =
+            possible::plain_state(self.session.snapshot()).map(|state| Opening::Logs(state, Some(question)));
+        self.open(Opening::Run(Box::new(save.into())))?;
+        self.trail.address = asked.map(|opening| opening.address()).unwrap_or_default();
+        if let Some(navigation) = &mut self.trail.navigation {
+            navigation.address.clone_from(&self.trail.address);
+        }
+        Ok(())
     }
 }
 

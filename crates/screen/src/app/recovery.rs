@@ -3,7 +3,9 @@
 use std::time::Duration;
 
 use super::{App, Repeat};
+use crate::activity::Activity;
 use crate::cluster::session::{Playable, Recovery};
+use crate::save::past::Pose;
 use crate::save::script::Script;
 use crate::save::{Fingerprint, Past};
 use crate::state::action::Action;
@@ -13,12 +15,10 @@ use crate::state::view::{Pace, Toast};
 const PER_FRAME: Duration = Duration::from_millis(80);
 /// Wall time for which an action waits for the recovery.
 const PER_ACTION: Duration = Duration::from_secs(1);
-/// How long a warning or an answer stays, unless the user acts.
-pub(super) const LONG_TOAST: Duration = Duration::from_secs(60);
 
 impl<W: Playable> App<W> {
     /// Begins to recover the past that the library has attached to the cluster, if there is one.
-    pub(super) fn begin_recovery(&mut self) {
+    pub(super) fn begin_recovery(&mut self, pose: Pose) {
         self.recovery = None;
         let Some(past) = self.session.world_mut().replace_past(None) else {
             return;
@@ -27,7 +27,7 @@ impl<W: Playable> App<W> {
             (self.view.notes.current, self.view.notes.is_answered) = (past.note, past.is_answered);
         }
         match self.library.begin_past(&past) {
-            Ok(start) => self.recovery = Some(Box::new(Recovery::new(start, past))),
+            Ok(start) => self.recovery = Some(Box::new(Recovery::new(start, past, pose))),
             Err(reason) => self.end_recovery(Err(reason)),
         }
     }
@@ -46,10 +46,11 @@ impl<W: Playable> App<W> {
             | Action::Repaint
             | Action::Pause
             | Action::Words(_)
-            | Action::TurnNotes(_)
             | Action::ShowNotes(_)
             | Action::Pick(_)
             | Action::NextTab => true,
+            Action::TurnNotes(_) if !self.activity.is_scripted() => true,
+            Action::Undo if self.can_return() => true,
             Action::Back => {
                 self.recovery = None;
                 self.end_recovery(Err("you skipped it".to_owned()));
@@ -75,7 +76,7 @@ impl<W: Playable> App<W> {
                 let (now, end) = recovery.progress();
                 let text = format!("Recovering the past: {now} of {end} s. Esc continues without it");
                 // It lasts until the next frame, and is not written to the journal.
-                (self.view.toast, self.toast_left) = (
+                (self.view.toast, self.messages.time_left) = (
                     Some(Toast {
                         for_buttons: None,
                         text,
@@ -92,15 +93,26 @@ impl<W: Playable> App<W> {
     fn end_recovery(&mut self, past: Result<Past, String>) {
         let task = self.library.ends_at().map_or("", |_| " or task");
         self.library.adopt_past(past.as_ref().ok());
+        if past.is_err() {
+            // This run lacks what its save has, so it must not replace that.
+            self.keeping.keeper.continues = None;
+            if matches!(self.activity, Activity::Task(_)) {
+                (self.activity, self.view.assignment) = (Activity::default(), None);
+            }
+        }
         self.view.permitted = self.library.permitted();
         self.session.end_at(self.library.ends_at());
         self.view.violation = self.session.violation();
         self.follow_servers();
-        if past.is_err() || self.session.journey().past.is_some() {
+        if past.is_err() {
             self.view.pace = Pace::Paused;
         }
+        if self.session.work_done() == 0 {
+            let continues = self.keeping.keeper.continues;
+            self.cx().begin_keeping(continues);
+        }
         if let Err(reason) = past {
-            self.doubt(format!(
+            self.cx().doubt(format!(
                 "This is the stored state without its past{task}, because {reason}"
             ));
         }
@@ -124,22 +136,17 @@ impl<W: Playable> App<W> {
     pub(super) fn check_repeated(&mut self, script: &Script) {
         match script.expected() {
             Some(state) if state != Fingerprint::of(self.session.snapshot()) => {
-                self.doubt(
+                self.cx().doubt(
                     "This is not the recorded run: here its commands lead to another state".to_owned(),
                 );
             }
             None if script.is_of_other_simulator() => {
-                self.doubt(
+                self.cx().doubt(
                     "Another version recorded these commands, so this run can differ from that one"
                         .to_owned(),
                 );
             }
             Some(_) | None => {}
         }
-    }
-
-    pub(super) fn doubt(&mut self, sentence: String) {
-        self.complain(sentence);
-        self.toast_left = LONG_TOAST;
     }
 }

@@ -19,7 +19,10 @@ mod time;
 mod travel;
 
 use super::time::FRAME;
+use std::time::Duration;
+
 use super::*;
+use crate::activity::context::TOAST;
 use crate::cluster::story::Step;
 use crate::playground::{Command, Condition};
 use crate::state::view::Overlay;

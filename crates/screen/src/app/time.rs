@@ -42,9 +42,9 @@ impl<W: Playable> App<W> {
         // A real cluster runs on while the screen shows its past.
         let is_live = self.session.is_live().then_some(SLOW_FRAME);
         let frame = is_live.or_else(|| self.runs().then(|| self.frame()));
-        let toast = self.view.toast.is_some().then_some(self.toast_left);
+        let toast = self.view.toast.is_some().then_some(self.messages.time_left);
         let recovery = self.recovery.is_some().then_some(Duration::ZERO);
-        [frame, toast, recovery, self.keeping.due]
+        [frame, toast, recovery, self.keeping.keeper.rests_for()]
             .into_iter()
             .flatten()
             .min()
@@ -74,18 +74,15 @@ impl<W: Playable> App<W> {
     pub fn tick(&mut self, wall: Duration) {
         self.keys.pass_time(wall);
         self.pass_time(wall);
-        self.follow_task(Some(wall));
-        self.follow_course();
+        self.follow(Some(wall));
     }
 
     fn pass_time(&mut self, wall: Duration) {
-        self.time_lecture(wall);
-        self.toast_left = self.toast_left.saturating_sub(wall);
-        if self.toast_left.is_zero() {
+        self.messages.time_left = self.messages.time_left.saturating_sub(wall);
+        if self.messages.time_left.is_zero() {
             self.view.toast = None;
         }
         self.recover_for_a_frame();
-        self.keep(wall);
         self.session.receive();
         if self.session.is_live()
             && let Some(answer) = self.session.drain_complaints().pop()
@@ -116,12 +113,12 @@ impl<W: Playable> App<W> {
     }
 
     pub(super) fn after(&mut self, ticked: Ticked) {
+        let (activity, mut cx) = self.parts();
+        let is_handled = activity.handles(&mut cx, ticked);
         match ticked {
+            _ if is_handled => {}
             Ticked::Line if self.is_newest_shown() => self.pause(),
-            Ticked::RunsOn | Ticked::Line => {}
-            Ticked::Goal if self.is_trying() => return self.end_try(),
-            Ticked::Violation if self.is_trying() => return self.session.go_on(),
-            Ticked::Goal => return self.follow_lecture(true),
+            Ticked::RunsOn | Ticked::Line | Ticked::Goal => {}
             Ticked::End => {
                 self.pause();
                 self.tell(OVER);
@@ -137,18 +134,13 @@ impl<W: Playable> App<W> {
                     ),
                 }
             }
-            Ticked::Violation if self.is_playing_note() => {
-                // The violation is shown, and the lecture goes on.
-                self.view.violation = self.session.violation();
-                self.session.go_on();
-            }
             Ticked::Violation => {
                 self.pause();
                 self.view.violation = self.session.violation();
             }
         }
-        self.follow_lecture(false);
-        self.follow_first_steps(true);
+        let (activity, mut cx) = self.parts();
+        activity.has_run(&mut cx, ticked);
     }
 
     /// Returns true if the filter shows the newest line of the story, or another line of the same
@@ -166,12 +158,8 @@ impl<W: Playable> App<W> {
         }
     }
 
-    /// Pauses time and syncs the nodes' files, because the user may switch the computer off while
-    /// time is paused.
     pub(super) fn pause(&mut self) {
-        self.view.pace = Pace::Paused;
-        self.session.stay();
-        self.session.sync_files();
+        self.cx().pause();
     }
 
     /// Resumes time. After a violation too, so that the user can see the consequences.

@@ -79,6 +79,9 @@ pub trait Playable: Rewind + Sized {
     /// Syncs the files that mirror the servers' disks.
     fn sync_files(&mut self);
 
+    /// Writes the current state to the user's data folder, if that has stayed at another one.
+    fn resume_files(&mut self) {}
+
     /// Returns the errors of those files since the last call.
     fn drain_complaints(&mut self) -> Vec<String>;
 
@@ -113,6 +116,17 @@ struct Live {
     known_until: VirtualTime,
     /// True if the session shows the present.
     follows: bool,
+}
+
+/// Which run the user's data folder follows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Mirrored {
+    /// The end of the branch in which the user acted last.
+    Branch(BranchId),
+    /// None, until the user acts.
+    Waiting,
+    /// None, because the folder belongs to another cluster.
+    Never,
 }
 
 /// Maximum number of stored story lines. At the highest speed, a cluster produces more than anyone
@@ -161,6 +175,9 @@ pub struct Session<W: Playable> {
     end: Option<VirtualTime>,
     /// True if the session began with a hand-written state that Raft can't reach.
     has_impossible_start: bool,
+    /// The number of the user's commands, bookmarks, edits and answers.
+    work: u64,
+    mirrored: Mirrored,
 }
 
 impl<W: Playable> Session<W> {
@@ -197,6 +214,8 @@ impl<W: Playable> Session<W> {
             watcher: Watcher::default(),
             is_stopped: false,
             begun,
+            work: 0,
+            mirrored: Mirrored::Branch(BranchId::MAIN),
         }
     }
 
@@ -257,6 +276,44 @@ impl<W: Playable> Session<W> {
         self.work_limit = before.work_limit;
         self.watcher = before.watcher;
         self.world.take_files_from(before.world);
+        self.mirrored = Mirrored::Never;
+    }
+
+    /// Returns what the data folder must follow if this run is opened again at this moment.
+    pub(crate) fn mirrored_again(&self) -> Mirrored {
+        match self.mirrored {
+            _ if self.is_mirrored() => Mirrored::Branch(BranchId::MAIN),
+            Mirrored::Never => Mirrored::Never,
+            Mirrored::Branch(_) | Mirrored::Waiting => Mirrored::Waiting,
+        }
+    }
+
+    pub(crate) fn mirror(&mut self, mirrored: Mirrored) {
+        self.mirrored = mirrored;
+        self.look();
+    }
+
+    fn is_mirrored(&self) -> bool {
+        self.mirrored == Mirrored::Branch(self.timeline.branch().id()) && !self.timeline.is_past(&self.world)
+    }
+
+    /// Returns a number that grows with each command, bookmark, edit and answer of the user. It is 0 if
+    /// the user has only watched.
+    pub(crate) fn work_done(&self) -> u64 {
+        self.work
+    }
+
+    /// Counts something that the user did, and that must not be lost.
+    pub(crate) fn note_work(&mut self) {
+        self.work += 1;
+    }
+
+    /// Counts a change of the cluster by the user.
+    fn note_change(&mut self) {
+        self.note_work();
+        if self.mirrored != Mirrored::Never {
+            self.mirrored = Mirrored::Branch(self.timeline.branch().id());
+        }
     }
 
     /// Makes time stop at this time, for example because a task ends. `None` removes the limit.
@@ -424,6 +481,16 @@ impl<W: Playable> Session<W> {
     ///
     /// Returns the reason if the command is invalid. Nothing is recorded then.
     pub fn command(&mut self, command: Command) -> Result<(), CommandError> {
+        self.scripted_command(command)?;
+        self.note_change();
+        if self.is_mirrored() {
+            self.world.resume_files();
+        }
+        Ok(())
+    }
+
+    /// Like [`command`](Self::command), for a command that is not the user's work.
+    pub(crate) fn scripted_command(&mut self, command: Command) -> Result<(), CommandError> {
         if let Some(live) = self.live {
             if !live.follows {
                 let reason = "This is the past. End returns to the running cluster";

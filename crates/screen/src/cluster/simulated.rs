@@ -1,14 +1,16 @@
 //! A simulated cluster with its story. The user interface works on this type.
 
 use std::collections::VecDeque;
+use std::path::PathBuf;
 
 use super::progress::Work;
 use super::session::Banner;
 use super::session::Playable;
 use crate::machine::Inspect;
 use crate::playground::{
-    Calls, Checkpoint, ClientBar, ClientsView, Command, CommandError, DiskRecords, HostKind, Loss, MessageId,
-    Narrator, Record, Rewind, Snapshot, Spacetime, StoryLine, TimedCommand, TraceEvent, Weight, World,
+    Calls, Checkpoint, ClientBar, ClientsView, Command, CommandError, DiskRecords, HostKind, ImageError,
+    Loss, MessageId, Narrator, Record, Rewind, Settings, Snapshot, Spacetime, StoryLine, TimedCommand,
+    TraceEvent, Weight, World, WorldOptions,
 };
 use crate::save::Past;
 use crate::types::{Envelope, NodeId, VirtualTime};
@@ -56,6 +58,25 @@ pub struct NarratedWorld<M> {
     work: Option<Work>,
     /// See [`Playable::replace_past`].
     past: Option<Past>,
+    folder: Folder<M>,
+}
+
+/// The user's data folder. It changes only with the present of its own cluster.
+enum Folder<M> {
+    /// There is none. Temporary files follow whatever is shown.
+    None,
+    /// It follows the shown cluster.
+    Follows,
+    /// This cluster stands still, and keeps the files open and locked.
+    HeldBy(Box<World<M>>),
+}
+
+impl<M: Inspect + Default> Folder<M> {
+    fn held_by(mut world: World<M>) -> Self {
+        world.sync_mirrors();
+        world.run_on(HostKind::Inline);
+        Self::HeldBy(Box::new(world))
+    }
 }
 
 /// A checkpoint of a [`NarratedWorld`].
@@ -86,7 +107,39 @@ impl<M: Inspect + Default> NarratedWorld<M> {
             diagram: None,
             work: None,
             past: None,
+            folder: Folder::None,
         }
+    }
+
+    /// Declares that the files of the cluster are in the user's data folder.
+    #[must_use]
+    pub(crate) fn in_data_folder(self) -> Self {
+        Self {
+            folder: Folder::Follows,
+            ..self
+        }
+    }
+
+    /// Writes the cluster to an empty data folder.
+    pub(crate) fn move_to_folder(&mut self, path: PathBuf) -> Result<(), ImageError> {
+        self.folder = Folder::held_by(World::restore(self.world.image()?, HostKind::Inline, Some(path))?);
+        self.resume_files();
+        Ok(())
+    }
+
+    /// Returns to a checkpoint in a new world, so that the data folder stays as it is.
+    fn leave_folder_for(&mut self, checkpoint: &Checkpoint) -> Result<(), String> {
+        let options = WorldOptions {
+            nodes: 1,
+            seed: 0,
+            settings: Settings::default(),
+            host: self.world.host(),
+            data_dir: None,
+        };
+        let mut there = World::new(options).map_err(|error| error.to_string())?;
+        there.return_to(checkpoint).map_err(|error| error.to_string())?;
+        self.folder = Folder::held_by(std::mem::replace(&mut self.world, there));
+        Ok(())
     }
 
     /// Records a space-time diagram between two times.
@@ -303,7 +356,14 @@ impl<M: Inspect + Default> Rewind for NarratedWorld<M> {
     }
 
     fn return_to(&mut self, checkpoint: &NarratedCheckpoint) -> bool {
-        if let Err(error) = self.world.return_to(&checkpoint.world) {
+        let returned = match self.folder {
+            Folder::Follows => self.leave_folder_for(&checkpoint.world),
+            Folder::None | Folder::HeldBy(_) => self
+                .world
+                .return_to(&checkpoint.world)
+                .map_err(|error| error.to_string()),
+        };
+        if let Err(error) = returned {
             self.complaints
                 .push(format!("Can't go back to this moment: {error}"));
             return false;
@@ -376,7 +436,19 @@ impl<M: Inspect + Default> Playable for NarratedWorld<M> {
     }
 
     fn take_files_from(&mut self, before: Self) {
-        self.world.take_files_from(before.world);
+        match before.folder {
+            Folder::None => self.world.take_files_from(before.world),
+            Folder::Follows => self.folder = Folder::held_by(before.world),
+            held @ Folder::HeldBy(_) => self.folder = held,
+        }
+    }
+
+    fn resume_files(&mut self) {
+        if matches!(self.folder, Folder::HeldBy(_))
+            && let Folder::HeldBy(holder) = std::mem::replace(&mut self.folder, Folder::Follows)
+        {
+            self.world.take_files_from(*holder);
+        }
     }
 
     fn replace_past(&mut self, past: Option<Past>) -> Option<Past> {
@@ -405,7 +477,6 @@ impl<M: Inspect + Default> Playable for NarratedWorld<M> {
 mod tests {
     use super::*;
     use crate::machine::KeyValue;
-    use crate::playground::{HostKind, Settings, WorldOptions};
     use crate::types::NodeId;
 
     fn world() -> World<KeyValue> {

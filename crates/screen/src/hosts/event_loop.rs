@@ -403,7 +403,8 @@ impl Loop {
     fn obey<W: Playable>(&mut self, app: &mut App<W>, signal: Signal) -> io::Result<()> {
         HAS_ANSWERED.store(true, Ordering::SeqCst);
         match signal {
-            Signal::Interrupt => app.update(Action::Leave(Exit::Interrupt)),
+            // A signal gets no question about unsaved work.
+            Signal::Interrupt => app.end(Exit::Interrupt),
             Signal::Terminate => app.update(Action::Leave(Exit::Terminate)),
             Signal::HangUp => app.update(Action::Leave(Exit::HangUp)),
             Signal::Suspend => app.update(Action::Suspend),

@@ -22,7 +22,7 @@ pub use self::dialog::Dialog;
 pub use self::message::{Kind, LostParcel, Parcel};
 pub use self::sentence::{Reason, Sentence};
 pub use self::server::{Cell, Members, Pending, Role, Server};
-use crate::app::{App, NextTurn};
+use crate::app::{App, Doing, NextTurn};
 use crate::cluster::session::Playable;
 use crate::cluster::simulated::LostMessage;
 use crate::cluster::speed::Speed;
@@ -70,6 +70,8 @@ struct Facts {
     stage: Stage,
     /// The groups of the partition. Without one, all servers are one group.
     groups: Vec<Group>,
+    #[serde(flatten)]
+    doing: Doing,
 }
 
 /// The released facts about one moment.
@@ -252,6 +254,7 @@ impl<W: Playable> App<W> {
         Facts {
             stage: self.stage(first),
             groups: self.scene().groups(),
+            doing: self.doing(),
         }
     }
 

@@ -4,15 +4,18 @@
 //! [`Intent`] and a command of the palette. Keys and other programs reach it by [`Action::Words`].
 
 use super::action::Action;
+use super::opening::Opening;
 use crate::playground::Command;
 
 /// The meaning of a line of the palette.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub(crate) enum Intent {
     /// A released action.
     Released(Action),
     /// Executes commands at the same moment, and stops at the first one that is refused.
     Each(Vec<Command>),
+    /// Opens something that no [`Action`] can name.
+    Open(Opening),
 }
 
 impl Intent {
@@ -20,7 +23,7 @@ impl Intent {
     pub(crate) fn into_action(self, line: &str) -> Action {
         match self {
             Self::Released(action) => action,
-            Self::Each(_) => Action::Words(line.to_owned()),
+            Self::Each(_) | Self::Open(_) => Action::Words(line.to_owned()),
         }
     }
 }

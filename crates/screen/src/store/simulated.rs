@@ -2,6 +2,7 @@
 
 mod automatic;
 mod homework;
+mod opener;
 #[doc(hidden)]
 pub mod runs;
 
@@ -14,7 +15,12 @@ use ratatui::backend::TestBackend;
 
 pub use self::homework::Homework;
 use self::homework::briefing;
+use super::begin::{arguments, begin_with, opened};
+pub use super::begin::{begin, headless};
+pub use super::host::Store;
 use super::library::{Library, Opened, Overwrite, Refusal, Repeat};
+use super::open::Opener as _;
+use super::preview::preview_of;
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::Recording;
 use crate::cluster::session::Session;
@@ -22,136 +28,22 @@ use crate::cluster::simulated::NarratedWorld;
 use crate::draw;
 use crate::export::animation::{self, Shot};
 use crate::export::picture;
-use crate::homework::{self as tasks, TaskText};
+use crate::homework as tasks;
 use crate::input::keymap;
 use crate::lecture::{Lecture, SpeakerNotes};
 use crate::lesson::{CommandKind, Step};
 use crate::machine::KeyValue;
-use crate::playground::{
-    Command, HostKind, Program, ProgramSource, Settings, TRACE_VERSION, TimedCommand, World, WorldOptions,
-};
-use crate::save::scalar::neutralised;
+use crate::playground::{Command, HostKind, ProgramSource, TRACE_VERSION, TimedCommand};
 use crate::save::script::{SCRIPT_BYTES_MAX, Script, check_student};
 use crate::save::share::{Begun, Shared};
-use crate::save::shelf::{LAST, PREVIOUS};
-use crate::save::{self, DocumentError, Fingerprint, Past, SCENES, Save, SavedRun, revision};
+use crate::save::shelf::LAST;
+use crate::save::{Fingerprint, Past, SCENES, Save, SavedRun, revision};
 use crate::state::action::Size;
 use crate::state::assignment::Assignment;
+use crate::state::opening::TASK;
 use crate::state::overlay::TaskProgress;
 use crate::state::view::{OpenRow, Scene};
-use crate::types::{NodeId, VirtualTime};
-
-/// File storage of a host. A terminal stores files on disk, a web page in the browser.
-pub trait Store {
-    /// Returns the saves that can be opened.
-    fn list(&self) -> Vec<OpenRow>;
-
-    /// Loads a save from the list, or another one that the user named.
-    fn load(&self, name: &str) -> Result<Save, String>;
-
-    /// Loads a large save. The watcher can stop it.
-    fn load_large(&self, name: &str, _watcher: &Watcher) -> Result<Save, String> {
-        self.load(name)
-    }
-
-    /// Returns the text of the task in this file, or `None` if it is not a task.
-    fn task(&self, _name: &str) -> Option<TaskText> {
-        None
-    }
-
-    /// Returns the script in this file, or `None` if it contains no script.
-    fn script(&self, _path: &Path) -> Option<Script> {
-        None
-    }
-
-    /// Returns an error if opening this file could block the program, as a pipe does.
-    fn check_ready(&self, _name: &str) -> Result<(), String> {
-        Ok(())
-    }
-
-    /// Returns true if loading this save takes long.
-    fn is_large(&self, _name: &str) -> bool {
-        false
-    }
-
-    /// Called after the user has opened this save.
-    fn remember(&self, _name: &str) {}
-
-    /// Stores a save under a name. Returns its path.
-    fn save(&mut self, name: &str, save: &Save, overwrite: Overwrite) -> Result<PathBuf, Refusal>;
-
-    /// Stores the save named `last`, and replaces the previous one.
-    fn save_last(&mut self, save: &Save) -> Result<PathBuf, String>;
-
-    /// Stores the save named `previous`, and replaces the one before.
-    fn save_previous(&mut self, save: &Save) -> Result<(), String>;
-
-    /// Stores an unfinished task. The name begins with [`UNFINISHED`](save::UNFINISHED).
-    fn save_unfinished(&mut self, _name: &str, _save: &Save) -> Result<(), String> {
-        Ok(())
-    }
-
-    /// Loads a save with its past. The watcher can stop it.
-    fn load_run(&self, name: &str, watcher: &Watcher) -> Result<SavedRun, String> {
-        let save = if self.is_large(name) {
-            self.load_large(name, watcher)
-        } else {
-            self.load(name)
-        };
-        save.map(SavedRun::from)
-    }
-
-    /// Like [`save`](Self::save), with the past.
-    fn save_run(&mut self, name: &str, run: &SavedRun, overwrite: Overwrite) -> Result<PathBuf, Refusal> {
-        self.save(name, &run.save, overwrite)
-    }
-
-    /// Loads an automatic save, such as `last`. Returns `None` if it does not exist.
-    fn load_automatic(&self, name: &str) -> Option<Result<SavedRun, String>> {
-        self.load(name).ok().map(|save| Ok(save.into()))
-    }
-
-    /// Replaces an automatic save. By default, the past is left out.
-    fn save_automatic(&mut self, name: &str, run: &SavedRun) -> Result<PathBuf, String> {
-        match name {
-            LAST => return self.save_last(&run.save),
-            _ if name == PREVIOUS[0] => self.save_previous(&run.save)?,
-            _ if name.starts_with(save::UNFINISHED) => self.save_unfinished(name, &run.save)?,
-            // `save_previous` moves the earlier ones itself.
-            _ => {}
-        }
-        Ok(name.into())
-    }
-
-    /// Returns the lecture in this file, or `None` if it is something else.
-    fn lecture(&self, _name: &str) -> Option<Result<Lecture, DocumentError>> {
-        None
-    }
-
-    /// Passes the speaker notes of a lecture on to another window.
-    fn inform_speaker(&mut self, _notes: &SpeakerNotes) -> Result<(), String> {
-        Ok(())
-    }
-
-    /// Returns the stored progress in the course, or `None` if there is none.
-    fn course_progress(&self) -> Option<Result<String, String>> {
-        None
-    }
-
-    /// Stores the progress in the course.
-    fn keep_course_progress(&mut self, _text: &str) -> Result<(), String> {
-        Ok(())
-    }
-
-    /// Returns the path of a file that the user named. Adds the extension if the name has none.
-    fn path(&self, name: &str, extension: &str) -> PathBuf;
-
-    /// Writes a file.
-    fn write(&mut self, path: &Path, text: &str, overwrite: Overwrite) -> Result<PathBuf, Refusal>;
-
-    /// Returns a random seed for a new cluster.
-    fn seed(&self) -> u64;
-}
+use crate::types::VirtualTime;
 
 /// A [`Library`] that works with any [`Store`].
 #[derive(Debug)]
@@ -189,50 +81,6 @@ fn script_of(recording: Recording<'_>) -> Script {
     }
 }
 
-/// Prefix of task names in the list of saves.
-pub(crate) const TASK: &str = "task ";
-
-/// Describes a save: one line of facts, then its first note.
-fn preview_of(save: Save) -> Vec<String> {
-    let notes = save.notes.len();
-    let first = save.notes.first().map(|note| note.text.replace('`', ""));
-    let snapshot = match World::<KeyValue>::restore(save.image, HostKind::Inline, None) {
-        Ok(mut world) => world.snapshot(),
-        Err(error) => return vec![error.to_string()],
-    };
-    let counted = |count: usize, what: &str| format!("{count} {what}{}", if count == 1 { "" } else { "s" });
-    let term = snapshot
-        .nodes
-        .iter()
-        .map(|node| node.term)
-        .max()
-        .unwrap_or_default();
-    let leaders: Vec<String> = snapshot
-        .leaders()
-        .iter()
-        .map(|leader| leader.id.to_string())
-        .collect();
-    let leads = match leaders.as_slice() {
-        [] => "no leader".to_owned(),
-        [leader] => format!("{leader} leads"),
-        leaders => format!("{} lead", leaders.join(" and ")),
-    };
-    let mut facts = vec![
-        counted(snapshot.nodes.len(), "node"),
-        format!("term {term}"),
-        leads,
-        format!("at {} s", snapshot.now),
-        counted(notes, "note"),
-    ];
-    let broken = snapshot
-        .settings
-        .rules
-        .broken()
-        .map(|rule| format!("{rule} broken"));
-    facts.extend(broken);
-    [Some(facts.join(" · ")), first].into_iter().flatten().collect()
-}
-
 impl<S: Store> Desk<S> {
     /// Opens a save. The tuple contains the starting point of the run, and the command that runs it
     /// without a screen.
@@ -261,6 +109,15 @@ impl<S: Store> Desk<S> {
     fn program_options(&self) -> Option<String> {
         let programs = self.programs.as_ref()?;
         matches!(self.begun, Begun::Fresh { .. }).then(|| programs.options())
+    }
+
+    /// Returns the command that starts the same cluster on the screen.
+    fn command_line(&self) -> String {
+        let start = arguments(&self.begun);
+        match self.begun {
+            Begun::Fresh { .. } => format!("raft-play {start}{}", self.program_options().unwrap_or_default()),
+            Begun::Shipped(_) | Begun::Save(_) => format!("raft-play --load {start}"),
+        }
     }
 
     fn save_of(&self, world: &mut NarratedWorld<KeyValue>) -> Result<Save, String> {
@@ -322,8 +179,7 @@ impl<S: Store> Desk<S> {
         let mut script = script_of(recording);
         let text = if let Some(homework) = &self.task {
             script = state.into_iter().fold(homework.script(script), Script::reaching);
-            // The limit for homework is lower, because `grade` reads no more.
-            script.text_up_to(&homework.comment(&path), tasks::SUBMISSION_BYTES_MAX)
+            tasks::Solution::of(&homework.task, script).text(&homework.comment(&path))
         } else {
             if let Begun::Shipped(scene) = &self.begun {
                 script.revision = Some(SCENES.split(scene).1).filter(|number| *number != revision::SECOND);
@@ -363,13 +219,7 @@ impl<S: Store> Desk<S> {
 impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
     fn new_cluster(&mut self, nodes: u64) -> Result<Opened<NarratedWorld<KeyValue>>, String> {
         let seed = self.store.seed();
-        let begun = Begun::Fresh { nodes, seed };
-        let opened = self.begin(&begun, self.host)?;
-        let headless = headless(&begun);
-        self.begun = begun;
-        self.headless = headless + &self.program_options().unwrap_or_default();
-        (self.title, self.notes, self.task) = (None, Vec::new(), None);
-        Ok(opened)
+        self.open_start(Begun::Fresh { nodes, seed })
     }
 
     fn list(&self) -> Vec<OpenRow> {
@@ -408,26 +258,7 @@ impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
     }
 
     fn open(&mut self, name: &str) -> Result<Opened<NarratedWorld<KeyValue>>, String> {
-        self.store.check_ready(name.strip_prefix(TASK).unwrap_or(name))?;
-        let task = match name.strip_prefix(TASK) {
-            Some(task) => Some(TaskText::included(task).ok_or_else(|| {
-                format!(
-                    "There is no task called `{}`. The tasks are {}",
-                    neutralised(task),
-                    tasks::shipped_names().collect::<Vec<_>>().join(", ")
-                )
-            })?),
-            None => self.store.task(name),
-        };
-        if let Some(text) = task {
-            let homework = Homework::new(text, self.student.as_deref());
-            let homework = homework.map_err(|error| error.to_string())?;
-            let homework = homework.with_reminder(&self.store);
-            return self.open_task(homework.start(), homework);
-        }
-        let run = self.store.load_run(name, &self.watcher)?;
-        self.store.remember(name);
-        self.open_run(run, name)
+        self.open_named(name).map(|(opened, _)| opened)
     }
 
     fn peek(&mut self, name: &str) -> Result<Opened<NarratedWorld<KeyValue>>, String> {
@@ -480,7 +311,7 @@ impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
 
     fn save_last(&mut self, world: &mut NarratedWorld<KeyValue>) -> Result<PathBuf, String> {
         if self.program_options().is_some() {
-            let again = self.headless.replace("raft-play run", "raft-play");
+            let again = self.command_line();
             return Err(format!(
                 "a save can't contain your programs. To start again: {again}"
             ));
@@ -636,7 +467,7 @@ impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
             .replay(&recording.commands[..before], to, u32::MAX)
             .map_err(Refusal::Failed)?;
         let diagram = session.world_mut().take_diagram();
-        let title = title.unwrap_or_else(|| self.headless.replace("raft-play run", "raft-play"));
+        let title = title.unwrap_or_else(|| self.command_line());
         let svg = diagram.map(|diagram| diagram.svg(&title)).unwrap_or_default();
         let path = self.store.path(name, "svg");
         self.store.write(&path, &svg, Overwrite::No)
@@ -765,65 +596,6 @@ impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
         let path = self.store.path(name, "svg");
         self.store.write(&path, &picture, Overwrite::No)
     }
-}
-
-/// Returns the command that runs the same cluster from its beginning without a screen.
-pub fn headless(begun: &Begun) -> String {
-    match begun {
-        Begun::Fresh { nodes, seed } => format!("raft-play run --nodes {nodes} --seed {seed}"),
-        Begun::Shipped(name) => format!("raft-play run {name}"),
-        Begun::Save(_) => "raft-play run SAVE".to_owned(),
-    }
-}
-
-/// Starts a run again from its starting point.
-///
-/// # Errors
-///
-/// Returns a message for the user if the cluster can't start, or if there is no such save.
-pub fn begin(begun: &Begun, host: HostKind) -> Result<Opened<NarratedWorld<KeyValue>>, String> {
-    begin_with(begun, BTreeMap::new(), host)
-}
-
-/// Like [`begin`], with the user's programs as servers of a new cluster.
-fn begin_with(
-    begun: &Begun,
-    programs: BTreeMap<NodeId, Box<dyn Program>>,
-    host: HostKind,
-) -> Result<Opened<NarratedWorld<KeyValue>>, String> {
-    let save = match begun {
-        Begun::Fresh { nodes, seed } => {
-            let options = WorldOptions {
-                nodes: *nodes,
-                seed: *seed,
-                settings: Settings::default(),
-                host,
-                data_dir: None,
-            };
-            let world = World::with_programs(options, programs);
-            return Ok(Opened {
-                world: NarratedWorld::from_the_start(world.map_err(|error| error.to_string())?),
-                title: None,
-                notes: Vec::new(),
-            });
-        }
-        Begun::Shipped(name) => match save::shipped(name) {
-            Some(save) => save.map_err(|error| error.to_string())?,
-            None => return Err(format!("there is no scene `{name}`")),
-        },
-        Begun::Save(save) => (**save).clone(),
-    };
-    opened(save, host)
-}
-
-/// Creates a cluster that continues a save.
-fn opened(save: Save, host: HostKind) -> Result<Opened<NarratedWorld<KeyValue>>, String> {
-    let world = World::restore(save.image, host, None).map_err(|error| error.to_string())?;
-    Ok(Opened {
-        world: NarratedWorld::from_here(world).followed_by(save.then),
-        title: save.title,
-        notes: save.notes,
-    })
 }
 
 /// Draws the screen again as an SVG image.

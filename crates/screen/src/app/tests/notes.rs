@@ -136,3 +136,10 @@ fn first_steps_end_when_the_user_has_gone_past_them() {
         );
     }
 }
+
+impl<W: Playable> App<W> {
+    /// Replaces the notes, as if a save with these steps was opened.
+    fn show_steps(&mut self, steps: Vec<Note>) {
+        (self.activity, self.view.notes) = (Activity::default(), with_steps(steps));
+    }
+}

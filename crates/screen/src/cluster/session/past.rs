@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use super::run::WorkLimit;
-use super::{Playable, Session};
+use super::{Mirrored, Playable, Session};
 use crate::playground::{Branch, BranchId, HostKind, Moment};
-use crate::save::past::{PastBranch, Position};
+use crate::save::past::{PastBranch, Pose, Position};
 use crate::save::{Fingerprint, Past};
 use crate::types::VirtualTime;
 
@@ -17,10 +17,7 @@ impl<W: Playable> Session<W> {
     /// Returns all branches and the current moment. The start and the note are left to the caller.
     pub(crate) fn past(&self) -> Past {
         let branches = self.timeline.branches();
-        let position = |(id, moment): (BranchId, Moment)| {
-            let branch = branches.iter().position(|branch| branch.id() == id)?;
-            Some(Position { branch, moment })
-        };
+        let position = |place| self.position_of(place);
         let here = (self.timeline.branch().id(), self.timeline.here(&self.world));
         let branch = |branch: &Branch<W::Checkpoint>| {
             let shared = branch.from().map_or(0, |(_, moment)| moment.commands);
@@ -47,9 +44,31 @@ impl<W: Playable> Session<W> {
         }
     }
 
-    /// Returns the end of each branch. It changes with each command, and when time passes.
-    pub(crate) fn extent(&self) -> Vec<Moment> {
-        self.timeline.branches().iter().map(Branch::end).collect()
+    fn position_of(&self, (id, moment): (BranchId, Moment)) -> Option<Position> {
+        let branch = self
+            .timeline
+            .branches()
+            .iter()
+            .position(|branch| branch.id() == id)?;
+        Some(Position { branch, moment })
+    }
+
+    /// Returns the positions that redo returns to, newest last.
+    pub(crate) fn redo_positions(&self) -> Vec<Position> {
+        self.travels
+            .undone
+            .iter()
+            .filter_map(|place| self.position_of(*place))
+            .collect()
+    }
+
+    /// Returns the shown moment, and the end of its branch.
+    pub(crate) fn extent(&self) -> (BranchId, Moment, Moment) {
+        (
+            self.timeline.branch().id(),
+            self.timeline.here(&self.world),
+            self.timeline.end(),
+        )
     }
 
     /// Remembers the state at the end of a branch when the session leaves it. Must be called before the
@@ -80,6 +99,7 @@ impl<W: Playable> Session<W> {
 pub(crate) struct Recovery<W: Playable> {
     session: Session<W>,
     past: Past,
+    redo: Vec<Position>,
     /// The branch that is being repeated, and the number of its own commands that are done.
     branch: usize,
     done: usize,
@@ -87,11 +107,12 @@ pub(crate) struct Recovery<W: Playable> {
 
 impl<W: Playable> Recovery<W> {
     /// Begins with a cluster at the start of the past.
-    pub(crate) fn new(mut start: W, past: Past) -> Self {
+    pub(crate) fn new(mut start: W, past: Past, pose: Pose) -> Self {
         start.run_on(HostKind::Inline);
         Self {
             session: Session::new(start),
             past,
+            redo: pose.redo,
             branch: 0,
             done: 0,
         }
@@ -99,6 +120,10 @@ impl<W: Playable> Recovery<W> {
 
     pub(crate) fn past(&self) -> &Past {
         &self.past
+    }
+
+    pub(crate) fn redo_positions(&self) -> Vec<Position> {
+        self.redo.clone()
     }
 
     /// Returns the time that the current branch has reached, and its end.
@@ -150,7 +175,10 @@ impl<W: Playable> Recovery<W> {
     /// Says how they differ. `stored` is then unchanged.
     pub(crate) fn finish(self, stored: &mut Session<W>) -> Result<Past, String> {
         let Self {
-            mut session, past, ..
+            mut session,
+            past,
+            redo,
+            ..
         } = self;
         for (name, position) in &past.bookmarks {
             let branch = session
@@ -176,11 +204,20 @@ impl<W: Playable> Recovery<W> {
             return Err(OTHER_RUN.to_owned());
         }
         session.travels.undoing = past.is_undone.then_some(past.shown.moment);
+        let branches = session.timeline.branches();
+        let place = |Position { branch, moment }| Some((branches.get(branch)?.id(), moment));
+        session.travels.undone = redo.into_iter().filter_map(place).collect();
         session.take_left();
+        session.work = stored.work;
+        let mirrored = match stored.mirrored {
+            Mirrored::Branch(_) => Mirrored::Branch(session.timeline.branch().id()),
+            other => other,
+        };
         session.world.run_on(stored.world.host());
         (session.end, session.journal) = (stored.end, stored.journal.take());
         let before = std::mem::replace(stored, session);
         stored.take_over(before);
+        stored.mirror(mirrored);
         Ok(past)
     }
 }

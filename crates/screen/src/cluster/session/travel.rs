@@ -39,7 +39,7 @@ pub(super) struct Travels {
     /// The position before the last undo. Cleared when time continues.
     pub(super) undoing: Option<Moment>,
     /// The positions that redo returns to, newest last.
-    undone: Vec<(BranchId, Moment)>,
+    pub(super) undone: Vec<(BranchId, Moment)>,
     pub(super) bookmarks: Vec<Bookmark>,
     /// The branch that the last command has left.
     left: Option<BranchId>,
@@ -108,6 +108,9 @@ impl<W: Playable> Session<W> {
     /// Updates everything that is derived from the state of the cluster.
     pub(super) fn look(&mut self) {
         self.note_end();
+        if self.is_mirrored() {
+            self.world.resume_files();
+        }
         self.snapshot = self.world.snapshot();
         self.disk = None;
         let clients_at = (self.timeline.branch().id(), self.world.clients_heard());
@@ -250,6 +253,7 @@ impl<W: Playable> Session<W> {
             let told = self.world.told();
             let left = self.timeline.leave(&self.world);
             self.branched(left, told);
+            self.note_change();
         }
     }
 
@@ -334,7 +338,7 @@ impl<W: Playable> Session<W> {
             self.harvest();
             self.look();
         }
-        if !self.go_to(here) || self.command(first.command.clone()).is_err() {
+        if !self.go_to(here) || self.scripted_command(first.command.clone()).is_err() {
             return false;
         }
         self.take_left();
@@ -408,7 +412,7 @@ impl<W: Playable> Session<W> {
     }
 
     /// Returns a branch and all branches that it comes from, up to the first run.
-    fn lineage(&self, id: BranchId) -> Vec<BranchId> {
+    pub(crate) fn lineage(&self, id: BranchId) -> Vec<BranchId> {
         let mut line = vec![id];
         let origin = |id: BranchId| {
             let branch = self.timeline.branches().iter().find(|branch| branch.id() == id);
@@ -430,6 +434,7 @@ impl<W: Playable> Session<W> {
             moment: self.timeline.here(&self.world),
         });
         bookmarks.sort_by_key(|bookmark| bookmark.moment);
+        self.note_work();
         self.look();
     }
 

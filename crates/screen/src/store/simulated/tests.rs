@@ -5,10 +5,11 @@ use std::time::Duration;
 use super::*;
 use crate::app::{App, Start};
 use crate::cluster::speed::Speed;
-use crate::save::{Shelf, UNFINISHED};
+use crate::save::{self, Shelf, UNFINISHED};
 use crate::state::action::Action;
 use crate::state::overlay::Overlay;
 use crate::state::view::Pace;
+use crate::types::NodeId;
 
 type Screen = App<NarratedWorld<KeyValue>>;
 

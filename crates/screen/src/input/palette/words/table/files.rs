@@ -1,10 +1,12 @@
 //! Commands for files, homework and quitting.
 
 use super::super::form::{bare, optional, required};
-use super::super::{Word, screen, word};
+use super::super::{Word, intent, screen, word};
 use crate::input::palette::arguments::count;
 use crate::state::action::{Action, Exit};
 use crate::state::course::Learn;
+use crate::state::intent::Intent;
+use crate::state::opening::Opening;
 
 pub(super) static WORDS: &[Word] = &[
     word("save", "save NAME", "save the cluster", |text, _| {
@@ -70,13 +72,16 @@ pub(super) static WORDS: &[Word] = &[
         "save the solution of the task",
         |text, _| bare(text, Action::HandIn),
     ),
-    word(
+    intent(
         "learn",
         "learn",
         "the course for beginners; a chapter: learn 3",
         |text, _| {
-            let place = optional(text).map(crate::course::parse_place).transpose()?;
-            Ok(Action::Learn(Learn::Begin(place)))
+            if let Ok(numbers) = optional(text).map(crate::course::parse_place).transpose() {
+                return Ok(Intent::Released(Action::Learn(Learn::Begin(numbers))));
+            }
+            crate::course::Course::included().find(text)?;
+            Ok(Intent::Open(Opening::Course(Some(text.to_owned()))))
         },
     )
     .or(&["course", "tutorial"]),
@@ -97,8 +102,7 @@ pub(super) static WORDS: &[Word] = &[
         "quiz",
         "questions about logs; the same again: quiz 7",
         |text, _| {
-            let seed = optional(text).map(str::parse).transpose();
-            let seed = seed.map_err(|_| "Expected a seed, for example: quiz 7")?;
+            let seed = optional(text).map(crate::quiz::parse_seed).transpose()?;
             Ok(Action::Learn(Learn::Quiz(seed)))
         },
     ),

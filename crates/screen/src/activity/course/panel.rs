@@ -2,32 +2,28 @@
 
 use std::collections::BTreeSet;
 
-use super::{Learning, ListKind, Phase, Running, tool_of};
+use super::{Learning, ListKind, Phase, tool_of};
 use crate::course::{Choice, CourseStep};
 use crate::describe::beginner::Vocabulary;
 use crate::state::course::{Button, List, Panel, Paragraph, ParagraphKind, Tool};
 
 /// Returns the panel. `is_disturbed` is true if the learner has tried something else.
-pub(super) fn of(running: &Running, learning: &Learning, is_disturbed: bool) -> Panel {
-    let (at, course) = (running.at, &learning.course);
-    let (chapter, step, phase) = (
-        &course.chapters[at.scene],
-        running.step(learning),
-        running.phase(learning),
-    );
+pub(super) fn of(learning: &Learning, is_disturbed: bool) -> Panel {
+    let (at, course) = (learning.playback.at, learning.course());
+    let (chapter, step, phase) = (&course.chapters[at.scene], learning.step(), learning.phase());
     let played = at.note + usize::from(at.is_played || phase == Phase::Playing);
     let knows = Vocabulary {
         words: course.known_at((at.scene, at.note), at.is_played),
         has_only_terms: course.quiz.is_some(),
     };
-    let (is_last_step, is_quiz) = (learning.ends_chapter(at), course.quiz.is_some());
+    let (is_last_step, is_quiz) = (learning.ends_chapter(), course.quiz.is_some());
     let is_last_chapter = at.scene + 1 == course.chapters.len();
     let next = match phase {
         _ if is_disturbed => Some("Return to the step"),
         Phase::Predicting | Phase::Acting(..) => None,
         Phase::Starting => step.task.as_deref(),
         Phase::Playing => Some("Skip"),
-        Phase::Reading if running.is_to_play() => Some("Watch"),
+        Phase::Reading if learning.playback.is_to_play() => Some("Watch"),
         Phase::Reading | Phase::Done => Some(match (is_last_step, is_last_chapter, is_quiz) {
             (false, _, false) => "Next",
             (false, _, true) => "See the run",
@@ -79,7 +75,7 @@ pub(super) fn of(running: &Running, learning: &Learning, is_disturbed: bool) -> 
         lacks_rule: !is_quiz && chapter.steps[played..].iter().any(|step| step.switches),
         paragraphs,
         choices: choices.map(|choice| choice.text().to_owned()).collect(),
-        tools: tools(running, learning).into_iter().map(Tool::button).collect(),
+        tools: tools(learning).into_iter().map(Tool::button).collect(),
         next: next.map(|label| Button::new("Enter", label)),
         buttons: buttons
             .into_iter()
@@ -147,8 +143,8 @@ fn hint(step: &CourseStep, phase: Phase, next: Option<&str>) -> Paragraph {
 }
 
 /// Returns the tools of all steps so far. With a way to break something comes the way to repair it.
-fn tools(running: &Running, learning: &Learning) -> BTreeSet<Tool> {
-    let (at, chapters) = (running.at, &learning.course.chapters);
+fn tools(learning: &Learning) -> BTreeSet<Tool> {
+    let (at, chapters) = (learning.playback.at, &learning.course().chapters);
     let earlier = chapters[..at.scene].iter().flat_map(|chapter| &chapter.steps);
     let steps = earlier.chain(&chapters[at.scene].steps[..=at.note]);
     let with_repair = |(tool, _)| match tool {
@@ -163,7 +159,7 @@ fn list((kind, chosen): (ListKind, usize), learning: &Learning, knows: &Vocabula
     let rows = match kind {
         ListKind::Words => {
             let words = learning
-                .course
+                .course()
                 .words
                 .iter()
                 .rev()
@@ -173,7 +169,7 @@ fn list((kind, chosen): (ListKind, usize), learning: &Learning, knows: &Vocabula
                 .collect()
         }
         ListKind::Chapters => {
-            let chapters = learning.course.chapters.iter().zip(1..);
+            let chapters = learning.course().chapters.iter().zip(1..);
             let row = |(chapter, number): (&crate::course::Chapter, usize)| {
                 let is_finished = learning.progress.finished.contains(&chapter.name);
                 (

@@ -1,0 +1,169 @@
+//! What the user is doing, and what follows from that.
+//!
+//! | | free | task | lecture | course, quiz |
+//! |---|---|---|---|---|
+//! | `PgDn` | next note | next note | next position | next step |
+//! | "Can this happen?" | unless a note asks | no | unless a note asks | no |
+//! | after another cluster | ends | ends | goes on at `PgDn` | ends |
+//!
+//! In all of them, the user's own work is saved, and what a script plays is not.
+
+pub(crate) mod context;
+pub(crate) mod course;
+pub(crate) mod free;
+pub(crate) mod keeping;
+pub(crate) mod lecture;
+pub(crate) mod notes;
+pub(crate) mod playback;
+pub(crate) mod task;
+
+use std::time::Duration;
+
+use self::context::Context;
+use self::course::Learning;
+use self::free::Free;
+use self::lecture::Lecturing;
+use self::playback::NextTurn;
+use self::task::Solving;
+use crate::cluster::session::{Playable, Ticked};
+use crate::cluster::story::Step;
+use crate::state::opening::Opening;
+use crate::state::view::View;
+
+/// What the user is doing.
+pub(crate) enum Activity {
+    Free(Box<Free>),
+    Task(Solving),
+    Lecture(Box<Lecturing>),
+    Course(Box<Learning>),
+    Quiz(Box<Learning>),
+}
+
+impl Default for Activity {
+    fn default() -> Self {
+        Self::Free(Box::default())
+    }
+}
+
+impl Activity {
+    /// Returns its name for a page.
+    pub(crate) const fn kind(&self) -> &'static str {
+        match self {
+            Self::Free(_) => "free",
+            Self::Task(_) => "task",
+            Self::Lecture(_) => "lecture",
+            Self::Course(_) => "course",
+            Self::Quiz(_) => "quiz",
+        }
+    }
+
+    /// Returns the lecture that `PgDn` continues.
+    pub(crate) fn lecture(&self) -> Option<&Lecturing> {
+        match self {
+            Self::Free(free) => free.lecture.as_deref(),
+            Self::Lecture(lecture) => Some(lecture),
+            Self::Task(_) | Self::Course(_) | Self::Quiz(_) => None,
+        }
+    }
+
+    /// True if a script opens the clusters, so that they are not the user's.
+    pub(crate) const fn is_scripted(&self) -> bool {
+        match self {
+            Self::Free(_) | Self::Task(_) => false,
+            Self::Lecture(_) | Self::Course(_) | Self::Quiz(_) => true,
+        }
+    }
+
+    /// Returns the way back to the current position of a script.
+    pub(crate) fn position(&self) -> Option<Opening> {
+        match self {
+            Self::Free(_) | Self::Lecture(_) => self.lecture().map(Lecturing::position),
+            Self::Task(_) => None,
+            Self::Course(learning) | Self::Quiz(learning) => Some(learning.position()),
+        }
+    }
+
+    /// Returns what `PgDn` does next in a script.
+    pub(crate) fn next_turn(&self) -> Option<NextTurn> {
+        match self {
+            Self::Free(_) | Self::Lecture(_) => self.lecture().map(|lecture| lecture.playback.next_turn()),
+            Self::Task(_) => None,
+            Self::Course(learning) | Self::Quiz(learning) => Some(learning.playback.next_turn()),
+        }
+    }
+
+    /// Returns an error while the user must find answers alone.
+    pub(crate) fn check_may_ask(&self, view: &View) -> Result<(), String> {
+        match self {
+            Self::Task(_) => Err("This is off during a task".to_owned()),
+            Self::Free(_) | Self::Lecture(_) if !view.notes.ask() => Ok(()),
+            _ => Err("This is off while a question is open. Answer the note, or hide it".to_owned()),
+        }
+    }
+
+    /// Must be called before another cluster is shown.
+    pub(crate) fn interrupt(&mut self) {
+        match self {
+            Self::Free(_) | Self::Task(_) => {}
+            Self::Lecture(lecture) => lecture.playback.stop(),
+            Self::Course(learning) | Self::Quiz(learning) => learning.playback.stop(),
+        }
+    }
+
+    /// Goes to the next or the previous note.
+    pub(crate) fn turn<W: Playable>(&mut self, cx: &mut Context<'_, W>, step: Step) {
+        if let Self::Free(free) = self
+            && free.lecture.is_some()
+        {
+            if let Err(sentence) = cx.keep_before_opening() {
+                return cx.complain(sentence);
+            }
+            *self = free.lecture.take().map(Self::Lecture).unwrap_or_default();
+        }
+        match self {
+            Self::Free(free) => notes::turn(&free.guide, cx, step),
+            Self::Task(task) => notes::turn(&task.guide, cx, step),
+            Self::Lecture(lecture) => lecture.turn(cx, step),
+            Self::Course(learning) | Self::Quiz(learning) => learning.turn(cx, step),
+        }
+    }
+
+    /// Must be called after each action, and after each tick with its wall time.
+    pub(crate) fn follow<W: Playable>(&mut self, cx: &mut Context<'_, W>, wall: Option<Duration>) {
+        match self {
+            Self::Free(free) => free.follow(cx, wall),
+            Self::Task(task) => task.follow(cx, wall),
+            Self::Lecture(lecture) => lecture.pass_time(wall.unwrap_or_default()),
+            Self::Course(learning) | Self::Quiz(learning) => learning.follow(cx),
+        }
+    }
+
+    /// Handles why the cluster's time has stopped. Returns false if the screen must do so.
+    pub(crate) fn handles<W: Playable>(&mut self, cx: &mut Context<'_, W>, ticked: Ticked) -> bool {
+        match self {
+            Self::Free(_) | Self::Task(_) => false,
+            Self::Lecture(lecture) => lecture.playback.handles(cx, ticked),
+            Self::Course(learning) | Self::Quiz(learning) => learning.handles(cx, ticked),
+        }
+    }
+
+    /// Must be called after the cluster's time has passed.
+    pub(crate) fn has_run<W: Playable>(&mut self, cx: &mut Context<'_, W>, ticked: Ticked) {
+        let is_met = ticked == Ticked::Goal;
+        match self {
+            Self::Free(free) => free.follow_notes(cx, true),
+            Self::Task(task) => notes::follow(&mut task.guide, cx, true),
+            Self::Lecture(lecture) => lecture.has_run(cx, is_met),
+            Self::Course(learning) | Self::Quiz(learning) => drop(learning.playback.has_run(cx, is_met)),
+        }
+    }
+
+    /// Must be called whenever the cluster has changed.
+    pub(crate) fn look(&mut self, snapshot: &crate::playground::Snapshot) {
+        match self {
+            Self::Free(free) => free.guide.look(snapshot),
+            Self::Task(task) => task.guide.look(snapshot),
+            Self::Lecture(_) | Self::Course(_) | Self::Quiz(_) => {}
+        }
+    }
+}

@@ -1,0 +1,157 @@
+//! What an activity may use: the cluster, the view, the files, and messages to the user.
+
+use std::time::Duration;
+
+use super::keeping::Keeping;
+use super::notes::with_steps;
+use crate::cluster::session::{Playable, Recovery, Session};
+use crate::playground::Snapshot;
+use crate::state::view::{Pace, Selection, Toast, View};
+use crate::store::history::Version;
+use crate::store::library::Opened;
+use crate::store::open::Files;
+use crate::types::LogIndex;
+
+/// How long a toast is visible.
+pub(crate) const TOAST: Duration = Duration::from_secs(4);
+/// How long a warning or an answer stays, unless the user acts.
+const LONG_TOAST: Duration = Duration::from_secs(60);
+
+/// The parts of the application besides its activity.
+pub(crate) struct Context<'a, W: Playable> {
+    pub(crate) session: &'a mut Session<W>,
+    pub(crate) view: &'a mut View,
+    pub(crate) library: &'a mut Files<W>,
+    pub(crate) messages: &'a mut Messages,
+    pub(crate) keeping: &'a mut Keeping,
+    pub(crate) recovery: &'a mut Option<Box<Recovery<W>>>,
+    /// The number in the user's last proposal of `x`.
+    pub(crate) proposed: &'a mut u64,
+}
+
+/// What belongs to the toast besides its text.
+#[derive(Default)]
+pub(crate) struct Messages {
+    pub(crate) time_left: Duration,
+    /// Lines for the log file. `None` if logging is off.
+    pub(crate) journal: Option<Vec<String>>,
+    /// The parts of the toast, if it says what is possible.
+    pub(crate) verdict: Option<Verdict>,
+}
+
+/// An answer to "Can this happen?".
+#[derive(Clone, Debug, serde::Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Verdict {
+    pub(crate) headline: String,
+    pub(crate) reason: String,
+    pub(crate) is_bad: bool,
+}
+
+impl<W: Playable> Context<'_, W> {
+    pub(crate) fn tell(&mut self, text: impl Into<String>) {
+        self.toast(text.into(), false);
+    }
+
+    /// Shows a message that names keys. Hosts with buttons show `for_buttons`.
+    pub(crate) fn tell_keys(&mut self, text: impl Into<String>, for_buttons: impl Into<String>) {
+        self.tell(text);
+        self.reword_for_buttons(for_buttons.into());
+    }
+
+    pub(crate) fn reword_for_buttons(&mut self, text: String) {
+        if let Some(toast) = &mut self.view.toast {
+            toast.for_buttons = Some(text);
+        }
+    }
+
+    pub(crate) fn complain(&mut self, text: impl Into<String>) {
+        self.toast(text.into(), true);
+    }
+
+    /// Shows an error until the user acts.
+    pub(crate) fn doubt(&mut self, sentence: String) {
+        self.complain(sentence);
+        self.prolong();
+    }
+
+    pub(crate) fn prolong(&mut self) {
+        self.messages.time_left = LONG_TOAST;
+    }
+
+    fn toast(&mut self, text: String, is_error: bool) {
+        self.note_story();
+        if let Some(journal) = &mut self.messages.journal {
+            let now = self.session.snapshot().now;
+            let sign = if is_error { '!' } else { '-' };
+            journal.push(format!("{now:>9}  {sign} {text}"));
+        }
+        self.view.toast = Some(Toast {
+            text,
+            for_buttons: None,
+            is_error,
+        });
+        (self.messages.time_left, self.messages.verdict) = (TOAST, None);
+    }
+
+    /// Moves the new lines of the story to the journal.
+    pub(crate) fn note_story(&mut self) {
+        let lines = self.session.drain_journal();
+        if let Some(journal) = &mut self.messages.journal {
+            journal.extend(lines.iter().map(|line| format!("{:>9}  {}", line.at, line.long)));
+        }
+    }
+
+    /// Pauses time and syncs the nodes' files, because the user may switch the computer off while
+    /// time is paused.
+    pub(crate) fn pause(&mut self) {
+        self.view.pace = Pace::Paused;
+        self.session.stay();
+        self.session.sync_files();
+    }
+
+    /// Returns a value for `x` that is higher than all earlier ones.
+    pub(crate) fn next_value(&self) -> u64 {
+        (*self.proposed).max(highest_proposed(self.session.snapshot())) + 1
+    }
+
+    /// Replaces the cluster, and pauses. The caller has [kept](Self::keep_before_opening) the current
+    /// one. `continues` is the saved work that the new one was opened from.
+    pub(crate) fn show(&mut self, Opened { world, title, notes }: Opened<W>, continues: Option<Version>) {
+        self.note_story();
+        let mut session = Session::new(world);
+        if self.messages.journal.is_some() {
+            session.keep_journal();
+        }
+        let before = std::mem::replace(self.session, session);
+        self.session.take_over(before);
+        self.session.sync_files();
+        self.session.end_at(self.library.ends_at());
+        (*self.proposed, *self.recovery) = (0, None);
+        let view = &mut *self.view;
+        (view.title, view.notes, view.permitted) = (title, with_steps(notes), self.library.permitted());
+        (view.selection, view.last_leader, view.welcomes) = (Selection::Leader, None, false);
+        (view.overlay, view.toast, view.assignment, view.course) = (None, None, None, None);
+        (view.log_scroll, view.story_scroll, view.disk_scroll) = (None, None, None);
+        (view.pace, view.violation) = (Pace::Paused, self.session.violation());
+        self.begin_keeping(continues);
+    }
+}
+
+/// Returns the highest number in a proposal `x=…` of any log. New proposals continue from there.
+fn highest_proposed(snapshot: &Snapshot) -> u64 {
+    let numbers = snapshot.nodes.iter().flat_map(|node| {
+        let first = node.log.first_index();
+        let last = node.log.last_index().number();
+        (first.number()..=last).filter_map(|index| {
+            let command = node.log.entry(LogIndex::new(index))?.payload.command()?;
+            let number = std::str::from_utf8(command).ok()?.strip_prefix("x=")?;
+            number.parse().ok()
+        })
+    });
+    // The user can propose any number, but the next one must not overflow.
+    numbers
+        .filter(|number| *number < u64::from(u32::MAX))
+        .max()
+        .unwrap_or(0)
+}

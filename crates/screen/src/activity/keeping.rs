@@ -1,0 +1,251 @@
+//! The rule for work: whatever the user has done is saved soon, and before it leaves the screen.
+
+use std::time::Duration;
+
+use super::context::Context;
+use crate::cluster::session::Playable;
+use crate::playground::{NodeView, Snapshot};
+use crate::save::past::Pose;
+use crate::save::{Past, SavedRun};
+use crate::state::view::{Host, Pace};
+use crate::store::history::{Piece, Version};
+use crate::store::keeper::{Keeper, Mark};
+
+/// The automatic saves, and the question before work is dropped.
+#[derive(Default)]
+pub(crate) struct Keeping {
+    pub(crate) keeper: Keeper,
+    /// What was refused because the work can't be saved. If the user repeats it, the work is dropped.
+    pub(crate) asked: Option<Leaving>,
+    /// The note to save, while the screen shows the notes of another run.
+    pub(crate) own_note: Option<(usize, bool)>,
+}
+
+/// A way in which work leaves the screen.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Leaving {
+    Opening,
+    Quitting,
+}
+
+impl<W: Playable> Context<'_, W> {
+    /// True if the run has work of the user, from now or from an earlier time.
+    pub(crate) fn has_work(&self) -> bool {
+        self.session.work_done() > 0 || self.keeping.keeper.continues.is_some()
+    }
+
+    fn mark(&self) -> Mark {
+        let shown = (self.view.notes.current, self.view.notes.is_answered);
+        Mark {
+            work: self.session.work_done(),
+            extent: self.session.extent(),
+            note: self.keeping.own_note.unwrap_or(shown),
+            is_running: self.view.pace == Pace::Running,
+        }
+    }
+
+    /// Declares the screen as it is now to be unchanged.
+    pub(crate) fn begin_keeping(&mut self, continues: Option<Version>) {
+        (self.keeping.asked, self.keeping.own_note) = (None, None);
+        let mark = self.mark();
+        self.keeping.keeper.begin(continues, mark);
+    }
+
+    /// Gives the library what it needs besides the cluster. Returns the rest of the screen's state.
+    pub(crate) fn prepare_save(&mut self) -> Pose {
+        let Mark {
+            note: (note, is_answered),
+            is_running,
+            ..
+        } = self.mark();
+        let (past, redo) = if let Some(recovery) = &self.recovery {
+            (recovery.past().clone(), recovery.redo_positions())
+        } else {
+            self.library.update_progress(self.session.whole_run(), note);
+            (self.session.past(), self.session.redo_positions())
+        };
+        self.session.world_mut().replace_past(Some(Past {
+            note,
+            is_answered,
+            ..past
+        }));
+        let mut pose = Pose::default();
+        (pose.is_running, pose.redo) = (is_running, redo);
+        pose
+    }
+
+    /// Returns the run, or `None` if it can't be saved.
+    pub(crate) fn current_run(&mut self) -> Option<SavedRun> {
+        let pose = self.prepare_save();
+        let mut run = self.library.current_run(self.session.world_mut())?;
+        run.pose = pose;
+        Some(run)
+    }
+
+    /// Saves the work when that is due. `wall` is the time since the last call.
+    pub(crate) fn keep(&mut self, wall: Duration) {
+        let had_failed = self.keeping.keeper.failure.is_some();
+        if self.keeping.keeper.is_due(wall) {
+            self.begin_save();
+        }
+        if self.has_work() && self.recovery.is_none() && self.library.saves_last() {
+            let mark = self.mark();
+            self.keeping.keeper.schedule(mark);
+        }
+        if let Some(reason) = self.keeping.keeper.failure.clone().filter(|_| !had_failed) {
+            self.complain(format!("Your work is not saved automatically: {reason}"));
+        }
+    }
+
+    fn begin_save(&mut self) {
+        let (begun, is_work) = (self.keeping.keeper.now(), self.has_work());
+        self.keeping.keeper.saved = Some(self.mark());
+        self.session.sync_files();
+        let Some(slots) = self.keeping.keeper.slots.clone() else {
+            self.prepare_save();
+            let saved = self.library.save_last(self.session.world_mut());
+            return self.keeping.keeper.written(saved.map(drop), begun);
+        };
+        let Some(run) = self.current_run() else {
+            return self
+                .keeping
+                .keeper
+                .written(Err("a server's disk has just failed".to_owned()), begun);
+        };
+        let piece = Piece {
+            title: run
+                .save
+                .title
+                .clone()
+                .or_else(|| self.view.course.as_ref().and(self.view.title.clone()))
+                .unwrap_or_default(),
+            summary: summary(&run, self.session.snapshot()),
+            run,
+            is_work,
+            continues: self.keeping.keeper.continues,
+        };
+        self.keeping.keeper.write(slots, piece, begun);
+    }
+
+    /// Saves the run as `last` now, unless that has been done.
+    pub(crate) fn flush(&mut self) -> Result<(), String> {
+        self.keeping.keeper.wait();
+        if self.keeping.keeper.saved != Some(self.mark()) {
+            self.begin_save();
+            self.keeping.keeper.wait();
+            return self.keeping.keeper.failure.clone().map_or(Ok(()), Err);
+        }
+        Ok(())
+    }
+
+    /// True if the run has work that is in no save.
+    pub(crate) fn has_unsaved_work(&self) -> bool {
+        let (work, keeper) = (self.session.work_done(), &self.keeping.keeper);
+        work > 0 && keeper.settled != Some(work) && (keeper.failure.is_some() || !self.library.saves_last())
+    }
+
+    /// Saves the work before it leaves the screen.
+    ///
+    /// # Errors
+    ///
+    /// Returns the question for the user if it can't be saved. The next attempt drops the work.
+    pub(crate) fn keep_before(&mut self, leaving: Leaving) -> Result<(), String> {
+        if self.keeping.keeper.slots.is_none() || !self.has_work() {
+            return Ok(());
+        }
+        let (reason, elsewhere) = match (self.library.saves_last(), self.view.host) {
+            (false, _) if leaving == Leaving::Quitting => return Ok(()),
+            (false, _) => (
+                Err("a save can't contain your programs".to_owned()),
+                ":script FILE saves your commands",
+            ),
+            (true, Host::Terminal) => (self.flush(), ":save PATH saves it elsewhere"),
+            (true, Host::Page) => (self.flush(), "Save it as a file, with a name that ends in .ron"),
+        };
+        match reason {
+            Err(reason)
+                if self.has_unsaved_work() && self.keeping.asked.replace(leaving) != Some(leaving) =>
+            {
+                let (reason, again) = (
+                    reason.trim_end_matches('.'),
+                    if leaving == Leaving::Quitting {
+                        "quit again"
+                    } else {
+                        "do this again"
+                    },
+                );
+                Err(format!(
+                    "Your work is not saved. {elsewhere}. To drop it, {again}. The cause: {reason}"
+                ))
+            }
+            Ok(()) | Err(_) => Ok(()),
+        }
+    }
+
+    pub(crate) fn keep_before_opening(&mut self) -> Result<(), String> {
+        self.keep_before(Leaving::Opening)
+    }
+
+    /// Returns the work that must become `previous`. The library must not have opened another cluster yet.
+    pub(crate) fn work_to_leave(&mut self) -> Option<LeftWork> {
+        match (&self.keeping.keeper.slots, self.keeping.keeper.continues) {
+            (Some(_), version) => version.filter(|_| !self.has_unsaved_work()).map(LeftWork::Saved),
+            (None, _) if self.has_work() => self.current_run().map(|run| LeftWork::Run(Box::new(run))),
+            (None, _) => None,
+        }
+    }
+
+    /// Makes work the save `previous`. This must follow the opening, because the user may open `previous`
+    /// itself.
+    pub(crate) fn leave_work(&mut self, work: &LeftWork) -> Result<(), String> {
+        match (work, &self.keeping.keeper.slots) {
+            (LeftWork::Saved(version), Some(slots)) => {
+                let promoted = slots.promote(*version);
+                promoted.map_err(|reason| {
+                    format!("Your cluster is saved as `last`, but not as `previous`: {reason}")
+                })
+            }
+            (LeftWork::Run(run), _) => {
+                let kept = self.library.keep_previous(run);
+                kept.map_err(|reason| format!("The cluster that you left was not saved: {reason}"))
+            }
+            (LeftWork::Saved(_), None) => Ok(()),
+        }
+    }
+}
+
+/// Work that leaves the screen.
+pub(crate) enum LeftWork {
+    Saved(Version),
+    /// The library must still save it.
+    Run(Box<SavedRun>),
+}
+
+/// Describes a run in a few words: `5 servers, 12 actions, partitioned`.
+fn summary(run: &SavedRun, snapshot: &Snapshot) -> String {
+    let past = run.past.iter();
+    let actions = past
+        .clone()
+        .flat_map(|past| &past.branches)
+        .map(|branch| branch.commands.len())
+        .sum();
+    let answers = run.save.solution.iter().flat_map(|solution| &solution.answers);
+    let counted = [
+        (snapshot.nodes.len(), "server"),
+        (actions, "action"),
+        (past.map(|past| past.bookmarks.len()).sum(), "bookmark"),
+        (answers.filter(|answer| !answer.is_empty()).count(), "answer"),
+    ];
+    let counted = counted.into_iter().filter(|(count, _)| *count > 0);
+    let mut parts: Vec<String> = counted
+        .map(|(count, what)| format!("{count} {what}{}", if count == 1 { "" } else { "s" }))
+        .collect();
+    parts.extend((snapshot.partition.len() > 1).then(|| "partitioned".to_owned()));
+    let down = snapshot
+        .nodes
+        .iter()
+        .filter(|node| !NodeView::is_up(node))
+        .count();
+    parts.extend((down > 0).then(|| format!("{down} down")));
+    parts.join(", ")
+}

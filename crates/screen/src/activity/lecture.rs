@@ -1,0 +1,126 @@
+//! A lecturer goes through scenes with `PgDn`, and reads the speaker notes in another window.
+
+use std::time::Duration;
+
+use super::context::Context;
+use super::playback::Playback;
+use crate::cluster::session::Playable;
+use crate::cluster::story::Step;
+use crate::lecture::{Lecture, SpeakerNotes};
+use crate::state::opening::Opening;
+use crate::store::open::Part;
+
+#[derive(Clone, Debug)]
+pub(crate) struct Lecturing {
+    pub(super) playback: Playback<Lecture>,
+    /// Time since the first `PgDn`.
+    elapsed: Option<Duration>,
+    /// True if the screen has said that the speaker notes can't be written.
+    is_speaker_warned: bool,
+}
+
+impl Lecturing {
+    /// Begins in presenter mode, at a scene and a note by index. The screen must show the start of that
+    /// scene.
+    pub(crate) fn begin<W: Playable>(
+        cx: &mut Context<'_, W>,
+        lecture: Lecture,
+        scenes: Vec<Part>,
+        at: (usize, usize),
+    ) -> Self {
+        let playback = Playback::begin(cx, lecture, scenes, at);
+        let mut lecturing = Self {
+            playback,
+            elapsed: None,
+            is_speaker_warned: false,
+        };
+        cx.view.presents = true;
+        lecturing.inform_speaker(cx);
+        lecturing
+    }
+
+    /// Returns the lecture as it goes on after a look at another cluster.
+    pub(crate) fn set_aside(&self) -> Box<Self> {
+        let mut aside = Box::new(self.clone());
+        aside.playback.forget_cluster();
+        aside
+    }
+
+    pub(crate) fn position(&self) -> Opening {
+        let Playback { source, at, .. } = &self.playback;
+        Opening::Lecture(
+            source.name.clone(),
+            source.numbers_of((at.scene + 1, at.note + 1)),
+        )
+    }
+
+    pub(super) fn turn<W: Playable>(&mut self, cx: &mut Context<'_, W>, step: Step) {
+        self.elapsed.get_or_insert(Duration::ZERO);
+        self.playback.turn(cx, step);
+        self.inform_speaker(cx);
+    }
+
+    pub(super) fn has_run<W: Playable>(&mut self, cx: &mut Context<'_, W>, is_met: bool) {
+        if self.playback.has_run(cx, is_met) {
+            self.inform_speaker(cx);
+        }
+    }
+
+    /// Adds the time that has passed on the wall clock.
+    pub(super) fn pass_time(&mut self, wall: Duration) {
+        self.elapsed = self.elapsed.map(|elapsed| elapsed.saturating_add(wall));
+    }
+
+    /// Updates the speaker notes in the other window. A failure is shown only once, because the audience
+    /// sees it.
+    fn inform_speaker<W: Playable>(&mut self, cx: &mut Context<'_, W>) {
+        if let Err(sentence) = cx
+            .library
+            .inform_speaker(&self.playback.speaker_notes(self.elapsed))
+            && !std::mem::replace(&mut self.is_speaker_warned, true)
+        {
+            cx.complain(sentence);
+        }
+    }
+}
+
+impl Playback<Lecture> {
+    /// Says what `PgDn` does.
+    fn next_text(&self) -> String {
+        if self.is_playing() {
+            return "skip to the end of this note".to_owned();
+        }
+        if !self.at.is_played
+            && let Some(then) = &self.note().then
+        {
+            return then.clone();
+        }
+        match self.next() {
+            Some(next) if next.scene != self.at.scene => {
+                let scene = &self.scenes[next.scene];
+                format!("next scene, {}: {}", scene.title, scene.notes[0].show)
+            }
+            Some(next) => self.scenes[next.scene].notes[next.note].show.clone(),
+            None => "the lecture ends here".to_owned(),
+        }
+    }
+
+    fn speaker_notes(&self, elapsed: Option<Duration>) -> SpeakerNotes {
+        let note = self.note();
+        let shown = note.then.as_ref().filter(|_| self.at.is_played);
+        let millis = |elapsed: Duration| u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX);
+        SpeakerNotes {
+            lecture: self.source.title.clone(),
+            scene: self.scene().title.clone(),
+            place: (self.at.scene + 1, self.scenes.len()),
+            note: (self.at.note + 1, self.scene().notes.len()),
+            shown: shown.unwrap_or(&note.show).clone(),
+            say: note.say.clone(),
+            next: self.next_text(),
+            is_playing: self.is_playing(),
+            scene_ends: self.source.minutes_of(self.at.scene + 1),
+            lecture_ends: self.source.minutes_of(self.scenes.len()),
+            elapsed_ms: elapsed.map(millis),
+        }
+    }
+}

@@ -1,0 +1,59 @@
+//! The notes of a scene or a task: which one is shown, and when the next one appears.
+
+use super::context::Context;
+use crate::cluster::session::Playable;
+use crate::cluster::story::Step;
+use crate::lesson::{Guide, Step as Note};
+use crate::state::view::{Notes, Pace};
+
+/// Shows the next note if the condition of the current one is met. `has_run` is true if time has passed
+/// since the last call.
+pub(super) fn follow<W: Playable>(guide: &mut Guide, cx: &mut Context<'_, W>, has_run: bool) {
+    let (snapshot, commands) = (cx.session.snapshot(), cx.session.commands());
+    let notes = &mut cx.view.notes;
+    if guide.follow(&notes.steps, notes.current, snapshot, commands) {
+        notes.turn(Step::Forward);
+        // Pause, because the next note may ask the user to predict what happens next.
+        if cx.view.pace != Pace::Paused || has_run {
+            cx.pause();
+            cx.tell_keys("Next note. Space continues", "Read the next note. ▶ continues.");
+        }
+    }
+}
+
+pub(super) fn turn<W: Playable>(guide: &Guide, cx: &mut Context<'_, W>, step: Step) {
+    let notes = &mut cx.view.notes;
+    if notes.steps.is_empty() {
+        cx.tell("There are no notes");
+    } else if notes.hidden {
+        notes.hidden = false;
+    } else {
+        let before = (notes.current, notes.is_answered);
+        notes.turn(step);
+        let is_turned = before != (notes.current, notes.is_answered);
+        if is_turned && step == Step::Forward && guide.is_waiting() {
+            cx.tell_keys(
+                "Skipped. What the next note describes may not have happened. PgUp returns",
+                "Skipped. What the next note describes may not have happened. ‹ returns",
+            );
+        } else if !is_turned {
+            match step {
+                Step::Back => cx.tell("This is the first note."),
+                Step::Forward => cx.tell_keys(
+                    "This is the last note. o opens another scene.",
+                    "This is the last note.",
+                ),
+            }
+        }
+    }
+}
+
+/// Creates notes that show the step at which they were saved, or the first one.
+pub(crate) fn with_steps(steps: Vec<Note>) -> Notes {
+    let current = steps.iter().position(|step| step.is_current);
+    Notes {
+        current: current.unwrap_or(0),
+        steps,
+        ..Notes::default()
+    }
+}

@@ -1,0 +1,385 @@
+//! Plays notes: `PgDn` goes through all notes of all scenes, and plays what each note is about.
+//!
+//! Each position has exactly one state of the cluster: the beginning of the scene, after the commands and
+//! the time of the notes before. So the user can try anything, and the next `PgDn` continues as it was
+//! planned. `PgUp` restores the state of the previous position.
+
+use std::time::Duration;
+
+use serde::Serialize;
+
+use super::context::Context;
+use crate::cluster::session::{Playable, Ticked};
+use crate::cluster::story::Step;
+use crate::lesson::LectureNote;
+use crate::state::view::{Notes, Pace};
+use crate::store::open::{Part, Starts};
+use crate::types::VirtualTime;
+
+/// Maximum virtual time for what a note waits for.
+const PLAY_MOST: Duration = Duration::from_secs(60);
+
+/// Scenes with their notes, and a position in them.
+#[derive(Clone, Debug)]
+pub(crate) struct Playback<S> {
+    /// Opens the scenes.
+    pub(super) source: S,
+    pub(super) scenes: Vec<Part>,
+    pub(super) at: Position,
+    /// The run at which the playback has left the cluster. `None` if another cluster was opened.
+    left: Option<(VirtualTime, u128)>,
+    /// While time runs towards the end of a note, the time at which this is given up.
+    until: Option<VirtualTime>,
+}
+
+/// Effect of the next `PgDn` in a lecture.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub enum NextTurn {
+    /// Goes to the end of the note that is being played.
+    Skip,
+    /// Plays the current note and shows its answer.
+    Answer,
+    /// Shows the next note. Plays the current one before, if there is anything to play.
+    Note,
+    /// Opens the next scene.
+    Scene,
+    /// Nothing, because the lecture ends here.
+    End,
+}
+
+/// A position in the lecture.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct Position {
+    /// The scene, by index.
+    pub(super) scene: usize,
+    /// The note, by index.
+    pub(super) note: usize,
+    /// True if the note was played, and the audience sees its end.
+    pub(super) is_played: bool,
+}
+
+fn here<W: Playable>(cx: &Context<'_, W>) -> (VirtualTime, u128) {
+    let snapshot = cx.session.snapshot();
+    (snapshot.now, snapshot.trace_hash)
+}
+
+/// Executes the commands of a note, and sets the goal that it waits for.
+fn perform<W: Playable>(cx: &mut Context<'_, W>, note: &LectureNote) -> Result<(), String> {
+    cx.session.go_on();
+    cx.view.violation = None;
+    let after = Duration::from_millis(u64::from(note.for_ms.unwrap_or_default()));
+    cx.session.aim_at(note.until.clone(), after);
+    for command in &note.commands {
+        let done = cx.session.scripted_command(command.clone());
+        done.map_err(|error| format!("This note of the lecture can't be played: {error}"))?;
+    }
+    cx.session.take_left();
+    Ok(())
+}
+
+impl<S: Starts> Playback<S> {
+    /// Begins at a scene and a note, by index. The screen must show the start of that scene.
+    pub(super) fn begin<W: Playable>(
+        cx: &mut Context<'_, W>,
+        source: S,
+        scenes: Vec<Part>,
+        (scene, note): (usize, usize),
+    ) -> Self {
+        let at = Position {
+            scene,
+            note,
+            is_played: false,
+        };
+        let mut playback = Self {
+            source,
+            scenes,
+            at,
+            left: None,
+            until: None,
+        };
+        playback.catch_up(cx, at);
+        playback
+    }
+
+    /// True while a note is being played.
+    pub(super) const fn is_playing(&self) -> bool {
+        self.until.is_some()
+    }
+
+    /// Gives up the note that is being played.
+    pub(super) fn stop(&mut self) {
+        self.until = None;
+    }
+
+    /// Must be called if another cluster is shown.
+    pub(super) fn forget_cluster(&mut self) {
+        (self.left, self.until) = (None, None);
+    }
+
+    pub(super) fn scene(&self) -> &Part {
+        &self.scenes[self.at.scene]
+    }
+
+    pub(super) fn note(&self) -> &LectureNote {
+        &self.scene().notes[self.at.note]
+    }
+
+    /// Returns true if the current note has anything to play or an answer to show.
+    pub(super) fn is_to_play(&self) -> bool {
+        !self.at.is_played && self.note().has_end()
+    }
+
+    /// Returns the position after a note was played. If it shows nothing then, the next note
+    /// follows at once.
+    fn played(&self) -> Position {
+        let is_last = self.at.note + 1 == self.scene().notes.len();
+        if is_last || self.note().then.is_some() {
+            Position {
+                is_played: true,
+                ..self.at
+            }
+        } else {
+            Position {
+                note: self.at.note + 1,
+                ..self.at
+            }
+        }
+    }
+
+    /// Returns the position after the current one. `None` at the end of the lecture.
+    pub(super) fn next(&self) -> Option<Position> {
+        if self.is_to_play() {
+            return Some(self.played());
+        }
+        let Position { scene, note, .. } = self.at;
+        if note + 1 < self.scene().notes.len() {
+            return Some(Position {
+                scene,
+                note: note + 1,
+                is_played: false,
+            });
+        }
+        (scene + 1 < self.scenes.len()).then(|| Position {
+            scene: scene + 1,
+            ..Position::default()
+        })
+    }
+
+    fn previous(&self) -> Option<Position> {
+        let Position {
+            scene,
+            note,
+            is_played,
+        } = self.at;
+        if is_played {
+            return Some(Position {
+                is_played: false,
+                ..self.at
+            });
+        }
+        let (scene, note) = if let Some(note) = note.checked_sub(1) {
+            (scene, note)
+        } else {
+            let scene = scene.checked_sub(1)?;
+            (scene, self.scenes[scene].notes.len() - 1)
+        };
+        let notes = &self.scenes[scene].notes;
+        let is_last = note + 1 == notes.len();
+        Some(Position {
+            scene,
+            note,
+            is_played: notes[note].then.is_some() || (is_last && notes[note].plays()),
+        })
+    }
+
+    pub(super) fn next_turn(&self) -> NextTurn {
+        if self.until.is_some() {
+            return NextTurn::Skip;
+        }
+        match self.next() {
+            None => NextTurn::End,
+            Some(next) if next.scene != self.at.scene => NextTurn::Scene,
+            Some(next) if next.is_played && self.note().then.is_some() => NextTurn::Answer,
+            Some(_) => NextTurn::Note,
+        }
+    }
+
+    /// Goes to the next or the previous position.
+    pub(super) fn turn<W: Playable>(&mut self, cx: &mut Context<'_, W>, step: Step) {
+        let turned = match step {
+            Step::Forward if self.is_playing() => return self.skip_to_end(cx),
+            Step::Forward => self.go_on(cx),
+            Step::Back => self.go_back(cx),
+        };
+        if let Err(sentence) = turned {
+            cx.complain(sentence);
+        }
+    }
+
+    fn go_on<W: Playable>(&mut self, cx: &mut Context<'_, W>) -> Result<(), String> {
+        let is_disturbed = self.is_disturbed(cx);
+        if self.is_to_play() {
+            if is_disturbed {
+                self.restore(cx, self.at)?;
+            }
+            return self.play(cx);
+        }
+        match self.next() {
+            Some(next) if next.scene != self.at.scene || is_disturbed => self.restore(cx, next)?,
+            Some(next) => self.stand_at(cx, next),
+            None if self.left.is_none() => self.restore(cx, self.at)?,
+            None => cx.tell_keys(
+                "The lecture ends here. PgUp goes back",
+                "The lecture ends here. ‹ goes back",
+            ),
+        }
+        Ok(())
+    }
+
+    /// Restores the current position if the cluster has changed. Otherwise goes to the previous one.
+    fn go_back<W: Playable>(&mut self, cx: &mut Context<'_, W>) -> Result<(), String> {
+        if self.is_disturbed(cx) || self.is_playing() {
+            return self.restore(cx, self.at);
+        }
+        if let Some(previous) = self.previous() {
+            return self.restore(cx, previous);
+        }
+        cx.tell("This is the beginning of the lecture");
+        Ok(())
+    }
+
+    /// Returns true if the cluster is not in the state in which the playback has left it. In scenes
+    /// without a script, the user changes the cluster, so only another cluster counts.
+    pub(super) fn is_disturbed<W: Playable>(&self, cx: &Context<'_, W>) -> bool {
+        let is_scripted = || self.scene().notes.iter().any(LectureNote::plays);
+        self.left.is_none_or(|left| is_scripted() && left != here(cx))
+    }
+
+    /// Starts what belongs to the current note. If it needs no time, it is done afterwards.
+    fn play<W: Playable>(&mut self, cx: &mut Context<'_, W>) -> Result<(), String> {
+        if self.note().again {
+            self.open_scene(cx, self.at.scene, self.at.note + 1)?;
+        }
+        let performed = perform(cx, self.note());
+        if performed.is_err() || cx.session.is_at_goal() {
+            // After an error, the next `PgDn` must not repeat it.
+            self.end_note(cx);
+            return performed;
+        }
+        // A command itself can violate a guarantee. That is shown, and time goes on.
+        cx.view.violation = cx.session.violation();
+        cx.session.go_on();
+        self.until = Some(cx.session.snapshot().now.after(PLAY_MOST));
+        cx.view.pace = Pace::Running;
+        Ok(())
+    }
+
+    /// Goes to the end of the current note at once.
+    pub(super) fn skip_to_end<W: Playable>(&mut self, cx: &mut Context<'_, W>) {
+        let is_met = cx.session.finish_goal(self.until.unwrap_or_default());
+        self.finish_note(cx, is_met);
+    }
+
+    /// Pauses at the end of the current note.
+    fn end_note<W: Playable>(&mut self, cx: &mut Context<'_, W>) {
+        cx.session.forget_goal();
+        cx.pause();
+        cx.view.violation = cx.session.violation();
+        self.until = None;
+        self.stand_at(cx, self.played());
+    }
+
+    /// Shows a violation during a note, and lets time go on. Returns false for everything else.
+    pub(super) fn handles<W: Playable>(&self, cx: &mut Context<'_, W>, ticked: Ticked) -> bool {
+        let goes_on = ticked == Ticked::Violation && self.is_playing();
+        if goes_on {
+            cx.view.violation = cx.session.violation();
+            cx.session.go_on();
+        }
+        goes_on
+    }
+
+    /// Must be called after time has passed. Returns true if the current note has ended.
+    pub(super) fn has_run<W: Playable>(&mut self, cx: &mut Context<'_, W>, is_met: bool) -> bool {
+        let ends = self
+            .until
+            .is_some_and(|until| is_met || cx.session.snapshot().now >= until);
+        if ends {
+            self.finish_note(cx, is_met);
+        }
+        ends
+    }
+
+    /// Ends the current note, and says so if its goal is not met.
+    fn finish_note<W: Playable>(&mut self, cx: &mut Context<'_, W>, is_met: bool) {
+        let until = self
+            .note()
+            .until
+            .as_ref()
+            .map_or_else(String::new, ToString::to_string);
+        self.end_note(cx);
+        if !is_met {
+            let missed = format!("Did not happen within {} s: {until}.", PLAY_MOST.as_secs());
+            cx.complain(format!("{missed} PgDn goes on"));
+            cx.reword_for_buttons(format!("{missed} “Next” goes on"));
+        }
+    }
+
+    /// Opens a scene, as it last began within the first `played` notes. The audience keeps seeing the same
+    /// note.
+    fn open_scene<W: Playable>(
+        &mut self,
+        cx: &mut Context<'_, W>,
+        scene: usize,
+        played: usize,
+    ) -> Result<(), String> {
+        cx.keep_before_opening()?;
+        let work = cx.work_to_leave();
+        let opened = self.source.open(&mut **cx.library, scene, played)?;
+        let notes = std::mem::take(&mut cx.view.notes);
+        cx.show(opened, None);
+        cx.view.notes = notes;
+        if let Some(Err(sentence)) = work.map(|work| cx.leave_work(&work)) {
+            cx.complain(sentence);
+        }
+        Ok(())
+    }
+
+    /// Restores the state of the cluster at a position.
+    pub(super) fn restore<W: Playable>(
+        &mut self,
+        cx: &mut Context<'_, W>,
+        to: Position,
+    ) -> Result<(), String> {
+        self.open_scene(cx, to.scene, to.note + usize::from(to.is_played))?;
+        self.catch_up(cx, to);
+        Ok(())
+    }
+
+    /// Plays the notes before a position, from the last start of its scene.
+    fn catch_up<W: Playable>(&mut self, cx: &mut Context<'_, W>, to: Position) {
+        let before = &self.scenes[to.scene].notes[..to.note + usize::from(to.is_played)];
+        for note in &before[before.iter().rposition(|note| note.again).unwrap_or(0)..] {
+            // The user has already seen an error if a note can't be played.
+            if perform(cx, note).is_ok() {
+                cx.session.finish_goal(cx.session.snapshot().now.after(PLAY_MOST));
+            }
+        }
+        cx.session.forget_goal();
+        (cx.view.pace, cx.view.violation) = (Pace::Paused, cx.session.violation());
+        self.until = None;
+        self.stand_at(cx, to);
+    }
+
+    /// Shows a position, for the current state of the cluster.
+    fn stand_at<W: Playable>(&mut self, cx: &mut Context<'_, W>, at: Position) {
+        (self.at, self.left) = (at, Some(here(cx)));
+        cx.view.notes = Notes {
+            steps: self.scene().notes.iter().map(LectureNote::step).collect(),
+            current: at.note,
+            is_answered: at.is_played,
+            hidden: false,
+        };
+    }
+}

@@ -1,0 +1,51 @@
+//! What the user is doing, as data for a host. So no host needs to read it from a sentence.
+
+use serde::Serialize;
+
+use super::App;
+use crate::activity::Activity;
+use crate::activity::context::Verdict;
+use crate::cluster::session::Playable;
+use crate::state::opening::Opening;
+use crate::state::overlay::Mode;
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Doing {
+    /// `free`, `task`, `lecture`, `course` or `quiz`.
+    activity: &'static str,
+    /// True if the cluster began with logs that the user typed or edited.
+    has_typed_logs: bool,
+    /// True if the user may ask "Can this happen?", and edit the logs.
+    may_ask: bool,
+    /// The parts of the toast, if it says what is possible.
+    verdict: Option<Verdict>,
+    /// True if the open dialog is the list of all keys.
+    shows_keys: bool,
+}
+
+impl<W: Playable> App<W> {
+    pub(crate) fn doing(&self) -> Doing {
+        Doing {
+            activity: self.activity.kind(),
+            has_typed_logs: matches!(&self.activity, Activity::Free(free) if free.has_typed_logs),
+            may_ask: self.activity.check_may_ask(&self.view).is_ok(),
+            verdict: self
+                .messages
+                .verdict
+                .clone()
+                .filter(|_| self.view.toast.is_some()),
+            shows_keys: self.mode() == Mode::Help && self.search().is_none(),
+        }
+    }
+
+    /// Returns the parts of the address that change without a [`Navigation`](super::Navigation): the
+    /// position in a lecture or the course, the seed of a quiz, and edited logs.
+    pub fn position(&self) -> Vec<(&'static str, String)> {
+        match self.activity.position() {
+            Some(position) => Opening::address(&position),
+            None if self.is_editing_logs() => self.trail.address.clone(),
+            None => Vec::new(),
+        }
+    }
+}

@@ -1,0 +1,506 @@
+//! The one way in which something replaces the cluster on the screen, and the way back.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use super::{App, Start};
+use crate::activity::Activity;
+use crate::activity::course::Learning;
+use crate::activity::free::Free;
+use crate::activity::lecture::Lecturing;
+use crate::activity::task::Solving;
+use crate::cluster::session::{Mirrored, Playable};
+use crate::cluster::simulated::NarratedWorld;
+use crate::machine::KeyValue;
+use crate::save::past::Pose;
+use crate::save::{BYTES_MAX, SavedRun};
+use crate::state::action::Action;
+use crate::state::opening::{Address, Opening};
+use crate::state::overlay::Mode;
+use crate::state::view::{Host, Notes, Pace};
+use crate::store::history::{Slots, Version};
+use crate::store::library::Opened;
+use crate::store::open::{Files, Found, OpenError, Purpose};
+use crate::store::simulated::{Desk, Store};
+
+/// Maximum number of edits in a series that `u` takes back.
+const EDITS_UNDONE: usize = 200;
+
+/// The user has opened something else. A page makes an entry in the browser's history for it.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Navigation {
+    /// The open scene, as parameters of the page's address.
+    pub address: Vec<(&'static str, String)>,
+    /// The run that was open before, unless it was a lecture.
+    pub left: Option<SavedRun>,
+}
+
+/// What is open, and what was left for it.
+#[derive(Default)]
+pub(super) struct Trail {
+    /// The address of what is open.
+    pub(super) address: Address,
+    /// What `u` returns to, newest last. Only a series of edits leaves more than one.
+    left: Vec<Left>,
+    /// The number of actions since the opening, besides typing and closing.
+    pub(super) actions: u64,
+    pub(super) navigation: Option<Navigation>,
+}
+
+/// A screen that the user has left.
+struct Left {
+    run: SavedRun,
+    activity: Activity,
+    address: Address,
+    title: Option<String>,
+    notes: (Notes, Option<(usize, bool)>),
+    presents: bool,
+    has_work: bool,
+    version: Option<Version>,
+    mirrored: Mirrored,
+}
+
+/// How an opening relates to the current cluster, if it is not simply another one.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Relation {
+    /// It continues a series of edits.
+    NextEdit,
+    /// It is what the user has left before.
+    Return,
+}
+
+impl App<NarratedWorld<KeyValue>> {
+    /// Creates an application that shows an opening. The notes of `start` follow its own.
+    ///
+    /// `history` keeps the user's work. The servers' files are in `data_dir`, if it is given.
+    ///
+    /// # Errors
+    ///
+    /// Says what can't be opened.
+    pub fn showing<S: Store + 'static>(
+        opening: Opening,
+        (mut desk, history): (Desk<S>, Option<Arc<dyn Slots>>),
+        data_dir: Option<PathBuf>,
+        mut start: Start,
+    ) -> Result<Self, OpenError> {
+        let continues = history.as_deref().and_then(|slots| version_of(&opening, slots));
+        let opening = match opening {
+            Opening::Quiz(None, count) => Opening::Quiz(Some(desk.store.seed()), count),
+            opening => opening,
+        };
+        let (mut found, mut library) = match (opening, data_dir) {
+            (Opening::New(nodes, seed), Some(path)) => {
+                let seed = seed.unwrap_or_else(|| desk.store.seed());
+                let opened = desk.open_folder(path, nodes, seed)?;
+                (
+                    Found::plain(opened, Opening::New(nodes, Some(seed))),
+                    Files::Own(Box::new(desk)),
+                )
+            }
+            (opening, data_dir) => {
+                let mut library = Files::Own(Box::new(desk));
+                let mut found = library.find(opening)?;
+                data_dir.map_or(Ok(()), |path| found.opened.world.move_to_folder(path))?;
+                (found, library)
+            }
+        };
+        if !start.notes.is_empty() {
+            found.opened.notes.append(&mut start.notes);
+            library.replace_notes(&found.opened.notes);
+        }
+        let Found {
+            opened: Opened { world, title, notes },
+            opening,
+            pose,
+            purpose,
+        } = found;
+        let runs = match &pose {
+            Some(pose) => pose.is_running,
+            // The notes of a scene may ask for a prediction.
+            None => notes.is_empty() && !matches!(opening, Opening::Code(_) | Opening::Logs(..)),
+        };
+        start.is_paused |= !runs;
+        start.first_steps &= matches!(opening, Opening::New(..));
+        let mut app = Self::with(
+            world,
+            library,
+            Start {
+                title,
+                notes,
+                ..start
+            },
+        );
+        app.keeping.keeper.slots = history;
+        app.cx().begin_keeping(continues);
+        app.begin(opening, pose, purpose);
+        app.trail.navigation = None;
+        Ok(app)
+    }
+
+    /// Writes the servers' files to an empty folder that is deleted later.
+    ///
+    /// # Errors
+    ///
+    /// Says why the servers must run without files.
+    pub fn mirror_to_temporary(&mut self, folder: PathBuf) -> Result<(), String> {
+        let world = self.session.world_mut().world_mut();
+        world.mirror_to_temporary(folder).map_err(|error| {
+            // Each server would report the same.
+            world.drain_complaints();
+            error.to_string()
+        })
+    }
+}
+
+/// Returns the saved work that an opening continues.
+fn version_of(opening: &Opening, slots: &(dyn Slots + 'static)) -> Option<Version> {
+    match opening {
+        Opening::Name(name) => slots.version(name),
+        Opening::Run(run) => {
+            Some(Version::of(&run.text(BYTES_MAX).ok()?)).filter(|version| slots.has(*version))
+        }
+        _ => None,
+    }
+}
+
+impl<W: Playable> App<W> {
+    /// Replaces what is on the screen. The user's work is kept first.
+    ///
+    /// # Errors
+    ///
+    /// Returns a message for the user if it can't be opened, or if the work can't be kept. The screen is
+    /// then unchanged. If it is asked again, it drops that work.
+    pub fn open(&mut self, opening: Opening) -> Result<(), String> {
+        let opening = match opening {
+            Opening::Quiz(None, count) => Opening::Quiz(Some(self.session.snapshot().seed), count),
+            opening => opening,
+        };
+        self.replace(|library| library.find(opening), None)
+    }
+
+    /// Like [`open`](Self::open), and shows an error.
+    pub(super) fn try_open(&mut self, opening: Opening) {
+        if let Err(sentence) = self.open(opening) {
+            self.complain(sentence);
+        }
+    }
+
+    pub(super) fn replace(
+        &mut self,
+        find: impl FnOnce(&mut Files<W>) -> Result<Found<W>, String>,
+        relation: Option<Relation>,
+    ) -> Result<(), String> {
+        let is_next_edit = relation == Some(Relation::NextEdit);
+        let mut cx = self.cx();
+        let work = if is_next_edit {
+            cx.keeping.keeper.wait();
+            None
+        } else {
+            cx.keep_before_opening()?;
+            cx.work_to_leave()
+        };
+        let run = cx.current_run();
+        let Found {
+            mut opened,
+            opening,
+            pose,
+            purpose,
+        } = find(cx.library)?;
+        let continues = match (relation, &cx.keeping.keeper.slots, &opening) {
+            (Some(Relation::NextEdit), ..) => cx.keeping.keeper.continues,
+            (None, Some(slots), Opening::Name(name)) => slots.version(name),
+            _ => None,
+        };
+        let kept = work.map(|work| cx.leave_work(&work));
+        let lecture = self.activity.lecture().map(Lecturing::set_aside);
+        let is_new_entry =
+            relation.is_none() && !matches!(opening, Opening::Student(_)) && !self.goes_on_with(&opening);
+        let resumed = run
+            .clone()
+            .filter(|_| !self.activity.is_scripted() && lecture.is_none());
+        self.leave_screen(run, relation);
+
+        opened.title = opened.title.or_else(|| title_of(&opening));
+        self.cx().show(opened, continues);
+        if pose.as_ref().is_some_and(|pose| pose.is_running) {
+            self.view.pace = Pace::Running;
+        }
+        if matches!(purpose, Purpose::Play | Purpose::Repeat(_)) {
+            self.tell_of_opening();
+        }
+        self.begin(opening, pose, purpose);
+        self.catch_up();
+        self.hold_lecture(lecture);
+        if kept == Some(Ok(())) {
+            self.tell_of_previous();
+        }
+        if let Some(Err(sentence)) = kept {
+            self.complain(sentence);
+        }
+        // The address of a lecture stays during a look at another cluster.
+        let is_aside = matches!(&self.activity, Activity::Free(free) if free.lecture.is_some());
+        if self.view.host == Host::Page && is_new_entry && !is_aside {
+            let address = self.trail.address.clone();
+            self.trail.navigation = Some(Navigation {
+                address,
+                left: resumed,
+            });
+        }
+        Ok(())
+    }
+
+    /// True if the opening is only another place in the course or another quiz.
+    fn goes_on_with(&self, opening: &Opening) -> bool {
+        matches!(
+            (&self.activity, opening),
+            (
+                Activity::Course(_) | Activity::Quiz(_),
+                Opening::Course(_) | Opening::Quiz(..)
+            )
+        )
+    }
+
+    /// Ends the activity, and remembers the screen for `u`.
+    fn leave_screen(&mut self, run: Option<SavedRun>, relation: Option<Relation>) {
+        self.activity.interrupt();
+        let left = run.map(|run| Left {
+            run,
+            has_work: self.cx().has_work(),
+            activity: std::mem::take(&mut self.activity),
+            address: self.trail.address.clone(),
+            title: self.view.title.clone(),
+            notes: (self.view.notes.clone(), self.keeping.own_note),
+            presents: self.view.presents,
+            version: self.keeping.keeper.continues,
+            mirrored: self.session.mirrored_again(),
+        });
+        match relation {
+            None => self.trail.left = left.into_iter().collect(),
+            Some(Relation::NextEdit) if self.trail.left.len() < EDITS_UNDONE => self.trail.left.extend(left),
+            Some(Relation::NextEdit | Relation::Return) => {}
+        }
+        (self.activity, self.trail.actions) = (Activity::default(), 0);
+        (self.to_repeat, self.repeated) = (None, None);
+    }
+
+    /// Begins the activity for a cluster that has just been shown.
+    fn begin(&mut self, opening: Opening, pose: Option<Pose>, purpose: Purpose) {
+        if !matches!(opening, Opening::Student(_)) {
+            self.trail.address = opening.address();
+        }
+        match purpose {
+            Purpose::Play => self.begin_play(pose),
+            Purpose::Repeat(script) => {
+                self.begin_play(pose);
+                self.repeat_script(*script);
+            }
+            Purpose::Lecture(lecture, scenes, at) => {
+                self.activity =
+                    Activity::Lecture(Box::new(Lecturing::begin(&mut self.cx(), lecture, scenes, at)));
+            }
+            Purpose::Course(course, at, progress) => {
+                let kind = if course.quiz.is_some() {
+                    Activity::Quiz
+                } else {
+                    Activity::Course
+                };
+                self.activity = kind(Box::new(Learning::begin(&mut self.cx(), course, at, progress)));
+            }
+        }
+        if let Opening::Logs(state, question) = opening {
+            let mut free = Box::<Free>::default();
+            free.has_typed_logs = true;
+            self.activity = Activity::Free(free);
+            self.judge(&state);
+            if let Some(question) = question {
+                self.ask_possible(question);
+            }
+        }
+        self.follow_servers();
+        self.follow(Some(std::time::Duration::ZERO));
+    }
+
+    /// Begins free play, or the library's task.
+    pub(super) fn begin_play(&mut self, pose: Option<Pose>) {
+        if self.library.ends_at().is_some() || self.library.assignment(self.session.run_so_far()).is_some() {
+            self.activity = Activity::Task(Solving::default());
+        }
+        self.to_repeat = self.library.take_run();
+        self.warn_of_start();
+        self.begin_recovery(pose.unwrap_or_default());
+        self.follow_servers();
+    }
+
+    /// Lets a lecture go on after a look at another cluster. Any other activity ends it.
+    fn hold_lecture(&mut self, lecture: Option<Box<Lecturing>>) {
+        match (&mut self.activity, lecture) {
+            (Activity::Free(free), lecture) => free.lecture = lecture,
+            (Activity::Task(_), Some(lecture)) => {
+                let command = lecture.position().command_line().unwrap_or_default();
+                self.view.presents = false;
+                self.tell_keys(
+                    format!("The task ends the lecture. u returns to it now. Later: {command}"),
+                    "The task ends the lecture. Your browser's Back returns to it.",
+                );
+                self.cx().prolong();
+            }
+            _ => {}
+        }
+    }
+
+    fn tell_of_opening(&mut self) {
+        let text = match (self.view.pace, self.view.notes.steps.is_empty()) {
+            (Pace::Paused, true) => "Opened. Space starts it",
+            (Pace::Paused, false) => "Opened. Follow the notes",
+            _ => "Opened",
+        };
+        self.tell_keys(text, "");
+    }
+
+    /// Adds to the message where the work is that the user has left.
+    fn tell_of_previous(&mut self) {
+        const FOR_BUTTONS: &str = "Your cluster is saved as “previous” in the list of scenes";
+        let joined = |text: &str, more: &str| match text.trim_end_matches('.') {
+            "" => more.to_owned(),
+            text => format!("{text}. {more}"),
+        };
+        let back = if self.view.course.is_none() {
+            ", and u returns to it"
+        } else {
+            ""
+        };
+        if self.view.toast.is_none() {
+            self.tell("");
+        }
+        if let Some(toast) = &mut self.view.toast {
+            toast.for_buttons = Some(joined(
+                toast.for_buttons.as_ref().unwrap_or(&toast.text),
+                FOR_BUTTONS,
+            ));
+            toast.text = joined(&toast.text, &format!("Your cluster is saved as `previous`{back}"));
+        }
+        if let Some(verdict) = &mut self.messages.verdict {
+            verdict.reason = joined(&verdict.reason, FOR_BUTTONS);
+        }
+    }
+
+    /// Counts an action, unless it only types, closes or leads to another action.
+    pub(super) fn note_action(&mut self, action: &Action) {
+        let is_passive = match action {
+            Action::Confirm | Action::Choose(_) | Action::Complete => self.mode() == Mode::Palette,
+            Action::Resize(_)
+            | Action::Leave(_)
+            | Action::Suspend
+            | Action::Repaint
+            | Action::Help
+            | Action::Back
+            | Action::Unbound(_)
+            | Action::Ask(_)
+            | Action::Edit(_)
+            | Action::Paste(_)
+            | Action::Words(_) => true,
+            _ => false,
+        };
+        self.trail.actions += u64::from(!is_passive);
+    }
+
+    /// True if undo means the last opening. It does if the user has left work just before, or if the new
+    /// cluster has nothing to undo.
+    pub(super) fn can_return(&self) -> bool {
+        let recovered = self
+            .recovery
+            .iter()
+            .flat_map(|recovery| &recovery.past().branches);
+        let has_commands =
+            self.session.extent().2.commands > 0 || { recovered }.any(|branch| !branch.commands.is_empty());
+        let is_direct = self.trail.actions <= 1;
+        self.trail.left.last().is_some_and(|left| {
+            if has_commands {
+                is_direct && left.has_work
+            } else {
+                is_direct || self.session.work_done() == 0 || self.is_editing_logs()
+            }
+        })
+    }
+
+    /// Opens the screen again that the user has left.
+    pub(super) fn return_to_left(&mut self) {
+        let Some(left) = self.trail.left.pop() else {
+            return;
+        };
+        let is_edit = !self.trail.left.is_empty();
+        let resumed = self.changed_run();
+        let opening = Opening::Run(Box::new(left.run.clone()));
+        let relation = if is_edit {
+            Relation::NextEdit
+        } else {
+            Relation::Return
+        };
+        let earlier = std::mem::take(&mut self.trail.left);
+        let returned = self.replace(|library| library.find(opening), Some(relation));
+        self.trail.left = earlier;
+        if let Err(sentence) = returned {
+            self.trail.left.push(left);
+            return self.complain(sentence);
+        }
+        self.activity = match left.activity {
+            Activity::Task(_) => Activity::Task(Solving::default()),
+            activity => activity,
+        };
+        (self.view.title, self.view.notes, self.view.presents) = (left.title, left.notes.0, left.presents);
+        if self.activity.is_scripted() {
+            self.view.pace = Pace::Paused;
+        }
+        self.session.mirror(left.mirrored);
+        let version = if is_edit {
+            self.keeping.keeper.continues
+        } else {
+            left.version
+        };
+        self.cx().begin_keeping(version);
+        self.keeping.own_note = left.notes.1;
+        if left.has_work {
+            self.session.note_work();
+        }
+        self.trail.address = self
+            .activity
+            .position()
+            .map_or(left.address, |position| position.address());
+        // A further `u` undoes a command of this run.
+        self.trail.actions = u64::from(self.trail.left.is_empty());
+        if self.view.host == Host::Page && !is_edit {
+            let address = self.trail.address.clone();
+            self.trail.navigation = Some(Navigation {
+                address,
+                left: resumed,
+            });
+        }
+        self.tell(if is_edit {
+            "The edit is undone"
+        } else {
+            "Back at what you left"
+        });
+    }
+
+    /// Shows the main screen, with the cluster of the course.
+    pub(super) fn leave_course(&mut self) {
+        self.session.forget_goal();
+        self.cx().pause();
+        (self.activity, self.view.course, self.view.notes) = (Activity::default(), None, Notes::default());
+        self.view.violation = self.session.violation();
+        self.tell_keys(
+            "This is the playground. ? lists its keys, o its scenes. H returns to the course",
+            "This is the playground. “Learn” returns to the course.",
+        );
+    }
+}
+
+/// Returns the title of a cluster that has none.
+fn title_of(opening: &Opening) -> Option<String> {
+    match opening {
+        Opening::Name(name) => Some(name.clone()),
+        Opening::New(..) => Some("new cluster".to_owned()),
+        _ => None,
+    }
+}

@@ -1,0 +1,124 @@
+//! The files of a host.
+
+use std::path::{Path, PathBuf};
+
+use super::library::{Overwrite, Refusal};
+use crate::cluster::progress::Watcher;
+use crate::homework::TaskText;
+use crate::lecture::{Lecture, SpeakerNotes};
+use crate::save::script::Script;
+use crate::save::shelf::{LAST, PREVIOUS};
+use crate::save::{self, DocumentError, Save, SavedRun};
+use crate::state::view::OpenRow;
+
+/// File storage of a host. A terminal stores files on disk, a web page in the browser.
+pub trait Store {
+    /// Returns the saves that can be opened.
+    fn list(&self) -> Vec<OpenRow>;
+
+    /// Loads a save from the list, or another one that the user named.
+    fn load(&self, name: &str) -> Result<Save, String>;
+
+    /// Loads a large save. The watcher can stop it.
+    fn load_large(&self, name: &str, _watcher: &Watcher) -> Result<Save, String> {
+        self.load(name)
+    }
+
+    /// Returns the text of the task in this file, or `None` if it is not a task.
+    fn task(&self, _name: &str) -> Option<TaskText> {
+        None
+    }
+
+    /// Returns the script in this file, or `None` if it contains no script.
+    fn script(&self, _path: &Path) -> Option<Script> {
+        None
+    }
+
+    /// Returns an error if opening this file could block the program, as a pipe does.
+    fn check_ready(&self, _name: &str) -> Result<(), String> {
+        Ok(())
+    }
+
+    /// Returns true if loading this save takes long.
+    fn is_large(&self, _name: &str) -> bool {
+        false
+    }
+
+    /// Called after the user has opened this save.
+    fn remember(&self, _name: &str) {}
+
+    /// Stores a save under a name. Returns its path.
+    fn save(&mut self, name: &str, save: &Save, overwrite: Overwrite) -> Result<PathBuf, Refusal>;
+
+    /// Stores the save named `last`, and replaces the previous one.
+    fn save_last(&mut self, save: &Save) -> Result<PathBuf, String>;
+
+    /// Stores the save named `previous`, and replaces the one before.
+    fn save_previous(&mut self, save: &Save) -> Result<(), String>;
+
+    /// Stores an unfinished task. The name begins with [`UNFINISHED`](save::UNFINISHED).
+    fn save_unfinished(&mut self, _name: &str, _save: &Save) -> Result<(), String> {
+        Ok(())
+    }
+
+    /// Loads a save with its past. The watcher can stop it.
+    fn load_run(&self, name: &str, watcher: &Watcher) -> Result<SavedRun, String> {
+        let save = if self.is_large(name) {
+            self.load_large(name, watcher)
+        } else {
+            self.load(name)
+        };
+        save.map(SavedRun::from)
+    }
+
+    /// Like [`save`](Self::save), with the past.
+    fn save_run(&mut self, name: &str, run: &SavedRun, overwrite: Overwrite) -> Result<PathBuf, Refusal> {
+        self.save(name, &run.save, overwrite)
+    }
+
+    /// Loads an automatic save, such as `last`. Returns `None` if it does not exist.
+    fn load_automatic(&self, name: &str) -> Option<Result<SavedRun, String>> {
+        self.load(name).ok().map(|save| Ok(save.into()))
+    }
+
+    /// Replaces an automatic save. By default, the past is left out.
+    fn save_automatic(&mut self, name: &str, run: &SavedRun) -> Result<PathBuf, String> {
+        match name {
+            LAST => return self.save_last(&run.save),
+            _ if name == PREVIOUS[0] => self.save_previous(&run.save)?,
+            _ if name.starts_with(save::UNFINISHED) => self.save_unfinished(name, &run.save)?,
+            // `save_previous` moves the earlier ones itself.
+            _ => {}
+        }
+        Ok(name.into())
+    }
+
+    /// Returns the lecture in this file, or `None` if it is something else.
+    fn lecture(&self, _name: &str) -> Option<Result<Lecture, DocumentError>> {
+        None
+    }
+
+    /// Passes the speaker notes of a lecture on to another window.
+    fn inform_speaker(&mut self, _notes: &SpeakerNotes) -> Result<(), String> {
+        Ok(())
+    }
+
+    /// Returns the stored progress in the course, or `None` if there is none.
+    fn course_progress(&self) -> Option<Result<String, String>> {
+        None
+    }
+
+    /// Stores the progress in the course.
+    fn keep_course_progress(&mut self, _text: &str) -> Result<(), String> {
+        Ok(())
+    }
+
+    /// Returns the path of a file that the user named. Adds the extension if the name has none.
+    fn path(&self, name: &str, extension: &str) -> PathBuf;
+
+    /// Writes a file.
+    fn write(&mut self, path: &Path, text: &str, overwrite: Overwrite) -> Result<PathBuf, Refusal>;
+
+    /// Returns a random seed for a new cluster.
+    fn seed(&self) -> u64;
+}

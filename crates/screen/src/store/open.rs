@@ -1,0 +1,359 @@
+//! From an [`Opening`] to a cluster, with its notes and what the user does with it.
+
+use std::ops::{Deref, DerefMut};
+use std::path::PathBuf;
+
+use super::library::{Library, Opened, Overwrite, Refusal};
+use crate::cluster::session::Playable;
+use crate::course::{Course, Progress};
+use crate::homework::TaskText;
+use crate::lecture::{Lecture, notes_of};
+use crate::lesson::LectureNote;
+use crate::playground::{ImageError, WorldError};
+use crate::save::SavedRun;
+use crate::save::past::Pose;
+use crate::save::script::Script;
+use crate::save::share::{Begun, Code, Shared};
+use crate::state::opening::Opening;
+use crate::{possible, quiz};
+
+/// Default number of servers.
+pub(crate) const NODES: u64 = 5;
+
+/// Why the first cluster of a screen can't be opened.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum OpenError {
+    /// A name, a file or a code is wrong.
+    #[error("{0}")]
+    Invalid(String),
+    /// The cluster of a data folder can't start.
+    #[error(transparent)]
+    World(#[from] WorldError),
+    /// A save can't be written to a data folder.
+    #[error(transparent)]
+    Image(#[from] ImageError),
+}
+
+impl From<String> for OpenError {
+    fn from(reason: String) -> Self {
+        Self::Invalid(reason)
+    }
+}
+
+/// The program's own library. [`Library`] is released, so new abilities go here.
+pub(crate) trait Opener<W>: Library<W> {
+    fn open_start(&mut self, begun: Begun) -> Result<Opened<W>, String>;
+
+    /// Like [`Library::open`]. A save with a past also says how it was left.
+    fn open_named(&mut self, name: &str) -> Result<(Opened<W>, Option<Pose>), String>;
+
+    fn open_unnamed(&mut self, run: SavedRun) -> Result<Opened<W>, String>;
+
+    fn open_text(&mut self, task: TaskText) -> Result<Opened<W>, String>;
+
+    /// Like [`Library::save`], with the state of the screen.
+    fn save_posed(
+        &mut self,
+        world: &mut W,
+        pose: Pose,
+        target: (&str, Overwrite),
+    ) -> Result<PathBuf, Refusal>;
+
+    /// Returns a random seed.
+    fn seed(&self) -> u64;
+}
+
+/// The library of a screen.
+pub(crate) enum Files<W> {
+    Own(Box<dyn Opener<W>>),
+    /// It can do only what the releases asked of it.
+    Released(Box<dyn Library<W>>),
+}
+
+impl<W> Deref for Files<W> {
+    type Target = dyn Library<W>;
+
+    fn deref(&self) -> &Self::Target {
+        match self {
+            Self::Own(library) => &**library,
+            Self::Released(library) => &**library,
+        }
+    }
+}
+
+impl<W> DerefMut for Files<W> {
+    fn deref_mut(&mut self) -> &mut Self::Target {
+        match self {
+            Self::Own(library) => &mut **library,
+            Self::Released(library) => &mut **library,
+        }
+    }
+}
+
+/// An opened cluster.
+pub(crate) struct Found<W> {
+    pub(crate) opened: Opened<W>,
+    /// What was opened, with its seed and its true kind.
+    pub(crate) opening: Opening,
+    /// How a saved run was left.
+    pub(crate) pose: Option<Pose>,
+    pub(crate) purpose: Purpose,
+}
+
+/// What follows after a cluster is opened.
+pub(crate) enum Purpose {
+    /// The user acts, freely or in the library's task.
+    Play,
+    /// The commands of a share code are repeated.
+    Repeat(Box<Script>),
+    /// A lecture goes on at a scene and a note, by index.
+    Lecture(Lecture, Vec<Part>, (usize, usize)),
+    /// The course or a quiz goes on at a chapter and a step, by index. The progress is an error if it can't
+    /// be read.
+    Course(Course, (usize, usize), Result<Progress, String>),
+}
+
+/// A scene of a lecture, or a chapter.
+#[derive(Clone, Debug)]
+pub(crate) struct Part {
+    pub(crate) title: String,
+    /// At least one note.
+    pub(crate) notes: Vec<LectureNote>,
+}
+
+/// The clusters of a lecture or a course.
+pub(crate) trait Starts {
+    /// Opens a part, as it last began within its first `played` notes. It has a title, and no past.
+    fn open<W: Playable>(
+        &self,
+        library: &mut dyn Library<W>,
+        part: usize,
+        played: usize,
+    ) -> Result<Opened<W>, String>;
+}
+
+impl Starts for Lecture {
+    fn open<W: Playable>(
+        &self,
+        library: &mut dyn Library<W>,
+        part: usize,
+        _: usize,
+    ) -> Result<Opened<W>, String> {
+        let scene = &self.scenes[part];
+        // The store of an application may know no revisions.
+        let mut opened = library
+            .open(&self.source_of(scene))
+            .or_else(|_| library.open(&scene.name))?;
+        opened.world.replace_past(None);
+        opened.title.get_or_insert_with(|| scene.name.clone());
+        Ok(opened)
+    }
+}
+
+impl Starts for Course {
+    fn open<W: Playable>(
+        &self,
+        library: &mut dyn Library<W>,
+        part: usize,
+        played: usize,
+    ) -> Result<Opened<W>, String> {
+        let chapter = &self.chapters[part];
+        let mut opened =
+            library.open_state(chapter.start_after(played).map_err(|error| error.to_string())?)?;
+        opened.title.get_or_insert_with(|| chapter.title.clone());
+        Ok(opened)
+    }
+}
+
+impl<W> Found<W> {
+    pub(crate) fn plain(opened: Opened<W>, opening: Opening) -> Self {
+        Self {
+            opened,
+            opening,
+            pose: None,
+            purpose: Purpose::Play,
+        }
+    }
+}
+
+impl<W: Playable> Files<W> {
+    /// Opens a cluster. If that fails, the current one stays the one that is saved and shared.
+    pub(crate) fn find(&mut self, opening: Opening) -> Result<Found<W>, String> {
+        let opened = match (&opening, &mut *self) {
+            (&Opening::New(nodes, seed), Self::Own(library)) => {
+                let (nodes, seed) = (nodes.unwrap_or(NODES), seed.unwrap_or_else(|| library.seed()));
+                let opened = library.open_start(Begun::Fresh { nodes, seed })?;
+                return Ok(Found::plain(opened, Opening::New(Some(nodes), Some(seed))));
+            }
+            (&Opening::New(nodes, _), Self::Released(library)) => {
+                let mut opened = library.new_cluster(nodes.unwrap_or(NODES))?;
+                let seed = opened.world.snapshot().seed;
+                return Ok(Found::plain(opened, Opening::New(nodes, Some(seed))));
+            }
+            (Opening::Name(name), _) => return self.find_named(name),
+            (Opening::Run(run), _) => return self.find_run(SavedRun::clone(run), opening),
+            (Opening::Code(code), Self::Own(library)) => {
+                match Code::parse(code).map_err(|error| error.to_string())? {
+                    Code::Run(run) => return self.find_run(*run, opening),
+                    Code::Commands(shared) => {
+                        let Shared { begun, script } = *shared;
+                        let found = Found::plain(library.open_start(begun)?, opening);
+                        return Ok(Found {
+                            purpose: Purpose::Repeat(Box::new(script)),
+                            ..found
+                        });
+                    }
+                    _ => return Err("This program can't open this kind of code".to_owned()),
+                }
+            }
+            (Opening::Task(text), Self::Own(library)) => library.open_text(text.clone())?,
+            (Opening::Code(_) | Opening::Task(_), Self::Released(_)) => {
+                return Err("This library has saved clusters only.".to_owned());
+            }
+            (Opening::Student(name), _) => self.open_for(name)?,
+            (Opening::Lecture(name, from), _) => {
+                let listed = || Lecture::listed(name).map_err(|error| error.to_string());
+                let lecture = self.lecture(name).unwrap_or_else(listed)?;
+                return self.find_lecture(lecture, *from);
+            }
+            (Opening::Course(place), _) => {
+                let course = Course::included();
+                let progress = self
+                    .course_progress()
+                    .map_or(Ok(Progress::default()), |text| Progress::parse(&text?));
+                let place = match (place, &progress) {
+                    (Some(place), _) => course.find(place)?,
+                    (None, Ok(progress)) => progress.place(&course),
+                    (None, Err(_)) => (1, 1),
+                };
+                return self.find_chapter((course, progress), place, opening);
+            }
+            (&Opening::Quiz(seed, count), _) => {
+                let course = quiz::course(seed.unwrap_or_default(), count);
+                return self.find_chapter((course, Ok(Progress::default())), (1, 1), opening);
+            }
+            (Opening::Logs(state, _), _) => {
+                state
+                    .servers
+                    .iter()
+                    .find_map(possible::wrong_alone)
+                    .map_or(Ok(()), Err)?;
+                self.open_state(state.save().map_err(|error| error.to_string())?)?
+            }
+        };
+        Ok(Found::plain(opened, opening))
+    }
+
+    fn find_named(&mut self, name: &str) -> Result<Found<W>, String> {
+        if let Some(lecture) = self.lecture(name) {
+            return self.find_lecture(lecture?, (1, 1));
+        }
+        let (opened, pose) = match self {
+            Self::Own(library) => library.open_named(name)?,
+            Self::Released(library) => (library.open(name)?, None),
+        };
+        Ok(Found {
+            pose,
+            ..Found::plain(opened, Opening::Name(name.to_owned()))
+        })
+    }
+
+    fn find_run(&mut self, run: SavedRun, opening: Opening) -> Result<Found<W>, String> {
+        let pose = run.past.is_some().then(|| run.pose.clone());
+        let opened = match self {
+            Self::Own(library) => library.open_unnamed(run)?,
+            Self::Released(library) => {
+                let mut opened = library.open_state(run.save)?;
+                opened.world.replace_past(run.past);
+                opened
+            }
+        };
+        Ok(Found {
+            pose,
+            ..Found::plain(opened, opening)
+        })
+    }
+
+    /// Opens a lecture at the numbers of a scene and a note.
+    pub(crate) fn find_lecture(
+        &mut self,
+        lecture: Lecture,
+        from: (usize, usize),
+    ) -> Result<Found<W>, String> {
+        let mut parts = Vec::new();
+        for scene in &lecture.scenes {
+            let opened = self
+                .peek(&lecture.source_of(scene))
+                .or_else(|_| self.peek(&scene.name));
+            let opened = opened.map_err(|reason| with_lectures(reason, &lecture))?;
+            let title = opened.title.unwrap_or_else(|| scene.name.clone());
+            let mut notes = notes_of(&opened.notes);
+            if notes.is_empty() {
+                notes.push(LectureNote {
+                    show: title.clone(),
+                    ..LectureNote::default()
+                });
+            }
+            parts.push(Part { title, notes });
+        }
+        let (scene, note) = lecture.position_of(from);
+        let at = (scene.saturating_sub(1), note.saturating_sub(1));
+        let Some(Part { title, notes }) = parts.get(at.0) else {
+            let count = match parts.len() {
+                1 => "1 scene".to_owned(),
+                count => format!("{count} scenes"),
+            };
+            return Err(format!("The lecture has {count}. There is no scene {scene}."));
+        };
+        if at.1 >= notes.len() {
+            let count = notes.len();
+            return Err(format!(
+                "Scene {scene}, {title}, has {count} notes. There is no note {note}."
+            ));
+        }
+        let found = Found::plain(
+            lecture.open(&mut **self, at.0, at.1)?,
+            Opening::Lecture(lecture.name.clone(), from),
+        );
+        Ok(Found {
+            purpose: Purpose::Lecture(lecture, parts, at),
+            ..found
+        })
+    }
+
+    fn find_chapter(
+        &mut self,
+        (course, progress): (Course, Result<Progress, String>),
+        (chapter, step): (usize, usize),
+        opening: Opening,
+    ) -> Result<Found<W>, String> {
+        if course.chapters.is_empty() {
+            return Err("A quiz needs at least one question".to_owned());
+        }
+        let at = (chapter - 1, step - 1);
+        let found = Found::plain(course.open(&mut **self, at.0, at.1)?, opening);
+        Ok(Found {
+            purpose: Purpose::Course(course, at, progress),
+            ..found
+        })
+    }
+}
+
+/// A name that is no scene can be a mistyped lecture.
+fn with_lectures(reason: String, lecture: &Lecture) -> String {
+    let names: Vec<&str> = crate::lecture::shipped_names().collect();
+    match &lecture.scenes[..] {
+        [scene] if scene.name == lecture.name => {
+            match crate::nearest::nearest(&scene.name, names.iter().copied()) {
+                Some(near) => format!("there is no such lecture. Did you mean `{near}`?"),
+                None => format!(
+                    "{}. The included lectures are {}",
+                    reason.trim_end_matches('.'),
+                    names.join(", ")
+                ),
+            }
+        }
+        _ => reason,
+    }
+}

@@ -1,0 +1,46 @@
+//! What the list of saves says about the selected one.
+
+use crate::machine::KeyValue;
+use crate::playground::{HostKind, World};
+use crate::save::Save;
+
+/// Describes a save: one line of facts, then its first note.
+pub(super) fn preview_of(save: Save) -> Vec<String> {
+    let notes = save.notes.len();
+    let first = save.notes.first().map(|note| note.text.replace('`', ""));
+    let snapshot = match World::<KeyValue>::restore(save.image, HostKind::Inline, None) {
+        Ok(mut world) => world.snapshot(),
+        Err(error) => return vec![error.to_string()],
+    };
+    let counted = |count: usize, what: &str| format!("{count} {what}{}", if count == 1 { "" } else { "s" });
+    let term = snapshot
+        .nodes
+        .iter()
+        .map(|node| node.term)
+        .max()
+        .unwrap_or_default();
+    let leaders: Vec<String> = snapshot
+        .leaders()
+        .iter()
+        .map(|leader| leader.id.to_string())
+        .collect();
+    let leads = match leaders.as_slice() {
+        [] => "no leader".to_owned(),
+        [leader] => format!("{leader} leads"),
+        leaders => format!("{} lead", leaders.join(" and ")),
+    };
+    let mut facts = vec![
+        counted(snapshot.nodes.len(), "node"),
+        format!("term {term}"),
+        leads,
+        format!("at {} s", snapshot.now),
+        counted(notes, "note"),
+    ];
+    let broken = snapshot
+        .settings
+        .rules
+        .broken()
+        .map(|rule| format!("{rule} broken"));
+    facts.extend(broken);
+    [Some(facts.join(" · ")), first].into_iter().flatten().collect()
+}
