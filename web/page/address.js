@@ -22,10 +22,10 @@ function asPlace(text) {
 }
 
 /** @param {string} text */
-const asStep = (text) => (!text || asPlace(text) ? text : undefined);
+const asStep = (text) => (!text || asPlace(text) || /^[a-z][a-z\d-]*(\.[a-z-]+)?$/i.test(text) ? text : undefined);
 
 /** @param {string} text */
-const asSeed = (text) => (!text || asNumber(text) !== undefined ? text : undefined);
+const asSeed = (text) => (!text || asNumber(text.replace(/^g\d+-/i, "")) !== undefined ? text : undefined);
 
 /** @param {string} text */
 const asView = (text) => ["cluster", "text"].find((view) => view === text.toLowerCase());

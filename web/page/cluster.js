@@ -607,7 +607,7 @@ class Cluster {
         this.#drawDetails(stage);
         this.#drawEvents(stage);
         this.#drawTime(stage);
-        this.#dialog.draw(open, stage.toast?.[1] && wordsOfPage(stage.toast[0]));
+        this.#dialog.draw(stage, stage.toast?.[1] && wordsOfPage(stage.toast[0]));
         this.#branches.draw(open?.compare);
         if (!isStill && (travels || this.#history.moves(at) || (lit.ids.length && since < 2600))) {
             this.#repaint();
@@ -648,7 +648,7 @@ class Cluster {
         const question = questionOf(open, partition);
         const hint = runs ? "" : note ? "Follow the notes below." : "Press ▶ to run it.";
         const begin = title
-            ? `${/^Figure \d/.test(title) ? "From the Raft paper. " : ""}${hint}`
+            ? hint
             : `They elect a leader, which copies its log to the others. ${runs ? "" : "Press ▶ to start."}`;
         const welcomes = Boolean(welcome) && !sentence && !question;
         this.#find(".learn").hidden = !welcomes;

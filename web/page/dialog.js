@@ -119,7 +119,7 @@ export class Dialog {
      * Shows what is open; `dialog` has a text field, and `help` is only read. Nothing hides it. `refusal`
      * says what is wrong with the last input, if anything is.
      */
-    draw(open, refusal) {
+    draw({ open, showsKeys }, refusal) {
         const dialog = open?.dialog ?? open?.help;
         const isNew = this.#element.hidden || this.#find("input").hidden === Boolean(open?.dialog);
         this.#element.hidden = !dialog;
@@ -132,7 +132,7 @@ export class Dialog {
             this.#refused = { input: dialog.input, refusal };
         }
         const { title, input, chosen, tracks, groups, details, error } = dialog;
-        const choices = title === "Keys" ? KEYS : dialog.choices;
+        const choices = showsKeys ? KEYS : dialog.choices;
         const isTyped = Boolean(open.dialog);
         const field = this.#find("input");
         say(this.#find("h2"), title);

@@ -51,7 +51,7 @@ const isDark = () => matchMedia("(prefers-color-scheme: dark)").matches;
 function create({ opens: [open, ...others], options }, resume = null) {
     const theme = isDark() ? "dark" : "light";
     try {
-        return new Lab(JSON.stringify({ columns: 100, rows: 30, ...options, open, resume, files: added(), theme }));
+        return new Lab(JSON.stringify({ columns: 100, rows: 30, ...options, open, resume, files: added(), theme, embedded: isEmbedded }));
     } catch (error) {
         if (!others.length) {
             throw error;
@@ -107,6 +107,9 @@ function leave() {
 /** Opens what the address names. If that fails, a new cluster starts and the page says why. */
 function open() {
     leave();
+    if (lab?.isUnsaved() && !isEmbedded && !confirm("Your work is not saved. Drop it, and open the other address?")) {
+        return;
+    }
     const left = isEmbedded ? null : arrive();
     const link = readLink(location.hash);
     const { opens, options, note, view, problems } = link;
@@ -126,7 +129,8 @@ function open() {
     }
     lab?.free();
     lab = next;
-    if (note !== undefined && !problem && !resume && !turnTo(note)) {
+    const [kind, scene] = opens.at(-1)?.split("=") ?? [];
+    if (note !== undefined && !problem && !resume && !turnTo(kind === "scene" ? Lab.notePosition(scene, note) : note)) {
         problems.push(`The link asks for note ${note}, which does not exist.`);
     }
     host.say([problem, ...problems.slice(0, 3)].filter(Boolean).join("\n"));
@@ -154,6 +158,7 @@ function step() {
     const rest = advance();
     serve();
     followAddress();
+    document.getElementById("unsaved").hidden = !lab.isUnsaved();
     active?.draw(lab);
     keepFocus();
     if (rest < 0) {
@@ -166,42 +171,30 @@ function step() {
     }
 }
 
-/**
- * Returns edited logs as a link names them. Returns `null` if the stage shows other logs, or only a part.
- * @param {import("./stage.js").Stage} stage
- */
-function editedLogs({ open, title, end, note, servers }) {
-    const isEdited = open?.entry !== undefined && title === "Your logs" && end === 0 && !note;
-    if (!isEdited || servers.some(({ log, lastIndex }) => log.length < lastIndex)) {
-        return null;
-    }
-    const texts = servers.map(({ log, currentTerm, commitIndex }) => {
-        const terms = log.map(({ term }) => term).join(" ") || "-";
-        return `${terms} t${currentTerm}${commitIndex ? ` c${commitIndex}` : ""}`;
-    });
-    return texts.join("/");
-}
-
-/** Keeps the course's step, a quiz's seed, edited logs and the student's name in the address. */
+/** Keeps the position in a lecture or the course, a quiz's seed, edited logs and the student's name in the address. */
 function followAddress() {
     const { hash, href } = location;
-    const link = /learn|quiz|logs|task/i.test(hash) && readLink(hash);
+    const link = /lecture|learn|quiz|logs|task/i.test(hash) && readLink(hash);
     const [kind, place] = (link && link.opens[0]?.split("=")) || [];
-    if (!["learn", "quiz", "logs", "task"].includes(kind)) {
+    if (!["lecture", "learn", "quiz", "logs", "task"].includes(kind)) {
         return;
     }
-    const stage = JSON.parse(lab.view());
-    const { course, task } = stage;
-    const isQuiz = typeof course?.quiz === "number";
-    const [name, step] = isQuiz ? ["quiz", `${course.quiz}`] : ["learn", course && `${course.chapter[0]}.${course.step[0]}`];
-    const logs = kind === "logs" && editedLogs(stage);
+    const position = Object.fromEntries(JSON.parse(lab.position()));
+    const name = ["learn", "quiz"].find((name) => name in position) ?? kind;
     const replace = (fragment) => history.replaceState(history.state, "", href.split("#")[0] + fragment.replace(/^#$/, ""));
-    if ((kind === "learn" || kind === "quiz") && (name !== kind || step !== place)) {
-        replace(withPart(withPart(hash, kind, null), name, step));
-    } else if (logs && logs !== place) {
-        replace(withPart(withPart(hash, "possible", null), "logs", logs));
-    } else if (kind === "task" && task?.student && task.student !== link.options.student) {
-        const named = withPart(hash, "student", task.student);
+    if (kind === "lecture") {
+        // Some clickers reload the page. The lecture goes on where it was.
+        if (position.lecture && position.from !== link.options.from?.join(".")) {
+            replace(withPart(hash, "from", position.from ?? null));
+        }
+    } else if ((kind === "learn" || kind === "quiz") && (name !== kind || position[name] !== place)) {
+        replace(withPart(withPart(hash, kind, null), name, position[name] ?? null));
+    } else if (kind === "logs" && position.logs && position.logs.replaceAll(" / ", "/") !== place && JSON.parse(lab.view()).open?.entry !== undefined) {
+        forget();
+        replace(withPart(withPart(hash, "possible", null), "logs", position.logs));
+    } else if (kind === "task") {
+        const student = JSON.parse(lab.view()).task?.student;
+        const named = student && student !== link.options.student ? withPart(hash, "student", student) : hash;
         if (named !== hash) {
             forget();
             replace(named);
@@ -272,11 +265,6 @@ const requests = {
 
     speak({ notes }) {
         setNotes(notes);
-        if (readLink(location.hash).opens[0]?.startsWith("lecture=")) {
-            // Some clickers reload the page. The lecture goes on where it was.
-            const from = [notes.place[0], notes.note[0]].join(".");
-            history.replaceState(history.state, "", withPart(location.hash, "from", from));
-        }
     },
 };
 
@@ -379,6 +367,13 @@ export async function start() {
     reducedMotion.addEventListener("change", wake);
     addEventListener("popstate", open);
     addEventListener("pagehide", leave);
+    addEventListener("beforeunload", (event) => {
+        leave();
+        if (!isEmbedded && lab.isUnsaved()) {
+            // The browser asks the user.
+            event.preventDefault();
+        }
+    });
     // Phones end a hidden page without another event.
     addEventListener("visibilitychange", () => {
         if (document.hidden) {

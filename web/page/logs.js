@@ -192,7 +192,7 @@ export class Logs {
         const row = Math.min((height - top - foot) / servers.length, unit * 4.6);
         const isQuiz = typeof course?.quiz === "number";
         // These questions depend on the current terms, which then stand beside the logs.
-        const showsTerms = isQuiz || isEditing(stage) || stage.title === "Your logs";
+        const showsTerms = isQuiz || isEditing(stage) || stage.hasTypedLogs;
         const start = unit * (showsTerms ? 7.8 : 4.6);
         const last = Math.max(4, ...servers.map(({ lastIndex }) => lastIndex));
         const room = width - start - unit;

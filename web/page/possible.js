@@ -7,14 +7,11 @@ import { make, show } from "dom";
 
 /** @typedef {{ headline: string, reason: string, isBad: boolean }} Verdict */
 
-/** How the messages of crates/screen/src/app/possible.rs begin. */
-const HEADLINE = /^(?:Can [^?]+\? \w+\.|Raft can't reach [^.]+\.|This state is possible\.|A short search .*)/;
-
 /**
  * True if the user may ask and edit. Tasks and predictions must be solved without help.
  * @param {Stage} stage
  */
-export const mayAsk = ({ task, course, note }) => !task && !course && !note?.hidesMajority;
+export const mayAsk = (stage) => stage.mayAsk;
 
 /**
  * Returns the labels and commands of the questions about a server.
@@ -61,10 +58,7 @@ export function ask(host, command) {
  * @param {Stage} stage
  * @returns {Verdict | null}
  */
-export function verdictOf({ toast, course }) {
-    const [headline] = HEADLINE.exec(toast?.[0] ?? "") ?? [];
-    return toast && headline && !course ? { headline, reason: toast[0].slice(headline.length).trim(), isBad: toast[1] } : null;
-}
+export const verdictOf = ({ verdict, course }) => (course ? null : verdict);
 
 /**
  * Shows a verdict, or hides the element.

@@ -51,6 +51,10 @@ export interface Task {
 }
 
 export interface Stage {
+    activity: "free" | "task" | "lecture" | "course" | "quiz";
+    hasTypedLogs: boolean;
+    mayAsk: boolean;
+    verdict: { headline: string; reason: string; isBad: boolean } | null;
     groups: Group[];
     now: number;
     end: number;
