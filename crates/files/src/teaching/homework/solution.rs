@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use super::{Grade, SUBMISSION_BYTES_MAX, Task, TaskText, grade_while};
+use super::{Grade, Question, SUBMISSION_BYTES_MAX, Task, TaskText, grade_while};
 use crate::machine::KeyValue;
 use crate::playground::{HostKind, ImageError, World};
 use crate::save::scalar::brief;
@@ -184,6 +184,7 @@ impl Solution {
         };
         let mut grade = grade_while(task, &script, goes_on)?;
         let change = other_start.clone().or_else(|| self.other_demands(task, basis));
+        let change = change.or_else(|| misplaced_answer(task, &script.answers, basis));
         if let Some(change) = change.filter(|_| is_own) {
             grade
                 .faults
@@ -213,6 +214,30 @@ impl Solution {
                 .then(|| "it permits other commands".to_owned())
         }
     }
+}
+
+/// Says why an answer may no longer stand at its question or its choice.
+fn misplaced_answer(task: &Task, answers: &[String], basis: &Basis) -> Option<String> {
+    let pairs = || task.questions.iter().zip(answers);
+    let is_gone = |(question, answer): &(&Question, &String)| {
+        !question.choices.is_empty() && question.check(answer).is_err()
+    };
+    if let Some((_, answer)) = pairs().find(is_gone).filter(|_| task.revision.is_none()) {
+        return Some(format!("`{}` is no choice any more", brief(answer)));
+    }
+    let reworded: Vec<_> = pairs()
+        .filter(|(question, _)| !basis.questions.contains(&Fingerprint::of_text(&question.text)))
+        .collect();
+    let fits_another = |(question, answer): &(&Question, &String)| {
+        question.judge(answer) == Some(false)
+            && reworded
+                .iter()
+                .any(|(other, _)| other.judge(answer) == Some(true))
+    };
+    reworded
+        .iter()
+        .any(fits_another)
+        .then(|| "several questions have new texts, and may have changed places".to_owned())
 }
 
 /// Says why the task does not start as it did for the student.

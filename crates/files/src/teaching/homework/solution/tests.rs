@@ -92,6 +92,10 @@ fn an_edit_that_keeps_the_meaning_keeps_each_verdict() {
 
 #[test]
 fn a_task_that_has_really_changed_gives_no_verdict_and_a_reason() {
+    let (front, _) = TASK.split_once("questions:").unwrap();
+    let swapped = format!(
+        r#"{front}questions: [(text: "And then?", right: "They go on"), (text: "Who?", right: "S{{n}}")])"#
+    );
     let edits = [
         (("(nodes: 3)", "(nodes: 5)"), "starts from another state"),
         ((r#"["1", "2", "3"]"#, r#"["01", "02", "03"]"#), "can't be"),
@@ -101,6 +105,8 @@ fn a_task_that_has_really_changed_gives_no_verdict_and_a_reason() {
             ("questions: [", "questions: [\"Why?\","),
             "has 3 questions, and had 2",
         ),
+        (("They go on", "They continue"), "`They go on` is no choice"),
+        ((TASK, &swapped), "may have changed places"),
     ];
     for (edit, reason) in edits {
         let grade = graded(&handed_in("Ada", "b"), edit);
