@@ -37,7 +37,7 @@ use crate::activity::Activity;
 use crate::activity::context::{self, Messages};
 use crate::activity::course::Request;
 use crate::activity::free::Free;
-use crate::activity::keeping::Keeping;
+use crate::activity::keeping::{Keeping, Leaving};
 use crate::activity::notes::with_steps;
 pub use crate::activity::playback::NextTurn;
 use crate::cluster::filter::Filter;
@@ -395,7 +395,12 @@ impl<W: Playable> App<W> {
         if !self.view.servers.allow(&action) {
             return self.complain(self.view.servers.refusal());
         }
+        let actions = self.trail.actions;
         self.note_action(&action);
+        if self.trail.actions > actions {
+            // The user has gone on, and may have forgotten the warning.
+            self.keeping.asked.take_if(|asked| *asked == Leaving::Quitting);
+        }
         if self.recover_before(&action) {
             let work = self.session.work_done();
             self.execute(action);
@@ -421,6 +426,7 @@ impl<W: Playable> App<W> {
             Action::Bookmark(name) => self.bookmark(&name),
             Action::Undo if self.can_return() => self.return_to_left(),
             Action::Undo => self.undo(),
+            Action::Redo if self.can_redo_edit() => self.redo_edit(),
             Action::Redo => self.redo(),
             Action::Branch(name) => self.show_branch(&name),
             Action::Compare(name) => self.compare(&name, self.session.snapshot().now),

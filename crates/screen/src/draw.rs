@@ -148,13 +148,17 @@ fn draw_frame(
     let area = frame.area();
     let buffer = frame.buffer_mut();
     buffer.set_style(area, theme.base);
-    let cursor = if let Some(layout) = Layout::of(area, scene) {
+    let cursor = if let Some(mut layout) = Layout::of(area, scene) {
+        let whole_header = layout.header;
+        if is_unsaved {
+            layout.header.width -= text::width(header::UNSAVED);
+        }
         match &scene.view.course {
             Some(panel) => course::draw(scene, panel, theme, area, buffer),
             None => draw_main(scene, theme, &layout, bar, buffer),
         }
         if is_unsaved {
-            header::draw_unsaved(theme, layout.header, buffer);
+            header::draw_unsaved(theme, whole_header, buffer);
         }
         let cursor = over::draw(scene, theme, &layout, keys, buffer);
         // The toast is drawn last, so that nothing covers it.

@@ -156,6 +156,8 @@ fn a_series_of_edits_is_one_piece_of_work() {
     for undone in 1..4 {
         assert_eq!(entries(user.command("undo")), edited - undone);
     }
+    assert_eq!(entries(user.command("redo").command("redo")), edited - 1);
+    assert_eq!(entries(user.command("undo").command("undo")), edited - 3);
     assert_eq!(user.command("undo").hash(), work);
     assert_eq!(home.loads("previous-2").hash(), work);
 }

@@ -3,6 +3,7 @@
 use super::App;
 use crate::cluster::session::Playable;
 use crate::input::palette;
+use crate::state::assignment::Assignment;
 use crate::state::view::Overlay;
 
 impl<W: Playable> App<W> {
@@ -40,11 +41,20 @@ impl<W: Playable> App<W> {
     }
 
     pub(super) fn hand_in(&mut self) {
-        match self.view.assignment.as_ref().map(|task| task.file.clone()) {
-            Some(file) => {
+        let open = |task: &Assignment| task.questions.iter().position(|asked| asked.answer.is_empty());
+        match self
+            .view
+            .assignment
+            .as_deref()
+            .map(|task| (task.file.clone(), open(task)))
+        {
+            Some((file, open)) => {
                 self.script(&file);
                 if let Some(toast) = self.view.toast.as_mut().filter(|toast| !toast.is_error) {
-                    toast.text += ". It has your answers, too. Hand this file in";
+                    let answers = open.map_or("It has your answers, too".to_owned(), |place| {
+                        format!("Question {} has no answer yet", place + 1)
+                    });
+                    toast.text = format!("{}. {answers}. Hand this file in", toast.text);
                 }
             }
             None => self.complain("This is not a task. o lists the tasks."),

@@ -48,7 +48,8 @@ impl<W: Playable> App<W> {
     /// Saves the cluster as `last`, unless the user has only looked at it and `last` has work. Returns the
     /// sentence for the user who leaves.
     pub fn leave(&mut self) -> Result<String, String> {
-        const UNCHANGED: &str = "You changed nothing. To continue your earlier work: raft-play --load last";
+        const UNCHANGED: &str =
+            "You changed nothing in this cluster. To continue your earlier work: raft-play --load last";
         self.session.sync_files();
         let has_work = self.cx().has_work();
         if self.activity.is_scripted() && !has_work {
@@ -92,7 +93,12 @@ impl<W: Playable> App<W> {
             .activity
             .position()
             .filter(|at| !matches!(at, Opening::Lecture(_, (1, 1))))?;
-        Some(format!("To continue: {}", position.command_line()?))
+        let verb = if matches!(position, Opening::Quiz(..)) {
+            "repeat this quiz"
+        } else {
+            "continue"
+        };
+        Some(format!("To {verb}: {}", position.command_line()?))
     }
 
     /// Returns why the user's work is in no save, or `None` if nothing would be lost now.

@@ -43,6 +43,10 @@ pub(super) struct Trail {
     pub(super) address: Address,
     /// What `u` returns to, newest last. Only a series of edits leaves more than one.
     left: Vec<Left>,
+    /// The edits that `u` has taken back, the next one last.
+    undone: Vec<Left>,
+    /// True while the first cluster, whose files are in the user's data folder, is on the screen.
+    is_in_data_folder: bool,
     /// The number of actions since the opening, besides typing and closing.
     pub(super) actions: u64,
     pub(super) navigation: Option<Navigation>,
@@ -59,6 +63,7 @@ struct Left {
     has_work: bool,
     version: Option<Version>,
     mirrored: Mirrored,
+    is_in_data_folder: bool,
 }
 
 /// How an opening relates to the current cluster, if it is not simply another one.
@@ -89,6 +94,7 @@ impl App<NarratedWorld<KeyValue>> {
             Opening::Quiz(None, count) => Opening::Quiz(Some(desk.store.seed()), count),
             opening => opening,
         };
+        let is_in_data_folder = data_dir.is_some();
         let (mut found, mut library) = match (opening, data_dir) {
             (Opening::New(nodes, seed), Some(path)) => {
                 let seed = seed.unwrap_or_else(|| desk.store.seed());
@@ -134,7 +140,7 @@ impl App<NarratedWorld<KeyValue>> {
         app.keeping.keeper.slots = history;
         app.cx().begin_keeping(continues);
         app.begin(opening, pose, purpose);
-        app.trail.navigation = None;
+        (app.trail.navigation, app.trail.is_in_data_folder) = (None, is_in_data_folder);
         Ok(app)
     }
 
@@ -232,7 +238,11 @@ impl<W: Playable> App<W> {
         self.begin(opening, pose, purpose);
         self.catch_up();
         self.hold_lecture(lecture);
-        if kept == Some(Ok(())) {
+        if std::mem::take(&mut self.trail.is_in_data_folder) {
+            self.tell(
+                "This cluster runs without files, and your data folder stays as it is. u returns to it",
+            );
+        } else if kept == Some(Ok(())) {
             self.tell_of_previous();
         }
         if let Some(Err(sentence)) = kept {
@@ -264,6 +274,7 @@ impl<W: Playable> App<W> {
     /// Ends the activity, and remembers the screen for `u`.
     fn leave_screen(&mut self, run: Option<SavedRun>, relation: Option<Relation>) {
         self.activity.interrupt();
+        self.trail.undone.clear();
         let left = run.map(|run| Left {
             run,
             has_work: self.cx().has_work(),
@@ -274,6 +285,7 @@ impl<W: Playable> App<W> {
             presents: self.view.presents,
             version: self.keeping.keeper.continues,
             mirrored: self.session.mirrored_again(),
+            is_in_data_folder: self.trail.is_in_data_folder,
         });
         match relation {
             None => self.trail.left = left.into_iter().collect(),
@@ -430,6 +442,36 @@ impl<W: Playable> App<W> {
             return;
         };
         let is_edit = !self.trail.left.is_empty();
+        match self.show_again(left, is_edit) {
+            Ok(current) => {
+                self.trail.undone.extend(current);
+                self.tell(if is_edit {
+                    "The edit is undone · U redoes it"
+                } else {
+                    "Back at what you left"
+                });
+            }
+            Err(left) => self.trail.left.push(*left),
+        }
+    }
+
+    pub(super) fn can_redo_edit(&self) -> bool {
+        !self.trail.undone.is_empty() && self.session.extent().2.commands == 0
+    }
+
+    pub(super) fn redo_edit(&mut self) {
+        match self.trail.undone.pop().map(|edit| self.show_again(edit, true)) {
+            Some(Ok(current)) => {
+                self.trail.left.extend(current);
+                self.tell("The edit is redone");
+            }
+            Some(Err(edit)) => self.trail.undone.push(*edit),
+            None => {}
+        }
+    }
+
+    /// Returns the screen that it replaces, within a series of edits. If it fails, it shows why.
+    fn show_again(&mut self, left: Left, is_edit: bool) -> Result<Option<Left>, Box<Left>> {
         let resumed = self.changed_run();
         let opening = Opening::Run(Box::new(left.run.clone()));
         let relation = if is_edit {
@@ -437,13 +479,20 @@ impl<W: Playable> App<W> {
         } else {
             Relation::Return
         };
-        let earlier = std::mem::take(&mut self.trail.left);
+        let (earlier, undone) = (
+            std::mem::take(&mut self.trail.left),
+            std::mem::take(&mut self.trail.undone),
+        );
         let returned = self.replace(|library| library.find(opening), Some(relation));
-        self.trail.left = earlier;
-        if let Err(sentence) = returned {
-            self.trail.left.push(left);
-            return self.complain(sentence);
+        let current = std::mem::replace(&mut self.trail.left, earlier).pop();
+        if is_edit || returned.is_err() {
+            self.trail.undone = undone;
         }
+        if let Err(sentence) = returned {
+            self.complain(sentence);
+            return Err(Box::new(left));
+        }
+        self.trail.is_in_data_folder = left.is_in_data_folder;
         self.activity = match left.activity {
             Activity::Task(_) => Activity::Task(Solving::default()),
             activity => activity,
@@ -476,11 +525,7 @@ impl<W: Playable> App<W> {
                 left: resumed,
             });
         }
-        self.tell(if is_edit {
-            "The edit is undone"
-        } else {
-            "Back at what you left"
-        });
+        Ok(current)
     }
 
     /// Shows the main screen, with the cluster of the course.

@@ -78,12 +78,13 @@ pub fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
         .write(&safe, safe_style);
 }
 
-/// Draws the sign that saving fails, over the right end of the header.
+pub(super) const UNSAVED: &str = " ! NOT SAVED ";
+
+/// Draws the sign that saving fails, at the right end of the header.
 pub(super) fn draw_unsaved(theme: &Theme, area: Rect, buffer: &mut Buffer) {
-    const SIGN: &str = " ! NOT SAVED ";
     Pen::new(buffer, area, 0)
-        .align_right(width(SIGN))
-        .write(SIGN, theme.alarm);
+        .align_right(width(UNSAVED))
+        .write(UNSAVED, theme.alarm);
 }
 
 /// Chooses the forms. First each part gets its shortest text, and then the longest one, by rank.

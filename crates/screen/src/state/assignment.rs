@@ -46,7 +46,7 @@ impl Assignment {
             (Some(problem), ..) => format!("Problem: {problem}"),
             (None, Some((goal, _)), _) => format!("Not yet: {goal}"),
             (None, None, Some(number)) => format!("Question {number} has no answer: :answer {number} …"),
-            (None, None, None) => format!(":script {} saves your solution", self.file),
+            (None, None, None) => format!(":hand-in saves your solution as {}", self.file),
         };
         let row = |is_done: bool, text: &str, detail: String| ProgressRow {
             is_done,

@@ -177,8 +177,17 @@ impl<S: Store> Desk<S> {
     ) -> Result<PathBuf, Refusal> {
         let path = self.store.path(name, "ron");
         let mut script = script_of(recording);
-        let text = if let Some(homework) = &self.task {
+        let earlier = self.task.as_ref().and_then(|homework| {
+            let earlier = self.store.script(&path);
+            earlier.filter(|earlier| homework.replaces(earlier))
+        });
+        let text = if let Some(homework) = &mut self.task {
             script = state.into_iter().fold(homework.script(script), Script::reaching);
+            if let Some(earlier) = &earlier {
+                homework
+                    .confirm_replacing(earlier, &script)
+                    .map_err(Refusal::Failed)?;
+            }
             tasks::Solution::of(&homework.task, script).text(&homework.comment(&path))
         } else {
             if let Begun::Shipped(scene) = &self.begun {
@@ -188,11 +197,7 @@ impl<S: Store> Desk<S> {
         };
         let text = text.map_err(|error| Refusal::Failed(format!("the script was not saved: {error}")))?;
         // The user can correct a solution and save it again. Other files are never replaced.
-        let is_own = |homework: &Homework| {
-            let earlier = self.store.script(&path);
-            earlier.is_some_and(|earlier| homework.replaces(&earlier))
-        };
-        let overwrite = if self.task.as_ref().is_some_and(is_own) {
+        let overwrite = if earlier.is_some() {
             Overwrite::Yes
         } else {
             Overwrite::No

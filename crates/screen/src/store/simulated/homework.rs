@@ -31,6 +31,8 @@ pub struct Homework {
     pub(super) to_repeat: Option<Repeat>,
     /// The name of another solution that the user has not finished.
     earlier: Option<String>,
+    /// The size of the solution that was last refused, because it would replace a larger one.
+    doubted: Option<(usize, usize)>,
 }
 
 impl Homework {
@@ -53,6 +55,7 @@ impl Homework {
             saved: None,
             to_repeat: None,
             earlier: None,
+            doubted: None,
         }
     }
 
@@ -183,6 +186,27 @@ impl Homework {
     pub(super) fn replaces(&self, earlier: &Script) -> bool {
         let whose = earlier.student.as_deref().map(homework::plain_name);
         earlier.task.as_ref() == Some(&self.task.name) && whose == self.student().map(homework::plain_name)
+    }
+
+    /// Refuses once to replace a solution by one with fewer commands or answers.
+    pub(super) fn confirm_replacing(&mut self, earlier: &Script, new: &Script) -> Result<(), String> {
+        let size = |script: &Script| {
+            let answers = script.answers.iter().filter(|answer| !answer.is_empty());
+            (script.commands.len(), answers.count())
+        };
+        let (had, has) = (size(earlier), size(new));
+        if (has.0 >= had.0 && has.1 >= had.1) || self.doubted.replace(has) == Some(has) {
+            self.doubted = None;
+            return Ok(());
+        }
+        let ((what, had), has) = if has.0 < had.0 {
+            (("commands", had.0), has.0)
+        } else {
+            (("answers", had.1), has.1)
+        };
+        Err(format!(
+            "Not saved: the solution in the file has more {what} than this one, {had} against {has}. To replace it, do this again"
+        ))
     }
 
     /// Grades the solution.

@@ -249,7 +249,7 @@ fn a_save_contains_the_task_of_a_teacher() {
     assert!(
         progress(&mut app)
             .summary
-            .starts_with("1 of 1 goals met. :script mine-anna.ron")
+            .starts_with("1 of 1 goals met. :hand-in saves your solution as mine-anna.ron")
     );
 
     app.update(Action::Share(None));
@@ -283,6 +283,18 @@ fn a_solution_can_be_corrected_under_the_same_name() {
         text.contains("raft-play grade two-down two-down-anna.ron"),
         "{text}"
     );
+
+    // A new attempt replaces it only if the user insists.
+    let mut again = home.begins("two-down", Some("anna"));
+    for is_replaced in [false, true] {
+        again.update(Action::Script(path.clone()));
+        assert_eq!(
+            std::fs::read_to_string(&path).unwrap() != text,
+            is_replaced,
+            "{}",
+            toast(&again)
+        );
+    }
 
     // Solutions of other students and other files are safe.
     for other in [
