@@ -36,6 +36,9 @@ let saying = 0;
 /** True inside a slide or a web book: `?embed`. */
 const isEmbedded = /[?&;]embed\b/.test(location.search);
 
+/** The sign that saving fails. */
+const unsaved = document.getElementById("unsaved");
+
 const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
 
 /** The address of the whole page, without what it opens. */
@@ -158,7 +161,7 @@ function step() {
     const rest = advance();
     serve();
     followAddress();
-    document.getElementById("unsaved").hidden = !lab.isUnsaved();
+    unsaved.hidden = !lab.isUnsaved();
     active?.draw(lab);
     keepFocus();
     if (rest < 0) {

@@ -99,13 +99,13 @@ test("the course follows the keyboard, and the address follows the course", asyn
     assert.ok(await hasFocus());
     // A second Enter must not choose an answer.
     await (await person.press("Enter")).frame();
-    assert.match(page.url(), /#learn=1\.3$/);
+    assert.match(page.url(), /#learn=one-server\.power-failure$/);
     assert.ok((await person.stage()).course.choices.length > 0);
     await page.reload();
     await page.getByText("step 3 of").waitFor();
     await page.getByRole("button", { name: "Chapters" }).click();
     await page.getByRole("button", { name: /^4\. / }).click();
-    await page.waitForURL(/#learn=4\.1$/);
+    await page.waitForURL(/#learn=(?!one-server)[a-z-]+\.[a-z-]+$/);
     await page.addScriptTag({ path: AXE });
     const { violations } = await page.evaluate(() => globalThis.axe.run());
     assert.deepEqual(violations.map(({ id, nodes }) => `${id}: ${nodes[0].html}`), []);

@@ -37,7 +37,7 @@ test("the reader of links undoes escapes and drops punctuation", async () => {
     for (const student of ["Zoë O'Neil Jr.", "R&D 100%", "李"]) {
         assert.deepEqual(readLink(writeLink([["task", "a"], ["student", student]])).options, { student });
     }
-    for (const wrong of ["#seed=4x2", "#seed=4.2", "#seed=-1", "#seed", "#sead=1", "#figure-8", "#view=txt", "#learn=x",
+    for (const wrong of ["#seed=4x2", "#seed=4.2", "#seed=-1", "#seed", "#sead=1", "#figure-8", "#view=txt", "#learn=3x",
         "#scene=a&seed=1", "#scene=a&lecture=b", "#from=2", "#seed=1&seed=2", "#constructor=1", "#%"]) {
         assert.equal(readLink(wrong).problems.length, wrong === "#%" ? 0 : 1, wrong);
     }
@@ -52,7 +52,7 @@ test("links from mail open, and a part that is wrong is reported", async () => {
     await person.follows(`${code})`);
     assert.equal(await says(person), "");
     await person.follows("#lecture=split-vote,figure-8&amp;from=2.");
-    assert.match(person.page.url(), /#lecture=split-vote,figure-8&from=2\.1$/);
+    assert.equal((await person.stage()).title, "Figure 8");
     await person.follows("#nodes=3&seed=4x2");
     assert.match(await says(person), /seed=4x2.*seed=42/);
     assert.equal((await person.stage()).servers.length, 3);

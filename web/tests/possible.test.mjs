@@ -171,7 +171,7 @@ test("the quiz has its seed in the address, and shows terms", async () => {
     await press(person, "OK");
     assert.deepEqual(await logsOf(person), ["1 2", "1", ""]);
     await press(person, "Actions", "Quiz");
-    assert.equal(fragmentOf(person), `#quiz=${(await person.stage()).course.quiz}`);
+    assert.equal(fragmentOf(person), `#quiz=g1-${(await person.stage()).course.quiz}`);
     await person.follows("#quiz=7");
     const logs = await logsOf(person);
     const term = page.locator("[data-name='c1-1-1v']");
@@ -181,7 +181,7 @@ test("the quiz has its seed in the address, and shows terms", async () => {
     await page.locator(".course .answer").first().click();
     await page.reload();
     await page.waitForSelector("html[data-ready]");
-    assert.deepEqual([fragmentOf(person), await logsOf(person)], ["#quiz=7", logs]);
+    assert.deepEqual([fragmentOf(person), await logsOf(person)], ["#quiz=g1-7", logs]);
     await press(person, "Leave");
     assert.equal(fragmentOf(person), "");
     await person.leaves();
