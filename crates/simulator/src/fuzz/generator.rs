@@ -105,6 +105,7 @@ impl<'a, M: Workload> Generator<'a, M> {
     ) -> Self {
         // Recording can't fail in a new world.
         drop(world.keep_calls());
+        world.audit_answers();
         Self {
             world,
             random,

@@ -266,7 +266,9 @@ fn judge_clients<M: Workload>(generator: &mut Generator<'_, M>) -> Option<Failur
     Some(Failure {
         broken: Broken::Clients,
         at: generator.world.now(),
-        detail: judgement.wrong?,
+        detail: judgement
+            .wrong
+            .or_else(|| generator.world.wrong_answer().map(str::to_owned))?,
     })
 }
 

@@ -5,6 +5,7 @@
 //! consequences. So the same seed and the same commands produce the same trace, on any host.
 
 mod act;
+mod audit;
 mod calls;
 mod checkpoint;
 mod clients;
@@ -86,6 +87,8 @@ pub struct World<M> {
     reference_machine: ReferenceMachine<M>,
     /// History of client requests, if it is recorded.
     calls: Option<Calls>,
+    /// Only the fuzzer has one.
+    audit: Option<audit::Audit>,
     trace: Trace,
     delivered: u64,
     is_halted: bool,

@@ -115,6 +115,9 @@ impl<M: Inspect + Default> World<M> {
 
     pub(super) fn applied(&mut self, id: NodeId, applied: Applied) {
         self.watch.applied(id, &applied);
+        if let Some(audit) = &mut self.audit {
+            audit.applied(applied.position.index, &applied.payload);
+        }
         let comparison = self.reference_machine.applied(&applied);
         self.watch.replayed(id, comparison);
         let Applied {
@@ -134,6 +137,9 @@ impl<M: Inspect + Default> World<M> {
         self.watch.answered(node, proposal, &answer);
         let comparison = self.reference_machine.answered(node, proposal, &answer);
         self.watch.replayed(node, comparison);
+        if let Some(audit) = &mut self.audit {
+            audit.answered(node, proposal, &answer);
+        }
         self.clients.answered(proposal, &answer);
         self.requests.note_answer(&answer);
         if let Some(calls) = &mut self.calls {

@@ -116,6 +116,9 @@ impl<M: Inspect + Default> World<M> {
         if self.host.is_program(id) {
             return self.deliver_to_program(id, input);
         }
+        if let (Some(audit), HostInput::Request(proposal, request)) = (&mut self.audit, &input) {
+            audit.asked(*proposal, request);
+        }
         let now = self.clock(id).at(self.now);
         let synced = if let HostInput::SyncDue(sequence) = input {
             Some(sequence)

@@ -219,6 +219,7 @@ impl<M: Inspect + Default> World<M> {
             watch: Watch::new(&configuration),
             reference_machine: ReferenceMachine::new(),
             calls: None,
+            audit: None,
             configuration,
             queue: super::event_queue::EventQueue::default(),
             next_order: 0,

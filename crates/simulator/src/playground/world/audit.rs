@@ -1,0 +1,196 @@
+//! Compares each answer to a client with its request, and with the entries that are committed at that
+//! moment. The checks of [`check`](crate::check) follow only commands and reads, and need no requests.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::World;
+use crate::consensus::ChangeRefusal;
+use crate::machine::Inspect;
+use crate::node::ClientAnswer;
+use crate::types::{ClientRequest, Configuration, LogIndex, MembershipChange, NodeId, Payload, ProposalId};
+
+#[derive(Clone, Debug)]
+pub(super) struct Audit {
+    open: BTreeMap<ProposalId, ClientRequest>,
+    /// The entries from index 1 on. A server applies an entry in the step in which it commits it.
+    committed: Vec<Payload>,
+    /// The founders, and the committed configurations.
+    configurations: Vec<Arc<Configuration>>,
+    wrong: Option<String>,
+}
+
+impl<M: Inspect + Default> World<M> {
+    /// Audits the answers of a world in which nothing has happened yet.
+    pub(crate) fn audit_answers(&mut self) {
+        let founders = Configuration::of_voters(self.nodes.keys().copied());
+        let has_programs = self.nodes.keys().any(|id| self.host.is_program(*id));
+        self.audit = (!has_programs).then(|| Audit::new(founders));
+    }
+
+    /// Describes the first answer that the committed entries did not justify.
+    pub(crate) fn wrong_answer(&self) -> Option<&str> {
+        self.audit.as_ref()?.wrong.as_deref()
+    }
+}
+
+impl Audit {
+    fn new(founders: Configuration) -> Self {
+        Self {
+            open: BTreeMap::new(),
+            committed: Vec::new(),
+            configurations: vec![founders.into()],
+            wrong: None,
+        }
+    }
+
+    pub(super) fn asked(&mut self, id: ProposalId, request: &ClientRequest) {
+        self.open.insert(id, request.clone());
+    }
+
+    pub(super) fn applied(&mut self, index: LogIndex, payload: &Payload) {
+        if index.number() == self.committed.len() as u64 + 1 {
+            self.committed.push(payload.clone());
+            if let Payload::Configuration(configuration) = payload {
+                self.configurations.push(Arc::clone(configuration));
+            }
+        }
+    }
+
+    pub(super) fn answered(&mut self, node: NodeId, id: ProposalId, answer: &ClientAnswer) {
+        let request = self.open.remove(&id);
+        if self.wrong.is_none() && !self.justifies(request.as_ref(), answer) {
+            let count = self.committed.len();
+            self.wrong = Some(format!(
+                "{node} answered {answer:?} to request {id}, but the {count} entries that were committed then do not say so"
+            ));
+        }
+    }
+
+    fn justifies(&self, request: Option<&ClientRequest>, answer: &ClientAnswer) -> bool {
+        let is_at = |index: u64| {
+            let place = usize::try_from(index).ok().and_then(|index| index.checked_sub(1));
+            let entry = place.and_then(|place| self.committed.get(place));
+            entry
+                .zip(request)
+                .is_some_and(|(entry, request)| is_entry_of(request, entry))
+        };
+        let change = match request {
+            Some(ClientRequest::Reconfigure(change)) => Some(change),
+            _ => None,
+        };
+        let mut configurations = self.configurations.iter();
+        match answer {
+            ClientAnswer::Done { index, .. } | ClientAnswer::SessionRefused { index, .. } => {
+                is_at(index.number())
+            }
+            ClientAnswer::SessionOpened(session) => is_at(session.number()),
+            ClientAnswer::SessionClosed(session) => {
+                request == Some(&ClientRequest::CloseSession(*session))
+                    && self.committed.contains(&Payload::CloseSession(*session))
+            }
+            ClientAnswer::Read { applied, .. } => applied.number() <= self.committed.len() as u64,
+            ClientAnswer::Joined(node) => {
+                matches!(change, Some(MembershipChange::Join(token)) if configurations.any(|members| members.joined.get(token) == Some(node)))
+            }
+            // A leader that does not know of its successor answers from an earlier configuration.
+            ClientAnswer::ChangeRefused(ChangeRefusal::NothingToChange) => {
+                change.is_some_and(|change| configurations.any(|members| has_result_of(change, members)))
+            }
+            ClientAnswer::TransferStarted | ClientAnswer::TransferRefused(_) => {
+                matches!(request, Some(ClientRequest::Transfer(_)))
+            }
+            ClientAnswer::ChangeRefused(_) => change.is_some(),
+            // `RefusedHasNoEffect` follows these.
+            ClientAnswer::Refused(_) | ClientAnswer::Overwritten { .. } | ClientAnswer::Unknown => true,
+        }
+    }
+}
+
+fn is_entry_of(request: &ClientRequest, entry: &Payload) -> bool {
+    match (request, entry) {
+        (ClientRequest::Propose(asked), Payload::Command(found)) => asked == found,
+        (ClientRequest::ProposeIn(asked), Payload::SessionCommand(found)) => asked == found,
+        (ClientRequest::OpenSession { timeout: asked }, Payload::OpenSession { timeout }) => asked == timeout,
+        (ClientRequest::CloseSession(asked), Payload::CloseSession(found)) => asked == found,
+        (ClientRequest::Reconfigure(change), Payload::Configuration(found)) => has_result_of(change, found),
+        _ => false,
+    }
+}
+
+/// A joint configuration counts by its new voters.
+fn has_result_of(change: &MembershipChange, members: &Configuration) -> bool {
+    match change {
+        MembershipChange::Join(token) => members.joined.contains_key(token),
+        MembershipChange::Promote(id) | MembershipChange::ForcePromote(id) => members.voters.contains(id),
+        MembershipChange::Demote(id) => !members.voters.contains(id),
+        MembershipChange::Remove(id) => !members.voters.contains(id) && !members.learners.contains(id),
+        MembershipChange::Replace { voters, .. } | MembershipChange::ForceReplace { voters, .. } => {
+            members.voters == *voters
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use bytes::Bytes;
+
+    use super::*;
+    use crate::types::{JoinToken, SessionId};
+
+    #[test]
+    fn an_answer_is_right_only_after_its_own_entry() {
+        let (first, second, token) = (NodeId::new(1), NodeId::new(2), JoinToken::new(7));
+        let (index, timeout) = (LogIndex::new(1), std::time::Duration::ZERO);
+        let mut joined = Configuration::of_voters([first, second]);
+        joined.joined.insert(token, second);
+        let joined = Payload::Configuration(joined.into());
+        let done = ClientAnswer::Done {
+            index,
+            answer: Bytes::new(),
+        };
+        let session = SessionId::new(1);
+        for (request, entry, answer) in [
+            (
+                ClientRequest::Propose("x".into()),
+                Payload::Command("x".into()),
+                done.clone(),
+            ),
+            (
+                ClientRequest::OpenSession { timeout },
+                Payload::OpenSession { timeout },
+                ClientAnswer::SessionOpened(session),
+            ),
+            (
+                ClientRequest::CloseSession(session),
+                Payload::CloseSession(session),
+                ClientAnswer::SessionClosed(session),
+            ),
+            (
+                ClientRequest::Reconfigure(MembershipChange::Join(token)),
+                joined.clone(),
+                ClientAnswer::Joined(second),
+            ),
+            (
+                ClientRequest::Reconfigure(MembershipChange::Promote(second)),
+                joined.clone(),
+                done,
+            ),
+            (
+                ClientRequest::Reconfigure(MembershipChange::Promote(second)),
+                joined,
+                ClientAnswer::ChangeRefused(ChangeRefusal::NothingToChange),
+            ),
+        ] {
+            for (committed, is_right) in [
+                (None, false),
+                (Some(Payload::Command("y".into())), false),
+                (Some(entry), true),
+            ] {
+                let mut audit = Audit::new(Configuration::of_voters([first]));
+                committed.inspect(|entry| audit.applied(index, entry));
+                assert_eq!(audit.justifies(Some(&request), &answer), is_right, "{answer:?}");
+            }
+        }
+    }
+}
