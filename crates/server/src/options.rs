@@ -28,9 +28,8 @@ const NO_LIMIT: &str = ". Use `None` for no limit";
 pub struct ServerOptions {
     /// ID of the cluster. Messages from other clusters are refused.
     ///
-    /// With the default, 0, the first leader draws a number, and all servers store it. That needs a
-    /// transport that [follows](crate::Transport::follows_cluster) it. If you choose a number, take a
-    /// new one for each founding.
+    /// With the default, 0, the first leader draws a number, and all servers store it. If you choose
+    /// a number, take a new one for each founding.
     pub cluster: ClusterId,
     /// ID of the server. Unique in the cluster, and never reused.
     pub id: NodeId,
@@ -102,7 +101,7 @@ impl ServerOptions {
             },
             wal: WalOptions {
                 segment_bytes: 64 << 20,
-                room_bytes: 1 << 20,
+                room_bytes: 256 << 10,
             },
             applying: Applying::Here,
             versions: Versions::SUPPORTED,

@@ -346,6 +346,17 @@ impl ReadAt for OpenFile {
 #[cfg(unix)]
 fn is_deleted(file: &File) -> io::Result<bool> {
     use std::os::unix::fs::MetadataExt as _;
+    // If anybody has asked for the times of a file, Linux records exact ones at its next write. That
+    // makes the sync slower, so this asks for the links alone.
+    #[cfg(target_os = "linux")]
+    {
+        use rustix::fs::{AtFlags, StatxFlags, statx};
+        if let Ok(found) = statx(file, "", AtFlags::EMPTY_PATH, StatxFlags::NLINK)
+            && found.stx_mask & StatxFlags::NLINK.bits() != 0
+        {
+            return Ok(found.stx_nlink == 0);
+        }
+    }
     Ok(file.metadata()?.nlink() == 0)
 }
 

@@ -31,6 +31,10 @@
 //! so zeros up to the end of the last segment are always unused space. A closed segment is
 //! truncated to the end of its last batch.
 //!
+//! Such a log also spares the syncs of a new segment after each small snapshot. Its segment ends when the
+//! snapshots that it names have [`WalOptions::segment_bytes`] together. And another thread removes its
+//! old files, if the disk allows that.
+//!
 //! # Snapshots
 //!
 //! Each snapshot is a file: `snapshot-0000000001.snap` and so on. [`begin`](Store::begin) writes it
@@ -85,6 +89,7 @@ mod mark;
 mod outline;
 mod payload;
 mod record;
+mod removal;
 mod repair;
 mod scan;
 mod segment;
@@ -102,6 +107,7 @@ pub use self::image::WalImage;
 pub use self::listing::{ListedBatch, ListedRecord, Listing, Says};
 use self::mark::Mark;
 use self::record::Seed;
+use self::removal::Removal;
 use self::repair::{repair, write_header};
 use self::scan::Scan;
 pub use self::segment::SegmentNumber;
@@ -202,8 +208,14 @@ pub struct Wal<D> {
     state: LogState,
     /// Number of the last snapshot that was begun on another thread.
     begun_snapshot: Option<SnapshotNumber>,
+    /// Bytes of the snapshots that the current segment names, with [`SNAPSHOT_BYTES_MIN`] for a small one.
+    snapshot_bytes: u64,
+    removal: Removal,
     failed: bool,
 }
+
+/// Limits the number of snapshot files that wait for the end of a segment.
+const SNAPSHOT_BYTES_MIN: u64 = 1 << 20;
 
 /// Properties of the current segment that every batch needs.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -233,7 +245,7 @@ struct Tail {
     file_bytes: u64,
     /// Offset up to which the segment is synced.
     synced: u64,
-    /// True if a batch in the segment names a snapshot.
+    /// True if the segment ends because of the snapshots that it names.
     names_snapshot: bool,
 }
 
@@ -273,6 +285,8 @@ impl<D: Disk> Wal<D> {
             target: Target::of(identity, tail.segment),
             state,
             begun_snapshot: None,
+            snapshot_bytes: 0,
+            removal: Removal::default(),
             failed: false,
         }
     }
@@ -366,8 +380,18 @@ impl<D: Disk> Wal<D> {
         })?;
         self.tail.file_bytes = self.tail.file_bytes.max(end + room as u64);
         self.tail.end = end;
-        self.tail.names_snapshot |= named.is_some();
+        if let Some(named) = named.filter(|_| self.is_tuned()) {
+            self.snapshot_bytes += named.bytes.max(SNAPSHOT_BYTES_MIN);
+            self.tail.names_snapshot |= self.snapshot_bytes >= self.options.segment_bytes;
+        } else {
+            self.tail.names_snapshot |= named.is_some();
+        }
         Ok(WalSync::new(self.tail.segment, self.tail.end, sync))
+    }
+
+    /// True if speed counts more than disk space.
+    fn is_tuned(&self) -> bool {
+        self.options.room_bytes > 0
     }
 
     /// True if the next batch must go into a new segment.
@@ -439,13 +463,21 @@ impl<D: Disk> Wal<D> {
             source,
         })?;
         self.tail = Tail::new(header.number, header_bytes);
+        self.snapshot_bytes = 0;
         let marked = self.mark().write(&mut self.disk);
         marked.map_err(|source| WalError::Disk { file, source })?;
         self.target = Target::of(self.identity, header.number);
         self.state.begin_segment(header.number);
-        self.state
-            .drop_unneeded_files(&mut self.disk, self.begun_snapshot)
-            .map_err(|(file, source)| WalError::Disk { file, source })
+        let failed = |(file, source)| WalError::Disk { file, source };
+        let old = self
+            .state
+            .drop_unneeded_files(&self.disk, self.begun_snapshot)
+            .map_err(failed)?;
+        match self.disk.share().filter(|_| self.is_tuned()) {
+            Some(disk) => self.removal = Removal::start(disk, old),
+            None => kept::remove(&mut self.disk, old).map_err(failed)?,
+        }
+        Ok(())
     }
 }
 
@@ -464,10 +496,15 @@ impl<D: Disk> Wal<D> {
             self.disk.set_len(file, end)?;
         }
         if synced < end {
-            let bytes = self.disk.read(file)?;
             let [from, to] = [synced, end].map(|place| usize::try_from(place).unwrap_or(usize::MAX));
-            let unsynced = bytes.get(from..to).ok_or(ErrorKind::UnexpectedEof)?;
-            self.disk.write_at(file, synced, unsynced)?;
+            let mut unsynced = vec![0; to - from];
+            if let Some(opened) = self.disk.open(file)? {
+                opened.read_exact_at(synced, &mut unsynced)?;
+            } else {
+                let bytes = self.disk.read(file)?;
+                unsynced.copy_from_slice(bytes.get(from..to).ok_or(ErrorKind::UnexpectedEof)?);
+            }
+            self.disk.write_at(file, synced, &unsynced)?;
         }
         self.disk.sync_now(file)
     }

@@ -68,6 +68,7 @@ pub fn rows() -> Vec<Row> {
         segment_roll(),
         room(),
         snapshot_write(),
+        snapshots_in_one_segment(),
         install(),
         compaction(),
         configuration(),
@@ -161,6 +162,23 @@ fn snapshot_write() -> Row {
         append(3, 1, 20),
     ];
     Row::new("snapshot write", LONG, 3_800, writes)
+}
+
+/// With preallocated space, the second snapshot does not end the segment, but the third does.
+fn snapshots_in_one_segment() -> Row {
+    let taken = |index| Write {
+        snapshot: Some(snapshot(position(index, 1), 8)),
+        compact: Some(position(index, 1)),
+        ..append(index + 1, 1, 8)
+    };
+    let writes = vec![
+        in_term(1, append(1, 1, 8)),
+        taken(1),
+        taken(2),
+        taken(3),
+        append(5, 1, 8),
+    ];
+    Row::new("snapshots in a segment", 3 * LONG, 1_000, writes).with_room(256)
 }
 
 /// Snapshots from a leader: beyond the end of the log, in place of conflicting entries, and

@@ -44,17 +44,17 @@ impl KeptSegments {
     }
 }
 
-/// Removes the segments before `first`, and all snapshots except the current one and newer ones up
+/// Returns the segments before `first`, and all snapshots except the current one and newer ones up
 /// to `begun`.
 ///
 /// The kept files must be durable. If a power failure undoes a removal, recovery ignores the file,
-/// and the next call removes it again.
-pub(super) fn remove_old_files(
-    disk: &mut impl Disk,
+/// and the next call returns it again.
+pub(super) fn old_files(
+    disk: &impl Disk,
     first: Option<SegmentNumber>,
     current: Option<SnapshotNumber>,
     begun: Option<SnapshotNumber>,
-) -> Result<(), (String, std::io::Error)> {
+) -> Result<Vec<String>, (String, std::io::Error)> {
     let names = disk.list().map_err(|source| (".".into(), source))?;
     let is_new = |number| Some(number) > current && Some(number) <= begun;
     let is_unneeded = |name: &String| match (SegmentNumber::of_file(name), SnapshotFile::of_file(name)) {
@@ -63,7 +63,11 @@ pub(super) fn remove_old_files(
         (None, Some(SnapshotFile::Temporary(number))) => !is_new(number),
         (None, None) => false,
     };
-    for name in names.into_iter().filter(is_unneeded) {
+    Ok(names.into_iter().filter(is_unneeded).collect())
+}
+
+pub(super) fn remove(disk: &mut impl Disk, names: Vec<String>) -> Result<(), (String, std::io::Error)> {
+    for name in names {
         disk.remove(&name).map_err(|source| (name, source))?;
     }
     Ok(())

@@ -7,7 +7,7 @@ use super::header::Header;
 use super::mark::Mark;
 use super::scan::{LastSegment, Scan, ValidSegment};
 use super::segment::SegmentNumber;
-use super::{Identity, Tail};
+use super::{Identity, Tail, kept};
 use crate::types::disk::Disk;
 
 /// Makes the scanned data durable, cuts off a torn tail, and removes old files. Returns the write
@@ -40,6 +40,7 @@ pub(super) fn repair<D: Disk>(disk: &mut D, scan: &mut Scan, identity: Identity)
         .map_err(|source| failed(tail.segment.file_name(), source))?;
     scan.state
         .drop_unneeded_files(disk, None)
+        .and_then(|old| kept::remove(disk, old))
         .map_err(|(file, source)| failed(file, source))?;
     Ok(tail)
 }

@@ -3,7 +3,7 @@
 use std::io;
 
 use super::error::OutOfPlace;
-use super::kept::{KeptSegments, remove_old_files};
+use super::kept::{KeptSegments, old_files};
 use super::outline::{Compacted, Outline};
 use super::segment::SegmentNumber;
 use super::snapshot_file::{NamedSnapshot, SnapshotNumber};
@@ -29,17 +29,17 @@ impl LogState {
         self.kept.begin(number, self.outline.last().index);
     }
 
-    /// Removes the files that no recovery can need. All current data must be durable, because an
+    /// Returns the files that no recovery can need. All current data must be durable, because an
     /// older state would need them. Snapshots newer than the current one, up to `begun`, stay:
     /// another thread may be writing them.
     pub(super) fn drop_unneeded_files(
         &mut self,
-        disk: &mut impl Disk,
+        disk: &impl Disk,
         begun: Option<SnapshotNumber>,
-    ) -> Result<(), (String, io::Error)> {
+    ) -> Result<Vec<String>, (String, io::Error)> {
         self.kept.drop_through(self.outline.base().index);
         let current = self.outline.snapshot.map(|named| named.number);
-        remove_old_files(disk, self.kept.first(), current, begun)
+        old_files(disk, self.kept.first(), current, begun)
     }
 
     pub(super) fn replace_snapshot(&mut self, snapshot: NamedSnapshot) -> Result<(), OutOfPlace> {

@@ -1,0 +1,49 @@
+//! Removes old files on another thread. Freeing a large file can take longer than many syncs.
+
+use std::hash::{Hash, Hasher};
+use std::panic::AssertUnwindSafe;
+use std::thread::{self, JoinHandle};
+
+use crate::types::disk::Disk;
+
+/// A removal that may still run. It is no part of a log's state: a clone has none, and all are equal.
+#[derive(Debug, Default)]
+pub(super) struct Removal(Option<AssertUnwindSafe<JoinHandle<()>>>);
+
+impl Removal {
+    /// Removes files in this order. Those that stay do no harm, and the next removal names them again.
+    pub(super) fn start(mut disk: impl Disk + 'static, names: Vec<String>) -> Self {
+        let remove = move || names.iter().for_each(|name| drop(disk.remove(name)));
+        let thread = thread::Builder::new()
+            .name("raft-removal".to_owned())
+            .spawn(remove);
+        Self(thread.ok().map(AssertUnwindSafe))
+    }
+}
+
+/// The thread keeps the directory locked, so it must end with the log.
+impl Drop for Removal {
+    fn drop(&mut self) {
+        if let Some(AssertUnwindSafe(thread)) = self.0.take() {
+            drop(thread.join());
+        }
+    }
+}
+
+impl Clone for Removal {
+    fn clone(&self) -> Self {
+        Self(None)
+    }
+}
+
+impl PartialEq for Removal {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
+}
+
+impl Eq for Removal {}
+
+impl Hash for Removal {
+    fn hash<H: Hasher>(&self, _: &mut H) {}
+}
