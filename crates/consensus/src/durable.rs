@@ -41,8 +41,8 @@ use std::io;
 use bytes::Bytes;
 
 use crate::types::{
-    Configuration, Entries, Envelope, Incarnation, LogIndex, LogPosition, Message, NodeId, Snapshot,
-    SnapshotData, Term, WriteSequence,
+    ClusterId, Configuration, Entries, Envelope, Incarnation, LogIndex, LogPosition, Message, NodeId,
+    Snapshot, SnapshotData, Term, WriteSequence,
 };
 
 #[expect(deprecated, reason = "released names stay")]
@@ -209,7 +209,10 @@ impl<T> PendingSend<T> {
     pub fn release(self, proof: &DurabilityProof) -> Result<Outbound<T>, Self> {
         let same = self.node == proof.node && self.incarnation == proof.incarnation;
         if same && self.waits_for <= proof.through {
-            Ok(Outbound { value: self.value })
+            Ok(Outbound {
+                value: self.value,
+                stamp: None,
+            })
         } else {
             Err(self)
         }
@@ -244,9 +247,31 @@ impl<T> fmt::Debug for PendingSend<T> {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Outbound<T> {
     value: T,
+    stamp: Option<Stamp>,
+}
+
+/// The cluster of a sender. It travels with a message, so that no transport can lose it.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum Stamp {
+    /// The hello of a link names the same cluster.
+    InHello(ClusterId),
+    /// The hello may name an earlier number, so the frame must name this one.
+    InFrame(ClusterId),
 }
 
 impl<T> Outbound<T> {
+    #[doc(hidden)]
+    pub fn set_stamp(&mut self, stamp: Stamp) {
+        self.stamp = Some(stamp);
+    }
+
+    #[doc(hidden)]
+    pub fn stamp(&self) -> Option<Stamp> {
+        self.stamp
+    }
+
     /// Returns the value.
     pub fn get(&self) -> &T {
         &self.value

@@ -25,6 +25,7 @@
 //! leader, or for the same one if it connects again.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use super::event::{Event, IgnoreReason, Observer, emit};
 use super::io::Answer;
@@ -71,28 +72,39 @@ impl Raft {
                 let outcome = Self::refuse_proposal(id, reason, observer);
                 self.answer(Caller::Here(id), outcome);
             }
+            Some(leader) if self.settings.reroute && self.disconnected_leader == Some(leader) => {
+                self.keep_for(leader, id, request);
+            }
             Some(leader) if self.settings.reroute => {
-                let since = self.batch.now;
-                let mut request = ForwardedRequest {
-                    id,
-                    request,
-                    to: leader,
-                    term: self.term(),
-                    since,
-                    sent: since,
-                    refusal: None,
-                    superseded: None,
-                };
-                if self.disconnected_leader == Some(leader) {
-                    // It was sent in no term, so it had no effect.
-                    request.term = Term::default();
-                    request.refusal = Some(ProposalRefusal::NotLeader { leader: None });
-                } else {
-                    self.forward_to_leader(&request, observer);
-                }
+                let request = self.new_forwarded(leader, id, request);
+                self.forward_to_leader(&request, observer);
                 self.state.volatile.passed_on.push_back(request);
             }
             Some(_) | None => self.handle(Caller::Here(id), request, observer),
+        }
+    }
+
+    /// Keeps a request until a leader can be reached, probably this one.
+    pub(super) fn keep_for(&mut self, leader: NodeId, id: ProposalId, request: ClientRequest) {
+        // It was sent in no term, so it had no effect.
+        let request = ForwardedRequest {
+            term: Term::default(),
+            refusal: Some(ProposalRefusal::NotLeader { leader: None }),
+            ..self.new_forwarded(leader, id, request)
+        };
+        self.state.volatile.passed_on.push_back(request);
+    }
+
+    fn new_forwarded(&self, to: NodeId, id: ProposalId, request: ClientRequest) -> ForwardedRequest {
+        ForwardedRequest {
+            id,
+            request,
+            to,
+            term: self.term(),
+            since: self.batch.now,
+            sent: self.batch.now,
+            refusal: None,
+            superseded: None,
         }
     }
 
@@ -158,9 +170,10 @@ impl Raft {
     /// Repeats forwarded requests if that is safe and useful, and fails those that are known to be
     /// lost.
     pub(super) fn follow_up_forwarded(&mut self, observer: &mut impl Observer) {
+        let on_the_way = self.forwarding_time();
         let requests = std::mem::take(&mut self.state.volatile.passed_on);
         let waiting = requests.into_iter();
-        let waiting = waiting.filter_map(|request| self.follow_up(request, observer));
+        let waiting = waiting.filter_map(|request| self.follow_up(request, on_the_way, observer));
         self.state.volatile.passed_on = waiting.collect();
     }
 
@@ -168,9 +181,10 @@ impl Raft {
     fn follow_up(
         &mut self,
         request: ForwardedRequest,
+        on_the_way: Duration,
         observer: &mut impl Observer,
     ) -> Option<ForwardedRequest> {
-        match self.next_step(&request) {
+        match self.next_step(&request, on_the_way) {
             NextStep::Wait => Some(request),
             NextStep::WaitForEarlierLeader => {
                 let superseded = request.superseded.or(Some(self.batch.now));
@@ -204,11 +218,11 @@ impl Raft {
         }
     }
 
-    fn next_step(&self, request: &ForwardedRequest) -> NextStep {
+    fn next_step(&self, request: &ForwardedRequest, on_the_way: Duration) -> NextStep {
         let now = self.batch.now;
         let is_refused_for_long =
             request.refusal.is_some() && now.since(request.since) >= self.election_timeouts(NO_CONTACT_LIMIT);
-        if now >= self.wait_end(request.since) || is_refused_for_long {
+        if now >= self.longer_wait_end(request.since, on_the_way) || is_refused_for_long {
             return NextStep::Fail;
         }
         let leader = self.state.role.leader();
@@ -227,7 +241,7 @@ impl Raft {
             Some(leader)
                 if request.refusal.is_none()
                     && leader == request.to
-                    && now.since(request.sent) >= self.settings.election_timeout =>
+                    && now.since(request.sent) >= self.settings.election_timeout + on_the_way =>
             {
                 NextStep::ForwardTo(leader)
             }
@@ -313,7 +327,8 @@ impl Raft {
             let forwarded = &mut self.state.volatile.passed_on;
             let request = forwarded.remove(index).expect("the index was found above");
             let refusal = Some(reason);
-            if let Some(request) = self.follow_up(ForwardedRequest { refusal, ..request }, observer) {
+            let request = ForwardedRequest { refusal, ..request };
+            if let Some(request) = self.follow_up(request, Duration::ZERO, observer) {
                 self.state.volatile.passed_on.insert(index, request);
             }
             return;

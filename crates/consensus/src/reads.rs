@@ -24,7 +24,8 @@ use super::raft::Raft;
 use super::rule::Rule;
 use super::state::{Confirmed, Leader, Lease, Reading, Role, Transfer, WaitingRead};
 use crate::types::{
-    Caller, Entry, LocalTime, LogIndex, LogPosition, NodeId, ProposalOutcome, ProposalRefusal, ReadWay, Round,
+    Caller, ClientRequest, Entry, LocalTime, LogIndex, LogPosition, NodeId, ProposalOutcome, ProposalRefusal,
+    ReadWay, Round,
 };
 
 const MILLION: u64 = 1_000_000;
@@ -315,13 +316,23 @@ impl Raft {
             return;
         };
         let reads = std::mem::take(&mut leader.reading.waiting);
+        let may_keep = self.safeguards.is_some() && self.settings.reroute;
+        let successor = leader
+            .transfer
+            .filter(|_| may_keep)
+            .map(|transfer| transfer.target);
         if !reads.is_empty() {
             let count = reads.len();
             emit(observer, || Event::WaitingReadsRefused { count });
         }
         let outcome = ProposalOutcome::Refused(ProposalRefusal::NotLeader { leader: None });
         for read in reads {
-            self.answer(read.caller, outcome);
+            match (read.caller, successor) {
+                (Caller::Here(id), Some(successor)) => {
+                    self.keep_for(successor, id, ClientRequest::Read(ReadWay::Index));
+                }
+                _ => self.answer(read.caller, outcome),
+            }
         }
     }
 }

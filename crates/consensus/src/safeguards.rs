@@ -1,11 +1,14 @@
 //! Precautions of real servers. Raft is safe without them, and lessons show what happens then.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
-use super::io::Input;
-use super::raft::Raft;
+use super::io::{Input, TimerChange};
+use super::raft::{DurabilityRequirement, Raft};
 use super::state::Role;
-use crate::types::{ChangeRefusal, Configuration, LogIndex, NodeId};
+use crate::types::{
+    AppendEntriesResponse, ChangeRefusal, Configuration, LocalTime, LogIndex, Message, NodeId,
+};
 
 /// Maximum weight of the entries that stay in the log behind a snapshot, in bytes.
 const RETAINED_WEIGHT_MAX: u64 = 32 << 20;
@@ -34,8 +37,43 @@ impl Raft {
     /// - The entries behind a snapshot weigh at most 32 MiB, or
     ///   [`Compaction::weight`](crate::Compaction::weight) if that is less.
     /// - The timeout of a session begins at most 100 ms before its last use.
+    /// - Reads that wait at the end of a leadership transfer go to the next leader.
+    /// - Forwarded requests get another second for each MiB that is on its way to the leader.
     pub fn enable_safeguards(&mut self) {
         self.safeguards.get_or_insert_default();
+    }
+
+    /// Records that a long message of another server is arriving. Its heartbeats and responses wait
+    /// behind that message, but it is alive.
+    ///
+    /// A follower tells its leader so, with a refusal in the leader's own term. That proves nothing about
+    /// the log, a read or a lease.
+    pub fn note_arriving(&mut self, now: LocalTime, from: NodeId) {
+        self.batch.now = now;
+        if let Role::Leader(leader) = &mut self.state.role {
+            if let Some(peer) = leader.peers.get_mut(&from) {
+                peer.heard = now;
+            }
+        } else if self.state.role.leader() == Some(from) {
+            self.batch.election = Some(TimerChange::Restart);
+            let volatile = &mut self.state.volatile;
+            (volatile.heard, volatile.contact) = (Some(now), Some(now));
+            for request in &mut volatile.passed_on {
+                (request.since, request.sent) = (now, now);
+            }
+            let sign = Message::AppendEntriesResponse(AppendEntriesResponse::StaleTerm);
+            self.draft(from, sign, DurabilityRequirement::Metadata);
+        }
+    }
+
+    /// Returns how long the forwarded requests may need to reach the leader.
+    pub(super) fn forwarding_time(&self) -> Duration {
+        if self.safeguards.is_none() {
+            return Duration::ZERO;
+        }
+        let requests = self.state.volatile.passed_on.iter();
+        let bytes: u64 = requests.map(|forwarded| forwarded.request.command_bytes()).sum();
+        Duration::from_secs(bytes >> 20)
     }
 
     /// Refuses voters that could commit nothing, not even the change that would undo this one.

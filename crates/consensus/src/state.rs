@@ -8,7 +8,7 @@ use std::sync::Arc;
 #[cfg(feature = "serde")]
 use serde::{Deserialize, Serialize};
 
-use super::durable::Metadata;
+use super::durable::{Metadata, Write};
 use super::event::RoleName;
 use super::forwarding::SeenRequests;
 use super::log::Log;
@@ -41,6 +41,32 @@ pub struct Persistent {
     /// The latest snapshot. It covers all entries that the log has discarded, and possibly some
     /// that the log still has.
     pub snapshot: Option<Snapshot>,
+}
+
+impl Persistent {
+    /// Does what a write asks for. A [store](crate::durable::Store) that keeps its writes can recover its
+    /// content with this.
+    ///
+    /// # Panics
+    ///
+    /// Panics if the write does not follow from this state.
+    pub fn apply(&mut self, write: &Write) {
+        self.metadata = write.metadata.unwrap_or(self.metadata);
+        if let Some(snapshot) = &write.snapshot {
+            self.snapshot = Some(snapshot.clone());
+        }
+        if let Some(base) = write.compact.filter(|base| base.index >= self.log.base().index) {
+            let snapshot = self
+                .snapshot
+                .as_ref()
+                .expect("a snapshot covers compacted entries");
+            self.log.compact(base, Arc::clone(&snapshot.configuration));
+        }
+        if let Some(from) = write.truncate {
+            self.log.truncate_from(from);
+        }
+        self.log.extend(write.append.clone());
+    }
 }
 
 /// State that is lost in a crash and exists in every role (paper, Figure 2: "volatile state on all

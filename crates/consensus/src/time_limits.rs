@@ -45,7 +45,11 @@ impl Raft {
         let forwarded = self.state.volatile.passed_on.front();
         // Forwarded requests have several time limits. All of them are at least this long.
         let next_look = now.after(self.settings.election_timeout / 4);
-        let forwarded = forwarded.map(|oldest| self.wait_end(oldest.since).min(next_look));
+        let forwarded = forwarded.map(|oldest| match self.wait_end(oldest.since) {
+            end if end <= now => self.longer_wait_end(oldest.since, self.forwarding_time()),
+            end => end,
+        });
+        let forwarded = forwarded.map(|end| end.min(next_look));
         let read = match &self.state.role {
             Role::Leader(leader) => leader.reading.waiting.first(),
             Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => None,
@@ -84,7 +88,12 @@ impl Raft {
 
     /// Returns the time at which a wait that began at `since` ends, if the server was not removed.
     pub(super) fn wait_end(&self, since: LocalTime) -> LocalTime {
-        let last = since.after(self.election_timeouts(NO_PROGRESS_LIMIT));
+        self.longer_wait_end(since, Duration::ZERO)
+    }
+
+    /// The same with more time, which counts only while the server has contact to a majority.
+    pub(super) fn longer_wait_end(&self, since: LocalTime, more: Duration) -> LocalTime {
+        let last = since.after(self.election_timeouts(NO_PROGRESS_LIMIT).saturating_add(more));
         if self.is_leader() {
             return last;
         }

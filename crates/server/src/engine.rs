@@ -2,8 +2,10 @@
 
 pub(crate) mod apply;
 pub(crate) mod clock;
+pub(crate) mod handover;
 pub(crate) mod mailbox;
 pub(crate) mod open_requests;
+pub(crate) mod reads;
 pub(crate) mod run;
 pub(crate) mod snapshots;
 pub(crate) mod sync;

@@ -14,18 +14,21 @@ use crossbeam_channel::unbounded;
 use crate::client::Client;
 use crate::client::streams::Streams;
 use crate::client::watch::{EndOfThread, Watch};
-use crate::consensus::durable::GroupSync;
+use crate::consensus::durable::{GroupSync, Metadata};
 use crate::consensus::{Log, Persistent};
 use crate::engine::apply::Applier;
+use crate::engine::handover::Handover;
 use crate::engine::mailbox::{Mailbox, ServerMessage};
 use crate::engine::open_requests::OpenRequests;
+use crate::engine::reads::Reads;
 use crate::engine::run::Engine;
 use crate::engine::snapshots::SnapshotThread;
 use crate::engine::sync::{FinishedSyncs, Syncer};
 use crate::engine::timers::Timers;
 use crate::identity::addresses::Addresses;
 use crate::identity::begin::{Begin, BeginError};
-use crate::identity::founding::Founding;
+use crate::identity::founding::{self, Founding};
+use crate::identity::newcomers::Newcomers;
 use crate::identity::starts;
 use crate::machine::StateMachine;
 use crate::network::links::{ClosedLinks, Links, PeerVersions};
@@ -220,7 +223,8 @@ impl Server {
     ///
     /// # Errors
     ///
-    /// Returns an error if an option or the content is invalid, or if the directory can't be used.
+    /// Returns an error if an option or the content is invalid, if the directory can't be used, or if
+    /// the store is empty although the directory is that of a member.
     pub fn start_with_store<M: StateMachine, S: GroupSync + Send + 'static, T: Transport>(
         options: &ServerOptions,
         store: S,
@@ -232,6 +236,12 @@ impl Server {
         options.check().map_err(ServerError::Options)?;
         check_machine(&machine, Some(&content.log), directory)?;
         let disk = RealDisk::open(directory)?;
+        let is_empty =
+            content.metadata == Metadata::default() && content.log.last_index() == LogIndex::GENESIS;
+        if is_empty && founding::has_committed(&disk).map_err(ServerError::Io)? {
+            let (node, missing) = (options.id, "the content of its store");
+            return Err(ServerError::begin(directory, BeginError::Lost { node, missing }));
+        }
         let genesis = content
             .log
             .configuration_at(content.log.base().index)
@@ -334,6 +344,7 @@ impl Server {
             now: timers.now(),
             timers,
             founding,
+            newcomers: Newcomers::new(options.election_timeout),
             addresses,
             health,
             observer,
@@ -345,9 +356,11 @@ impl Server {
             links,
             watch: watch.clone(),
             reporter: Reporter::new(options.id),
-            local_reads: Vec::new(),
+            reads: Reads::new(options.applying),
+            handover: Handover::new(options.election_timeout),
             removed: BTreeMap::new(),
             transfer: None,
+            is_finishing: false,
         };
         let name = format!("raft-{}", options.id.number());
         let end = EndOfThread(watch.clone());

@@ -94,6 +94,8 @@ pub struct Node<M, S: Store> {
     queries: BTreeMap<ProposalId, Bytes>,
     /// Reads that can be answered when the state machine has applied this index.
     ready: BTreeSet<(LogIndex, ProposalId)>,
+    /// Reads that may be answered, if the host asks the state machine itself.
+    due_reads: Option<Vec<(ProposalId, Bytes)>>,
     /// Since when requests have waited for an entry after the commit index without progress.
     waiting_since: Option<LocalTime>,
     /// True if the current step ends the waits that have lasted too long. Always false between two
@@ -147,6 +149,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             }
             NodeInput::Receive { mut message, .. } => {
                 self.drop_excess_piece(&mut message.get_mut().message);
+                self.note_sign_of_progress(now, message.get());
                 Input::Receive(message)
             }
             NodeInput::Gossip { draw } => {

@@ -12,7 +12,7 @@ use crate::machine::StateMachine;
 use crate::node::{Work, Worked};
 
 /// After this time, the thread returns its results, so that answers do not wait for a whole batch.
-const TURN: Duration = Duration::from_millis(2);
+pub(super) const TURN: Duration = Duration::from_millis(2);
 
 /// Handle of the apply thread.
 pub(crate) struct Applier<M> {

@@ -8,13 +8,13 @@ use bytes::Bytes;
 use crossbeam_channel::Sender;
 
 use crate::consensus::ReadWay;
-use crate::consensus::durable::Outbound;
+use crate::consensus::durable::{Outbound, Stamp};
 use crate::network::links::{ClosedLinks, PeerVersions};
 use crate::node::ClientAnswer;
 use crate::node::snapshot::{SnapshotReceived, SnapshotWritten};
 use crate::reporting::journal::JournalPage;
 use crate::types::{ClientRequest, ClusterId, Envelope, Incarnation, MembershipChange, NodeId};
-use crate::wire::{Hello, WireError};
+use crate::wire::{Hello, WireError, may_be_one_cluster};
 
 /// A message to the main thread of a server.
 pub(crate) enum ServerMessage {
@@ -200,6 +200,12 @@ impl Mailbox {
 
     /// Delivers a message without encoding it. The message is lost if the server has stopped.
     pub fn deliver(&self, cluster: ClusterId, message: Outbound<Envelope>) {
+        let cluster = match message.stamp() {
+            Some(Stamp::InHello(drawn) | Stamp::InFrame(drawn)) if may_be_one_cluster(drawn, cluster) => {
+                drawn
+            }
+            Some(_) | None => cluster,
+        };
         let message = ServerMessage::PeerMessage(cluster, Box::new(message.into_inner()));
         drop(self.messages.send(message));
     }

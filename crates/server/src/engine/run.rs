@@ -4,24 +4,27 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::task::{Context, Wake, Waker};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, TryRecvError, select};
 
 use crate::client::streams::Streams;
 use crate::client::watch::Watch;
-use crate::consensus::durable::{Finished, GroupSync, Inbound, Write};
+use crate::consensus::durable::{Finished, GroupSync, Inbound, Stamp, Write};
 use crate::consensus::{ChangeRefusal, Role, TransferRefusal};
 use crate::engine::apply::Applier;
+use crate::engine::handover::Handover;
 use crate::engine::mailbox::{LinkId, Mailbox, Reply, Request, ServerMessage, StreamAnswer};
 use crate::engine::open_requests::OpenRequests;
+use crate::engine::reads::Reads;
 use crate::engine::snapshots::SnapshotThread;
 use crate::engine::sync::Syncer;
 use crate::engine::timers::{ExpiredTimer, Timers};
 use crate::engine::transfer::{ShutdownTransfer, Successor};
 use crate::identity::addresses::Addresses;
 use crate::identity::founding::Founding;
+use crate::identity::newcomers::Newcomers;
 use crate::machine::StateMachine;
 use crate::network::links::Links;
 use crate::network::transport::Transport;
@@ -35,6 +38,13 @@ use crate::wire::{HelloFault, WireError};
 
 /// Maximum number of inputs in a batch.
 const MAX_BATCH_LEN: usize = 4096;
+
+/// The largest write that a follower syncs on its main thread.
+const SYNC_HERE_BYTES: u64 = 256 << 10;
+
+/// How often the thread lets others run before it sleeps. The next input often comes from one of them,
+/// and waking a thread costs more than a step.
+const YIELDS: usize = 4;
 
 /// Why the server can't continue: a failure of a file, the log store or the state machine.
 type Failure = Box<dyn std::error::Error>;
@@ -52,6 +62,7 @@ pub(crate) struct Engine<M, S: GroupSync, T> {
     pub(crate) snapshots: SnapshotThread,
     pub(crate) timers: Timers,
     pub(crate) founding: Founding,
+    pub(crate) newcomers: Newcomers,
     pub(crate) addresses: Addresses,
     pub(crate) health: Health,
     /// Local time, read after the current input had arrived.
@@ -67,12 +78,14 @@ pub(crate) struct Engine<M, S: GroupSync, T> {
     pub(crate) links: Links,
     pub(crate) watch: Watch,
     pub(crate) reporter: Reporter,
-    /// Queries to answer from the state of this server.
-    pub(crate) local_reads: Vec<(Bytes, oneshot::Sender<ClientAnswer>)>,
+    pub(crate) reads: Reads,
+    pub(crate) handover: Handover<S>,
     /// Servers that were removed from the cluster, and whether their connections are closed.
     pub(crate) removed: BTreeMap<NodeId, Connections>,
     /// Set while a leader is transferring its leadership to shut down.
     pub(crate) transfer: Option<ShutdownTransfer>,
+    /// True while the server only waits for its other threads.
+    pub(crate) is_finishing: bool,
 }
 
 /// Connections with a removed server.
@@ -121,10 +134,12 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
     fn serve(&mut self) -> Result<(), Failure> {
         self.addresses.update(&self.node)?;
+        self.collect_due_reads();
         self.execute_effects()?;
         loop {
             let run_state = self.receive_inputs()?;
             self.handle_expired_timers()?;
+            self.release_held()?;
             let acted = self.act()?;
             let transfer = self.transfer.as_ref();
             let is_transfer_over =
@@ -138,6 +153,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     /// Waits for the syncs and for the apply thread, so that their clients get results. The server
     /// joins these threads anyway, so this does not delay the shutdown.
     fn finish(&mut self) -> Result<(), Failure> {
+        self.is_finishing = true;
         loop {
             let event = if self.node.has_writes_under_way() {
                 self.synced.recv().map(Event::Synced)
@@ -158,7 +174,8 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     /// [`Ticket`](crate::Ticket) notices the closed channel, but a stream needs an answer to each
     /// of its commands.
     fn answer_rest(&mut self) {
-        for reply in std::mem::take(&mut self.open_requests).into_replies() {
+        let open = std::mem::take(&mut self.open_requests).into_replies();
+        for reply in open.chain(self.reads.abandon()) {
             if let Reply::Stream(stream, token) = reply {
                 let end = ClientAnswer::Unknown;
                 self.streams.add_answer(stream, StreamAnswer { token, end });
@@ -169,7 +186,12 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
     /// Waits for an input. Then passes all available inputs to the node, up to [`MAX_BATCH_LEN`].
     fn receive_inputs(&mut self) -> Result<RunState, Failure> {
-        let first = self.next().or_else(|| {
+        let after_yield = |_| {
+            std::thread::yield_now();
+            self.next()
+        };
+        let first = self.next().or_else(|| (0..YIELDS).find_map(after_yield));
+        let first = first.or_else(|| {
             self.transport.rest();
             self.publish_status();
             self.wait()
@@ -283,7 +305,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
                 }
             }
             ServerMessage::ReadJournal(after, sender) => self.journal_reads.push((after, sender)),
-            ServerMessage::ReadLocal(query, sender) => self.local_reads.push((query, sender)),
+            ServerMessage::ReadLocal(query, sender) => self.reads.add(query, Reply::Once(sender)),
             ServerMessage::TakeSnapshot => self.absorb(NodeInput::TakeSnapshot)?,
             ServerMessage::Request(request, reply) => self.on_request(*request, reply)?,
             ServerMessage::StreamOpened(stream, sender) => self.streams.begin(stream, sender),
@@ -326,17 +348,25 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
             return Ok(());
         };
         let closed = loop {
-            let refusal = match (incoming.decoder.next_message(), incoming.decoder.hello()) {
-                (Ok(Some(message)), Some(hello)) => self.receive(hello.cluster, message)?,
-                (Ok(_), _) => break self.links.keep(link, incoming, self.now),
+            let refusal = match (
+                incoming.decoder.next_message(),
+                incoming.decoder.senders_cluster(),
+            ) {
+                (Ok(Some(message)), Some(cluster)) => self.receive(cluster, message)?,
+                (Ok(_), cluster) => {
+                    let kept = self.links.keep(link, incoming, self.now);
+                    break kept.map(|arriving| arriving.filter(|_| cluster == Some(self.health.cluster)));
+                }
                 (Err(error), _) => Some(error),
             };
             if let Some(error) = refusal {
                 break Err(self.links.refuse(link, &incoming, error));
             }
         };
-        if let Err(error) = closed {
-            self.reporter.link_closed(error, self.observer);
+        match closed {
+            Ok(Some(arriving)) => self.node.note_arriving(self.now, arriving),
+            Ok(None) => {}
+            Err(error) => self.reporter.link_closed(error, self.observer),
         }
         Ok(())
     }
@@ -345,7 +375,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     fn receive(
         &mut self,
         found: ClusterId,
-        message: Inbound<Envelope>,
+        mut message: Inbound<Envelope>,
     ) -> Result<Option<WireError>, Failure> {
         let log = &self.node.state().persistent.log;
         if !self.founding.admit(found, &message.get().message, log)? {
@@ -354,6 +384,14 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
                 offset: 0,
                 fault: HelloFault::Cluster { found, expected }.into(),
             }));
+        }
+        let receiver = (self.node.state(), self.node.routes());
+        if self.founding.is_settled() {
+            if found == self.founding.cluster(log) {
+                self.newcomers.note_settled(message.get().from, self.now);
+            } else if !self.newcomers.screen(message.get_mut(), receiver, self.now) {
+                return Ok(None);
+            }
         }
         let cluster = self.node.settings().cluster;
         self.absorb(NodeInput::Receive { cluster, message })?;
@@ -374,15 +412,16 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         }
         let commands = std::mem::take(&mut self.commands);
         let first = self.open_requests.last_of(commands.len());
-        self.absorb(NodeInput::ProposeMany { first, commands })
+        self.submit(NodeInput::ProposeMany { first, commands })
     }
 
     fn on_request(&mut self, request: Request, reply: Reply) -> Result<(), Failure> {
         self.absorb_commands()?;
         let id = self.open_requests.add(reply);
         self.absorb(match request {
-            Request::Client(request) => NodeInput::Request { id, request },
-            Request::Read(way, query) => NodeInput::Read { id, way, query },
+            Request::Client(request @ ClientRequest::Transfer(_)) => NodeInput::Request { id, request },
+            Request::Client(request) => return self.submit(NodeInput::Request { id, request }),
+            Request::Read(way, query) => return self.submit(NodeInput::Read { id, way, query }),
             Request::StepDown => match self.successor() {
                 Ok(target) => NodeInput::Request {
                     id,
@@ -395,6 +434,34 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
                 }
             },
         })
+    }
+
+    /// Passes a request to the node, or holds it until there is a new leader.
+    fn submit(&mut self, request: NodeInput<S>) -> Result<(), Failure> {
+        if self.handover.is_holding() || self.handover_time_left().is_some() {
+            self.handover.hold(request);
+            return Ok(());
+        }
+        self.absorb(request)
+    }
+
+    /// A server that stops, or that does not forward, could only refuse the requests later.
+    fn handover_time_left(&self) -> Option<Duration> {
+        let can_forward = self.node.settings().raft.reroute && self.transfer.is_none();
+        self.handover
+            .time_left(self.node.state(), self.now)
+            .filter(|_| can_forward)
+    }
+
+    fn release_held(&mut self) -> Result<(), Failure> {
+        if let Some(left) = self.handover_time_left() {
+            self.timers.await_end_of_waits(left);
+            return Ok(());
+        }
+        while let Some(request) = self.handover.release() {
+            self.absorb(request)?;
+        }
+        Ok(())
     }
 
     /// Returns the next leader if this server steps down. A follower must not forward such a
@@ -450,6 +517,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         for &oldest in self.removed.keys().rev().skip(ROUTES_MOST / 4) {
             self.transport.disconnect(oldest);
             self.node.routes_mut().forget(oldest);
+            self.newcomers.forget(oldest);
         }
     }
 
@@ -474,8 +542,9 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
             .absorb(self.now, input, &mut self.effects, &mut self.journal)?)
     }
 
-    fn take_back(&mut self, worked: Worked<M>) -> Result<(), Failure> {
+    fn take_back(&mut self, mut worked: Worked<M>) -> Result<(), Failure> {
         self.applier.end();
+        self.reads.finish(worked.take_answers());
         let (effects, observer) = (&mut self.effects, &mut self.journal);
         Ok(self.node.take_back(self.now, worked, effects, observer)?)
     }
@@ -483,8 +552,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     /// Acts on all inputs, until no immediate work is left.
     fn act(&mut self) -> Result<RunState, Failure> {
         loop {
-            self.founding
-                .advance(self.node.state(), self.transport.follows_cluster())?;
+            self.founding.advance(self.node.state())?;
             self.health.cluster = self.founding.cluster(&self.node.state().persistent.log);
             self.node.act(self.now, &mut self.effects, &mut self.journal)?;
             let write = self.effects.write.as_ref().map(|(write, _)| write);
@@ -493,29 +561,45 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
             for (after, sender) in self.journal_reads.drain(..) {
                 drop(sender.send(self.journal.read(after, &self.node)));
             }
+            self.handover.note(self.node.state(), self.now);
+            self.collect_due_reads();
             // A client that gets an answer must see its effect in the status.
             self.publish_status();
             let has_more_work = self.execute_effects()?;
-            self.answer_local_reads();
-            if let Some(work) = self.node.take_work() {
+            let work = if self.is_finishing {
+                self.node.take_work()
+            } else {
+                self.reads.next_work(&mut self.node)
+            };
+            if let Some(work) = work {
                 self.applier.begin(work);
             }
+            self.send_read_answers();
             if !has_more_work {
                 return Ok(RunState::Running);
             }
         }
     }
 
-    /// If another thread has the state machine, the queries wait until it is back.
-    fn answer_local_reads(&mut self) {
-        if self.local_reads.is_empty() || self.node.is_machine_away() {
+    fn collect_due_reads(&mut self) {
+        for (id, query) in self.node.take_due_reads() {
+            if let Some(reply) = self.open_requests.take(id) {
+                self.reads.add(query, reply);
+            }
+        }
+    }
+
+    fn send_read_answers(&mut self) {
+        if self.reads.answered.is_empty() {
             return;
         }
-        let applied = self.node.state().volatile.applied;
-        for (query, sender) in self.local_reads.drain(..) {
-            let answer = self.node.machine().query(&query);
-            drop(sender.send(ClientAnswer::Read { applied, answer }));
+        for (reply, end) in self.reads.answered.drain(..) {
+            match reply {
+                Reply::Once(sender) | Reply::Change(_, sender) => drop(sender.send(end)),
+                Reply::Stream(stream, token) => self.streams.add_answer(stream, StreamAnswer { token, end }),
+            }
         }
+        self.streams.flush();
     }
 
     fn publish_status(&mut self) {
@@ -528,13 +612,13 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         self.watch.publish(status, self.health.clone());
     }
 
-    /// True if the main thread should sync this write itself. This saves two switches between
-    /// threads, which a client with a single open command would notice. It must not delay other
-    /// work: the server is a follower, the write has one entry, no other write is running, and no
-    /// input waits.
+    /// True if the main thread should sync this write itself, which saves two switches between threads.
+    /// It must not delay other work: the server is a follower, the write is small, no other write is
+    /// running, and no input waits.
     fn should_sync_here(&self, write: &Write) -> bool {
         let is_follower = matches!(self.node.state().role, Role::Follower(_));
-        let is_small = write.append.len() == 1 && write.snapshot.is_none();
+        let is_small =
+            !write.append.is_empty() && write.append.weight() <= SYNC_HERE_BYTES && write.snapshot.is_none();
         is_follower && is_small && self.node.has_one_write_under_way() && self.messages.is_empty()
     }
 
@@ -542,7 +626,13 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     /// is more to do.
     fn execute_effects(&mut self) -> Result<bool, Failure> {
         let cluster = self.health.cluster;
-        for sent in self.effects.sent.drain(..) {
+        let stamp = if self.transport.follows_cluster() || cluster == self.mailbox.cluster {
+            Stamp::InHello(cluster)
+        } else {
+            Stamp::InFrame(cluster)
+        };
+        for mut sent in self.effects.sent.drain(..) {
+            sent.message.set_stamp(stamp);
             let to = sent.message.get().to;
             if self.removed.get(&to) == Some(&Connections::Closed) {
                 continue;

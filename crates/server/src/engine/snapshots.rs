@@ -12,7 +12,10 @@ use crossbeam_channel::{Receiver, Sender, unbounded};
 use crate::engine::mailbox::ServerMessage;
 use crate::node::snapshot::{PieceJob, PieceKeeper, SnapshotJob};
 
-/// Longest pause after a part of a snapshot.
+/// The thread pauses after this many bytes of a snapshot, however the state machine divides them.
+const PACE_BYTES: usize = 256 << 10;
+
+/// Longest pause.
 const MAX_PAUSE: Duration = Duration::from_millis(100);
 
 /// A job for the thread.
@@ -58,18 +61,21 @@ impl Drop for SnapshotThread {
     }
 }
 
-/// Limits the load on the disk: after each part of a snapshot, the thread sleeps as long as the
-/// part took.
+/// Limits the load on the disk: after [`PACE_BYTES`], the thread sleeps as long as they took.
 struct Pace<'a> {
     is_stopping: &'a AtomicBool,
     since: Instant,
+    bytes: usize,
 }
 
 impl Pace<'_> {
-    /// Sleeps. Call this after each part. Returns true if the thread must stop.
-    fn pause(&mut self) -> bool {
-        thread::sleep(self.since.elapsed().min(MAX_PAUSE));
-        self.since = Instant::now();
+    /// Counts the bytes of a part, and sleeps if it is time. Returns true if the thread must stop.
+    fn pause(&mut self, bytes: usize) -> bool {
+        self.bytes += bytes;
+        if self.bytes >= PACE_BYTES {
+            thread::sleep(self.since.elapsed().min(MAX_PAUSE));
+            (self.since, self.bytes) = (Instant::now(), 0);
+        }
         self.is_stopping.load(Ordering::Relaxed)
     }
 }
@@ -80,11 +86,12 @@ fn work(jobs: &Receiver<Job>, messages: &Sender<ServerMessage>, is_stopping: &At
         let mut pace = Pace {
             is_stopping,
             since: Instant::now(),
+            bytes: 0,
         };
         let result = match job {
-            Job::WriteSnapshot(job) => {
-                Some(ServerMessage::SnapshotWritten(Box::new(job.run(|| pace.pause()))))
-            }
+            Job::WriteSnapshot(job) => Some(ServerMessage::SnapshotWritten(Box::new(
+                job.run_counting(|bytes| pace.pause(bytes)),
+            ))),
             Job::WritePiece(piece) => keeper
                 .keep(piece)
                 .map(|received| ServerMessage::SnapshotReceived(Box::new(received))),

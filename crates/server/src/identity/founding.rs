@@ -11,6 +11,7 @@
 //! 3. When entry 1 is committed, the number is settled.
 //!
 //! A number in the options is settled from the start. So is the 0 of a log without this file.
+//! [Newcomers](super::newcomers) still have another number than their settled cluster.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -18,6 +19,7 @@ use std::io;
 use serde::{Deserialize, Serialize};
 
 use crate::consensus::{Log, RoleName, State};
+use crate::identity::newcomers::may_be_from_newcomer;
 use crate::identity::side_file;
 use crate::reporting::journal::unix_time;
 use crate::storage::real::RealDisk;
@@ -67,30 +69,34 @@ impl Founding {
     }
 
     /// Draws or settles the number. Call it before the messages of a step leave, and before its write.
-    pub(crate) fn advance(&mut self, state: &State, may_draw: bool) -> io::Result<()> {
+    pub(crate) fn advance(&mut self, state: &State) -> io::Result<()> {
         let Stored::Open(numbers) = &mut self.stored else {
             return Ok(());
         };
         let (log, term) = (&state.persistent.log, state.persistent.metadata.term);
         let has_written_first = state.role.name() == RoleName::Leader && log.term_at(FIRST) == Some(term);
-        if may_draw && has_written_first && !numbers.contains_key(&term) {
+        if has_written_first && !numbers.contains_key(&term) {
             numbers.insert(term, draw().number());
             self.store()?;
         }
-        if state.volatile.commit >= FIRST {
+        if state.volatile.commit.min(state.volatile.durability.through) >= FIRST {
             self.settle(self.cluster(log))?;
         }
         Ok(())
     }
 
-    /// Returns true if a server with this log may process a message that names the number `theirs`.
+    pub(crate) fn is_settled(&self) -> bool {
+        matches!(self.stored, Stored::Settled(_))
+    }
+
+    /// Returns false if a message that names the number `theirs` is of another founding than this log.
     pub(crate) fn admit(&mut self, theirs: ClusterId, message: &Message, log: &Log) -> io::Result<bool> {
         let own = self.cluster(log);
         if theirs != own && !may_be_one_cluster(theirs, own) {
             return Ok(false);
         }
         let Stored::Open(numbers) = &mut self.stored else {
-            return Ok(theirs == own || is_harmless(theirs, message));
+            return Ok(theirs == own || may_be_from_newcomer(theirs, message));
         };
         // Within one founding, logs with a common entry also have the same entry 1 (§5.3).
         let is_false_match =
@@ -127,6 +133,11 @@ impl Founding {
     }
 }
 
+/// True if the server of this directory has had a committed entry.
+pub(crate) fn has_committed(disk: &impl Disk) -> io::Result<bool> {
+    Ok(matches!(side_file::read(disk, FILE)?, Some(Stored::Settled(_))))
+}
+
 /// Gives a stopped server a new number.
 pub(crate) fn renew(disk: &mut impl Disk) -> io::Result<ClusterId> {
     let cluster = draw();
@@ -137,24 +148,6 @@ pub(crate) fn renew(disk: &mut impl Disk) -> io::Result<ClusterId> {
 fn draw() -> ClusterId {
     // The time is in the seed, because an application can give `fastrand` a fixed one.
     ClusterId::new(fastrand::Rng::with_seed(fastrand::u64(..) ^ unix_time()).u64(DRAWN_CLUSTERS))
-}
-
-/// True for what a member must be able to say until it has entry 1.
-fn is_harmless(theirs: ClusterId, message: &Message) -> bool {
-    match message {
-        // The sender has admitted a request of this server.
-        Message::RequestPreVoteResponse(_)
-        | Message::RequestVoteResponse(_)
-        | Message::AppendEntriesResponse(_)
-        | Message::InstallSnapshotResponse(_) => true,
-        Message::RequestPreVote(request) => request.last.index < FIRST,
-        Message::RequestVote(request) => request.last.index < FIRST,
-        Message::Gossip(_) | Message::Forward(_) => theirs.number() == 0,
-        Message::AppendEntries(_)
-        | Message::InstallSnapshot(_)
-        | Message::TimeoutNow(_)
-        | Message::ForwardResponse(_) => false,
-    }
 }
 
 #[cfg(test)]

@@ -11,8 +11,12 @@ use crate::engine::mailbox::{LinkId, Mailbox};
 use crate::types::{ClusterId, LocalTime, NodeId};
 use crate::wire::{Decoder, Fault, Hello, HelloFault, Limits, Versions, WireError};
 
-/// Slowest accepted transfer of a frame, in bytes per second.
-const MIN_BYTES_PER_SECOND: u64 = 1 << 20;
+/// A frame may pause for two election timeouts, and a second more for this many bytes of its length.
+const BYTES_PER_SECOND_OF_PAUSE: u64 = 1 << 20;
+
+/// A frame makes progress when it has grown by this many bytes. If its length is wrong, it swallows
+/// heartbeats, and those must not count.
+const PROGRESS_BYTES: usize = 16 << 10;
 
 /// Why a server is unreachable if its address is neither in the options nor known by gossip.
 const NO_ADDRESS: &str = "no address is known";
@@ -108,8 +112,15 @@ pub(crate) struct Incoming {
     pub(crate) decoder: Decoder,
     /// True until the hello was accepted.
     is_new: bool,
-    /// Offset of the incomplete frame at the end, and when its first bytes arrived.
-    incomplete: Option<(u64, LocalTime)>,
+    incomplete: Option<Incomplete>,
+}
+
+/// The frame at the end of a link, as it was at its last progress.
+#[derive(Clone, Copy)]
+struct Incomplete {
+    offset: u64,
+    bytes: usize,
+    time: LocalTime,
 }
 
 impl Incoming {
@@ -159,37 +170,45 @@ impl Links {
         Some(incoming)
     }
 
-    /// Puts a link back into the map after all complete messages were taken.
+    /// Puts a link back into the map after all complete messages were taken. Returns its sender if a
+    /// long frame makes progress, up to ten times in an election timeout.
     ///
     /// # Errors
     ///
-    /// Returns an error if the last frame has been incomplete for too long. A wrong length or lost
+    /// Returns an error if the last frame has made no progress for too long. A wrong length or lost
     /// bytes could otherwise make one frame swallow minutes of messages.
     pub(crate) fn keep(
         &mut self,
         link: LinkId,
         mut incoming: Incoming,
         now: LocalTime,
-    ) -> Result<(), LinkError> {
+    ) -> Result<Option<NodeId>, LinkError> {
         if let Some(hello) = incoming.decoder.hello().filter(|_| incoming.is_new) {
             self.versions.learn(hello);
             incoming.is_new = false;
         }
-        let begun = incoming.decoder.incomplete();
-        incoming.incomplete = begun.map(|(offset, _)| match incoming.incomplete {
-            Some((before, since)) if before == offset => (offset, since),
-            Some(_) | None => (offset, now),
-        });
-        if let (Some((offset, length)), Some((_, since))) = (begun, incoming.incomplete) {
-            let timeout = 2 * self.election_timeout + Duration::from_secs(length / MIN_BYTES_PER_SECOND);
-            let waited = now.since(since);
-            if waited > timeout {
+        let (before, mut arriving) = (incoming.incomplete.take(), None);
+        if let Some((offset, length)) = incoming.decoder.incomplete() {
+            let bytes = incoming.decoder.incomplete_bytes();
+            let current = Incomplete {
+                offset,
+                bytes,
+                time: now,
+            };
+            let before = before.filter(|before| before.offset == offset).unwrap_or(current);
+            let waited = now.since(before.time);
+            if bytes >= before.bytes + PROGRESS_BYTES && waited >= self.election_timeout / 10 {
+                arriving = incoming.sender();
+            } else if waited
+                > 2 * self.election_timeout + Duration::from_secs(length / BYTES_PER_SECOND_OF_PAUSE)
+            {
                 let fault = Fault::Stalled(waited);
                 return Err(self.refuse(link, &incoming, WireError { offset, fault }));
             }
+            incoming.incomplete = Some(if arriving.is_some() { current } else { before });
         }
         self.open.insert(link, incoming);
-        Ok(())
+        Ok(arriving)
     }
 
     /// Closes a link because of invalid bytes. Later bytes of the link are ignored.

@@ -14,7 +14,7 @@ use crate::wire::{Encoder, Hello, Limits};
 ///
 /// Raft tolerates messages that are lost, duplicated or reordered, so a transport needs neither
 /// retries nor acknowledgements. It must not change their content. The methods run on the main
-/// thread of the server.
+/// thread of the server. Only [`send`](Self::send) is required.
 pub trait Transport: Send + 'static {
     /// Sends a message. If `sent` has no address, the message can't be delivered and is dropped.
     ///
@@ -25,7 +25,8 @@ pub trait Transport: Send + 'static {
     /// True if each receiver learns the `cluster` that [`send`](Self::send) got. It can change at the
     /// founding. A link with bytes then sends its hello again, with the new cluster.
     ///
-    /// Only with such a transport does a new cluster [draw its number](crate::ServerOptions::cluster).
+    /// Otherwise the [`Encoder`] adds the number to each frame of a new cluster, which costs 14 bytes and
+    /// a copy.
     fn follows_cluster(&self) -> bool {
         false
     }

@@ -1,11 +1,16 @@
 //! Responses to client requests.
 
+use bytes::Bytes;
+
 use super::io::answer_of;
 use super::{ClientAnswer, Effects, Node};
 use crate::consensus::durable::Store;
 use crate::consensus::{Answer, Observer, ProposalOutcome};
 use crate::machine::{Execution, StateMachine};
-use crate::types::{LocalTime, LogIndex, LogPosition, Payload, ProposalId, Term};
+use crate::types::{
+    AppendEntriesResponse, Envelope, LocalTime, LogIndex, LogPosition, Message, NodeId, Payload, ProposalId,
+    Term,
+};
 
 impl<M: StateMachine, S: Store> Node<M, S> {
     /// Returns the requests whose result is not known yet. Reads come last.
@@ -107,10 +112,10 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             };
             let end = match (entry.term == term, query) {
                 (true, None) => end_of(position, payload, execution),
-                (true, Some(query)) => ClientAnswer::Read {
-                    applied: reached,
-                    answer: self.machine().query(&query),
-                },
+                (true, Some(query)) => {
+                    self.answer_read((id, query), reached, effects);
+                    continue;
+                }
                 (false, _) => ClientAnswer::Overwritten { index },
             };
             effects.answers.push((id, end));
@@ -186,14 +191,50 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     pub(super) fn answer_ready(&mut self, effects: &mut Effects<S>) {
         let applied = self.raft.state().volatile.applied;
         while let Some(&(index, id)) = self.ready.first()
-            && let Some(machine) = self.machine.if_here()
+            && !self.is_machine_away()
             && index <= applied
         {
             self.ready.pop_first();
             let query = self.queries.remove(&id);
             let query = query.expect("the query stays until the read is answered");
-            let answer = machine.machine().query(&query);
+            self.answer_read((id, query), applied, effects);
+        }
+    }
+
+    fn answer_read(&mut self, (id, query): (ProposalId, Bytes), applied: LogIndex, effects: &mut Effects<S>) {
+        if let Some(due) = &mut self.due_reads {
+            due.push((id, query));
+        } else {
+            let answer = self.machine().query(&query);
             effects.answers.push((id, ClientAnswer::Read { applied, answer }));
+        }
+    }
+
+    /// Returns the reads that this and every later state may answer. From the first call on, the node
+    /// leaves all queries to its host.
+    pub(crate) fn take_due_reads(&mut self) -> impl Iterator<Item = (ProposalId, Bytes)> {
+        self.due_reads.get_or_insert_default().drain(..)
+    }
+
+    /// See [`Raft::note_arriving`](crate::consensus::Raft::note_arriving). Requests wait for such a
+    /// message of the leader.
+    pub(crate) fn note_arriving(&mut self, now: LocalTime, from: NodeId) {
+        self.raft.note_arriving(now, from);
+        if self.raft.state().role.leader() == Some(from) {
+            self.waiting_since = None;
+        }
+    }
+
+    /// Requests at a leader wait for the long message that a follower says it is receiving.
+    pub(super) fn note_sign_of_progress(&mut self, now: LocalTime, envelope: &Envelope) {
+        if self.is_hosted
+            && matches!(
+                envelope.message,
+                Message::AppendEntriesResponse(AppendEntriesResponse::StaleTerm)
+            )
+            && envelope.term == self.raft.state().persistent.metadata.term
+        {
+            self.waiting_since = self.waiting_since.and(Some(now));
         }
     }
 }

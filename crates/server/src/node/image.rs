@@ -149,6 +149,7 @@ impl<M: StateMachine + Default, D: Disk> Node<M, Wal<D>> {
             taking,
             to_restore: None,
             is_hosted: false,
+            due_reads: None,
             is_snapshot_wanted: false,
             snapshot_retry: super::Backoff::default(),
             backlog: Backlog::default(),

@@ -190,7 +190,12 @@ pub struct SnapshotWritten {
 impl SnapshotJob {
     /// Writes the snapshot. Blocks on the disk and on the reader of the state machine. Calls
     /// `is_cancelled` after each part, and stops if it returns true.
-    pub fn run(self, is_cancelled: impl FnMut() -> bool) -> SnapshotWritten {
+    pub fn run(self, mut is_cancelled: impl FnMut() -> bool) -> SnapshotWritten {
+        self.run_counting(|_| is_cancelled())
+    }
+
+    /// The same, and `is_cancelled` gets the length of each part.
+    pub(crate) fn run_counting(self, is_cancelled: impl FnMut(usize) -> bool) -> SnapshotWritten {
         let index = self.index;
         // The reader is code of the application, and has its own copy of the state.
         let result = catch_unwind(AssertUnwindSafe(|| self.write(is_cancelled)));
@@ -199,7 +204,7 @@ impl SnapshotJob {
         SnapshotWritten { index, result }
     }
 
-    fn write(mut self, mut is_cancelled: impl FnMut() -> bool) -> io::Result<SnapshotData> {
+    fn write(mut self, mut is_cancelled: impl FnMut(usize) -> bool) -> io::Result<SnapshotData> {
         let mut front = BytesMut::new();
         write_sessions(&mut front, &self.sessions);
         front.put_slice(format!("{MACHINE} {TO_THE_END}\n").as_bytes());
@@ -208,7 +213,7 @@ impl SnapshotJob {
         loop {
             match self.machine.reader.read(&mut part) {
                 Ok(0) => return self.writer.finish(),
-                Ok(_) if is_cancelled() => return Err(io::Error::other("the server is stopping")),
+                Ok(count) if is_cancelled(count) => return Err(io::Error::other("the server is stopping")),
                 Ok(count) => self.writer.write(&part[..count])?,
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}
                 Err(error) => return Err(error),

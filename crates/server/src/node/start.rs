@@ -60,6 +60,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             backlog: Backlog::default(),
             proposals: Proposals::default(),
             queries: BTreeMap::new(),
+            due_reads: None,
             waiting_since: None,
             is_ending_waits: false,
             repeated: BTreeSet::new(),

@@ -8,6 +8,8 @@
 //! If the host writes the pieces of the leader's snapshots, the state machine is also restored as
 //! [`Work`], with either value of [`Applying`].
 
+use bytes::Bytes;
+
 use super::snapshot::SnapshotInProgress;
 use super::{Effects, Node, NodeError};
 use crate::consensus::durable::Store;
@@ -87,6 +89,8 @@ enum Task {
     MakeSnapshot(LogIndex),
     /// Restore the state from a snapshot of the leader.
     Restore(Snapshot),
+    /// Answer queries.
+    Query(Vec<Bytes>),
 }
 
 /// A state machine that has finished its task, and the result.
@@ -100,6 +104,18 @@ enum TaskResult {
     Applied(Vec<Entries>, Vec<Execution>),
     Snapshot(SnapshotInProgress),
     Restored(Result<Snapshot, RestoreError>),
+    /// The answers to the first queries.
+    Answers(Vec<Bytes>),
+}
+
+impl<M> Worked<M> {
+    /// Returns the answers to the first queries of [`Node::take_queries`].
+    pub(crate) fn take_answers(&mut self) -> Vec<Bytes> {
+        match &mut self.result {
+            TaskResult::Answers(answers) => std::mem::take(answers),
+            TaskResult::Applied(..) | TaskResult::Snapshot(_) | TaskResult::Restored(_) => Vec::new(),
+        }
+    }
 }
 
 impl<M: StateMachine> Work<M> {
@@ -109,7 +125,7 @@ impl<M: StateMachine> Work<M> {
         self.run_while(|| true)
     }
 
-    /// Runs the task, but applies further entries only while `has_time` returns true.
+    /// Runs the task, but takes further entries or queries only while `has_time` returns true.
     pub(crate) fn run_while(self, mut has_time: impl FnMut() -> bool) -> Worked<M> {
         let Self {
             mut machine,
@@ -126,6 +142,16 @@ impl<M: StateMachine> Work<M> {
                     }
                 }
                 TaskResult::Applied(runs, executions)
+            }
+            Task::Query(queries) => {
+                let mut answers = Vec::new();
+                for query in queries {
+                    answers.push(machine.machine().query(&query));
+                    if !has_time() {
+                        break;
+                    }
+                }
+                TaskResult::Answers(answers)
             }
             Task::MakeSnapshot(index) => TaskResult::Snapshot(SnapshotInProgress::begin(&mut machine, index)),
             Task::Restore(snapshot) => {
@@ -154,6 +180,15 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         } else {
             Task::Apply(self.take_runs()?)
         };
+        self.lend(task)
+    }
+
+    /// Returns the state machine with queries for another thread, unless one has it already.
+    pub(crate) fn take_queries(&mut self, queries: Vec<Bytes>) -> Option<Work<M>> {
+        self.lend(Task::Query(queries))
+    }
+
+    fn lend(&mut self, task: Task) -> Option<Work<M>> {
         let check = super::serial_check(&self.raft);
         let other_thread = MachinePlace::OtherThread(self.machine.sessions_time());
         match std::mem::replace(&mut self.machine, other_thread) {
@@ -202,6 +237,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         self.machine = MachinePlace::Here(machine);
         let (runs, executions) = match result {
             TaskResult::Applied(runs, executions) => (runs, executions),
+            TaskResult::Answers(_) => return Ok(()),
             TaskResult::Snapshot(taking) => {
                 self.taking = Some(taking);
                 return Ok(());

@@ -45,6 +45,9 @@ pub(super) use codes;
 /// Kind of the first frame on a link. The same in all versions.
 pub(super) const HELLO: u8 = 0x00;
 
+/// Kind of a frame that names the sender's cluster for the next message.
+pub(super) const CLUSTER: u8 = 0x30;
+
 codes! {
     /// States if an optional value follows.
     Presence, "0 or 1" {

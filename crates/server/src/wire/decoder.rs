@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use bytes::Bytes;
 
-use super::code::{Code, HELLO};
+use super::code::{CLUSTER, Code, HELLO};
 use super::error::{Fault, HelloFault, WireError};
 use super::frame::{self, Extent, Frame};
 use super::hello::{self, Hello, Versions};
@@ -27,6 +27,10 @@ pub struct Decoder {
     /// True if the caller checks the cluster of each message.
     follows_cluster: bool,
     link: Link,
+    /// The cluster that a frame has named for the message at this offset.
+    announced: Option<(ClusterId, u64)>,
+    /// Offset of the last frame that was looked at.
+    last_start: u64,
     /// Received chunks that are not decoded yet. None is empty.
     chunks: VecDeque<Bytes>,
     /// Beginning of a frame. The rest is in `chunks`, or has not arrived yet.
@@ -56,6 +60,8 @@ impl Decoder {
             limits,
             follows_cluster: false,
             link: Link::Opening,
+            announced: None,
+            last_start: 0,
             chunks: VecDeque::new(),
             partial: Vec::new(),
             offset: 0,
@@ -112,6 +118,19 @@ impl Decoder {
         }
     }
 
+    /// Returns the sender's cluster for the message that has just been decoded, or is incomplete.
+    pub(crate) fn senders_cluster(&self) -> Option<ClusterId> {
+        let announced = self.announced.filter(|(_, start)| *start == self.last_start);
+        announced
+            .map(|(cluster, _)| cluster)
+            .or(self.hello().map(|hello| hello.cluster))
+    }
+
+    /// Returns how many bytes of an incomplete frame have arrived.
+    pub(crate) fn incomplete_bytes(&self) -> usize {
+        self.partial.len()
+    }
+
     /// Returns the offset of an incomplete frame in the link, and its length in bytes, or 0 if the
     /// length has not arrived yet. Returns `None` if the last bytes ended a frame. Call it after
     /// all complete messages were taken.
@@ -151,9 +170,14 @@ impl Decoder {
                 }
                 Link::Open(hello) => {
                     let before = *hello;
+                    self.last_start = self.offset;
                     let Some(frame) = self.next_frame()? else {
                         return Ok(None);
                     };
+                    if frame.kind() == CLUSTER {
+                        self.announced = Some((self.read_cluster(&frame)?, self.offset));
+                        continue;
+                    }
                     if !self.follows_cluster || frame.kind() != HELLO {
                         return self.message(before.from, &frame).map(Some);
                     }
@@ -175,6 +199,14 @@ impl Decoder {
         checked
             .map(|()| hello)
             .map_err(|fault| frame.fault(0, fault.into()))
+    }
+
+    fn read_cluster(&self, frame: &Frame) -> Result<ClusterId, WireError> {
+        frame.check()?;
+        let mut body = frame.body(self.limits);
+        let cluster = ClusterId::new(body.number()?);
+        body.finish()?;
+        Ok(cluster)
     }
 
     fn message(&self, from: NodeId, frame: &Frame) -> Result<Inbound<Envelope>, WireError> {

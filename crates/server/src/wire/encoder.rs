@@ -2,13 +2,14 @@
 
 use bytes::{Bytes, BytesMut};
 
+use super::code::CLUSTER;
 use super::error::EncodeError;
 use super::frame;
 use super::limits::Limits;
 use super::message::{self, Kind};
 use super::recent::Recent;
 use super::writer::Writer;
-use crate::consensus::durable::Outbound;
+use crate::consensus::durable::{Outbound, Stamp};
 use crate::types::{Envelope, Message, NodeId};
 
 /// Encodes the messages of one server, for all its links.
@@ -46,6 +47,18 @@ impl Encoder {
     ///
     /// Panics if the message is from another server than `own`.
     pub fn encode(&mut self, outbound: &Outbound<Envelope>) -> Result<Bytes, EncodeError> {
+        let message = self.frame_of(outbound)?;
+        let Some(Stamp::InFrame(cluster)) = outbound.stamp() else {
+            return Ok(message);
+        };
+        let front = frame::write(&mut self.writer, CLUSTER, self.limits.frame_bytes, |writer| {
+            writer.number(cluster.number());
+            Ok(())
+        })?;
+        Ok([front, message].concat().into())
+    }
+
+    fn frame_of(&mut self, outbound: &Outbound<Envelope>) -> Result<Bytes, EncodeError> {
         let Envelope {
             from,
             to: _,

@@ -17,7 +17,7 @@ use crate::types::{
     RouteNews, RouteVersion, SerialNumber, SessionCommand, SessionId, Term, TimeoutNow,
 };
 use crate::wire::client_request::{OutcomeCode, RequestCode};
-use crate::wire::code::{HELLO as HELLO_KIND, Presence};
+use crate::wire::code::{CLUSTER, HELLO as HELLO_KIND, Presence};
 use crate::wire::entries::{Form, Lengths, belong_together};
 use crate::wire::message::Kind;
 
@@ -274,7 +274,7 @@ fn table(heading: &str) -> Vec<u8> {
 #[test]
 fn documented_tables_list_every_code() {
     let kinds: Vec<u8> = Kind::ALL.iter().map(|kind| kind.byte()).collect();
-    assert_eq!(table("Kinds"), [vec![HELLO_KIND], kinds].concat());
+    assert_eq!(table("Kinds"), [vec![HELLO_KIND], kinds, vec![CLUSTER]].concat());
     let forms: Vec<u8> = Form::ALL.iter().map(|form| form.byte()).collect();
     assert_eq!(table("Forms"), forms);
     let requests: Vec<u8> = RequestCode::ALL.iter().map(|code| code.byte()).collect();

@@ -1,0 +1,113 @@
+//! Queries to the state machine. Slow ones must not delay heartbeats, so the apply thread answers them.
+
+use std::collections::VecDeque;
+use std::time::Instant;
+
+use bytes::Bytes;
+
+use crate::consensus::durable::Store;
+use crate::engine::apply::TURN;
+use crate::engine::mailbox::Reply;
+use crate::machine::StateMachine;
+use crate::node::{Applying, ClientAnswer, Node, Work};
+use crate::types::LogIndex;
+
+/// The most queries in a task. A task can end early, so it must be cheap to make.
+const TASK_MAX: usize = 256;
+
+/// Queries that the current state may answer, in the order in which they became due.
+pub(crate) struct Reads {
+    waiting: VecDeque<(Bytes, Reply)>,
+    /// The answers that must be sent.
+    pub(crate) answered: Vec<(Reply, ClientAnswer)>,
+    applying: Applying,
+    /// When a query was last slow.
+    slow: Option<Instant>,
+    /// While the apply thread has queries: the index of its state, and when it got them.
+    lent: Option<(LogIndex, Instant)>,
+    /// True if the last task was queries. They take turns with entries, so that neither starves.
+    were_last: bool,
+}
+
+impl Reads {
+    /// The main thread answers again when no query was slow for this many turns.
+    const CALM_TURNS: u32 = 5_000;
+
+    pub(crate) fn new(applying: Applying) -> Self {
+        Self {
+            waiting: VecDeque::new(),
+            answered: Vec::new(),
+            applying,
+            slow: None,
+            lent: None,
+            were_last: false,
+        }
+    }
+
+    pub(crate) fn add(&mut self, query: Bytes, reply: Reply) {
+        self.waiting.push_back((query, reply));
+    }
+
+    /// Gives up all queries, when the server stops.
+    pub(crate) fn abandon(&mut self) -> impl Iterator<Item = Reply> {
+        self.waiting.drain(..).map(|(_, reply)| reply)
+    }
+
+    /// Answers quick queries. Returns the next task for the apply thread.
+    pub(crate) fn next_work<M: StateMachine, S: Store>(&mut self, node: &mut Node<M, S>) -> Option<Work<M>> {
+        if node.is_machine_away() {
+            return None;
+        }
+        let applied = node.state().volatile.applied;
+        if !self.waiting.is_empty() && self.applying == Applying::Here {
+            self.answer_here(node.machine(), applied);
+        }
+        if (std::mem::take(&mut self.were_last) || self.waiting.is_empty())
+            && let Some(work) = node.take_work()
+        {
+            return Some(work);
+        }
+        self.waiting.front()?;
+        (self.lent, self.were_last) = (Some((applied, Instant::now())), true);
+        let queries = self.waiting.iter().take(TASK_MAX);
+        node.take_queries(queries.map(|(query, _)| query.clone()).collect())
+    }
+
+    fn answer_here(&mut self, machine: &impl StateMachine, applied: LogIndex) {
+        let begun = Instant::now();
+        self.slow.take_if(|slow| begun - *slow > TURN * Self::CALM_TURNS);
+        let mut count = 0;
+        while self.slow.is_none()
+            && let Some((query, reply)) = self.waiting.pop_front()
+        {
+            let answer = machine.query(&query);
+            self.answered
+                .push((reply, ClientAnswer::Read { applied, answer }));
+            count += 1;
+            if begun.elapsed() > TURN {
+                return self.note_time(begun, count);
+            }
+        }
+    }
+
+    /// Takes the answers of the apply thread.
+    pub(crate) fn finish(&mut self, answers: Vec<Bytes>) {
+        let Some((applied, begun)) = self.lent.take() else {
+            return;
+        };
+        self.note_time(begun, answers.len());
+        for answer in answers {
+            if let Some((_, reply)) = self.waiting.pop_front() {
+                self.answered
+                    .push((reply, ClientAnswer::Read { applied, answer }));
+            }
+        }
+    }
+
+    /// Many quick queries can fill a turn, and a busy computer can delay any. Neither makes them slow.
+    fn note_time(&mut self, begun: Instant, count: usize) {
+        if begun.elapsed() / u32::try_from(count.max(1)).unwrap_or(u32::MAX) > TURN * 5 {
+            self.slow = Some(Instant::now());
+        }
+    }
+}
