@@ -31,7 +31,7 @@
 //! - A sync thread. Writes that arrive during a sync share the next one (group commit). Servers
 //!   without a disk have no such thread.
 //! - An apply thread. It restores the state machine from snapshots. If [`ServerOptions::applying`]
-//!   says so, it also applies commands.
+//!   says so, it also applies commands and answers queries. It takes slow queries in any case.
 //! - A snapshot thread. It writes snapshot files.
 
 mod client;
@@ -47,6 +47,7 @@ mod options;
 mod renamed;
 mod reporting;
 pub mod storage;
+mod store_suite;
 pub mod wire;
 
 /// The algorithm.
@@ -72,6 +73,7 @@ pub use network::transport::{ByteLinks, LocalNetwork, Transport};
 pub use options::ServerOptions;
 pub use reporting::journal::{JournalPage, JournalWrite, NodeState, Step, Summary, unix_time};
 pub use reporting::status::{Health, PeerStatus, ReplicationStatus, Status};
+pub use store_suite::check_store;
 
 #[expect(deprecated, reason = "released names stay")]
 pub use crate::renamed::{FlowStatus, Told};

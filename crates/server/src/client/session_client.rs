@@ -1,13 +1,17 @@
 //! A client with a session (§8, thesis §6.3).
 
-use std::thread;
+use std::future::Future;
+use std::pin::Pin;
+use std::task::Poll;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
+use futures_timer::Delay;
 
 use crate::client::Client;
 use crate::client::error::AskError;
 use crate::client::ticket::{Done, ReadDone, Ticket};
+use crate::client::watch::block_on;
 use crate::machine::SessionRefusal;
 use crate::types::{SerialNumber, SessionCommand, SessionId};
 
@@ -20,8 +24,8 @@ const PAUSE: Duration = Duration::from_millis(20);
 /// Sends commands that take effect exactly once, even if an answer is lost.
 ///
 /// It opens a session, numbers its commands, and repeats each at one server after the other until
-/// it gets an answer. It blocks, and sends one command at a time. Use several of these clients to
-/// send commands concurrently.
+/// it gets an answer. It sends one command at a time. Use several of these clients to send commands
+/// concurrently. Each method blocks, and has a twin that any runtime can await.
 ///
 /// ```
 /// use std::time::Duration;
@@ -77,17 +81,29 @@ impl SessionClient {
     /// If [`AskError::had_no_effect`] is false, the command may have taken effect, or may still do
     /// so until the next command is answered. Never twice.
     pub fn propose(&mut self, command: impl Into<Bytes>) -> Result<Done, AskError> {
+        block_on(self.propose_async(command))
+    }
+
+    /// Like [`propose`](Self::propose), without blocking. If the future is dropped, the command takes
+    /// effect at most once, and the client can still be used.
+    ///
+    /// # Errors
+    ///
+    /// The same as for [`propose`](Self::propose).
+    pub async fn propose_async(&mut self, command: impl Into<Bytes>) -> Result<Done, AskError> {
         let (command, end) = (command.into(), Instant::now() + self.patience);
         loop {
-            let session = self.open_session(end)?;
+            let session = self.open_session(end).await?;
             let guarded = SessionCommand {
                 session,
                 serial: self.serial,
                 acknowledged: self.serial,
                 command: command.clone(),
             };
-            let proposed = self.repeat(end, |client| client.propose_in(guarded.clone()));
             self.serial = self.serial.next();
+            let proposed = self
+                .repeat(end, |client| client.propose_in(guarded.clone()))
+                .await;
             let Failed { error, is_uncertain } = match proposed {
                 Ok(done) => return Ok(done),
                 Err(failed) => failed,
@@ -109,24 +125,35 @@ impl SessionClient {
     ///
     /// Returns an error if no server has answered in time.
     pub fn read(&mut self, query: impl Into<Bytes>) -> Result<ReadDone, AskError> {
+        block_on(self.read_async(query))
+    }
+
+    /// Like [`read`](Self::read), without blocking.
+    ///
+    /// # Errors
+    ///
+    /// The same as for [`read`](Self::read).
+    pub async fn read_async(&mut self, query: impl Into<Bytes>) -> Result<ReadDone, AskError> {
         let (query, end) = (query.into(), Instant::now() + self.patience);
-        let read = self.repeat(end, |client| client.read(query.clone()));
+        let read = self.repeat(end, |client| client.read(query.clone())).await;
         read.map_err(|failed| failed.error)
     }
 
-    fn open_session(&mut self, end: Instant) -> Result<SessionId, AskError> {
+    async fn open_session(&mut self, end: Instant) -> Result<SessionId, AskError> {
         if let Some(session) = self.session {
             return Ok(session);
         }
         // If an answer is lost, an unused session stays until it expires.
-        let opened = self.repeat(end, |client| client.open_session(SESSION_TIMEOUT));
+        let opened = self
+            .repeat(end, |client| client.open_session(SESSION_TIMEOUT))
+            .await;
         let session = opened.map_err(|failed| failed.error)?;
         self.session = Some(session);
         Ok(session)
     }
 
     /// Repeats a request at one server after the other, until it is answered or can't succeed.
-    fn repeat<T>(&mut self, end: Instant, ask: impl Fn(&Client) -> Ticket<T>) -> Result<T, Failed> {
+    async fn repeat<T>(&mut self, end: Instant, ask: impl Fn(&Client) -> Ticket<T>) -> Result<T, Failed> {
         let mut is_uncertain = false;
         let count = u32::try_from(self.servers.len()).unwrap_or(u32::MAX).max(1);
         loop {
@@ -135,11 +162,13 @@ impl SessionClient {
                 .saturating_duration_since(Instant::now())
                 .min(self.patience / count);
             let asked = self.servers.get(self.current).map(&ask);
-            let answer = asked.map_or(Ok(Err(AskError::Stopped)), |ticket| ticket.wait_timeout(left));
+            let answer = match asked {
+                Some(ticket) => within(left, ticket).await,
+                None => Err(AskError::Stopped),
+            };
             let error = match answer {
-                Ok(Ok(answer)) => return Ok(answer),
-                Ok(Err(error)) => error,
-                Err(_) => AskError::Unknown,
+                Ok(answer) => return Ok(answer),
+                Err(error) => error,
             };
             let can_succeed = error.is_temporary() || error == AskError::Unknown;
             if !can_succeed || Instant::now() + PAUSE >= end {
@@ -147,9 +176,21 @@ impl SessionClient {
             }
             is_uncertain |= !error.had_no_effect();
             self.current = (self.current + 1) % self.servers.len().max(1);
-            thread::sleep(PAUSE);
+            Delay::new(PAUSE).await;
         }
     }
+}
+
+/// Returns the answer of a ticket, which is unknown after `most`.
+async fn within<T>(most: Duration, mut ticket: Ticket<T>) -> Result<T, AskError> {
+    let mut delay = Delay::new(most);
+    std::future::poll_fn(|context| match Pin::new(&mut ticket).poll(context) {
+        Poll::Pending => Pin::new(&mut delay)
+            .poll(context)
+            .map(|()| Err(AskError::Unknown)),
+        answer @ Poll::Ready(_) => answer,
+    })
+    .await
 }
 
 impl Drop for SessionClient {
@@ -178,6 +219,20 @@ mod tests {
         assert_eq!(client.propose("append x b").unwrap().answer, "ab");
         assert_ne!(client.session, Some(expired));
         assert_eq!(client.read("x").unwrap().answer, "ab");
+    }
+
+    #[test]
+    fn a_dropped_future_does_not_answer_the_next_command() {
+        fn poll_once(future: impl Future + Send) {
+            let mut context = std::task::Context::from_waker(std::task::Waker::noop());
+            drop(std::pin::pin!(future).poll(&mut context));
+        }
+        let cluster = Cluster::local(1, KeyValue::default).unwrap();
+        let servers = cluster.servers().iter().map(Server::client).collect();
+        let mut client = SessionClient::new(servers, Duration::from_secs(60));
+        client.propose("append x a").unwrap();
+        poll_once(client.propose_async("append x b"));
+        assert_eq!(client.propose("append x c").unwrap().answer, "abc");
     }
 
     #[test]

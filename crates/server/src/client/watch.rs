@@ -53,6 +53,18 @@ impl Wake for Unpark {
     }
 }
 
+/// Runs a future on this thread.
+pub(super) fn block_on<T>(future: impl Future<Output = T>) -> T {
+    let waker = Waker::from(Arc::new(Unpark(thread::current())));
+    let mut future = std::pin::pin!(future);
+    loop {
+        match future.as_mut().poll(&mut Context::from_waker(&waker)) {
+            Poll::Ready(result) => return result,
+            Poll::Pending => thread::park(),
+        }
+    }
+}
+
 impl Watch {
     #[expect(clippy::disallowed_types, reason = "see `Watch`")]
     pub(crate) fn new(status: Status, health: Health) -> Self {

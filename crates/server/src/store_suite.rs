@@ -1,0 +1,299 @@
+//! A test that every log store must pass.
+
+use std::fmt::Display;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use fastrand::Rng;
+
+use crate::consensus::durable::{GroupSync, Metadata, Write};
+use crate::consensus::{Log, Persistent};
+use crate::types::{
+    ClusterTime, Configuration, Entries, Entry, LogIndex, LogPosition, NodeId, Payload, SerialNumber,
+    SessionCommand, SessionId, Snapshot, WriteSequence,
+};
+
+/// Number of stores that are created.
+const SEEDS: u64 = 8;
+/// How often each is opened again.
+const STARTS: usize = 16;
+
+/// Checks a log store for [`Server::start_with_store`](crate::Server::start_with_store).
+///
+/// `open` gets a folder inside `folder`, and the founders of the cluster. It returns the store there, and
+/// its content. The folder is empty at the first call. The test is the same at each run: it writes votes,
+/// entries of all kinds, truncations and snapshots, syncs them alone and in groups, and opens the store
+/// again. Synced writes must then be there. Later ones may be missing, but only whole and from the end.
+///
+/// It can't cut the power, so it does not notice a store that forgets to sync.
+///
+/// # Errors
+///
+/// Returns a description of the first failure or difference, with the writes that led to it.
+pub fn check_store<S: GroupSync, E: Display>(
+    folder: &Path,
+    mut open: impl FnMut(&Path, &Configuration) -> Result<(S, Persistent), E>,
+) -> Result<(), String> {
+    let founders = Configuration::of_voters([1, 2, 3].map(NodeId::new));
+    for seed in 0..SEEDS {
+        let (folder, random) = (folder.join(format!("store-{seed}")), &mut Rng::with_seed(seed));
+        let failed = |what: String| format!("{}: {what}", folder.display());
+        std::fs::create_dir(&folder).map_err(|error| failed(error.to_string()))?;
+        let new = Persistent {
+            log: Log::after(LogPosition::GENESIS, founders.clone().into()),
+            ..Persistent::default()
+        };
+        let (mut allowed, mut writes) = (vec![new], Vec::new());
+        for _ in 0..STARTS {
+            let (store, content) =
+                open(&folder, &founders).map_err(|error| failed(format!("can't open: {error}")))?;
+            let state =
+                pick(allowed, &content).map_err(|what| failed(format!("{what}, after {writes:?}")))?;
+            writes.clear();
+            allowed = exercise(store, state, &mut writes, random)
+                .map_err(|what| failed(format!("{what}, in {writes:?}")))?;
+        }
+    }
+    Ok(())
+}
+
+/// Returns the allowed state that equals the content of a store.
+fn pick(mut allowed: Vec<Persistent>, content: &Persistent) -> Result<Persistent, String> {
+    match allowed
+        .iter()
+        .position(|state| difference(state, content).is_none())
+    {
+        Some(place) => Ok(allowed.swap_remove(place)),
+        None => Err(allowed
+            .last()
+            .and_then(|last| difference(last, content))
+            .unwrap_or_default()),
+    }
+}
+
+fn difference(expected: &Persistent, found: &Persistent) -> Option<String> {
+    let parts = |state: &Persistent| {
+        let snapshot = state.snapshot.as_ref();
+        let data = snapshot.map(|snapshot| snapshot.data.read_all().ok());
+        [
+            ("term and vote", format!("{:?}", state.metadata)),
+            (
+                "snapshot",
+                format!(
+                    "{:?}",
+                    snapshot.map(|snapshot| (snapshot.last, &snapshot.configuration))
+                ),
+            ),
+            ("data of the snapshot", format!("{data:?}")),
+            ("base of the log", format!("{:?}", state.log.base())),
+            ("entries", format!("{:?}", state.log.iter().collect::<Vec<_>>())),
+            ("latest configuration", state.log.configuration().to_string()),
+        ]
+    };
+    let mut pairs = parts(expected).into_iter().zip(parts(found));
+    let ((name, expected), (_, found)) = pairs.find(|(expected, found)| expected != found)?;
+    Some(format!("wrong {name}: {found} instead of {expected}"))
+}
+
+/// Writes to a store, and drops it. Returns the states that it may then have, the synced one first.
+fn exercise<S: GroupSync>(
+    mut store: S,
+    mut state: Persistent,
+    writes: &mut Vec<Write>,
+    random: &mut Rng,
+) -> Result<Vec<Persistent>, String> {
+    let (mut allowed, mut sequence) = (vec![state.clone()], WriteSequence::default());
+    for _ in 0..random.usize(1..6) {
+        sequence = sequence.next();
+        let mut write = random_write(&state, sequence, random);
+        let mut next = state.clone();
+        next.apply(&write);
+        if let Some(snapshot) = write.snapshot.as_mut().filter(|_| random.bool()) {
+            write_ahead(&mut store, snapshot).map_err(|error| format!("a snapshot failed: {error}"))?;
+        }
+        let sync = store.begin(&write);
+        writes.push(write);
+        let sync = sync.map_err(|error| format!("`begin` failed: {error}"))?;
+        if random.u8(..3) > 0 {
+            store.settle(S::sync(sync).map_err(|error| format!("`sync` failed: {error}"))?);
+            allowed.clear();
+        }
+        state = next;
+        allowed.push(state.clone());
+    }
+    Ok(allowed)
+}
+
+/// Writes the data of a snapshot before its write, as a server's snapshot thread does.
+fn write_ahead(store: &mut impl GroupSync, snapshot: &mut Snapshot) -> std::io::Result<()> {
+    let mut writer = store.begin_snapshot(snapshot.last, &snapshot.configuration)?;
+    for part in snapshot.data.read_all()?.chunks(7) {
+        writer.write(part)?;
+    }
+    snapshot.data = writer.finish()?;
+    Ok(())
+}
+
+/// Returns a write that a server with this state could make.
+fn random_write(state: &Persistent, sequence: WriteSequence, random: &mut Rng) -> Write {
+    let (log, before) = (&state.log, state.metadata.term);
+    let covered = state
+        .snapshot
+        .as_ref()
+        .map_or(0, |snapshot| snapshot.last.index.number());
+    let last = log.last_index().number();
+    let is_new_term = before.number() == 0 || random.bool();
+    let term = if is_new_term { before.next() } else { before };
+    let vote = random.bool().then(|| NodeId::new(random.u64(1..4)));
+    let mut write = Write {
+        sequence,
+        metadata: is_new_term.then_some(Metadata { term, vote }),
+        snapshot: None,
+        compact: None,
+        truncate: None,
+        append: Entries::empty(log.last_index().next()),
+    };
+    let mut first = log.last_index().next();
+    let snapshot = |last, configuration: &Arc<Configuration>, random: &mut Rng| Snapshot {
+        last,
+        configuration: Arc::clone(configuration),
+        data: random_bytes(random).into(),
+    };
+    match random.u8(..5) {
+        // Its own snapshot. Some of the covered entries stay in the log.
+        0 if covered < last => {
+            let index = LogIndex::new(random.u64(covered + 1..=last));
+            let own = |last| snapshot(last, log.configuration_at(index), random);
+            write.snapshot = log.position_at(index).map(own);
+            write.compact = log.position_at(LogIndex::new(
+                random.u64(log.base().index.number()..=index.number()),
+            ));
+            write.compact = write.compact.filter(|base| *base != log.base());
+        }
+        // The snapshot of a new leader replaces the whole log, even if that is longer.
+        1 if is_new_term => {
+            let position = LogPosition::new(LogIndex::new(random.u64(covered + 1..last + 9)), term);
+            write.snapshot = Some(snapshot(position, &random_configuration(random), random));
+            (write.compact, first) = (Some(position), position.index.next());
+        }
+        2 if is_new_term && covered < last => {
+            first = LogIndex::new(random.u64(covered + 1..=last));
+            write.truncate = Some(first);
+        }
+        _ => {}
+    }
+    let entries = (0..random.usize(usize::from(!is_new_term)..5)).map(|_| Entry {
+        term,
+        payload: random_payload(random),
+    });
+    write.append = Entries::new(first, entries.collect::<Vec<_>>());
+    write
+}
+
+fn random_payload(random: &mut Rng) -> Payload {
+    let session = SessionId::new(random.u64(1..9));
+    match random.u8(..9) {
+        0 => Payload::Noop,
+        1 => Payload::Configuration(random_configuration(random)),
+        2 => Payload::OpenSession {
+            timeout: Duration::from_nanos(random.u64(..1 << 40)),
+        },
+        3 => Payload::CloseSession(session),
+        4 => Payload::SessionCommand(SessionCommand {
+            session,
+            serial: SerialNumber::new(random.u64(5..9)),
+            acknowledged: SerialNumber::new(random.u64(1..5)),
+            command: random_bytes(random),
+        }),
+        5 => Payload::ClusterTime(ClusterTime::default().after(Duration::from_nanos(random.u64(..1 << 40)))),
+        _ => Payload::Command(random_bytes(random)),
+    }
+}
+
+fn random_configuration(random: &mut Rng) -> Arc<Configuration> {
+    Configuration::of_voters((1..=random.u64(1..6)).map(NodeId::new)).into()
+}
+
+/// Possibly none, and rarely text.
+fn random_bytes(random: &mut Rng) -> Bytes {
+    (0..random.usize(..3) * 10).map(|_| random.u8(..)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::RefCell;
+    use std::collections::BTreeMap;
+    use std::convert::Infallible;
+    use std::rc::Rc;
+
+    use super::*;
+    use crate::ServerOptions;
+    use crate::consensus::durable::Store;
+    use crate::node::recovered_state;
+    use crate::storage::real::RealDisk;
+    use crate::storage::{Syncing, wal::Wal};
+    use crate::types::{Address, Incarnation};
+
+    #[test]
+    fn the_log_on_files_passes() {
+        let options = ServerOptions::new(NodeId::new(1), Address::new("s1").unwrap());
+        let open = |folder: &Path, founders: &Configuration| {
+            let disk = RealDisk::open_with(folder, Syncing::Never).unwrap();
+            let settings = options.node_settings(founders.clone(), Incarnation::new(1));
+            Wal::open(disk, options.identity(), options.wal)
+                .map(|(wal, found)| (wal, recovered_state(&settings, found)))
+        };
+        check_store(tempfile::tempdir().unwrap().path(), open).unwrap();
+    }
+
+    struct InMemory(Rc<RefCell<Persistent>>);
+
+    impl GroupSync for InMemory {}
+
+    impl Store for InMemory {
+        type Sync = ();
+        type Synced = ();
+        type Error = Infallible;
+
+        fn begin(&mut self, write: &Write) -> Result<(), Infallible> {
+            self.0.borrow_mut().apply(write);
+            Ok(())
+        }
+
+        fn sync((): ()) -> Result<(), Infallible> {
+            Ok(())
+        }
+
+        fn settle(&mut self, (): ()) {}
+    }
+
+    #[test]
+    fn a_store_that_loses_a_part_fails() {
+        let check = |lose: fn(&mut Persistent)| {
+            let mut stores = BTreeMap::new();
+            check_store(tempfile::tempdir().unwrap().path(), |folder, founders| {
+                let log = Log::after(LogPosition::GENESIS, founders.clone().into());
+                let new = Rc::new(RefCell::new(Persistent {
+                    log,
+                    ..Persistent::default()
+                }));
+                let kept = Rc::clone(stores.entry(folder.to_owned()).or_insert(new));
+                let mut content = kept.borrow().clone();
+                lose(&mut content);
+                Ok::<_, Infallible>((InMemory(kept), content))
+            })
+        };
+        assert_eq!(check(|_| {}), Ok(()));
+        let fault = |lose| check(lose).unwrap_err();
+        assert!(fault(|content| content.metadata.vote = None).contains("wrong term and vote"));
+        assert!(fault(|content| content.snapshot = None).contains("wrong snapshot"));
+        let last_entry = |content: &mut Persistent| {
+            if !content.log.is_empty() {
+                content.log.truncate_from(content.log.last_index());
+            }
+        };
+        assert!(fault(last_entry).contains("wrong entries"));
+    }
+}
