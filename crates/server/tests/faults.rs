@@ -3,8 +3,10 @@
 //! A seed fixes the faults and their order, but not the timing of the threads.
 
 mod cases;
+mod edges;
 mod lab;
 mod machine;
+mod store;
 
 use std::sync::atomic::Ordering::SeqCst;
 use std::sync::atomic::{AtomicBool, AtomicU64};
@@ -21,7 +23,7 @@ use self::machine::State;
 
 type Fault = fn(&mut Lab, &mut fastrand::Rng);
 
-const FAULTS: [(&str, Fault); 5] = [
+const FAULTS: [(&str, Fault); 7] = [
     (
         "restart, and take snapshots while the log is applied again",
         |lab, random| {
@@ -67,6 +69,24 @@ const FAULTS: [(&str, Fault); 5] = [
         std::fs::write(lab.folder(id).join("addresses"), "damaged").unwrap();
         lab.start(id, Begin::Continue);
         lab.compact();
+    }),
+    (
+        "found a second cluster that names a server of this one",
+        |lab, random| {
+            let strangers = lab.strangers(random.choice(lab.ids()).unwrap());
+            // No client of this cluster writes that value.
+            let write = || {
+                strangers
+                    .servers
+                    .values()
+                    .find_map(|server| server.propose_command(u64::MAX.to_string()).wait().ok())
+            };
+            eventually("the strangers commit", write);
+        },
+    ),
+    ("step down", |lab, _| {
+        let _ = lab.servers[&lab.leader()].step_down().wait();
+        lab.write(1);
     }),
     ("pause the leader", |lab, random| {
         lab.switches.paused.store(lab.leader(), SeqCst);
@@ -124,6 +144,7 @@ fn run(seed: u64) {
             Applying::Here
         };
     });
+    lab.has_own_parts = seed % 3 == 1;
     lab.found(&[1], 1);
     lab.join();
     lab.join();

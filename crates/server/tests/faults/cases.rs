@@ -42,8 +42,9 @@ fn new_server_refuses_a_machine_with_old_state() {
 
 #[test]
 fn servers_of_two_foundings_refuse_each_other() {
-    for is_of_earlier_release in [false, true] {
+    for (is_of_earlier_release, has_own_parts) in [(false, false), (true, false), (false, true)] {
         let mut lab = Lab::with(|_| {});
+        lab.has_own_parts = has_own_parts;
         lab.found(&[1, 2], 3);
         lab.found(&[3], 3);
         lab.write(1);

@@ -13,6 +13,7 @@ use raft_server::types::{Address, ClusterId, Configuration, JoinToken, NodeId};
 use raft_server::{Begin, Server, ServerError, ServerOptions, Status, TcpLinks, TcpTransport, Transport};
 
 use super::machine::{OnDisk, State, Switches};
+use super::store::Journal;
 
 pub const PATIENCE: Duration = Duration::from_secs(60);
 
@@ -63,7 +64,19 @@ impl Transport for Pausing {
     }
 }
 
+/// Implements only `send`. Its links keep the number with which they began.
+struct Minimal(Pausing, ClusterId);
+
+impl Transport for Minimal {
+    fn send(&mut self, _: ClusterId, sent: Sent) {
+        self.0.send(self.1, sent);
+        self.0.flush();
+    }
+}
+
 pub struct Lab {
+    /// True for a transport and a store of the application, with only what their traits require.
+    pub has_own_parts: bool,
     /// The servers that run.
     pub servers: BTreeMap<u64, Server>,
     pub options: BTreeMap<u64, ServerOptions>,
@@ -81,6 +94,7 @@ impl Lab {
         template.protections.lease = true;
         change(&mut template);
         Self {
+            has_own_parts: false,
             servers: BTreeMap::new(),
             options: BTreeMap::new(),
             switches: Arc::default(),
@@ -111,8 +125,15 @@ impl Lab {
     pub fn try_start(&self, id: u64, begin: Begin) -> Result<Server, ServerError> {
         let options = &self.options[&id];
         let links = eventually("the port is free", || TcpLinks::bind(options.address.text()).ok());
-        Server::start(options, begin, &self.folder(id), self.machine(id), |mailbox| {
-            Pausing(links.open(mailbox), id, Arc::clone(&self.switches))
+        let (folder, machine) = (self.folder(id), self.machine(id));
+        let connect = |mailbox| Pausing(links.open(mailbox), id, Arc::clone(&self.switches));
+        if !self.has_own_parts {
+            return Server::start(options, begin, &folder, machine, connect);
+        }
+        let (store, content) = Journal::open(&folder, begin);
+        Server::start_with_store(options, store, content, &folder, machine, |mailbox| {
+            let cluster = mailbox.cluster;
+            Minimal(connect(mailbox), cluster)
         })
     }
 
@@ -133,6 +154,24 @@ impl Lab {
             self.start(id, founders(count));
         }
         self.leader();
+    }
+
+    /// Founds a second cluster, whose founders take this server for the third of them.
+    pub fn strangers(&self, victim: u64) -> Self {
+        let mut other = Self::with(|options| *options = self.template.clone());
+        other.has_own_parts = self.has_own_parts;
+        let ids: Vec<u64> = (1..).filter(|id| *id != victim).take(2).chain([victim]).collect();
+        other.options_of(victim).address = self.options[&victim].address.clone();
+        let peer = |id: &u64| (NodeId::new(*id), other.options_of(*id).address.clone());
+        let peers: Vec<_> = ids.iter().map(peer).collect();
+        for &id in &ids[..2] {
+            other.options_of(id).peers.clone_from(&peers);
+            other.start(
+                id,
+                Begin::Found(Configuration::of_voters(peers.iter().map(|(id, _)| *id))),
+            );
+        }
+        other
     }
 
     /// Adds a voter that knows only the oldest server.

@@ -14,6 +14,7 @@ use raft_server::types::LogIndex;
 #[derive(Default)]
 pub struct Switches {
     pub apply_ms: AtomicU64,
+    pub query_ms: AtomicU64,
     pub apply_fails: AtomicBool,
     pub reader_panics: AtomicBool,
     /// The server whose main thread stands still.
@@ -98,6 +99,7 @@ impl StateMachine for OnDisk {
     }
 
     fn query(&self, _: &[u8]) -> Bytes {
+        std::thread::sleep(Duration::from_millis(self.switches.query_ms.load(SeqCst)));
         self.bytes.clone()
     }
 
