@@ -47,6 +47,7 @@ const READY_TIMEOUT: Duration = Duration::from_secs(1);
 pub(crate) struct Policy {
     pub(crate) are_reads_private: bool,
     pub(crate) store_mib: Option<u64>,
+    pub(crate) election_timeout_ms: Option<u64>,
 }
 
 /// How a service is reached.
@@ -95,6 +96,8 @@ pub(super) struct Shared {
     /// The size of the store a moment ago, plus the values that were proposed since.
     pub(super) store_bytes: AtomicU64,
     pub(super) store_mib_max: u64,
+    /// New servers adopt it.
+    pub(super) policy: Policy,
     metrics: Option<Metrics>,
 }
 
@@ -149,6 +152,7 @@ impl Service {
             backups: Arc::new(Semaphore::new(1)),
             store_bytes: AtomicU64::new(0),
             store_mib_max: policy.store_mib.unwrap_or(STORE_MIB),
+            policy,
             metrics: options.metrics.clone(),
         };
         if let Some(metrics) = options.metrics {
@@ -345,7 +349,8 @@ async fn health(State(shared): State<Arc<Shared>>) -> Result<&'static str, Failu
     Ok("ok\n")
 }
 
-/// Ready means that the server is a member and has caught up with a leader. A read proves the latter.
+/// Ready means that the server is a member, has caught up with a leader, and that its disk keeps up. A
+/// read proves the second. It does not need the disk of this server.
 async fn ready(State(shared): State<Arc<Shared>>) -> Result<&'static str, Failure> {
     let status = shared.server.status()?;
     if !status.configuration.is_member(status.id) {
@@ -357,6 +362,14 @@ async fn ready(State(shared): State<Arc<Shared>>) -> Result<&'static str, Failur
     let Ok(Ok(_)) = tokio::time::timeout(READY_TIMEOUT, shared.server.read("")).await else {
         return Err(Failure::unavailable(
             "the server is behind its leader, or can't reach it",
+        ));
+    };
+    let last = shared.server.status()?.last;
+    let watch = shared.server.watch();
+    let stored = watch.until(|status| status.durable >= last.min(status.last));
+    let Ok(Some(_)) = tokio::time::timeout(READY_TIMEOUT, stored).await else {
+        return Err(Failure::unavailable(
+            "the disk of the server does not finish its writes",
         ));
     };
     Ok("ready\n")

@@ -18,11 +18,12 @@ use serde::de::DeserializeOwned;
 use serde_json::json;
 use tokio::sync::SemaphorePermit;
 
+use super::calls;
 use super::conditions::{Conditions, tag};
 use super::failure::Failure;
 use super::http::Shared;
 use super::store::{Change, Listed, Outcome, Question, Value, size_of_pair};
-use super::{calls, waiters};
+use super::waiters::{self, Waited};
 use crate::consensus::ReadWay;
 use crate::recording::{CallAction, CallEnd};
 use crate::server::{Done, ReadDone};
@@ -128,7 +129,6 @@ pub(super) async fn handle(
             let (value, _memory) = tokio::time::timeout(UPLOAD_TIME_MAX, receive(shared, body))
                 .await
                 .map_err(late)??;
-            check_room(shared, &key, &value).await?;
             change(shared, key, &head.headers, Some(value)).await
         }
         Method::DELETE => change(shared, key, &head.headers, None).await,
@@ -186,14 +186,18 @@ async fn read(shared: &Shared, key: Bytes, head: &request::Parts) -> Result<Resp
     let Query(options) = Query::<ReadOptions>::try_from_uri(&head.uri)?;
     let conditions = Conditions::of(&head.headers)?;
     let wait = Duration::from_secs(options.wait.unwrap_or(60)).min(WAIT_MAX);
-    let found = match options.after {
-        None => Some(read_now(shared, key, options.read).await?),
-        Some(after) => waiters::next_change(shared, &key, LogIndex::new(after), wait).await?,
+    let Some(after) = options.after.map(LogIndex::new) else {
+        let (applied, value) = read_now(shared, key, options.read).await?;
+        return Ok(answer(applied, value, &conditions));
     };
-    Ok(match found {
-        Some((applied, value)) => answer(applied, value, &conditions),
-        None => StatusCode::NOT_MODIFIED.into_response(),
-    })
+    Ok(
+        match waiters::next_change(shared, &key, (after, options.read), wait).await? {
+            Waited::Changed(applied, value) => answer(applied, value, &conditions),
+            Waited::Unchanged(applied) => {
+                (StatusCode::NOT_MODIFIED, [(APPLIED, applied.to_string())]).into_response()
+            }
+        },
+    )
 }
 
 /// Reads a key without waiting for a change.
@@ -282,13 +286,13 @@ async fn receive(shared: &Shared, mut body: Incoming) -> Result<(Bytes, Semaphor
     ))
 }
 
-/// Refuses a value that makes a full store grow. The state machine must not decide this, because servers
+/// False for a value that makes a full store grow. The state machine must not decide this, because servers
 /// can have different limits.
-async fn check_room(shared: &Shared, key: &Bytes, value: &Bytes) -> Result<(), Failure> {
+async fn has_room(shared: &Shared, key: &Bytes, value: &Bytes) -> Result<bool, Failure> {
     let (size, most) = (size_of_pair(key, value), shared.store_mib_max);
     let fits = |total: u64| total.div_ceil(1 << 20) <= most;
     if fits(shared.store_bytes.fetch_add(size, Ordering::Relaxed) + size) {
-        return Ok(());
+        return Ok(true);
     }
     let (_, total): (_, u64) = shared.ask(Question::Size, ReadLevel::Linearizable).await?;
     let before = shared
@@ -296,12 +300,19 @@ async fn check_room(shared: &Shared, key: &Bytes, value: &Bytes) -> Result<(), F
         .await?
         .1
         .map_or(0, |before| size_of_pair(key, &before.bytes));
-    if size <= before || fits(total + size - before) {
-        return Ok(());
-    }
-    let reason = format!("the store is limited to {most} MiB; delete keys, or raise --store-limit");
-    Err(Failure::new(StatusCode::INSUFFICIENT_STORAGE, reason))
+    Ok(size <= before || fits(total + size - before))
 }
+
+fn full(shared: &Shared) -> Failure {
+    let most = shared.store_mib_max;
+    let reason = format!("the store is limited to {most} MiB; delete keys, or raise --store-limit");
+    Failure::new(StatusCode::INSUFFICIENT_STORAGE, reason)
+}
+
+/// Stands for a write of a session that has no room. The session knows if the write came before, and
+/// otherwise stores this refusal as its answer. It is no [`Change`], so every release answers
+/// [`Outcome::Malformed`].
+const NO_ROOM: &[u8] = b"no room";
 
 /// Changes a key. `value` is `None` to delete it.
 async fn change(
@@ -312,6 +323,14 @@ async fn change(
 ) -> Result<Response, Failure> {
     let is_write = value.is_some();
     let conditions = Conditions::of(headers)?;
+    let session = in_session(headers)?;
+    let has_room = match &value {
+        Some(value) => has_room(shared, &key, value).await?,
+        None => true,
+    };
+    if !has_room && session.is_none() {
+        return Err(full(shared));
+    }
     let condition = match conditions.direct {
         Some(condition) => condition,
         None => conditions.assuming(
@@ -327,13 +346,13 @@ async fn change(
         condition,
         value,
     };
-    let session = in_session(headers)?;
     let open = shared.calls.begin(&change.key, || match &change.value {
         Some(value) => CallAction::Write(calls::text(value)),
         None => CallAction::Delete,
     });
     let done = loop {
-        let done = propose(shared, change.encode(), session).await;
+        let command = if has_room { change.encode() } else { NO_ROOM.into() };
+        let done = propose(shared, command, session).await;
         match done.as_ref().map(|done| Outcome::decode(&done.answer)) {
             // Another write came after the read. A session has stored this answer, so there it is final.
             Ok(Outcome::Refused(written)) if session.is_none() && conditions.allow(written) => {
@@ -364,6 +383,7 @@ async fn change(
         }
         Outcome::Changed { .. } => Err(Failure::new(StatusCode::NOT_FOUND, "the key has no value")),
         Outcome::Refused(written) => Err(unmet(written)),
+        Outcome::Malformed if session.is_some() => Err(full(shared)),
         Outcome::Malformed => {
             let reason = "the servers of this cluster have different versions";
             Err(Failure::new(StatusCode::INTERNAL_SERVER_ERROR, reason))

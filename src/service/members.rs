@@ -30,6 +30,8 @@ pub(super) async fn members(State(shared): State<Arc<Shared>>) -> Result<Json<Js
         "id": status.id.number(),
         "address": shared.address.text(),
         "encrypted": shared.is_encrypted,
+        "store_limit_mib": shared.policy.store_mib,
+        "election_timeout_ms": shared.policy.election_timeout_ms,
         "trusts_network": shared.access.is_open_to_join,
     })))
 }

@@ -3,10 +3,11 @@
 mod question;
 mod recent;
 
-use std::collections::{BTreeMap, btree_map};
 use std::io::{self, Cursor, ErrorKind, Read};
+use std::ops::Bound;
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
+use imbl::OrdMap;
 use tokio::sync::watch;
 
 pub(super) use self::question::{Listed, Question};
@@ -155,8 +156,9 @@ impl Value {
     }
 }
 
-/// Each [`Value`] is encoded, so that all its readers share one copy.
-type Values = BTreeMap<Bytes, Bytes>;
+/// Each [`Value`] is encoded, so that all its readers share one copy. Clones share the map until it
+/// changes, so a snapshot or a backup begins at once.
+type Values = OrdMap<Bytes, Bytes>;
 
 /// Length of the index before the bytes of a value.
 const INDEX_BYTES: usize = 8;
@@ -267,7 +269,6 @@ impl StateMachine for Store {
     }
 
     fn perform_snapshot(&mut self, index: LogIndex) -> SnapshotTask {
-        // The bytes are shared.
         self.snapshot = Some((index, self.values.clone()));
         SnapshotTask::ready(Ok(()))
     }
@@ -281,36 +282,46 @@ impl StateMachine for Store {
 /// the length of the rest, the key, and the value.
 #[derive(Debug, Default)]
 struct Records {
-    values: btree_map::IntoIter<Bytes, Bytes>,
-    record: Cursor<Vec<u8>>,
+    values: Values,
+    /// The last key in `encoded`.
+    last: Option<Bytes>,
+    encoded: Cursor<Vec<u8>>,
 }
 
 impl Records {
     fn of(values: Values) -> Self {
         Self {
-            values: values.into_iter(),
-            record: Cursor::default(),
+            values,
+            ..Self::default()
         }
+    }
+
+    /// Encodes the next records.
+    fn refill(&mut self) -> io::Result<()> {
+        let (mut records, mut last) = (Vec::new(), None);
+        let start = self.last.as_ref().map_or(Bound::Unbounded, Bound::Excluded);
+        for (key, value) in self.values.range::<_, Bytes>((start, Bound::Unbounded)) {
+            records.put_u32(u32::try_from(key.len()).map_err(io::Error::other)?);
+            records.put_u32(u32::try_from(value.len()).map_err(io::Error::other)?);
+            records.put_slice(key);
+            records.put_slice(value);
+            last = Some(key);
+            if records.len() >= 64 << 10 {
+                break;
+            }
+        }
+        self.last = last.or(self.last.as_ref()).cloned();
+        self.encoded = Cursor::new(records);
+        Ok(())
     }
 }
 
 impl Read for Records {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        loop {
-            let count = self.record.read(buffer)?;
-            if count > 0 || buffer.is_empty() {
-                return Ok(count);
-            }
-            let Some((key, value)) = self.values.next() else {
-                return Ok(0);
-            };
-            let mut record = Vec::with_capacity(8 + key.len() + value.len());
-            record.put_u32(u32::try_from(key.len()).map_err(io::Error::other)?);
-            record.put_u32(u32::try_from(value.len()).map_err(io::Error::other)?);
-            record.put_slice(&key);
-            record.put_slice(&value);
-            self.record = Cursor::new(record);
+        if !self.encoded.has_remaining() {
+            self.refill()?;
         }
+        self.encoded.read(buffer)
     }
 }
 
@@ -332,7 +343,7 @@ fn read(reader: &mut dyn Read) -> Result<Values, RestoreError> {
         if value.len() < INDEX_BYTES {
             return Err(RestoreError::Malformed("a value begins with its index"));
         }
-        let is_next = values.last_key_value().is_none_or(|(last, _)| *last < key);
+        let is_next = values.get_max().is_none_or(|(last, _)| *last < key);
         if !is_next {
             return Err(RestoreError::Malformed("the keys are in ascending order"));
         }
@@ -355,6 +366,8 @@ fn read_bytes(reader: &mut dyn Read, length: u32) -> Result<Bytes, RestoreError>
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeMap;
+
     use proptest::prelude::*;
 
     use super::*;

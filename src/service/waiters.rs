@@ -56,29 +56,51 @@ pub(super) async fn follow_store(shared: Arc<Shared>, mut applied: watch::Receiv
     shared.waiters.wake_all();
 }
 
-/// Waits until a key is written or deleted after this index. Returns `None` after `wait`.
+/// What a wait has found.
+pub(super) enum Waited {
+    /// The state at this index has another value.
+    Changed(LogIndex, Option<Value>),
+    /// The key has not changed up to this index.
+    Unchanged(LogIndex),
+}
+
+/// Waits until a key is written or deleted after this index.
+///
+/// Any later state proves a change. But only a read of this `level` proves that there was none: the
+/// server may be cut off, or removed.
 pub(super) async fn next_change(
     shared: &Shared,
     key: &Bytes,
-    after: LogIndex,
+    (after, level): (LogIndex, ReadLevel),
     wait: Duration,
-) -> Result<Option<(LogIndex, Option<Value>)>, Failure> {
+) -> Result<Waited, Failure> {
     let _place = shared
         .waiters
         .places
         .try_acquire()
         .map_err(|_| Failure::unavailable("too many requests wait; try again later"))?;
-    let (end, mut existed) = (Instant::now() + wait, false);
+    let status = shared.server.status()?;
+    if !status.configuration.is_member(status.id) {
+        // A removed server must not keep the client waiting.
+        shared.read(key, level).await?;
+    }
+    let (end, mut existed, mut is_over) = (Instant::now() + wait, false, false);
     loop {
         let changed = shared.waiters.buckets[bucket_of(key)].notified();
-        match shared.read(key, ReadLevel::Local).await? {
-            (_, Some(value)) if value.written <= after => existed = true,
-            (_, None) if !existed && !may_be_deleted(shared, key, after).await? => {}
-            found => return Ok(Some(found)),
+        let (applied, value) = shared
+            .read(key, if is_over { level } else { ReadLevel::Local })
+            .await?;
+        match value {
+            // The client has seen a later state than this one.
+            _ if applied < after => {}
+            Some(value) if value.written <= after => existed = true,
+            None if !existed && !may_be_deleted(shared, key, after).await? => {}
+            value => return Ok(Waited::Changed(applied, value)),
         }
-        if timeout_at(end, changed).await.is_err() {
-            return Ok(None);
+        if is_over {
+            return Ok(Waited::Unchanged(applied.max(after)));
         }
+        is_over = timeout_at(end, changed).await.is_err();
     }
 }
 

@@ -41,6 +41,8 @@ struct Load {
     begun: Instant,
     is_over: AtomicBool,
     written: AtomicU64,
+    /// The index of the last acknowledged write of the counter.
+    counted: AtomicU64,
 }
 
 impl Load {
@@ -115,6 +117,73 @@ fn client(number: u64, load: &Load) -> Report {
     report
 }
 
+fn index_in(tag: Option<&String>) -> u64 {
+    tag.expect("an ETag").trim_matches('"').parse().unwrap()
+}
+
+/// Increments a counter with conditions in a session, and sends each write at least twice. Returns the
+/// values that it has written.
+fn counter(number: u64, load: &Load) -> Vec<u64> {
+    let (agent, mut random, mut written) = (agent(), Random(number), Vec::new());
+    let mut answered = |method: &str, path: &str, headers: &[(&str, &str)], body: &str| {
+        let begun = Instant::now();
+        loop {
+            let url = format!("{}{path}", load.addresses[random.below(SERVERS)]);
+            match ask_with(&agent, method, &url, headers, body) {
+                Ok(answer) if answer.0 < 500 => return answer,
+                problem => assert!(begun.elapsed() < PATIENCE, "{method} {url}: {problem:?}"),
+            }
+            thread::sleep(Duration::from_millis(10));
+        }
+    };
+    let session: serde_json::Value = serde_json::from_str(&answered("POST", "/sessions", &[], "").2).unwrap();
+    let session = session["session"].to_string();
+    for serial in (1_u64..).take_while(|_| !load.is_over.load(Ordering::Relaxed)) {
+        let (_, tag, text) = answered("GET", "/kv/counter", &[], "");
+        let condition = tag
+            .as_deref()
+            .map_or(("If-None-Match", "*"), |tag| ("If-Match", tag));
+        let (next, serial) = (text.parse().unwrap_or(0) + 1, serial.to_string());
+        let headers = [
+            condition,
+            ("Raft-Session", &session),
+            ("Raft-Serial", &serial),
+            ("Raft-Acknowledged", &serial),
+        ];
+        let first = answered("PUT", "/kv/counter", &headers, &next.to_string());
+        if first.0 != 412 {
+            load.counted
+                .fetch_max(index_in(first.1.as_ref()), Ordering::SeqCst);
+            written.push(next);
+        }
+        assert_eq!(answered("PUT", "/kv/counter", &headers, &next.to_string()), first);
+    }
+    written
+}
+
+/// Waits for the counter, which is never deleted.
+fn waiter(number: u64, load: &Load) {
+    let (agent, mut random) = (agent(), Random(number));
+    while !load.is_over.load(Ordering::Relaxed) {
+        let counted = load.counted.load(Ordering::SeqCst);
+        let after = counted.saturating_sub(random.next() % 2);
+        let server = &load.addresses[random.below(SERVERS)];
+        match ask_with(
+            &agent,
+            "GET",
+            &format!("{server}/kv/counter?after={after}&wait=0"),
+            &[],
+            "",
+        ) {
+            Ok((200, tag, _)) => assert!(index_in(tag.as_ref()) > after),
+            Ok((304, ..)) => assert_eq!(after, counted, "a change was acknowledged before"),
+            Ok((404, ..)) => panic!("after {after}, the counter is missing"),
+            Ok(_) | Err(_) => {}
+        }
+        thread::sleep(Duration::from_millis(5));
+    }
+}
+
 fn is_written(response: Result<&Response, &ureq::Error>) -> bool {
     matches!(response, Ok((201 | 204, ..)))
 }
@@ -166,6 +235,7 @@ fn check(faults: impl Iterator<Item = Fault>, seed: u64) {
         begun: Instant::now(),
         is_over: AtomicBool::new(false),
         written: AtomicU64::new(0),
+        counted: AtomicU64::new(0),
     };
     let mut random = Random(seed);
     let reports: Vec<Report> = thread::scope(|scope| {
@@ -175,8 +245,11 @@ fn check(faults: impl Iterator<Item = Fault>, seed: u64) {
                 scope.spawn(move || client(number, load))
             })
             .collect();
+        let load = &load;
+        let counters = [CLIENTS, CLIENTS + 1].map(|number| scope.spawn(move || counter(number, load)));
+        scope.spawn(move || waiter(CLIENTS + 2, load));
         // If an assertion fails, the clients must end, too.
-        let end = EndOfLoad(&load);
+        let end = EndOfLoad(load);
         for (number, fault) in faults.enumerate() {
             load.wait_for_progress(fault);
             let server = random.below(SERVERS);
@@ -190,6 +263,12 @@ fn check(faults: impl Iterator<Item = Fault>, seed: u64) {
             load.wait_for_progress(fault);
         }
         drop(end);
+        let mut counted = counters.map(|counter| counter.join().unwrap()).concat();
+        counted.sort_unstable();
+        assert!(
+            counted.iter().copied().eq(1..=counted.len() as u64),
+            "{counted:?}"
+        );
         clients.into_iter().map(|client| client.join().unwrap()).collect()
     });
     let (agent, acknowledged) = (agent(), reports.iter().flat_map(|report| &report.acknowledged));
