@@ -2,6 +2,7 @@
 
 mod cluster;
 mod crashes;
+mod edges;
 mod limits;
 mod protocol;
 mod recipes;

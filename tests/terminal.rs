@@ -459,7 +459,9 @@ fn ways_out() {
 #[test]
 fn a_killed_lecture_keeps_the_lecturer_s_value() {
     let mut person = Person::starts(&["--lecture", "figure-7"]);
-    person.sees("asks for votes in term 8").types(":propose 1 x=mine\r");
+    person
+        .sees("asks for votes in term 8")
+        .types(":propose 1 x=mine\r");
     let begun = std::time::Instant::now();
     while !person.last_save().exists() {
         assert!(begun.elapsed().as_secs() < 30, "{}", person.screen());
@@ -482,7 +484,9 @@ fn load_opens_a_task_and_a_lecture() {
     let mut first = Person::starts(&["--load", "task two-down"]);
     first.sees("hand in");
     std::fs::write(first.folder().join("talk.ron"), "(scenes: [\"figure-7\"])").unwrap();
-    first.starts_again(&["--load", "talk.ron"]).sees("asks for votes in term 8");
+    first
+        .starts_again(&["--load", "talk.ron"])
+        .sees("asks for votes in term 8");
     std::fs::write(
         first.folder().join("own.ron"),
         "(title: \"T\", start: (nodes: 3), goals: [\"S2 is down\"])",

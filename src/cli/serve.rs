@@ -4,6 +4,7 @@
 mod demo;
 mod folder;
 mod join;
+mod output;
 mod recovery;
 mod running;
 mod stored;
@@ -20,7 +21,7 @@ use std::time::{Duration, Instant};
 use clap::Args;
 
 use self::join::Cluster;
-use self::stored::Stored;
+use self::stored::{ELECTION_TIMEOUTS_MS, Stored};
 use super::error::CliError;
 use super::http::server_address;
 use crate::server::MutualTls;
@@ -107,6 +108,10 @@ pub struct ServeArgs {
     /// Refuse writes that make the store larger than this [default: 2048]
     #[arg(long, value_name = "MIB", conflicts_with = "demo")]
     store_limit: Option<u64>,
+    /// Time without a leader after which a server starts an election, from 250ms to 60s. Raise it for a
+    /// slow network or disk [default: 1s]
+    #[arg(long, value_name = "TIME", conflicts_with = "demo", value_parser = election_timeout)]
+    election_timeout: Option<u64>,
     /// Found the cluster with the keys of a file from GET /backup. Other servers then join it
     #[arg(long, value_name = "FILE", requires = "found", conflicts_with_all = ["peers", "cluster"])]
     restore: Option<PathBuf>,
@@ -131,7 +136,7 @@ pub struct ServeArgs {
     /// Stop when standard input ends
     #[arg(long, hide = true)]
     supervised: bool,
-    /// On Ctrl-C, leave the cluster and delete the files of this server
+    /// On Ctrl-C or when the window is closed, leave the cluster and delete the files of this server
     #[arg(long, requires = "join")]
     temporary: bool,
 }
@@ -144,6 +149,14 @@ fn peer(text: &str) -> Result<(u64, String), String> {
     let id = id.ok_or_else(|| "the ID must be a number from 1 on".to_owned())?;
     checked_address(address)?;
     Ok((id, address.to_owned()))
+}
+
+/// Returns milliseconds.
+fn election_timeout(text: &str) -> Result<u64, String> {
+    let milliseconds = u64::try_from(super::values::duration(text)?.as_millis()).ok();
+    milliseconds
+        .filter(|milliseconds| ELECTION_TIMEOUTS_MS.contains(milliseconds))
+        .ok_or_else(|| "write a time from 250ms to 60s".to_owned())
 }
 
 /// Parses an address. Other servers must be able to use it.
@@ -166,12 +179,18 @@ fn checked_address(text: &str) -> Result<Address, String> {
 pub(super) fn serve(args: &ServeArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
     let is_over = Arc::new(AtomicBool::new(false));
     let flag = Arc::clone(&is_over);
-    signals::listen(Signal::STOPPING, move |signal| {
-        // The second signal ends the process at once.
-        if flag.swap(true, Ordering::AcqRel) {
+    let stopping = if args.temporary && !signals::is_hang_up_ignored() {
+        &[Signal::Interrupt, Signal::Terminate, Signal::HangUp]
+    } else {
+        Signal::STOPPING
+    };
+    signals::listen(stopping, move |signal| {
+        // The second signal ends the process at once. But closing one window can hang up twice.
+        if flag.swap(true, Ordering::AcqRel) && signal != Signal::HangUp {
             signal.exit();
         }
     })?;
+    let out = &mut output::Optional(out);
     if let Some(servers) = args.demo {
         return demo::run(servers, args.data_dir.as_deref(), &is_over, out);
     }
@@ -202,13 +221,9 @@ pub(super) fn serve(args: &ServeArgs, out: &mut impl Write) -> Result<ExitCode, 
         return Err(CliError::Usage("--data-dir is missing".to_owned()));
     };
     let directory = &folder;
-    tracing_subscriber::fmt()
-        .with_writer(io::stderr)
-        .with_max_level(args.log)
-        .with_target(false)
-        .init();
+    let _log = output::Log::start(args.log)?;
     if args.recover {
-        return recovery::run(directory, args.accept_data_loss, out);
+        return recovery::run(directory, args, out);
     }
     let is_alone = cluster.is_err();
     let stored = options(args, directory, cluster, &is_over)?;
@@ -285,7 +300,10 @@ fn options(
             cluster.check(&draft, &checked)?;
             Stored {
                 trust_network: draft.trust_network,
-                ..join::join(member, checked.token.as_deref(), directory, is_over)?
+                private_reads: draft.private_reads,
+                store_limit: draft.store_limit,
+                election_timeout_ms: draft.election_timeout_ms,
+                ..cluster.join(member, checked.token.as_deref(), directory, is_over)?
             }
         }
     };
@@ -301,6 +319,11 @@ fn with_options(args: &ServeArgs, mut stored: Stored) -> Result<Stored, CliError
     stored.trust_network |= args.trust_network;
     stored.private_reads = args.private_reads.unwrap_or(stored.private_reads);
     stored.store_limit = args.store_limit.or(stored.store_limit);
+    stored.election_timeout_ms = args.election_timeout.or(stored.election_timeout_ms);
+    if stored.may_be_copy && args.listen.is_some() {
+        // The original may still run at this address.
+        stored.address = None;
+    }
     stored.follows_network &= args.listen.is_none();
     let is_first = args.listen.is_none() && stored.listen.is_none();
     stored.listen = Some(chosen(&args.listen, stored.listen).unwrap_or(listen));

@@ -95,6 +95,17 @@ pub fn listen(signals: &'static [Signal], handler: impl FnMut(Signal) + Send + '
         .map_err(|_| io::ErrorKind::BrokenPipe.into())
 }
 
+/// True under `nohup`. Only Linux tells. Elsewhere, this goes by whether the output is a terminal, which
+/// `nohup` redirects.
+pub fn is_hang_up_ignored() -> bool {
+    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
+    let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
+    match mask.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok()) {
+        Some(mask) => mask & 1 == 1,
+        None => !io::IsTerminal::is_terminal(&io::stdout()),
+    }
+}
+
 /// Stops the process until the shell resumes it.
 #[cfg(unix)]
 pub const SUSPEND: Option<fn() -> io::Result<()>> =

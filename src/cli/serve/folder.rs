@@ -42,11 +42,16 @@ pub(super) fn make_private(_: &Path) {}
 pub(super) fn delete(directory: &Path) -> io::Result<()> {
     fs::remove_dir_all(directory.join(DATA))?;
     for name in OWN_FILES {
-        match fs::remove_file(directory.join(name)) {
-            Err(error) if error.kind() == ErrorKind::NotFound => {}
-            removed => removed?,
-        }
+        delete_file(directory, name)?;
     }
     drop(fs::remove_dir(directory));
     Ok(())
+}
+
+/// Deletes a file if it exists.
+pub(super) fn delete_file(directory: &Path, name: &str) -> io::Result<()> {
+    match fs::remove_file(directory.join(name)) {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
+        removed => removed,
+    }
 }

@@ -9,7 +9,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
 use super::stored::{Origin, Stored, write};
-use super::{Checked, checked_address, is_loopback, retry, unusable};
+use super::{Checked, checked_address, folder, is_loopback, retry, unusable};
 use crate::cli::error::CliError;
 use crate::cli::http::{agent_with, reason_of, refusal_in, url_of};
 use crate::save;
@@ -44,11 +44,28 @@ pub(super) struct Cluster {
     /// True if the cluster was started with `--trust-network`.
     #[serde(default)]
     trusts_network: bool,
+    #[serde(default)]
+    store_limit_mib: Option<u64>,
+    #[serde(default)]
+    election_timeout_ms: Option<u64>,
+    /// True if the member answers no read without the secret.
+    #[serde(skip)]
+    has_private_reads: bool,
 }
 
 #[derive(Deserialize)]
 struct Member {
     id: u64,
+    #[serde(default)]
+    role: Role,
+}
+
+#[derive(Clone, Copy, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+enum Role {
+    #[default]
+    Voter,
+    Learner,
 }
 
 /// The part of the response that a new server needs.
@@ -118,7 +135,20 @@ impl Cluster {
         let agent = agent_with(ANSWER, secret);
         let asked = retry(2 * ANSWER, is_over, || read(agent.get(&url).call()));
         match asked {
-            Ok(Ok(cluster)) => Ok(cluster),
+            Ok(Ok(cluster)) => {
+                // Every release answers this question.
+                let is_open = || {
+                    agent_with(ANSWER, None)
+                        .get(&url)
+                        .call()
+                        .is_ok_and(|answer| answer.status().is_success())
+                };
+                let has_private_reads = secret.is_some() && !is_open();
+                Ok(Self {
+                    has_private_reads,
+                    ..cluster
+                })
+            }
             Ok(Err(reason)) => Err(CliError::Serve(format!(
                 "can't join the cluster at {member}: {reason}"
             ))),
@@ -184,6 +214,9 @@ impl Cluster {
             // A cluster with a token is not open to everybody, but its links can trust the network.
             trust_network: self.trusts_network || self.is_in_network() && !self.encrypted,
             peers: self.contact(self.number).into_iter().collect(),
+            private_reads: self.has_private_reads,
+            store_limit: self.store_limit_mib,
+            election_timeout_ms: self.election_timeout_ms,
             ..Stored::new(NodeId::new(0), Origin::Joined)
         }
     }
@@ -191,6 +224,11 @@ impl Cluster {
     /// Checks if a new server with these options can work. The cluster must not get a member that
     /// never runs, because nothing would remove it.
     pub(super) fn check(&self, draft: &Stored, checked: &Checked) -> Result<(), CliError> {
+        if self.has_private_reads && !draft.private_reads {
+            return Err(CliError::Usage(
+                "the reads of this cluster are private, so leave out --private-reads=false".to_owned(),
+            ));
+        }
         match (&checked.tls, self.encrypted) {
             (None, true) => {
                 return Err(CliError::Usage(
@@ -244,12 +282,29 @@ impl Cluster {
         }
         Ok(())
     }
+
+    /// Gets an ID for a new server. `token` is the secret of the cluster, if it has one.
+    pub(super) fn join(
+        &self,
+        member: &str,
+        token: Option<&str>,
+        directory: &Path,
+        is_over: &AtomicBool,
+    ) -> Result<Stored, CliError> {
+        let stored = ask_for_id(member, token, directory, is_over)?;
+        let is_voter = |member: &Member| member.id == stored.id.number() && member.role == Role::Voter;
+        if !self.members.iter().any(is_voter) {
+            return Ok(stored);
+        }
+        // The folder has the ticket of a server that has run, but not its data.
+        folder::delete_file(directory, TICKET)?;
+        ask_for_id(member, token, directory, is_over)
+    }
 }
 
-/// Asks a member to add this server to the cluster. `token` is the secret of the cluster, if it has
-/// one. A random number is stored in the data directory, so that a repeated request returns the
-/// same ID.
-pub(super) fn join(
+/// Asks a member to add this server to the cluster. A random number is stored in the data directory
+/// until the server runs, so that a repeated request returns the same ID.
+fn ask_for_id(
     member: &str,
     token: Option<&str>,
     directory: &Path,

@@ -6,11 +6,12 @@ use std::process::ExitCode;
 
 use tokio::sync::watch;
 
-use super::DATA;
 use super::stored::{Origin, Stored};
+use super::{DATA, ServeArgs, with_options};
 use crate::cli::error::CliError;
-use crate::server::{Begin, Recovery, ServerOptions};
+use crate::server::{Begin, Recovery};
 use crate::service::{Store, read_backup};
+use crate::storage::Syncing;
 use crate::storage::real::RealDisk;
 use crate::storage::wal::Identity;
 use crate::types::{Configuration, LogIndex};
@@ -19,9 +20,17 @@ fn failed(error: impl std::error::Error) -> CliError {
     CliError::Serve(error.to_string())
 }
 
-/// Writes the data of the only founder of a new cluster. It gets its name only when it is complete.
-pub(super) fn restore(backup: &Path, options: &ServerOptions, directory: &Path) -> Result<(), CliError> {
-    if directory.join(DATA).exists() {
+/// The data gets its name only when it is complete.
+const DRAFT: &str = "raft.restoring";
+
+/// Writes the data of the only founder of a new cluster. It replaces what an interrupted call has left.
+pub(super) fn restore(backup: &Path, stored: &Stored, directory: &Path) -> Result<(), CliError> {
+    let (data, done) = (directory.join(DRAFT), directory.join(DATA));
+    // Such a server has answered no client, and no other server counts on it.
+    let is_unused = |before: Stored| {
+        !before.has_run && matches!(&before.origin, Origin::Founded(founders) if founders.len() == 1)
+    };
+    if done.exists() && (Stored::is_in_use(directory) || !Stored::read(directory)?.is_some_and(is_unused)) {
         return Err(CliError::Usage(format!(
             "{} contains a server; restore into an empty folder",
             directory.display()
@@ -29,9 +38,13 @@ pub(super) fn restore(backup: &Path, options: &ServerOptions, directory: &Path) 
     }
     let (store, index) =
         read_backup(backup).map_err(|error| CliError::Usage(format!("{}: {error}", backup.display())))?;
-    std::fs::create_dir_all(directory)?;
-    let draft = tempfile::tempdir_in(directory)?;
-    let data = draft.path().join(DATA);
+    stored.write(directory)?;
+    for left in [&data, &done].into_iter().filter(|left| left.exists()) {
+        // This fails while another process restores.
+        drop(RealDisk::open(left).map_err(failed)?);
+        std::fs::remove_dir_all(left)?;
+    }
+    let options = &stored.server_options()?;
     let identity = Identity {
         cluster: options.cluster,
         node: options.id,
@@ -42,11 +55,13 @@ pub(super) fn restore(backup: &Path, options: &ServerOptions, directory: &Path) 
     Recovery::open(options, &data)
         .and_then(|recovery| recovery.found_new_cluster(store, index))
         .map_err(failed)?;
-    Ok(std::fs::rename(data, directory.join(DATA))?)
+    std::fs::rename(data, done)?;
+    Syncing::Required.folder(directory)?;
+    Ok(())
 }
 
 /// Shows what the server has. If the user accepts the loss of data, makes it the only voter.
-pub(super) fn run(directory: &Path, is_accepted: bool, out: &mut impl Write) -> Result<ExitCode, CliError> {
+pub(super) fn run(directory: &Path, args: &ServeArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
     let stored = Stored::read(directory)?.filter(|stored| stored.has_run);
     let mut stored = stored
         .ok_or_else(|| CliError::Usage(format!("{} contains no server that has run", directory.display())))?;
@@ -60,7 +75,7 @@ pub(super) fn run(directory: &Path, is_accepted: bool, out: &mut impl Write) -> 
         last.term,
         last.index
     )?;
-    if !is_accepted {
+    if !args.accept_data_loss {
         writeln!(
             out,
             "\nNothing was changed. Recover only if the majority of the voters is permanently lost:\n\
@@ -76,6 +91,9 @@ pub(super) fn run(directory: &Path, is_accepted: bool, out: &mut impl Write) -> 
         .found_new_cluster(Store::new(watch::Sender::default()), LogIndex::GENESIS)
         .map_err(failed)?;
     stored.origin = Origin::Founded(vec![id]);
+    stored.may_be_copy = true;
+    let mut stored = with_options(args, stored)?;
+    stored.may_be_copy = args.address.is_none();
     stored.peers.clear();
     stored.write(directory)?;
     writeln!(

@@ -12,7 +12,8 @@ use tokio::sync::{mpsc, watch};
 
 use super::stored::{Origin, Stored};
 use super::{
-    Checked, DATA, HTTP_PORT, LEAVE_TIMEOUT, ServeArgs, check, folder, is_loopback, recovery, retry, unusable,
+    Checked, DATA, HTTP_PORT, LEAVE_TIMEOUT, ServeArgs, check, folder, is_loopback, join, recovery, retry,
+    unusable,
 };
 use crate::cli::error::CliError;
 use crate::http_server;
@@ -91,17 +92,19 @@ fn run_with<L: StreamLayer>(
     let options = stored.server_options()?;
     let own = &options.address;
     if let Some(backup) = &args.restore {
-        recovery::restore(backup, &options, directory)?;
+        recovery::restore(backup, &stored, directory)?;
     }
     // A first start must be repeatable after a crash. Any other changes nothing until it has succeeded.
-    if !stored.has_run && (args.restore.is_some() || !directory.join(DATA).exists()) {
+    if !stored.has_run && !directory.join(DATA).exists() {
         stored.write(directory)?;
     }
     let (applied, news) = watch::channel(LogIndex::default());
     let metrics = Metrics::install().map_err(|error| CliError::Serve(error.to_string()))?;
     let server = start(&stored, &options, directory, links, applied)?;
-    stored.has_run = true;
+    (stored.has_run, stored.may_be_copy) = (true, false);
     stored.write(directory)?;
+    // With the ticket, a server that has lost its data would get the same ID again.
+    folder::delete_file(directory, join::TICKET)?;
     folder::make_private(directory);
     let id = server.id();
     let service_options = ServiceOptions {
@@ -116,6 +119,7 @@ fn run_with<L: StreamLayer>(
     let policy = Policy {
         are_reads_private: stored.private_reads,
         store_mib: stored.store_limit,
+        election_timeout_ms: stored.election_timeout_ms,
     };
     let service = Service::start_on(
         listener,

@@ -4,8 +4,9 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::net::{SocketAddr, ToSocketAddrs};
+use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
 use serde::{Deserialize, Serialize};
 
@@ -19,6 +20,8 @@ use crate::types::{ClusterId, NodeId};
 
 /// The name of the file.
 pub(super) const FILE: &str = "service.ron";
+
+pub(super) const ELECTION_TIMEOUTS_MS: RangeInclusive<u64> = 250..=60_000;
 
 /// The options of a server.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -46,12 +49,17 @@ pub(super) struct Stored {
     pub(super) trust_network: bool,
     #[serde(default)]
     pub(super) peers: BTreeMap<NodeId, String>,
-    // Earlier releases refuse fields that they do not know, so these two appear only if they are used.
+    // Earlier releases refuse fields that they do not know, so these appear only if they are used.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) private_reads: bool,
     /// In MiB.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) store_limit: Option<u64>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) election_timeout_ms: Option<u64>,
+    /// True from a recovery until the next start. The folder can be the copy of a running server's.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) may_be_copy: bool,
 }
 
 /// How the server became a member of its cluster.
@@ -88,11 +96,20 @@ impl Stored {
     }
 
     pub(super) fn server_options(&self) -> Result<ServerOptions, CliError> {
+        const MILLION: u64 = 1_000_000;
         let address = |text| checked_address(text).map_err(CliError::Usage);
         let mut options = ServerOptions::new(self.id, address(self.announced())?);
         options.cluster = ClusterId::new(self.cluster);
         options.auto_promote = true;
         options.protections.lease = true;
+        let (shortest, longest) = ELECTION_TIMEOUTS_MS.into_inner();
+        let timeout = self.election_timeout_ms.unwrap_or(1000).clamp(shortest, longest);
+        options.election_timeout = Duration::from_millis(timeout);
+        options.heartbeat_interval = options.heartbeat_interval.min(options.election_timeout / 10);
+        // Servers can have different timeouts. So a lease ends before the shortest, as if their clocks
+        // ran that much faster.
+        let speed = (MILLION + u64::from(options.drift_ppm)) * timeout / shortest;
+        options.drift_ppm = u32::try_from(speed - MILLION).unwrap_or(u32::MAX);
         for (id, text) in &self.peers {
             options.peers.push((*id, address(text)?));
         }
@@ -133,6 +150,8 @@ impl Stored {
             peers: BTreeMap::new(),
             private_reads: false,
             store_limit: None,
+            election_timeout_ms: None,
+            may_be_copy: false,
         }
     }
 
