@@ -16,8 +16,9 @@ from urllib.request import ProxyHandler, build_opener
 HERE = Path(__file__).resolve().parent
 OWN = HERE / "../../target/dist/raft-play"
 PEERS = HERE / "target/release"
-ROUNDS = 3
+ROUNDS = 5
 ELECTION_SECONDS = 3
+WRITES = "--payload 256 --seconds 3"
 
 # Commits per second, and the 99th percentile of their latency in milliseconds.
 Result = tuple[float, float]
@@ -50,17 +51,13 @@ def cluster(*words: str | Path) -> Iterator[list[str]]:
 def service(clients: int) -> Result:
     with cluster(OWN, "serve", "--demo", "3") as urls:
         leader = json.load(build_opener(ProxyHandler({})).open(f"{urls[0]}/status"))["leader"]
-        load = [f"-t{min(clients, 2)}", f"-c{clients}", "-d3s", "--latency", f"-s{HERE}/../put.lua"]
-        text = subprocess.check_output(["wrk", *load, urls[leader - 1]], text=True)
-    found = re.search(r"99%\s+([\d.]+)(\w+).*Requests/sec:\s+([\d.]+)", text, re.DOTALL)
-    if not found or "Non-2xx" in text or "errors" in text:
-        raise SystemExit(text)
-    return float(found[3]), float(found[1]) * {"us": 0.001, "ms": 1, "s": 1000}[found[2]]
+        address = urls[leader - 1].removeprefix("http://")
+        return driver(PEERS / "peer-etcd", f"{WRITES} --http {address}", clients)
 
 
 def etcd(clients: int) -> Result:
     with cluster(HERE / "etcd-up.sh") as urls:
-        return driver(PEERS / "peer-etcd", f"--payload 256 --seconds 3 --endpoints {','.join(urls)}", clients)
+        return driver(PEERS / "peer-etcd", f"{WRITES} --endpoints {','.join(urls)}", clients)
 
 
 def compare(name: str, own: Measure, peer: Measure) -> None:
@@ -68,7 +65,7 @@ def compare(name: str, own: Measure, peer: Measure) -> None:
         rounds = [(*own(clients), *peer(clients)) for _ in range(ROUNDS)]
         rate, p99, peer_rate, peer_p99 = map(median, zip(*rounds))
         ratios = sorted(turn[0] / turn[2] for turn in rounds)
-        ratio = f"{median(ratios):.1f} ({ratios[0]:.1f} to {ratios[-1]:.1f})"
+        ratio = f"{median(ratios):.2f} ({ratios[0]:.1f} to {ratios[-1]:.1f})"
         print(f"| {name}, {clients} | {rate:,.0f} | {peer_rate:,.0f} | {ratio} | {p99:.2f} | {peer_p99:.2f} |", flush=True)
 
 

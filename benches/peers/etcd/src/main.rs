@@ -1,6 +1,9 @@
 //! Load for a running etcd cluster (see etcd-up.sh): `--inflight` tasks, each
 //! with one put outstanding, spread over gRPC connections to the leader-first
 //! endpoint list. Endpoints: --endpoints or $ETCD_ENDPOINTS, comma separated.
+//! With `--http HOST:PORT`, the same load goes to a server of raft-play instead.
+
+mod target;
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::Arc;
@@ -8,19 +11,20 @@ use std::time::{Duration, Instant};
 
 use etcd_client::Client;
 use peers_common::{payload, report, Args, Hist, Outcome};
+use target::Target;
 
 async fn phase(
     a: &Args,
-    clients: &[Client],
+    targets: &mut Vec<Target>,
     next: &Arc<AtomicU64>,
     limit: u64,
     max: Option<Duration>,
 ) -> Outcome {
     let budget = Arc::new(AtomicU64::new(0));
     let start = Instant::now();
-    let tasks: Vec<_> = (0..a.inflight)
-        .map(|i| {
-            let mut kv = clients[i % clients.len()].kv_client();
+    let tasks: Vec<_> = targets
+        .drain(..)
+        .map(|mut kv| {
             let (next, budget, len) = (next.clone(), budget.clone(), a.payload);
             tokio::spawn(async move {
                 let mut h = Hist::default();
@@ -28,21 +32,20 @@ async fn phase(
                 let mut t = Instant::now();
                 while max.is_none_or(|m| t - start < m) && budget.fetch_add(1, Ordering::Relaxed) < limit {
                     let id = next.fetch_add(1, Ordering::Relaxed);
-                    kv.put(format!("k{:05}", id % 10_000), payload(id, len), None)
-                        .await
-                        .unwrap();
+                    kv.put(format!("k{:05}", id % 10_000), payload(id, len)).await.unwrap();
                     let now = Instant::now();
                     h.record(now - t);
                     t = now;
                     n += 1;
                 }
-                (n, h)
+                (n, h, kv)
             })
         })
         .collect();
     let (mut n, mut hist) = (0, Hist::default());
     for t in tasks {
-        let (k, h) = t.await.unwrap();
+        let (k, h, kv) = t.await.unwrap();
+        targets.push(kv);
         n += k;
         hist.merge(&h);
     }
@@ -53,7 +56,7 @@ async fn phase(
     }
 }
 
-async fn run(a: Args) {
+async fn etcd(a: &Args) -> Vec<Target> {
     let eps = a.opt("endpoints", &std::env::var("ETCD_ENDPOINTS").unwrap_or_default());
     let eps: Vec<String> = eps
         .split(',')
@@ -77,16 +80,20 @@ async fn run(a: Args) {
     for _ in 0..a.opt_u64("conns", 8).min(a.inflight as u64) {
         clients.push(Client::connect([&leader], None).await.unwrap());
     }
+    let target = |i: usize| Target::Etcd(Box::new(clients[i % clients.len()].kv_client()));
+    (0..a.inflight).map(target).collect()
+}
+
+async fn run(a: Args) {
+    let (name, mut targets) = match a.opt("http", "").as_str() {
+        "" => ("etcd", etcd(&a).await),
+        address => ("raft-play", Target::http(address, a.inflight).await.unwrap()),
+    };
     let next = Arc::new(AtomicU64::new(0));
     let (n, t) = a.warmup();
-    phase(&a, &clients, &next, n, Some(t)).await;
-    let o = phase(&a, &clients, &next, a.limit(), a.deadline()).await;
-    let v = format!(
-        "{};conns={}",
-        std::env::var("ETCD_LABEL").unwrap_or("etcd".into()),
-        clients.len()
-    );
-    report("etcd", &v, &a, &o);
+    phase(&a, &mut targets, &next, n, Some(t)).await;
+    let o = phase(&a, &mut targets, &next, a.limit(), a.deadline()).await;
+    report(name, name, &a, &o);
 }
 
 fn main() {

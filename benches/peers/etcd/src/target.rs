@@ -1,0 +1,42 @@
+//! The two services, behind one way to write.
+
+use anyhow::{ensure, Result};
+use etcd_client::KvClient;
+use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
+use tokio::net::TcpStream;
+
+pub enum Target {
+    Etcd(Box<KvClient>),
+    Http(BufReader<TcpStream>),
+}
+
+impl Target {
+    /// Opens a connection for each client.
+    pub async fn http(address: &str, clients: usize) -> Result<Vec<Self>> {
+        let mut targets = Vec::new();
+        for _ in 0..clients {
+            let stream = TcpStream::connect(address).await?;
+            stream.set_nodelay(true)?;
+            targets.push(Self::Http(BufReader::new(stream)));
+        }
+        Ok(targets)
+    }
+
+    pub async fn put(&mut self, key: String, value: Vec<u8>) -> Result<()> {
+        match self {
+            Self::Etcd(client) => drop(client.put(key, value, None).await?),
+            Self::Http(stream) => {
+                let head = format!(
+                    "PUT /kv/{key} HTTP/1.1\r\nhost: localhost\r\ncontent-length: {}\r\n\r\n",
+                    value.len()
+                );
+                stream.write_all(&[head.as_bytes(), &value].concat()).await?;
+                // The answer to a write that has succeeded has no body.
+                let mut answer = String::new();
+                while stream.read_line(&mut answer).await? > 2 {}
+                ensure!(answer.starts_with("HTTP/1.1 20"), "{answer}");
+            }
+        }
+        Ok(())
+    }
+}
