@@ -208,14 +208,14 @@ pub struct Wal<D> {
     state: LogState,
     /// Number of the last snapshot that was begun on another thread.
     begun_snapshot: Option<SnapshotNumber>,
-    /// Bytes of the snapshots that the current segment names, with [`SNAPSHOT_BYTES_MIN`] for a small one.
-    snapshot_bytes: u64,
     removal: Removal,
     failed: bool,
 }
 
-/// Limits the number of snapshot files that wait for the end of a segment.
-const SNAPSHOT_BYTES_MIN: u64 = 1 << 20;
+/// Returns what a snapshot counts towards the end of its segment. The minimum limits the number of files.
+fn weight_of(snapshot: &NamedSnapshot) -> u64 {
+    snapshot.bytes.clamp(1 << 20, 1 << 40)
+}
 
 /// Properties of the current segment that every batch needs.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -245,8 +245,8 @@ struct Tail {
     file_bytes: u64,
     /// Offset up to which the segment is synced.
     synced: u64,
-    /// True if the segment ends because of the snapshots that it names.
-    names_snapshot: bool,
+    /// The [weight](weight_of) of the snapshots that the segment names.
+    snapshot_bytes: u64,
 }
 
 impl Tail {
@@ -258,7 +258,7 @@ impl Tail {
             end: header_bytes,
             file_bytes: header_bytes,
             synced: header_bytes,
-            names_snapshot: false,
+            snapshot_bytes: 0,
         }
     }
 }
@@ -271,7 +271,7 @@ impl<D: Disk> Wal<D> {
         options: WalOptions,
     ) -> Result<(Self, Recovered), OpenError> {
         let mut scan = Scan::of(&disk, identity)?;
-        let tail = repair(&mut disk, &mut scan, identity)?;
+        let tail = repair(&mut disk, &mut scan, identity, options)?;
         let (state, recovered) = scan.into_recovered();
         Ok((Self::at(disk, identity, options, tail, state), recovered))
     }
@@ -285,7 +285,6 @@ impl<D: Disk> Wal<D> {
             target: Target::of(identity, tail.segment),
             state,
             begun_snapshot: None,
-            snapshot_bytes: 0,
             removal: Removal::default(),
             failed: false,
         }
@@ -380,12 +379,7 @@ impl<D: Disk> Wal<D> {
         })?;
         self.tail.file_bytes = self.tail.file_bytes.max(end + room as u64);
         self.tail.end = end;
-        if let Some(named) = named.filter(|_| self.is_tuned()) {
-            self.snapshot_bytes += named.bytes.max(SNAPSHOT_BYTES_MIN);
-            self.tail.names_snapshot |= self.snapshot_bytes >= self.options.segment_bytes;
-        } else {
-            self.tail.names_snapshot |= named.is_some();
-        }
+        self.tail.snapshot_bytes += named.as_ref().map_or(0, weight_of);
         Ok(WalSync::new(self.tail.segment, self.tail.end, sync))
     }
 
@@ -399,10 +393,11 @@ impl<D: Disk> Wal<D> {
         let Tail {
             start,
             end,
-            names_snapshot,
+            snapshot_bytes,
             ..
         } = self.tail;
-        end > start && (end >= self.options.segment_bytes || names_snapshot)
+        let ends_at_snapshot = snapshot_bytes > 0 && !self.is_tuned();
+        end > start && (end.max(snapshot_bytes) >= self.options.segment_bytes || ends_at_snapshot)
     }
 
     /// Returns how many zeros to add to a batch that ends at `end`.
@@ -463,7 +458,6 @@ impl<D: Disk> Wal<D> {
             source,
         })?;
         self.tail = Tail::new(header.number, header_bytes);
-        self.snapshot_bytes = 0;
         let marked = self.mark().write(&mut self.disk);
         marked.map_err(|source| WalError::Disk { file, source })?;
         self.target = Target::of(self.identity, header.number);

@@ -7,12 +7,17 @@ use super::header::Header;
 use super::mark::Mark;
 use super::scan::{LastSegment, Scan, ValidSegment};
 use super::segment::SegmentNumber;
-use super::{Identity, Tail, kept};
+use super::{Identity, Tail, WalOptions, kept};
 use crate::types::disk::Disk;
 
 /// Makes the scanned data durable, cuts off a torn tail, and removes old files. Returns the write
 /// position.
-pub(super) fn repair<D: Disk>(disk: &mut D, scan: &mut Scan, identity: Identity) -> Result<Tail, OpenError> {
+pub(super) fn repair<D: Disk>(
+    disk: &mut D,
+    scan: &mut Scan,
+    identity: Identity,
+    options: WalOptions,
+) -> Result<Tail, OpenError> {
     let failed = |file, source| OpenError::Disk { file, source };
     let tail = match &scan.last {
         LastSegment::None => {
@@ -26,7 +31,7 @@ pub(super) fn repair<D: Disk>(disk: &mut D, scan: &mut Scan, identity: Identity)
             let header_bytes = emptied.and_then(|()| make_segment(disk, scan, *number, identity));
             header_bytes.map(|bytes| Tail::new(*number, bytes))
         }
-        LastSegment::Valid(last) => rewrite_tail(disk, last).map(|()| last.tail()),
+        LastSegment::Valid(last) => rewrite_tail(disk, last, options).map(|()| last.tail()),
     };
     let tail = tail.map_err(|source| failed(scan.last_number().file_name(), source))?;
     if !matches!(scan.last, LastSegment::Valid(_)) {
@@ -64,10 +69,11 @@ pub(super) fn write_header<D: Disk>(disk: &mut D, header: &Header) -> io::Result
 }
 
 /// Cuts off the torn tail. Writes all data after the last mark again, and syncs it.
-fn rewrite_tail<D: Disk>(disk: &mut D, last: &ValidSegment) -> io::Result<()> {
+fn rewrite_tail<D: Disk>(disk: &mut D, last: &ValidSegment, options: WalOptions) -> io::Result<()> {
     let file = last.number.file_name();
-    if last.cut.is_some() {
-        disk.set_len(&file, last.end as u64)?;
+    // After a failed sync, preallocated zeros can look cut off although they are still on the disk.
+    if last.cut.is_some() || options.room_bytes > 0 {
+        disk.set_len(&file, last.file_bytes() as u64)?;
     }
     disk.write_at(
         &file,

@@ -8,7 +8,7 @@ use super::record::{self, Change, Seed};
 use super::segment::SegmentNumber;
 use super::snapshot_file::{self, SnapshotFile};
 use super::state::LogState;
-use super::{Identity, Recovered, Tail, TornTail};
+use super::{Identity, Recovered, Tail, TornTail, weight_of};
 use crate::types::disk::Disk;
 use crate::types::{Entries, Entry, LogIndex, Snapshot};
 
@@ -47,8 +47,8 @@ pub(super) struct ValidSegment {
     pub bytes: Vec<u8>,
     /// Offset of the first batch.
     pub start: usize,
-    /// True if a batch in the segment names a snapshot.
-    pub names_snapshot: bool,
+    /// The weight of the snapshots that the segment names.
+    pub snapshot_bytes: u64,
     /// Offset up to which the segment is known to be synced.
     pub marked: usize,
     /// End of the last complete batch.
@@ -75,14 +75,14 @@ impl ValidSegment {
             end: self.end as u64,
             file_bytes: self.file_bytes() as u64,
             synced: self.end as u64,
-            names_snapshot: self.names_snapshot,
+            snapshot_bytes: self.snapshot_bytes,
         }
     }
 }
 
 /// Result of reading batches until the end or the first unreadable one.
 struct Batches {
-    names_snapshot: bool,
+    snapshot_bytes: u64,
     marked: usize,
     end: usize,
     damage: Option<(usize, Damage)>,
@@ -230,7 +230,7 @@ impl Scan {
             }
         };
         let Batches {
-            names_snapshot,
+            snapshot_bytes,
             mut marked,
             end,
             damage,
@@ -256,7 +256,7 @@ impl Scan {
             number,
             bytes,
             start,
-            names_snapshot,
+            snapshot_bytes,
             marked,
             end,
             cut,
@@ -309,7 +309,7 @@ impl Scan {
         bytes: &[u8],
     ) -> Result<Batches, OpenError> {
         let mut batches = Batches {
-            names_snapshot: false,
+            snapshot_bytes: 0,
             marked: 0,
             end: start,
             damage: None,
@@ -318,7 +318,9 @@ impl Scan {
             match read_batch(seed, bytes, batches.end) {
                 Ok(batch) => {
                     for (offset, change) in batch.changes {
-                        batches.names_snapshot |= matches!(change, Change::Snapshot(_));
+                        if let Change::Snapshot(named) = &change {
+                            batches.snapshot_bytes = batches.snapshot_bytes.saturating_add(weight_of(named));
+                        }
                         self.apply(change)
                             .map_err(|reason| self.inconsistent(number, offset, reason))?;
                     }
