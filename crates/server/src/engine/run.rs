@@ -226,7 +226,10 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     /// Returns an available input, or `None`. Finished syncs come first, because messages and
     /// clients wait for them.
     fn next(&self) -> Option<Event<M, S>> {
-        if let Ok(finished) = self.synced.try_recv() {
+        // `try_recv` on an empty channel costs a memory fence, which is much for each command.
+        if !self.synced.is_empty()
+            && let Ok(finished) = self.synced.try_recv()
+        {
             return Some(Event::Synced(finished));
         }
         if self.applier.is_busy() {
