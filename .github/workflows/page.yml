@@ -25,7 +25,7 @@ jobs:
       - uses: actions/checkout@v5
       - run: rustup target add wasm32-unknown-unknown
       - uses: Swatinem/rust-cache@v2
-      - run: web/build
+      - run: SITE="https://$GITHUB_REPOSITORY_OWNER.github.io/${GITHUB_REPOSITORY#*/}" web/build
       - uses: actions/upload-pages-artifact@v5
         with:
           path: web/dist

@@ -25,9 +25,15 @@ let server;
 let browser;
 /** The address of the page. */
 export let site;
+/** While it is down, the server hangs up. */
+export const network = { isDown: false };
 
 before(async () => {
     server = createServer(async (request, response) => {
+        if (network.isDown) {
+            request.destroy();
+            return;
+        }
         const name = new URL(request.url, "http://localhost").pathname.replace(/\/$/, "/index.html");
         try {
             const content = await readFile(join(DIST, name));
@@ -62,6 +68,8 @@ export async function newContext(options = {}) {
     const context = await browser.newContext({
         viewport: { width: 1100, height: 660 },
         permissions: ["clipboard-read", "clipboard-write"],
+        // A test can't replace the answers that a worker fetches.
+        serviceWorkers: "block",
         ...options,
     });
     context.setDefaultTimeout(PATIENCE);
