@@ -652,6 +652,7 @@ class Cluster {
             : `They elect a leader, which copies its log to the others. ${runs ? "" : "Press ▶ to start."}`;
         const welcomes = Boolean(welcome) && !sentence && !question;
         this.#find(".learn").hidden = !welcomes;
+        this.#find('header [data-do=":learn"]').hidden = welcomes;
         const first = welcomes
             ? ["Raft, a consensus algorithm", welcome]
             : [title ?? `${COUNTS[servers.length] ?? servers.length} servers keep the same log`, begin];

@@ -35,6 +35,8 @@ export class TaskPanel {
     /** What identifies the task and its variant. */
     #identity = "";
     #asksName = false;
+    /** True if the last frame asked for the name of this task. */
+    #hasAsked = false;
     /**
      * What the user has typed and the program does not have yet, by the name of the field.
      * @type {Map<string, string>}
@@ -126,6 +128,7 @@ export class TaskPanel {
         const identity = task ? JSON.stringify([title, task.student, task.file]) : "";
         const isNew = identity !== this.#identity;
         this.#identity = identity;
+        this.#hasAsked &&= !isNew;
         if (!task) {
             return;
         }
@@ -143,6 +146,11 @@ export class TaskPanel {
             // The rest of this frame still moves the panel.
             requestAnimationFrame(() => this.#element.scrollIntoView({ block: "nearest" }));
         }
+        if (this.#asksName && !this.#hasAsked) {
+            // Otherwise the letters of the name would be keys of the program.
+            this.#element.querySelector("input")?.focus({ preventScroll: true });
+        }
+        this.#hasAsked = this.#asksName;
     }
 
     /** Writes the stored answers into the fields that the user is not editing. */
