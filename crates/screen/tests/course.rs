@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use raft_play_files::course::{Course, runs};
+use raft_play_files::lesson::Watch;
 use raft_play_screen::state::course::ParagraphKind;
 use raft_simulator::fuzz::Random;
 
@@ -34,7 +35,7 @@ fn play(
     mut look: impl FnMut(&Learner),
 ) -> (Ends, BTreeMap<(usize, usize), u128>) {
     let folder = tempfile::tempdir().expect("there is a folder");
-    let mut learner = Learner::new(folder.path());
+    let (course, mut learner) = (Course::included(), Learner::new(folder.path()));
     look(learner.press("H"));
     let (mut ends, mut hashes) = (Ends::new(), BTreeMap::new());
     for _ in 0..5_000 {
@@ -43,12 +44,32 @@ fn play(
         if !panel.choices.is_empty() {
             learner.press(&choose(panel.choices.len()).to_string());
         } else if let Some(next) = panel.next {
-            if next.label.starts_with("Next") || next.label == "To the playground" {
+            if ["Next", "To the ", "The same attack"]
+                .iter()
+                .any(|label| next.label.starts_with(label))
+            {
                 let place = (panel.chapter.0, panel.step.0);
                 ends.insert(place, learner.screen());
                 hashes.insert(place, learner.app.scene().snapshot.trace_hash);
             }
             learner.press("Enter");
+        } else if let Some(puzzle) = &course.chapters[panel.chapter.0 - 1].steps[panel.step.0 - 1].puzzle {
+            look(learner.press("?"));
+            // A stray key may have used an action.
+            if learner.panel().buttons[0].label == "Start again" {
+                learner.press("b");
+            }
+            for (key, server) in puzzle.solution.split(' ').map(|word| word.split_at(1)) {
+                if !server.is_empty() {
+                    learner.press(server);
+                }
+                learner.press(key);
+                while learner.app.runs() {
+                    look(&learner);
+                    learner.frame();
+                }
+            }
+            assert!(learner.words().contains("Solved"), "{}", learner.screen());
         } else {
             let hint = learner
                 .press("?")
@@ -86,6 +107,8 @@ fn play(
 
 /// Returns the words of the glossary in a text, and fails at jargon.
 fn words_in(course: &Course, text: &str) -> BTreeSet<String> {
+    // The words of the paper stand in quotation marks.
+    let text: String = text.split(['“', '”']).step_by(2).collect();
     let words = text.split(|letter: char| !letter.is_alphabetic() && letter != '-');
     let known = words.filter_map(|word| {
         assert!(
@@ -154,7 +177,7 @@ fn the_glossary_explains_each_word_with_earlier_ones() {
 #[test]
 fn each_chapter_has_a_prediction_and_a_rule_that_makes_it_safe() {
     let folder = tempfile::tempdir().unwrap();
-    for (chapter, number) in Course::included().chapters.iter().zip(1..) {
+    for chapter in &Course::included().chapters {
         assert_eq!(
             chapter.steps.iter().filter(|step| step.switches).count(),
             1,
@@ -177,10 +200,14 @@ fn each_chapter_has_a_prediction_and_a_rule_that_makes_it_safe() {
                 "{}",
                 step.text
             );
-            assert!(step.hint.is_some() && step.then.is_some(), "{}", step.text);
+            assert!(
+                step.hint.is_some() && step.why.is_some() && step.then.is_some(),
+                "{}",
+                step.text
+            );
         }
         let mut learner = Learner::new(folder.path());
-        learner.command(&format!("learn {number}.{}", chapter.steps.len()));
+        learner.command(&format!("learn {}.summary", chapter.name));
         let snapshot = learner.app.scene().snapshot;
         assert_eq!(
             (snapshot.broken.len(), snapshot.settings.rules.broken().count()),
@@ -194,9 +221,10 @@ fn each_chapter_has_a_prediction_and_a_rule_that_makes_it_safe() {
 #[test]
 fn random_actions_never_change_where_a_step_ends() {
     const KEYS: &[&str] = &[
-        "1", "2", "3", "Left", "Right", "n", "e", "c", "C", "r", "g", "p", "h", "?", "s", "b", "w", "Up",
-        "z", "Enter",
+        "1", "2", "3", "Left", "Right", "n", "e", "c", "C", "r", "g", "p", "h", "d", "?", "s", "b", "w",
+        "Up", "z", "Enter",
     ];
+    let course = Course::included();
     let (_, planned) = play(|_| 1, |_| {}, |_| {});
     for seed in 1..=3 {
         let mut random = Random::new(seed, 0);
@@ -213,10 +241,150 @@ fn random_actions_never_change_where_a_step_ends() {
         };
         let (_, ends) = play(|choices| choices, stray, |_| {});
         assert!(ends.len() * 2 > planned.len());
-        for (place, hash) in ends {
+        let is_scripted = |((chapter, step), _): &((usize, usize), u128)| {
+            let steps = &course.chapters[chapter - 1].steps[..*step];
+            steps.iter().all(|step| step.puzzle.is_none())
+        };
+        for (place, hash) in ends.into_iter().filter(is_scripted) {
             assert_eq!(hash, planned[&place], "seed {seed}, step {place:?}");
         }
     }
+}
+
+/// With the rule, neither the solution nor anything else reaches the goal of a puzzle.
+#[test]
+fn each_attack_fails_with_the_rule() {
+    let folder = tempfile::tempdir().unwrap();
+    for chapter in &Course::included().chapters {
+        let puzzle = chapter
+            .steps
+            .iter()
+            .find_map(|step| step.puzzle.as_ref())
+            .expect("a puzzle");
+        let (mut learner, mut watch) = (Learner::new(folder.path()), Watch::new(puzzle.goal.clone()));
+        learner.command(&format!("learn {}.same-attack", chapter.name));
+        while learner.app.runs() {
+            learner.frame();
+            assert!(
+                !watch.is_met(learner.app.scene().snapshot, &[]),
+                "{}",
+                learner.screen()
+            );
+        }
+        assert!(
+            learner.app.scene().snapshot.broken.is_empty(),
+            "{}",
+            learner.screen()
+        );
+        learner.sees(&["The attack fails"]);
+    }
+}
+
+#[test]
+fn the_server_of_a_step_is_selected_and_its_wrong_answers_are_in_the_picture() {
+    let look = |learner: &Learner| {
+        let (panel, scene) = (learner.panel(), learner.app.scene());
+        let task = panel
+            .paragraphs
+            .iter()
+            .find(|paragraph| paragraph.text.starts_with("Your turn"));
+        if let Some(task) = task.filter(|_| panel.next.is_none()) {
+            let selected = scene.view.selected(scene.snapshot).unwrap().to_string();
+            assert!(
+                panel.wanted.is_some() && (task.text.contains(&selected) || !task.text.contains(" S")),
+                "{}",
+                learner.screen()
+            );
+        }
+        for (_, wrong) in &panel.wrong {
+            assert!(
+                learner.words().contains(&format!("✗ {wrong}")),
+                "{}",
+                learner.screen()
+            );
+        }
+    };
+    play(|_| 1, |_| {}, look);
+}
+
+#[test]
+fn a_crashed_leader_is_replaced_wherever_the_learner_leaves_the_script() {
+    let folder = tempfile::tempdir().unwrap();
+    for (chapter, leaves) in [
+        ("partition", true),
+        ("reads", true),
+        ("retries", false),
+        ("snapshots", true),
+    ] {
+        let mut learner = Learner::new(folder.path());
+        learner.command(&format!("learn {chapter}.summary"));
+        let newest = |learner: &Learner| {
+            learner
+                .app
+                .scene()
+                .snapshot
+                .leaders()
+                .first()
+                .map(|leader| leader.term)
+        };
+        let before = newest(&learner);
+        if leaves {
+            learner.press("x").press("h");
+        } else {
+            learner.press("1").press("r").press("2");
+        }
+        let (now, leader) = (
+            learner.app.scene().snapshot.now,
+            learner.app.scene().snapshot.leaders()[0].id,
+        );
+        learner.press(&leader.number().to_string()).press("c");
+        if leaves {
+            learner.press("Space");
+        }
+        while newest(&learner) <= before {
+            learner.frame();
+            assert!(
+                learner.app.runs() && learner.app.scene().snapshot.now.since(now).as_secs() < 1,
+                "{}",
+                learner.screen()
+            );
+        }
+    }
+}
+
+#[test]
+fn a_learner_can_pause_step_and_try_a_puzzle_again() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut learner = Learner::new(folder.path());
+    learner.command("learn majority.puzzle").press("n").press("t");
+    let now = learner.app.scene().snapshot.now;
+    assert!(!learner.app.runs() && learner.press(".").app.runs());
+    while learner.app.runs() {
+        learner.frame();
+    }
+    assert!(learner.app.scene().snapshot.now > now);
+    learner
+        .sees(&["Skip"])
+        .press("n")
+        .press("n")
+        .press("Enter")
+        .sees(&["Not yet"]);
+    learner
+        .press("Enter")
+        .sees(&["You have 3 actions"])
+        .press("s")
+        .press("Enter");
+    learner
+        .sees(&["This is one solution"])
+        .press("b")
+        .press("p")
+        .press("n")
+        .press("c")
+        .press("Enter");
+    learner
+        .sees(&["Solved"])
+        .press("o")
+        .sees(&["★ Answer when a majority"]);
 }
 
 #[test]
@@ -229,13 +397,7 @@ fn a_wrong_prediction_gets_its_own_explanation_and_back_restores_the_picture() {
         ("3", ParagraphKind::Wrong, "the disk keeps it"),
         ("2", ParagraphKind::Right, "the old value"),
     ] {
-        let verdict = learner
-            .press(key)
-            .press("C")
-            .press("Enter")
-            .panel()
-            .paragraphs
-            .remove(0);
+        let verdict = learner.press(key).press("C").panel().paragraphs.remove(0);
         assert!(verdict.kind == kind && verdict.text.contains(text), "{verdict:?}");
         assert_eq!(learner.press("b").screen(), before);
     }
@@ -246,7 +408,8 @@ fn the_next_start_continues_and_unreadable_progress_stays() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
     learner
-        .command("learn 1.7")
+        .command("learn one-server.same-attack")
+        .press("Enter")
         .press("Enter")
         .press("s")
         .press("Enter")
@@ -261,7 +424,7 @@ fn the_next_start_continues_and_unreadable_progress_stays() {
         learner
             .press("o")
             .words()
-            .contains("1. One server ✓ finished 2. Three copies 3.")
+            .contains("1. One server ✓ Save first, then answer 2. Three copies 3.")
     );
     assert!(learner.command("learn 99").toast().contains("no chapter 99"));
 

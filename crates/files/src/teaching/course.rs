@@ -3,6 +3,9 @@
 //! A chapter is a scene whose steps are [`LectureNote`]s, with a prediction before them and an action of
 //! the learner in place of the lecturer's `PgDn`.
 //!
+//! It ends with a [`Puzzle`]: the learner attacks a cluster that lacks the rule, and then sees the same
+//! attack fail.
+//!
 //! A text introduces a word of the glossary by writing it as `*word*`. The screen hides what belongs to
 //! the words that are not introduced yet.
 
@@ -34,6 +37,7 @@ const CHAPTERS: &[&str] = chapters![
     "one-vote",
     "who-may-win",
     "partition",
+    "repair",
     "disk",
     "figure-8",
     "retries",
@@ -77,6 +81,9 @@ pub struct Chapter {
     pub name: String,
     /// The title.
     pub title: String,
+    /// The rule that the learner wins, in a few words.
+    #[serde(default)]
+    pub rule: String,
     /// The cluster at the beginning.
     pub start: Start,
     /// The steps. There is at least one.
@@ -106,11 +113,13 @@ pub struct CourseStep {
     pub choices: Vec<Choice>,
     /// A hint for the prediction.
     pub hint: Option<String>,
+    /// Why the right prediction is right.
+    pub why: Option<String>,
     /// The learner's action, which is the first command. Without it, the commands follow by themselves.
     pub task: Option<String>,
     /// True if the task switches a rule on. The chapter's cluster then starts again.
     pub switches: bool,
-    /// The cluster that starts then, if it is not the chapter's.
+    /// The cluster that starts then, or with a puzzle, if it is not the one that started last.
     pub start: Option<Start>,
     /// The commands.
     #[serde(rename = "do")]
@@ -121,6 +130,35 @@ pub struct CourseStep {
     pub for_ms: Option<u32>,
     /// The text after the commands.
     pub then: Option<String>,
+    /// The promise that is broken at the end of the step.
+    pub breaks: Option<String>,
+    /// The answers that are wrong then: the request as the picture names it, and what is wrong with it.
+    pub wrong: Vec<(String, String)>,
+    /// Makes the step a puzzle. Its commands prepare the cluster, and `then` follows its solution.
+    pub puzzle: Option<Puzzle>,
+    /// True if the step plays the learner's solution of the puzzle before it. Its own commands come
+    /// first, and switch the rule on.
+    pub defends: bool,
+}
+
+/// A goal that the learner must reach alone. After each action, the cluster runs for one turn.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct Puzzle {
+    /// What must be true after a turn. Raft with all its rules never gets there.
+    pub goal: Condition,
+    /// The keys of the actions, each with its server: `p3 n1 h`. No solution may be longer.
+    pub solution: String,
+    /// The keys of the tools. Without them, the learner has all that the course has introduced.
+    #[serde(default)]
+    pub tools: Option<String>,
+    /// The length of a turn in virtual milliseconds, if it is not the usual one.
+    #[serde(default)]
+    pub turn_ms: Option<u32>,
+    /// What a write gives instead of the next value. The selected server gets the requests.
+    #[serde(default)]
+    pub write: Vec<Command>,
 }
 
 /// A possible prediction.
@@ -250,8 +288,12 @@ impl Chapter {
     ///
     /// If the cluster is invalid.
     pub fn start_after(&self, played: usize) -> Result<Save, SaveError> {
-        let switched = self.steps.iter().take(played).rfind(|step| step.switches);
-        let start = switched.and_then(|step| step.start.as_ref());
+        let start = self
+            .steps
+            .iter()
+            .take(played)
+            .rev()
+            .find_map(|step| step.start.as_ref());
         match start.unwrap_or(&self.start) {
             Start::Text(text) => save::parse(text, &self.name),
             Start::Save(save) => Ok(Save::clone(save)),
@@ -271,11 +313,14 @@ impl CourseStep {
         LectureNote {
             show: self.text.clone(),
             say: Vec::new(),
-            again: self.switches,
+            again: self.switches || self.puzzle.is_some() || self.defends,
             commands: self.commands.clone(),
             until: self.until.clone(),
             for_ms: self.for_ms,
-            then: self.then.clone(),
+            then: self
+                .then
+                .clone()
+                .filter(|_| self.puzzle.is_none() && !self.defends),
         }
     }
 }

@@ -225,6 +225,7 @@ impl Exercise {
         Some(Chapter {
             name: String::new(),
             title: format!("Question {number}"),
+            rule: String::new(),
             start,
             steps,
         })

@@ -2,35 +2,41 @@
 //!
 //! The playback restores the planned state before each step. So the learner can try anything.
 
+mod attack;
 mod panel;
+mod tools;
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
+use self::attack::{Attack, Move, State, solution_of};
+pub(crate) use self::tools::make_ordinary;
 use super::context::Context;
 use super::playback::{Playback, Position};
 use crate::cluster::session::{Playable, Ticked};
 use crate::cluster::story::Step;
-use crate::course::{Chapter, Course, CourseStep, Progress};
+use crate::course::{Chapter, Course, CourseStep, Progress, Puzzle};
 use crate::state::course::{Learn, Panel, Tool};
 use crate::state::opening::Opening;
 use crate::state::prompt;
-use crate::state::view::Pace;
+use crate::state::view::{Pace, Selection};
 use crate::store::open::Part;
 use crate::types::NodeId;
-
-/// Virtual time that runs after an action that the step did not ask for.
-const TRY: Duration = Duration::from_millis(400);
 
 /// The learner in the course or in a quiz.
 #[derive(Clone, Debug)]
 pub(crate) struct Learning {
     pub(super) playback: Playback<Course>,
-    /// The chapter and the step that the following three fields are about, by index.
+    /// The chapter and the step that the following fields are about, by index.
     seen: Option<(usize, usize)>,
     /// The learner's prediction, by index.
     prediction: Option<usize>,
     shows_hint: bool,
+    /// The state of the step's puzzle.
+    attack: Option<Attack>,
+    /// The last chapter whose puzzle was solved, by index, and the moves.
+    solution: Option<(usize, Vec<Move>)>,
+    /// The position for which the server of the step was selected.
+    pointed: Option<Position>,
     /// The open list, and its selected row.
     list: Option<(ListKind, usize)>,
     progress: Progress,
@@ -106,6 +112,9 @@ impl Learning {
             seen: None,
             prediction: None,
             shows_hint: false,
+            attack: None,
+            solution: None,
+            pointed: None,
             list: None,
             progress: progress.unwrap_or_default(),
             score: BTreeMap::new(),
@@ -203,8 +212,11 @@ impl Learning {
             self.phase(),
             cx.view.selected(cx.session.snapshot()),
         );
-        let is_disturbed = self.playback.is_disturbed(cx) && phase != Phase::Playing;
+        let is_disturbed = self.is_disturbed(cx);
         self.shows_hint = false;
+        if let Some(done) = self.do_in_puzzle(cx, action, panel) {
+            return done;
+        }
         match (action, phase) {
             (Learn::Next, _) if is_disturbed => self.playback.restore(cx, at)?,
             (Learn::Next, _) if panel.next.is_none() => self.shows_hint = true,
@@ -255,7 +267,18 @@ impl Learning {
                 self.turn(cx, Step::Forward);
             }
             (Learn::Use(_), Phase::Predicting) => cx.tell("Choose your prediction first."),
-            (Learn::Use(tool), _) => selected.map_or(Ok(()), |id| self.try_tool(cx, tool, id))?,
+            (Learn::Use(tool), _) => {
+                if phase == Phase::Playing {
+                    self.playback.skip_to_end(cx);
+                }
+                selected.map_or(Ok(()), |id| tools::try_tool(cx, tool, id))?;
+            }
+            (Learn::Pause, _) if self.is_playing() && cx.view.pace == Pace::Paused => {
+                cx.view.pace = Pace::Running;
+            }
+            (Learn::Pause, _) if self.is_playing() => cx.pause(),
+            (Learn::Step, _) if self.is_playing() => cx.view.pace = Pace::ToNextLine,
+            (Learn::Pause | Learn::Step, _) => cx.tell("Nothing is being played."),
             (Learn::Words, _) => self.list = Some((ListKind::Words, 0)),
             (Learn::Chapters, _) if panel.quiz.is_none() => self.list = Some((ListKind::Chapters, at.scene)),
             (Learn::Leave, _) => return Ok(Some(Request::Leave)),
@@ -264,49 +287,81 @@ impl Learning {
         Ok(None)
     }
 
-    /// Does something that the step did not ask for, and shows its effect.
-    fn try_tool<W: Playable>(
-        &mut self,
-        cx: &mut Context<'_, W>,
-        tool: Tool,
-        id: NodeId,
-    ) -> Result<(), String> {
-        if self.playback.is_playing() {
-            self.playback.skip_to_end(cx);
+    /// Returns the puzzle that the step is about, with the step that has it.
+    fn puzzle(&self) -> Option<(&Puzzle, &CourseStep)> {
+        let note = self.playback.at.note - usize::from(self.step().defends);
+        let step = &self.chapter().steps[note];
+        Some((step.puzzle.as_ref()?, step))
+    }
+
+    /// Opens the cluster of the step's puzzle. With the rule, the attack plays at once.
+    fn begin_attack<W: Playable>(&mut self, cx: &mut Context<'_, W>) -> Result<(), String> {
+        let (Position { scene, note, .. }, defends) = (self.playback.at, self.step().defends);
+        self.playback.open_scene(cx, scene, note + 1)?;
+        let Some((puzzle, step)) = self.puzzle() else {
+            return Ok(());
+        };
+        let rule = self.step().commands.iter().filter(|_| defends);
+        let mut attack = Attack::begin(cx, puzzle, rule.chain(&step.commands));
+        if defends {
+            let own = self.solution.clone().filter(|(chapter, _)| *chapter == scene);
+            attack.show(cx, &own.map_or_else(|| solution_of(puzzle), |(_, moves)| moves));
         }
-        let snapshot = cx.session.snapshot();
-        let is_up = snapshot.node(id).is_some_and(crate::playground::NodeView::is_up);
-        match tool {
-            Tool::Restart if is_up => return Err(format!("{id} is running already.")),
-            Tool::CutOff if snapshot.nodes.len() == 1 => return Err("There is no other server.".to_owned()),
-            Tool::Restart | Tool::CutOff | Tool::Repair => {}
-            _ if !is_up => return Err(format!("{id} is down. Restart it first.")),
-            _ => {}
-        }
-        let is_refused = matches!(tool, Tool::Write | Tool::Read)
-            && snapshot.leaders().iter().all(|leader| leader.id != id);
-        let command = tool.command(id, cx.next_value(), snapshot);
-        cx.session.go_on();
-        cx.session.command(command).map_err(|error| error.to_string())?;
-        cx.session.go_on();
-        cx.session.take_left();
-        cx.session.aim_at(None, TRY);
-        cx.view.pace = Pace::Running;
-        if is_refused && cx.session.snapshot().nodes.len() > 1 {
-            cx.tell(format!("{id} is not the leader, so it refuses."));
-        }
+        self.attack = Some(attack);
         Ok(())
     }
 
+    /// Returns `None` for an action that is the same as in other steps.
+    fn do_in_puzzle<W: Playable>(
+        &mut self,
+        cx: &mut Context<'_, W>,
+        action: Learn,
+        panel: &Panel,
+    ) -> Option<Done> {
+        let (at, defends, ends_chapter) = (self.playback.at, self.step().defends, self.ends_chapter());
+        let solution = solution_of(self.puzzle()?.0);
+        let attack = self.attack.as_mut()?;
+        let at_note = |note| Position {
+            note,
+            is_played: false,
+            ..at
+        };
+        let done = match (action, attack.state) {
+            (Learn::Next, State::Running) => {
+                attack.skip(cx);
+                Ok(())
+            }
+            (Learn::Next, State::Open) => return None,
+            (Learn::Next, State::Lost) if !defends => self.begin_attack(cx),
+            (Learn::Next, _) if ends_chapter => self.go_to_chapter(cx, at.scene + 1),
+            (Learn::Next, _) => self.playback.restore(cx, at_note(at.note + 1)),
+            (Learn::Back, _) if defends || attack.made.is_empty() => {
+                self.playback.restore(cx, at_note(at.note - 1))
+            }
+            (Learn::Back, _) => self.begin_attack(cx),
+            (Learn::Show, _) => self.begin_attack(cx).map(|()| {
+                if let Some(attack) = self.attack.as_mut().filter(|_| !defends) {
+                    attack.show(cx, &solution);
+                }
+            }),
+            (Learn::Use(tool), _) if panel.tools.contains(&tool.button()) => {
+                attack.make(cx, (tool, cx.view.selected(cx.session.snapshot())?))
+            }
+            _ => return None,
+        };
+        Some(done.map(|()| None))
+    }
+
     /// Ends a try at its goal, and lets time go on after a violation. Returns false for everything else.
-    pub(super) fn handles<W: Playable>(&self, cx: &mut Context<'_, W>, ticked: Ticked) -> bool {
-        match ticked {
+    pub(super) fn handles<W: Playable>(&mut self, cx: &mut Context<'_, W>, ticked: Ticked) -> bool {
+        match (ticked, &mut self.attack) {
             _ if self.playback.is_playing() => return self.playback.handles(cx, ticked),
-            Ticked::Goal => {
+            (Ticked::Goal, Some(attack)) => attack.go_on(cx),
+            (Ticked::Goal, None) => {
                 cx.session.forget_goal();
                 cx.pause();
             }
-            Ticked::Violation => cx.session.go_on(),
+            (Ticked::Violation, _) => cx.session.go_on(),
             _ => return false,
         }
         true
@@ -316,13 +371,53 @@ impl Learning {
     pub(super) fn follow<W: Playable>(&mut self, cx: &mut Context<'_, W>) {
         let Position { scene, note, .. } = self.playback.at;
         if self.seen.replace((scene, note)) != Some((scene, note)) {
-            (self.prediction, self.shows_hint) = (None, false);
+            (self.prediction, self.shows_hint, self.attack) = (None, false, None);
+            if self.puzzle().is_some()
+                && let Err(sentence) = self.begin_attack(cx)
+            {
+                cx.complain(sentence);
+            }
             self.progress
                 .reach(&self.playback.source.chapters[scene], note + 1);
             self.store_progress(cx);
         }
-        let is_disturbed = self.playback.is_disturbed(cx) && !self.playback.is_playing();
-        cx.view.course = Some(Box::new(panel::of(self, is_disturbed)));
+        self.note_solution(cx);
+        let is_disturbed = self.is_disturbed(cx);
+        if let Phase::Acting(_, Some(id)) = self.phase() {
+            let is_new = self.pointed.replace(self.playback.at) != Some(self.playback.at);
+            if is_new || cx.view.selection == Selection::Leader {
+                cx.view.selection = Selection::Node(id);
+            }
+        }
+        let mut panel = panel::of(self, is_disturbed, cx.view.pace == Pace::Paused);
+        if let Phase::Acting(_, Some(id)) = self.phase() {
+            panel.wanted.take_if(|_| cx.view.selection != Selection::Node(id));
+        }
+        cx.view.course = Some(Box::new(panel));
+    }
+
+    fn note_solution<W: Playable>(&mut self, cx: &mut Context<'_, W>) {
+        let won = self.attack.as_ref().filter(|attack| attack.state == State::Won);
+        if let Some(attack) = won.filter(|_| !self.step().defends) {
+            let (is_own, name) = (!attack.is_shown, self.chapter().name.clone());
+            self.solution = Some((self.playback.at.scene, attack.made.clone()));
+            if is_own && self.progress.solved.insert(name) {
+                self.store_progress(cx);
+            }
+        }
+    }
+
+    fn is_playing(&self) -> bool {
+        self.playback.is_playing()
+            || self
+                .attack
+                .as_ref()
+                .is_some_and(|attack| attack.state == State::Running)
+    }
+
+    /// True if the learner has tried something that the step did not ask for.
+    fn is_disturbed<W: Playable>(&self, cx: &Context<'_, W>) -> bool {
+        self.attack.is_none() && !self.playback.is_playing() && self.playback.is_disturbed(cx)
     }
 
     fn store_progress<W: Playable>(&mut self, cx: &mut Context<'_, W>) {
@@ -334,9 +429,10 @@ impl Learning {
             .library
             .course_progress()
             .and_then(|text| Progress::parse(&text.ok()?).ok());
-        self.progress
-            .finished
-            .extend(stored.into_iter().flat_map(|stored| stored.finished));
+        if let Some(stored) = stored {
+            self.progress.finished.extend(stored.finished);
+            self.progress.solved.extend(stored.solved);
+        }
         if let Err(reason) = cx.library.keep_course_progress(&self.progress.text()) {
             self.stores = false;
             cx.complain(format!("Your progress is not stored: {reason}"));

@@ -328,7 +328,7 @@ impl<S: Starts> Playback<S> {
 
     /// Opens a scene, as it last began within the first `played` notes. The audience keeps seeing the same
     /// note.
-    fn open_scene<W: Playable>(
+    pub(super) fn open_scene<W: Playable>(
         &mut self,
         cx: &mut Context<'_, W>,
         scene: usize,

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::{App, Start};
 use crate::activity::Activity;
-use crate::activity::course::Learning;
+use crate::activity::course::{Learning, make_ordinary};
 use crate::activity::free::Free;
 use crate::activity::lecture::Lecturing;
 use crate::activity::task::Solving;
@@ -531,6 +531,9 @@ impl<W: Playable> App<W> {
     /// Shows the main screen, with the cluster of the course.
     pub(super) fn leave_course(&mut self) {
         self.session.forget_goal();
+        if matches!(self.activity, Activity::Course(_)) {
+            make_ordinary(&mut self.cx());
+        }
         self.cx().pause();
         (self.activity, self.view.course, self.view.notes) = (Activity::default(), None, Notes::default());
         self.view.violation = self.session.violation();

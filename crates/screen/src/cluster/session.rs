@@ -463,7 +463,7 @@ impl<W: Playable> Session<W> {
         }
     }
 
-    /// Returns true if time can continue: events or commands are pending, and no property is
+    /// Returns true if time can continue: events, commands or a goal are pending, and no property is
     /// violated.
     pub fn is_alive(&self) -> bool {
         if self.live.is_some() {
@@ -471,7 +471,7 @@ impl<W: Playable> Session<W> {
         }
         let is_to_come = |next: &&TimedCommand| next.at <= self.world.now() || !self.is_manual();
         let next = self.timeline.next_command().filter(is_to_come);
-        let is_due = self.world.next_event_at().is_some() || next.is_some();
+        let is_due = self.world.next_event_at().is_some() || next.is_some() || self.goal_time().is_some();
         is_due && !self.is_over() && self.world.violation().is_none()
     }
 

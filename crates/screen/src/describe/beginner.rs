@@ -51,6 +51,18 @@ impl Vocabulary {
     pub(crate) fn activity(&self, node: &NodeView, snapshot: &Snapshot) -> String {
         let is_slow = |&(_, done): &(_, VirtualTime)| done.since(snapshot.now) > SLOW_WRITE;
         let is_saving = self.has("disk") && node.writes.iter().any(is_slow);
+        // Until there are logs in the picture, nothing else shows what a server has saved.
+        if snapshot.nodes.len() == 1 && self.has("disk") {
+            let saved = node
+                .log
+                .iter()
+                .filter(|(index, entry)| *index <= node.durable && entry.payload.command().is_some());
+            let stored = saved
+                .last()
+                .map(|(_, entry)| self.entry(&entry.payload))
+                .unwrap_or_default();
+            return format!("disk: {stored}{}", if is_saving { ", saving…" } else { "" });
+        }
         match (&node.role, node.vote) {
             _ if !node.is_up() => String::new(),
             _ if is_saving => "saving…".to_owned(),

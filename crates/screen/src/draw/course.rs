@@ -81,11 +81,13 @@ pub(super) fn draw(scene: &Scene<'_>, panel: &Panel, theme: &Theme, screen: Rect
             .write(&format!("{id}:"), theme.strong);
     }
     for Placed { button, area } in placed(scene, panel, parts.keys) {
-        let label = button.label.to_lowercase();
+        let (label, is_wanted) = (button.label.to_lowercase(), panel.wanted == Some(button.key));
         Pen::new(buffer, area, 0)
-            .write(button.key, theme.accent)
-            .skip(1)
-            .write(&label, theme.base);
+            .write(button.key, if is_wanted { theme.chosen } else { theme.accent })
+            .write(
+                &format!(" {label}"),
+                if is_wanted { theme.chosen } else { theme.base },
+            );
     }
 }
 
@@ -116,7 +118,7 @@ fn lines(panel: &Panel, columns: u16) -> Vec<Line> {
     for (place, paragraph) in panel.paragraphs.iter().enumerate() {
         let sign = match paragraph.kind {
             ParagraphKind::Right => format!("{} ", glyph::CHECK),
-            ParagraphKind::Wrong => format!("{} ", glyph::DOWN),
+            ParagraphKind::Wrong | ParagraphKind::Harm => format!("{} ", glyph::DOWN),
             ParagraphKind::Task => format!("{} ", glyph::HERE),
             ParagraphKind::Text | ParagraphKind::Hint => String::new(),
         };
@@ -131,7 +133,10 @@ fn lines(panel: &Panel, columns: u16) -> Vec<Line> {
 fn draw_text(panel: &Panel, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let keys = match &panel.next {
         Some(next) => format!("{}: {}", next.key, next.label),
-        None if panel.choices.is_empty() => "a digit selects a server · ? says which keys".to_owned(),
+        None if panel.choices.is_empty() => match panel.wanted {
+            Some(key) => format!("Press {key}"),
+            None => "a digit selects a server · ? gives a hint".to_owned(),
+        },
         None => format!("Predict: press 1 to {}", panel.choices.len()),
     };
     let inner = pane::draw_box(
@@ -158,6 +163,7 @@ fn draw_text(panel: &Panel, theme: &Theme, area: Rect, buffer: &mut Buffer) {
             ParagraphKind::Hint => theme.faint,
             ParagraphKind::Right => theme.good,
             ParagraphKind::Wrong => theme.warn,
+            ParagraphKind::Harm => theme.bad,
         };
         let mut pen = Pen::new(buffer, inner, row);
         for (place, run) in line.text.split('*').enumerate() {
@@ -191,7 +197,10 @@ fn list_lines(list: &List, inner: Rect) -> Vec<(usize, &str, String)> {
 
 fn draw_list(list: &List, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let (name, keys) = if list.has_chapters {
-        ("Chapters", "↑ ↓ choose · Enter opens · Esc closes")
+        (
+            "Chapters",
+            "✓ finished · ★ puzzle solved · Enter opens · Esc closes",
+        )
     } else {
         ("Words so far", "↑ ↓ scroll · Esc closes")
     };

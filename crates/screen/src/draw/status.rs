@@ -6,7 +6,7 @@ use ratatui::style::Style;
 
 use super::text::{Pen, fit, width};
 use crate::describe::{request, server};
-use crate::draw::theme::Theme;
+use crate::draw::theme::{Theme, glyph};
 use crate::playground::{BarEnd, ClientBar};
 use crate::state::view::Scene;
 
@@ -47,7 +47,7 @@ fn write(part: &Part, pen: &mut Pen<'_>) {
 
 fn parts(scene: &Scene<'_>, theme: &Theme, room: u16) -> Vec<Part> {
     let requests = scene.view.shown_requests().iter();
-    let mut parts: Vec<Part> = requests.map(|bar| of_request(bar, theme, room)).collect();
+    let mut parts: Vec<Part> = requests.map(|bar| of_request(bar, scene, theme, room)).collect();
     let leader = scene
         .view
         .proposal_goal(scene.snapshot)
@@ -60,15 +60,22 @@ fn parts(scene: &Scene<'_>, theme: &Theme, room: u16) -> Vec<Part> {
 }
 
 /// Describes a request: `client x=1 → S2: waits`.
-fn of_request(bar: &ClientBar, theme: &Theme, room: u16) -> Part {
+fn of_request(bar: &ClientBar, scene: &Scene<'_>, theme: &Theme, room: u16) -> Part {
     const NAME: &str = "client ";
+    let mut marks = scene.view.course.iter().flat_map(|panel| &panel.wrong);
+    let mark =
+        marks.find(|(sent, _)| *sent == request::sent(bar) && matches!(bar.end, BarEnd::Answered { .. }));
     let style = match bar.end {
+        _ if mark.is_some() => theme.bad,
         BarEnd::Waiting => theme.warn,
         BarEnd::Answered { .. } => theme.good,
         BarEnd::Refused(_) | BarEnd::Unknown(_) => theme.bad,
     };
     let to = request::receiver(bar).map_or_else(|| ": ".to_owned(), |to| format!(" → {to}: "));
-    let outcome = fit(&request::outcome(bar), room / 3).into_owned();
+    let mut outcome = fit(&request::outcome(bar), room / 3).into_owned();
+    if let Some((_, wrong)) = mark {
+        outcome = format!("{outcome} {} {wrong}", glyph::DOWN);
+    }
     let left = room.saturating_sub(width(NAME) + width(&to) + width(&outcome));
     vec![
         (NAME.to_owned(), theme.faint),

@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use crate::cluster::story::Step;
 use crate::describe::beginner::Vocabulary;
-use crate::playground::{Command, Snapshot};
+use crate::playground::{Command, MessageId, Snapshot, Whereabouts};
 use crate::types::NodeId;
 
 /// An action in the course.
@@ -27,6 +27,10 @@ pub enum Learn {
     Hint,
     /// Does the step for the learner.
     Show,
+    /// Pauses or resumes what is being played.
+    Pause,
+    /// Plays it up to the next event.
+    Step,
     /// Opens or closes the glossary.
     Words,
     /// Opens or closes the list of chapters.
@@ -59,9 +63,34 @@ pub enum Tool {
     CutOff,
     /// Restores all links.
     Repair,
+    /// Delivers the message that is stuck.
+    Deliver,
 }
 
 impl Tool {
+    const ALL: [Self; 9] = [
+        Self::Write,
+        Self::Read,
+        Self::Crash,
+        Self::CutPower,
+        Self::Restart,
+        Self::Timer,
+        Self::CutOff,
+        Self::Repair,
+        Self::Deliver,
+    ];
+
+    pub(crate) fn of_key(key: char) -> Option<Self> {
+        Self::ALL
+            .into_iter()
+            .find(|tool| tool.button().key.starts_with(key))
+    }
+
+    /// True if it acts on the selected server.
+    pub(crate) const fn needs_server(self) -> bool {
+        !matches!(self, Self::Repair | Self::Deliver)
+    }
+
     /// Returns the tool that gives this command, and the server that must be selected for it.
     pub(crate) fn of(command: &Command) -> Option<(Self, Option<NodeId>)> {
         Some(match command {
@@ -76,6 +105,7 @@ impl Tool {
                 _ => return None,
             },
             Command::Heal => (Self::Repair, None),
+            Command::Deliver(_) => (Self::Deliver, None),
             _ => return None,
         })
     }
@@ -103,6 +133,12 @@ impl Tool {
             Self::Timer => Command::FireTimer(id),
             Self::CutOff => Command::Partition(vec![vec![id], others.collect()]),
             Self::Repair => Command::Heal,
+            Self::Deliver => {
+                let mut messages = snapshot.messages.iter();
+                let stuck = messages.find(|message| matches!(message.whereabouts, Whereabouts::Held { .. }));
+                // Without one, the cluster refuses the command.
+                Command::Deliver(stuck.map_or(MessageId(u64::MAX), |message| message.id))
+            }
         }
     }
 
@@ -112,11 +148,12 @@ impl Tool {
             Self::Write => ("n", "Write"),
             Self::Read => ("e", "Read"),
             Self::Crash => ("c", "Crash"),
-            Self::CutPower => ("C", "Power"),
+            Self::CutPower => ("C", "Power off"),
             Self::Restart => ("r", "Restart"),
             Self::Timer => ("g", "Timer"),
             Self::CutOff => ("p", "Cut off"),
             Self::Repair => ("h", "Repair"),
+            Self::Deliver => ("d", "Deliver"),
         };
         Button::new(key, label)
     }
@@ -143,6 +180,10 @@ pub struct Panel {
     pub choices: Vec<String>,
     /// The introduced tools.
     pub tools: Vec<Button>,
+    /// The key of the tool that the step asks for. Its server is selected.
+    pub wanted: Option<&'static str>,
+    /// The requests whose answers are wrong, with what is wrong.
+    pub wrong: Vec<(String, String)>,
     /// The effect of `Enter`. `None` if the learner must do something else.
     pub next: Option<Button>,
     /// The other buttons.
@@ -181,6 +222,8 @@ pub enum ParagraphKind {
     Right,
     /// The prediction was wrong.
     Wrong,
+    /// A promise of Raft is broken.
+    Harm,
 }
 
 impl ParagraphKind {

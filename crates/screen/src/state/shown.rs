@@ -14,19 +14,22 @@ impl<'a> Scene<'a> {
     pub(crate) fn groups(&self) -> Vec<Group> {
         let draft = self.view.draft();
         let partition = draft.map_or(&self.snapshot.partition, |draft| &draft.groups);
-        let tells_majority = match &self.view.course {
-            Some(panel) => panel.knows.has("majority") && panel.choices.is_empty(),
-            None => !self.view.notes.ask(),
-        };
-        let groups = groups(self.snapshot, partition, tells_majority);
-        let is_early = self.view.vocabulary().is_some_and(|knows| !knows.has("majority"));
-        // A note can ask who votes, unless all do.
         let is_plain = |node: &NodeView| {
             let configuration = self.snapshot.configuration_of(node);
             configuration
                 .is_none_or(|own| own.voters.len() == self.snapshot.nodes.len() && own.outgoing.is_none())
         };
-        if is_early || !(tells_majority || self.snapshot.nodes.iter().all(is_plain)) {
+        let do_all_vote = self.snapshot.nodes.iter().all(is_plain);
+        let tells_majority = match &self.view.course {
+            Some(panel) => {
+                panel.knows.has(if do_all_vote { "majority" } else { "voter" }) && panel.choices.is_empty()
+            }
+            None => !self.view.notes.ask(),
+        };
+        let groups = groups(self.snapshot, partition, tells_majority);
+        let is_early = self.view.vocabulary().is_some_and(|knows| !knows.has("majority"));
+        // A note can ask who votes, unless all do.
+        if is_early || !(tells_majority || do_all_vote) {
             return groups.into_iter().map(Group::uncounted).collect();
         }
         groups

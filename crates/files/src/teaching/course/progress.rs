@@ -27,6 +27,9 @@ pub struct Progress {
     /// The chapters that the learner has finished.
     #[serde(default)]
     pub finished: BTreeSet<String>,
+    /// The chapters whose puzzles the learner has solved alone.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub solved: BTreeSet<String>,
 }
 
 impl Default for Progress {
@@ -37,6 +40,7 @@ impl Default for Progress {
             step: 1,
             name: String::new(),
             finished: BTreeSet::new(),
+            solved: BTreeSet::new(),
         }
     }
 }
@@ -105,8 +109,10 @@ mod tests {
             Ok((3, 2))
         );
         assert_eq!(place(""), Ok((1, 1)));
-        let last = course.chapters[2].steps.len();
-        assert_eq!(place(r#"(version:1,chapter:"log",step:999)"#), Ok((3, last)));
+        assert_eq!(
+            place(r#"(version:1,chapter:"log",step:999)"#),
+            course.find("log.summary")
+        );
         assert_eq!(
             place(r#"(version:1,chapter:"of a later release",step:2)"#),
             Ok((1, 1))

@@ -2,13 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use super::attack::{Attack, State};
 use super::{Learning, ListKind, Phase, tool_of};
-use crate::course::{Choice, CourseStep};
+use crate::course::{Choice, CourseStep, Progress, Puzzle};
 use crate::describe::beginner::Vocabulary;
 use crate::state::course::{Button, List, Panel, Paragraph, ParagraphKind, Tool};
 
 /// Returns the panel. `is_disturbed` is true if the learner has tried something else.
-pub(super) fn of(learning: &Learning, is_disturbed: bool) -> Panel {
+pub(super) fn of(learning: &Learning, is_disturbed: bool, is_paused: bool) -> Panel {
     let (at, course) = (learning.playback.at, learning.course());
     let (chapter, step, phase) = (&course.chapters[at.scene], learning.step(), learning.phase());
     let played = at.note + usize::from(at.is_played || phase == Phase::Playing);
@@ -22,6 +23,14 @@ pub(super) fn of(learning: &Learning, is_disturbed: bool) -> Panel {
         _ if is_disturbed => Some("Return to the step"),
         Phase::Predicting | Phase::Acting(..) => None,
         Phase::Starting => step.task.as_deref(),
+        Phase::Reading
+            if chapter
+                .steps
+                .get(at.note + 1)
+                .is_some_and(|next| next.puzzle.is_some()) =>
+        {
+            Some("To the puzzle")
+        }
         Phase::Playing => Some("Skip"),
         Phase::Reading if learning.playback.is_to_play() => Some("Watch"),
         Phase::Reading | Phase::Done => Some(match (is_last_step, is_last_chapter, is_quiz) {
@@ -33,7 +42,16 @@ pub(super) fn of(learning: &Learning, is_disturbed: bool) -> Panel {
             (true, true, true) => "New questions",
         }),
     };
-    let mut paragraphs = paragraphs(step, phase, learning.prediction);
+    let (mut paragraphs, next) = match &learning.attack {
+        Some(attack) => of_attack(step, attack, is_last_step),
+        None => (paragraphs(step, phase, learning.prediction), next),
+    };
+    let is_over = learning
+        .attack
+        .as_ref()
+        .map_or(phase == Phase::Done && !is_disturbed, |attack| {
+            attack.state == State::Won
+        });
     if is_quiz && phase == Phase::Done && at.note == 0 {
         paragraphs.insert(0, ParagraphKind::Hint.with(&step.text));
     }
@@ -45,14 +63,6 @@ pub(super) fn of(learning: &Learning, is_disturbed: bool) -> Panel {
     if learning.shows_hint {
         paragraphs.push(hint(step, phase, next));
     }
-    let buttons = [
-        ("b", "Back"),
-        ("?", "Hint"),
-        ("s", "Show me"),
-        ("w", "Words"),
-        ("o", "Chapters"),
-        ("x", "Leave"),
-    ];
     let choices = step.choices.iter().filter(|_| phase == Phase::Predicting);
     Panel {
         title: match learning.score.values().filter(|is_right| **is_right).count() {
@@ -72,19 +82,122 @@ pub(super) fn of(learning: &Learning, is_disturbed: bool) -> Panel {
                 chapter.steps.len()
             },
         ),
-        lacks_rule: !is_quiz && chapter.steps[played..].iter().any(|step| step.switches),
+        lacks_rule: !is_quiz
+            && (step.puzzle.is_some() || chapter.steps[played..].iter().any(|step| step.switches)),
         paragraphs,
         choices: choices.map(|choice| choice.text().to_owned()).collect(),
         tools: tools(learning).into_iter().map(Tool::button).collect(),
+        wanted: match phase {
+            Phase::Acting(tool, _) if !is_disturbed => Some(tool.button().key),
+            _ => None,
+        },
+        wrong: if is_over { step.wrong.clone() } else { Vec::new() },
         next: next.map(|label| Button::new("Enter", label)),
-        buttons: buttons
-            .into_iter()
-            .filter(|(key, _)| !is_quiz || *key != "o")
-            .map(|(key, label)| Button::new(key, label))
-            .collect(),
+        buttons: buttons(learning, is_paused),
         list: learning.list.map(|list| self::list(list, learning, &knows)),
         knows,
     }
+}
+
+fn buttons(learning: &Learning, is_paused: bool) -> Vec<Button> {
+    let (is_quiz, step) = (learning.course().quiz.is_some(), learning.step());
+    let is_last =
+        learning.playback.at.scene + 1 == learning.course().chapters.len() && learning.ends_chapter();
+    let has_played = step.defends || learning.phase() == Phase::Done && !is_quiz;
+    let has_moves = !step.defends
+        && learning
+            .attack
+            .as_ref()
+            .is_some_and(|attack| !attack.made.is_empty());
+    let mut buttons = vec![("b", if has_moves { "Start again" } else { "Back" })];
+    if learning.is_playing() {
+        let pause = if is_paused { "Go on" } else { "Pause" };
+        buttons.extend([("t", pause), (".", "Step"), ("-", "Slower"), ("+", "Faster")]);
+    } else {
+        buttons.extend(if is_last && !is_quiz {
+            [("Q", "Quiz"), ("T", "Task")]
+        } else {
+            [
+                ("?", "Hint"),
+                ("s", if has_played { "Replay" } else { "Show me" }),
+            ]
+        });
+        buttons.push(("w", "Words"));
+        buttons.extend((!is_quiz).then_some(("o", "Chapters")));
+    }
+    buttons.push(("x", "Leave"));
+    buttons
+        .into_iter()
+        .map(|(key, label)| Button::new(key, label))
+        .collect()
+}
+
+/// Returns the text of a puzzle, and the effect of `Enter`.
+fn of_attack(step: &CourseStep, attack: &Attack, is_last: bool) -> (Vec<Paragraph>, Option<&'static str>) {
+    let named = attack.made.iter().map(|&(tool, id)| match tool.button().label {
+        label if tool.needs_server() => format!("{label} {id}"),
+        label => label,
+    });
+    let made = named.collect::<Vec<_>>().join(", ");
+    let (text, then) = (
+        ParagraphKind::Text.with(&step.text),
+        step.then.as_deref().unwrap_or_default(),
+    );
+    let moves = ParagraphKind::Hint.with(format!("Actions: {made}."));
+    let left = match attack.budget() - attack.made.len() {
+        1 => "1 action".to_owned(),
+        left => format!("{left} actions"),
+    };
+    match attack.state {
+        State::Running => (vec![text, moves], Some("Skip")),
+        _ if step.defends => {
+            let result = ParagraphKind::Right.with(format!("The attack fails. {then}"));
+            (
+                vec![result, moves],
+                Some(if is_last { "Next chapter" } else { "Next" }),
+            )
+        }
+        State::Open if attack.made.is_empty() => {
+            let task = Paragraph {
+                for_buttons: Some(format!(
+                    "You have {left}. Tap a server to select it, then choose an action."
+                )),
+                ..ParagraphKind::Task.with(format!(
+                    "You have {left}. A digit selects a server, a key below acts."
+                ))
+            };
+            (vec![text, task], None)
+        }
+        State::Open => (
+            vec![
+                text,
+                ParagraphKind::Task.with(format!("{made}. You have {left} left.")),
+            ],
+            None,
+        ),
+        State::Lost => {
+            let result = ParagraphKind::Wrong.with(format!("Not yet, after: {made}."));
+            (vec![text, result], Some("Try again"))
+        }
+        State::Won => {
+            let verdict = if attack.is_shown {
+                "This is one solution"
+            } else {
+                "Solved"
+            };
+            let solved = ParagraphKind::Right.with(format!("{verdict}: {made}."));
+            let rest = [Some(ParagraphKind::Text.with(then)), harm(step)];
+            (
+                [solved].into_iter().chain(rest.into_iter().flatten()).collect(),
+                Some("The same attack, with the rule"),
+            )
+        }
+    }
+}
+
+fn harm(step: &CourseStep) -> Option<Paragraph> {
+    let promise = step.breaks.as_ref()?;
+    Some(ParagraphKind::Harm.with(format!("Broken promise: {promise}")))
 }
 
 fn paragraphs(step: &CourseStep, phase: Phase, prediction: Option<usize>) -> Vec<Paragraph> {
@@ -92,14 +205,17 @@ fn paragraphs(step: &CourseStep, phase: Phase, prediction: Option<usize>) -> Vec
     if phase == Phase::Done {
         let right = step.choices.iter().find(|choice| choice.mistake().is_none());
         let verdict = match prediction.map(|choice| (choice.text(), choice.mistake())) {
-            Some((text, None)) => Some(ParagraphKind::Right.with(format!("Right: {text}."))),
+            Some((text, None)) => {
+                let why = step.why.as_deref().unwrap_or_default();
+                Some(ParagraphKind::Right.with(format!("Right: {text}. {why}").trim_end()))
+            }
             Some((text, Some(why))) => {
                 Some(ParagraphKind::Wrong.with(format!("Not quite. You said: {text}. {why}")))
             }
             None => right.map(|right| ParagraphKind::Hint.with(format!("The answer: {}.", right.text()))),
         };
         let then = step.then.iter().map(|then| ParagraphKind::Text.with(then));
-        return verdict.into_iter().chain(then).collect();
+        return verdict.into_iter().chain(then).chain(harm(step)).collect();
     }
     let predicted = prediction
         .map(Choice::text)
@@ -116,6 +232,9 @@ fn paragraphs(step: &CourseStep, phase: Phase, prediction: Option<usize>) -> Vec
 }
 
 fn hint(step: &CourseStep, phase: Phase, next: Option<&str>) -> Paragraph {
+    if step.puzzle.is_some() {
+        return ParagraphKind::Hint.with(step.hint.as_deref().unwrap_or_default());
+    }
     let (for_keys, for_buttons) = match (phase, next) {
         (_, Some(next)) => (format!("Press Enter: {next}."), format!("Press “{next}”.")),
         (Phase::Acting(tool, id), None) => {
@@ -152,7 +271,18 @@ fn tools(learning: &Learning) -> BTreeSet<Tool> {
         Tool::CutOff => [tool, Tool::Repair],
         _ => [tool, tool],
     };
-    steps.filter_map(tool_of).flat_map(with_repair).collect()
+    let known = steps.filter_map(tool_of).flat_map(with_repair);
+    // Only its own chapter has a message that is stuck.
+    let own = chapters[at.scene].steps.iter().filter_map(tool_of);
+    let can_deliver = { own }.any(|(tool, _)| tool == Tool::Deliver);
+    let known = known.filter(|tool| can_deliver || *tool != Tool::Deliver);
+    match learning.puzzle().map(|(puzzle, _)| puzzle) {
+        Some(_) if learning.step().defends => BTreeSet::new(),
+        Some(Puzzle {
+            tools: Some(keys), ..
+        }) => keys.chars().filter_map(Tool::of_key).collect(),
+        Some(_) | None => known.collect(),
+    }
 }
 
 fn list((kind, chosen): (ListKind, usize), learning: &Learning, knows: &Vocabulary) -> List {
@@ -171,11 +301,13 @@ fn list((kind, chosen): (ListKind, usize), learning: &Learning, knows: &Vocabula
         ListKind::Chapters => {
             let chapters = learning.course().chapters.iter().zip(1..);
             let row = |(chapter, number): (&crate::course::Chapter, usize)| {
-                let is_finished = learning.progress.finished.contains(&chapter.name);
-                (
-                    format!("{number}. {}", chapter.title),
-                    if is_finished { "✓ finished" } else { "" }.to_owned(),
-                )
+                let Progress { finished, solved, .. } = &learning.progress;
+                let won = match (solved.contains(&chapter.name), finished.contains(&chapter.name)) {
+                    (true, _) => format!("★ {}", chapter.rule),
+                    (false, true) => format!("✓ {}", chapter.rule),
+                    (false, false) => String::new(),
+                };
+                (format!("{number}. {}", chapter.title), won)
             };
             chapters.map(row).collect()
         }

@@ -40,6 +40,23 @@ pub(super) fn rows() -> Vec<Row> {
             &[Key::Char('h')],
             Learn::Use(Tool::Repair),
         ),
+        row(
+            "d",
+            "deliver a message",
+            &[Key::Char('d')],
+            Learn::Use(Tool::Deliver),
+        ),
+        row("t", "pause", &[Key::Char('t')], Learn::Pause),
+        row(".", "the next event", &[Key::Char('.')], Learn::Step),
+        over(Mode::Course, "-+", "slower, faster")
+            .key(&[Key::Char('-')], Action::Slower, "")
+            .key(&[Key::Char('+')], Action::Faster, ""),
+        row("Q", "the quiz", &[Key::Char('Q')], Learn::Quiz(None)),
+        over(Mode::Course, "T", "a task").key(
+            &[Key::Char('T')],
+            Action::Open("task two-down".to_owned()),
+            "",
+        ),
         row("?", "hint", &[Key::Char('?')], Learn::Hint),
         row("s", "show me", &[Key::Char('s')], Learn::Show),
         row("w", "words", &[Key::Char('w')], Learn::Words),

@@ -1,0 +1,101 @@
+//! What the learner does to the cluster without a script.
+
+use std::time::Duration;
+
+use super::super::context::Context;
+use crate::cluster::session::Playable;
+use crate::playground::{Command, NodeView, Settings, Whereabouts};
+use crate::state::course::Tool;
+use crate::state::view::Pace;
+use crate::types::NodeId;
+
+/// Virtual time that runs after an action that the step did not ask for. It is enough for an election.
+const TRY: Duration = Duration::from_millis(450);
+
+/// Returns the command of a tool.
+///
+/// # Errors
+///
+/// Says why the tool can't be used there.
+pub(super) fn command_for<W: Playable>(
+    cx: &Context<'_, W>,
+    tool: Tool,
+    id: NodeId,
+) -> Result<Command, String> {
+    let snapshot = cx.session.snapshot();
+    let is_up = snapshot.node(id).is_some_and(NodeView::is_up);
+    let leads = snapshot.leaders().iter().any(|leader| leader.id == id);
+    match tool {
+        Tool::Restart if is_up => Err(format!("{id} is running already.")),
+        Tool::CutOff if snapshot.nodes.len() == 1 => Err("There is no other server.".to_owned()),
+        Tool::Deliver
+            if !snapshot
+                .messages
+                .iter()
+                .any(|message| matches!(message.whereabouts, Whereabouts::Held { .. })) =>
+        {
+            Err("No message is stuck.".to_owned())
+        }
+        Tool::Write | Tool::Read | Tool::Crash | Tool::CutPower | Tool::Timer if !is_up => {
+            Err(format!("{id} is down. Select another server, or restart it."))
+        }
+        Tool::Write | Tool::Read if !leads => Err(format!("{id} is not the leader, so it would refuse.")),
+        Tool::Timer if leads => Err(format!("{id} leads, so it has no timer. Select another server.")),
+        _ => Ok(tool.command(id, cx.next_value(), snapshot)),
+    }
+}
+
+/// Does something that the step did not ask for, and shows its effect.
+pub(super) fn try_tool<W: Playable>(cx: &mut Context<'_, W>, tool: Tool, id: NodeId) -> Result<(), String> {
+    let command = command_for(cx, tool, id)?;
+    if cx.session.snapshot().settings.election_timeout.max() > Settings::default().election_timeout.max() {
+        restore_timers(cx);
+    }
+    cx.session.go_on();
+    cx.session.command(command).map_err(|error| error.to_string())?;
+    cx.session.go_on();
+    cx.session.take_left();
+    cx.session.aim_at(None, TRY);
+    cx.view.pace = Pace::Running;
+    Ok(())
+}
+
+/// Makes the cluster ordinary Raft, for the playground.
+pub(crate) fn make_ordinary<W: Playable>(cx: &mut Context<'_, W>) {
+    let settings = cx.session.snapshot().settings.clone();
+    give(cx, settings.rules.broken().map(Command::Keep));
+    if settings.election_timeout != Settings::default().election_timeout {
+        restore_timers(cx);
+    }
+}
+
+/// A script has long timers, so that nothing happens but what it tells.
+fn restore_timers<W: Playable>(cx: &mut Context<'_, W>) {
+    let (usual, snapshot) = (Settings::default(), cx.session.snapshot());
+    let milliseconds = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
+    let lengths = [
+        Command::Heartbeat {
+            every_ms: milliseconds(usual.heartbeat),
+        },
+        Command::ElectionTimeout {
+            min_ms: milliseconds(usual.election_timeout.min()),
+            max_ms: milliseconds(usual.election_timeout.max()),
+        },
+        Command::SpreadTimers,
+    ];
+    // The next heartbeat can be far away, too.
+    let leaders = snapshot
+        .leaders()
+        .into_iter()
+        .filter(|_| snapshot.settings.heartbeat > usual.heartbeat);
+    let heartbeats: Vec<_> = leaders.map(|leader| Command::FireTimer(leader.id)).collect();
+    give(cx, lengths.into_iter().chain(heartbeats));
+}
+
+fn give<W: Playable>(cx: &mut Context<'_, W>, commands: impl Iterator<Item = Command>) {
+    for command in commands {
+        cx.session.go_on();
+        // Without a running follower, there is no timer to spread.
+        drop(cx.session.scripted_command(command));
+    }
+}
