@@ -65,6 +65,12 @@ export class Clients {
         );
         this.#now = now;
         const isKnown = knows(stage, "client");
+        const wrong = new Map(stage.course?.wrong);
+        const marked = requests.map((request) =>
+            request.state === "answered" && wrong.has(request.sent)
+                ? { ...request, state: "failed", outcome: `${request.outcome}, but ${wrong.get(request.sent)}` }
+                : request,
+        );
         const card = (/** @type {Request} */ { sent, to, state, outcome }) =>
             make(
                 "p",
@@ -73,8 +79,8 @@ export class Clients {
                 " ",
                 make("span", { class: "outcome" }, `${SIGNS[state]} ${outcome}`),
             );
-        const children = () => (isKnown ? [make("b", { class: "client" }, "client"), ...requests.map(card)] : []);
-        if (show(this.#element, [isKnown, requests], children)) {
+        const children = () => (isKnown ? [make("b", { class: "client" }, "client"), ...marked.map(card)] : []);
+        if (show(this.#element, [isKnown, marked], children)) {
             this.#starts = null;
         }
         const trips = [...this.#trips.values()];
@@ -104,13 +110,14 @@ export class Clients {
             ways.put(`way${place}`, "path", { d, class: `way ${request.state}` });
             const isBack = at >= trip.answered;
             const passed = clamp((at - (isBack ? trip.answered : trip.left)) / TRAVEL, 0, 1);
-            if (isBack && (passed === 1 || request.state === "unanswered")) {
+            // A request that has arrived would cover the label of its server. Its card says that it waits.
+            if (passed === 1 || (isBack && request.state === "unanswered")) {
                 continue;
             }
             const text = (isBack ? request.outcome : request.sent).slice(0, 16);
             const size = letter * 0.85;
             const length = (widthOf(text, true) + 0.8) * size;
-            // A waiting request stands before its server, and does not cover it.
+            // It stops before its server.
             const reach = Math.max(0, 1 - (length * 0.45) / (Math.hypot(end.x - start, end.y) || 1));
             const gone = (isBack ? 1 - passed : passed) * reach;
             const x = clamp(mix(start, end.x, gone), length / 2, width - length / 2);

@@ -34,6 +34,8 @@ export interface Course {
     paragraphs: { kind: string; text: string; forButtons: string | null }[];
     choices: string[];
     tools: Button[];
+    wanted: string | null;
+    wrong: [string, string][];
     next: Button | null;
     buttons: Button[];
     list: { hasChapters: boolean; rows: [string, string][]; chosen: number } | null;

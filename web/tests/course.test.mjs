@@ -1,22 +1,22 @@
 // The course, played with the buttons of the page.
 
 import assert from "node:assert/strict";
-import { readFile } from "node:fs/promises";
+import { readdir, readFile } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { test } from "node:test";
 
-import { open } from "./browser.mjs";
+import { network, open } from "./browser.mjs";
 
 const AXE = createRequire(import.meta.url).resolve("axe-core/axe.min.js");
 
 /** Plays the course to its end. It runs in the page, because a driver would need minutes. */
-async function play(glossary) {
+async function play([glossary, solutions]) {
     const { host } = await import("host");
     const course = () => JSON.parse(host.act((lab) => lab.view())).course;
     const all = (selector) => [...document.querySelectorAll(selector)].filter((element) => element.checkVisibility());
     let seed = 1;
     const random = (count) => (seed = (seed * 48271) % 2147483647) % count;
-    const [found, steps, verdicts] = [new Set(), new Set(), new Set()];
+    const [found, steps, verdicts, solved] = [new Set(), new Set(), new Set(), new Set()];
 
     async function press(button) {
         button.dispatchEvent(new MouseEvent("click", { bubbles: true }));
@@ -26,7 +26,10 @@ async function play(glossary) {
             return;
         }
         const labels = all("#cluster [aria-label], #cluster [title]").map((element) => `${element.ariaLabel} ${element.title}`);
-        const text = [document.body.innerText, ...labels, ...all("#cluster text").map(({ textContent }) => textContent)].join(" ");
+        const text = [document.body.innerText, ...labels, ...all("#cluster text").map(({ textContent }) => textContent)]
+            .join(" ")
+            // The words of the paper stand in quotation marks.
+            .replace(/“.*?”/g, "");
         const place = `${now.chapter[0]}.${now.step[0]}`;
         steps.add(place);
         now.paragraphs.forEach(({ kind }) => verdicts.add(kind));
@@ -40,13 +43,30 @@ async function play(glossary) {
     const named = (label) => all(".course button").find(({ textContent }) => textContent === label);
     const any = (selector) => all(selector)[random(all(selector).length || 1)];
 
+    const select = (id) => press(all(".stack .hit").find(({ ariaLabel }) => ariaLabel.startsWith(id)));
+
+    async function solve({ title, tools }) {
+        for (const [key, id] of solutions[title].split(" ")) {
+            if (id) {
+                await select(`S${id}`);
+            }
+            await press(named(tools.find((tool) => tool.key === key).label));
+            await press(named("Skip"));
+        }
+        if (course().paragraphs[0].text.startsWith("Solved")) {
+            solved.add(title);
+        }
+    }
+
     await press(named("Hint"));
     let tried = "";
     for (let left = 1500; left > 0 && course(); left -= 1) {
-        const { chapter, step, choices, next } = course();
-        if (choices.length && !next) {
+        const { chapter, step, choices, next, paragraphs } = course();
+        if (!next && paragraphs[0].text.startsWith("Puzzle")) {
+            await solve(course());
+        } else if (choices.length && !next) {
             await press(any(".course .answer"));
-        } else if (tried !== `${chapter}${step}` && random(4) === 0) {
+        } else if (tried !== `${chapter}${step}` && named("Hint") && random(4) === 0) {
             tried = `${chapter}${step}`;
             await press(any(".stack .hit"));
             await press(any(".tools button") ?? named("Hint"));
@@ -57,16 +77,21 @@ async function play(glossary) {
             await press(named("Hint"));
             const [, id, tool] = /(?:Select (S\d+).*)?press “(.*)”/i.exec(all(".says p").at(-1).textContent);
             if (id) {
-                await press(all(".stack .hit").find(({ ariaLabel }) => ariaLabel.startsWith(id)));
+                await select(id);
             }
             await press(named(tool));
         }
     }
-    return { found: [...found], steps: [...steps], verdicts: [...verdicts], isOver: !course() };
+    return { found: [...found], steps: [...steps], verdicts: [...verdicts], solved: [...solved], isOver: !course() };
 }
 
-test("all chapters can be played with buttons, and no word comes before its explanation", async () => {
-    const words = await readFile(new URL("../../assets/course/words.ron", import.meta.url), "utf8");
+test("all chapters can be played and solved with buttons, and no word comes before its explanation", async () => {
+    const folder = new URL("../../assets/course/", import.meta.url);
+    const read = (name) => readFile(new URL(name, folder), "utf8");
+    const files = await Promise.all((await readdir(folder)).map(read));
+    const puzzles = files.map((text) => /title: "(.*?)".*solution: "(.*?)"/s.exec(text)?.slice(1));
+    const solutions = Object.fromEntries(puzzles.filter(Boolean));
+    const words = await read("words.ron");
     const glossary = [...words.matchAll(/name: (".*?")(?:, forms: \[(.*?)\])?/g)].map(([, ...forms]) =>
         JSON.parse(`[${forms.filter(Boolean)}]`),
     );
@@ -74,10 +99,11 @@ test("all chapters can be played with buttons, and no word comes before its expl
     const person = await open("");
     await person.page.getByRole("button", { name: "Learn Raft from nothing" }).click();
     await person.page.getByRole("heading", { name: "1. One server" }).waitFor();
-    const { found, steps, verdicts, isOver } = await person.page.evaluate(play, [...glossary, jargon]);
+    const { found, steps, verdicts, solved, isOver } = await person.page.evaluate(play, [[...glossary, jargon], solutions]);
     assert.deepEqual(found, []);
     assert.ok(isOver, steps.at(-1));
-    assert.equal(steps.filter((step) => step.endsWith(".1")).length, 13);
+    assert.equal(steps.filter((step) => step.endsWith(".1")).length, 14);
+    assert.deepEqual(solved.sort(), Object.keys(solutions).sort());
     assert.ok(verdicts.includes("right") && verdicts.includes("wrong"));
     assert.doesNotMatch(person.page.url(), /learn/);
     await person.page.getByRole("button", { name: "Actions" }).waitFor();
@@ -109,5 +135,38 @@ test("the course follows the keyboard, and the address follows the course", asyn
     await page.addScriptTag({ path: AXE });
     const { violations } = await page.evaluate(() => globalThis.axe.run());
     assert.deepEqual(violations.map(({ id, nodes }) => `${id}: ${nodes[0].html}`), []);
+    await person.leaves();
+});
+
+test("a double tap acts once, and the list opens the chapter that it names", async () => {
+    const person = await open("#learn=partition.summary");
+    const { page } = person;
+    const step = async () => (await person.stage()).course.step[0];
+    const before = await step();
+    await page.getByRole("button", { name: "Next" }).dblclick();
+    await person.frame();
+    assert.equal(await step(), before + 1);
+    await page.getByRole("button", { name: "Chapters" }).click();
+    await page.getByRole("button", { name: /^8\. Logs that differ/ }).click();
+    await page.waitForURL(/#learn=repair\.differ$/);
+    await person.leaves();
+});
+
+test("after one visit, the course opens without a network", async () => {
+    const person = await open("#learn", { serviceWorkers: "allow" });
+    const { page } = person;
+    await page.evaluate(async () => {
+        await navigator.serviceWorker.ready;
+        while ((await (await caches.open("raft-play")).keys()).length === 0) {
+            await new Promise((go) => setTimeout(go, 50));
+        }
+    });
+    network.isDown = true;
+    try {
+        await page.reload();
+        await page.getByRole("heading", { name: "1. One server" }).waitFor();
+    } finally {
+        network.isDown = false;
+    }
     await person.leaves();
 });
