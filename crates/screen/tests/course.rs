@@ -54,6 +54,12 @@ fn play(
             }
             learner.press("Enter");
         } else if let Some(puzzle) = &course.chapters[panel.chapter.0 - 1].steps[panel.step.0 - 1].puzzle {
+            let is_untouched = panel.buttons[0].label == "Back";
+            assert!(
+                !is_untouched || !learner.words().contains(": ok"),
+                "{}",
+                learner.screen()
+            );
             look(learner.press("?"));
             // A stray key may have used an action.
             if learner.panel().buttons[0].label == "Start again" {
@@ -305,6 +311,51 @@ fn the_server_of_a_step_is_selected_and_its_wrong_answers_are_in_the_picture() {
         }
     };
     play(|_| 1, |_| {}, look);
+}
+
+/// Finds sentences such as "S1 is down" in the result of each step, and looks for them in the picture.
+#[test]
+fn what_a_step_says_about_a_server_is_in_the_picture() {
+    let (course, mut claims) = (Course::included(), BTreeSet::new());
+    let look = |learner: &Learner| {
+        let (panel, snapshot) = (learner.panel(), learner.app.scene().snapshot);
+        let then = course.chapters[panel.chapter.0 - 1].steps[panel.step.0 - 1]
+            .then
+            .as_ref();
+        let is_shown = |then: &&String| panel.paragraphs.iter().any(|shown| shown.text.ends_with(*then));
+        let Some(then) = then.filter(is_shown) else {
+            return;
+        };
+        let mut check = |claim: String, holds: bool| {
+            if then.replace('*', "").contains(&claim) {
+                assert!(holds, "`{claim}` in\n{}", learner.screen());
+                claims.insert((panel.chapter, panel.step, claim));
+            }
+        };
+        for node in &snapshot.nodes {
+            let (id, leads) = (
+                node.id,
+                snapshot.leaders().iter().any(|leader| leader.id == node.id),
+            );
+            check(format!("{id} is down"), !node.is_up());
+            check(format!("{id} leads"), leads);
+            check(format!("{id} won"), leads);
+            for term in 1..=5 {
+                check(format!("{id} is in term {term}"), node.term.number() == term);
+            }
+        }
+        for (words, value) in ["disk has", "disk: it still has"]
+            .into_iter()
+            .flat_map(|words| [(words, 1), (words, 2)])
+        {
+            check(
+                format!("{words} x={value}"),
+                learner.words().contains(&format!("disk: x={value}")),
+            );
+        }
+    };
+    play(|_| 1, |_| {}, look);
+    assert!(claims.len() >= 10, "{claims:?}");
 }
 
 #[test]

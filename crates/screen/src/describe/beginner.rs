@@ -61,7 +61,7 @@ impl Vocabulary {
                 .last()
                 .map(|(_, entry)| self.entry(&entry.payload))
                 .unwrap_or_default();
-            return format!("disk: {stored}{}", if is_saving { ", saving…" } else { "" });
+            return format!("disk: {stored}");
         }
         match (&node.role, node.vote) {
             _ if !node.is_up() => String::new(),

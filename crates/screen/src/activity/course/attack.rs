@@ -9,6 +9,7 @@ use super::super::context::Context;
 use super::tools::command_for;
 use crate::cluster::session::Playable;
 use crate::course::Puzzle;
+use crate::describe::request;
 use crate::lesson::Watch;
 use crate::playground::Command;
 use crate::state::course::Tool;
@@ -78,6 +79,7 @@ impl Attack {
         cx.session.aim_at(None, attack.turn());
         attack.finish_turn(cx);
         cx.session.forget_goal();
+        cx.view.requests = cx.session.requests(request::SHOWN);
         attack
     }
 

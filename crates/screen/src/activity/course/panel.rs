@@ -209,9 +209,7 @@ fn paragraphs(step: &CourseStep, phase: Phase, prediction: Option<usize>) -> Vec
                 let why = step.why.as_deref().unwrap_or_default();
                 Some(ParagraphKind::Right.with(format!("Right: {text}. {why}").trim_end()))
             }
-            Some((text, Some(why))) => {
-                Some(ParagraphKind::Wrong.with(format!("Not quite. You said: {text}. {why}")))
-            }
+            Some((text, Some(why))) => Some(ParagraphKind::Wrong.with(format!("Not “{text}”. {why}"))),
             None => right.map(|right| ParagraphKind::Hint.with(format!("The answer: {}.", right.text()))),
         };
         let then = step.then.iter().map(|then| ParagraphKind::Text.with(then));
