@@ -59,7 +59,7 @@ export class CoursePanel {
     }
 
     /** @param {Stage} stage */
-    draw({ course, selected }) {
+    draw({ course, selected, servers }) {
         this.#bar.hidden = !course;
         this.#panel.hidden = !course;
         this.#drawList(course?.list ?? null);
@@ -73,7 +73,7 @@ export class CoursePanel {
             make("span", { class: "chip bad", hidden: !lacksRule }, "A rule of Raft is off"),
         ]);
         // A new colour must not replace the buttons under a finger.
-        for (const { id, role, currentTerm } of stage.servers) {
+        for (const { id, role, currentTerm } of servers) {
             const hue = role === "crashed" ? 0 : colour(currentTerm);
             this.#panel.style.setProperty(`--S${id}`, `var(--tint-${hue})`);
         }

@@ -446,7 +446,7 @@ fn a_wrong_prediction_gets_its_own_explanation_and_back_restores_the_picture() {
     for (key, kind, text) in [
         ("1", ParagraphKind::Wrong, "only in S1's memory"),
         ("3", ParagraphKind::Wrong, "the disk keeps it"),
-        ("2", ParagraphKind::Right, "the old value"),
+        ("2", ParagraphKind::Right, "The old one"),
     ] {
         let verdict = learner.press(key).press("C").panel().paragraphs.remove(0);
         assert!(verdict.kind == kind && verdict.text.contains(text), "{verdict:?}");
