@@ -32,7 +32,9 @@ async fn phase(
                 let mut t = Instant::now();
                 while max.is_none_or(|m| t - start < m) && budget.fetch_add(1, Ordering::Relaxed) < limit {
                     let id = next.fetch_add(1, Ordering::Relaxed);
-                    kv.put(format!("k{:05}", id % 10_000), payload(id, len)).await.unwrap();
+                    kv.put(format!("k{:05}", id % 10_000), payload(id, len))
+                        .await
+                        .unwrap();
                     let now = Instant::now();
                     h.record(now - t);
                     t = now;

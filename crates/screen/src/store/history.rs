@@ -1,7 +1,7 @@
 //! The history of the user's work: `last`, and `previous`, `previous-2` and so on, the latest first.
 //!
 //! An automatic save replaces only the version that it continues, and saves without work. Other work in
-//! `last` moves into the history. The first line of each save is a comment with its [`Label`], so that
+//! `last` moves into the history. The first line of each save is a comment with its label, so that
 //! none of this reads a whole save.
 
 use std::any::Any;
