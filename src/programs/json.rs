@@ -70,7 +70,7 @@ pub(super) fn read<'a, T: Deserialize<'a>>(text: &'a str, place: &str) -> Result
 /// A mistake in a line.
 pub(super) enum Mistake {
     NotJson,
-    /// What is wrong, and a part of the line that ends at the mistake.
+    /// The mistake, and a part of the line that ends at the mistake.
     Wrong(String, Option<String>),
 }
 

@@ -56,7 +56,7 @@ pub(super) async fn follow_store(shared: Arc<Shared>, mut applied: watch::Receiv
     shared.waiters.wake_all();
 }
 
-/// What a wait has found.
+/// The result of a wait.
 pub(super) enum Waited {
     /// The state at this index has another value.
     Changed(LogIndex, Option<Value>),

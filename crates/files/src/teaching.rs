@@ -1,4 +1,4 @@
-//! What is taught with the files. The rest of the crate uses none of it.
+//! Teaching material. The rest of the crate uses none of it.
 
 #[doc(hidden)]
 pub mod course;

@@ -1,4 +1,4 @@
-//! What the user is doing, and what follows from that.
+//! The user's activity, and its rules.
 //!
 //! | | free | task | lecture | course, quiz |
 //! |---|---|---|---|---|
@@ -30,7 +30,7 @@ use crate::cluster::story::Step;
 use crate::state::opening::Opening;
 use crate::state::view::View;
 
-/// What the user is doing.
+/// The user's activity.
 pub(crate) enum Activity {
     Free(Box<Free>),
     Task(Solving),

@@ -1,4 +1,4 @@
-//! What a server tells its operator and its observers.
+//! Reports of a server to its operator and its observers.
 
 pub(crate) mod journal;
 #[cfg(feature = "metrics")]

@@ -1,4 +1,4 @@
-//! What a server prints. It must run on if nobody reads that, or if the reader is gone.
+//! The output of a server. The server must run on if the reader is slow or gone.
 
 use std::io::{self, Write};
 use std::sync::Arc;

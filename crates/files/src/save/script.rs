@@ -190,7 +190,7 @@ struct ScriptFile {
     basis: Option<Basis>,
 }
 
-/// What a task meant when a student solved it.
+/// The content of a task when a student solved it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Basis {

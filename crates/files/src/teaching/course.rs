@@ -146,7 +146,7 @@ pub struct CourseStep {
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct Puzzle {
-    /// What must be true after a turn. Raft with all its rules never gets there.
+    /// The condition that must hold after a turn. Raft with all its rules never gets there.
     pub goal: Condition,
     /// The keys of the actions, each with its server: `p3 n1 h`. No solution may be longer.
     pub solution: String,
@@ -156,7 +156,7 @@ pub struct Puzzle {
     /// The length of a turn in virtual milliseconds, if it is not the usual one.
     #[serde(default)]
     pub turn_ms: Option<u32>,
-    /// What a write gives instead of the next value. The selected server gets the requests.
+    /// The commands of a write, instead of the next value. The selected server gets the requests.
     #[serde(default)]
     pub write: Vec<Command>,
 }

@@ -1,4 +1,4 @@
-//! What an activity may use: the cluster, the view, the files, and messages to the user.
+//! The parts that an activity may use: the cluster, the view, the files, and messages to the user.
 
 use std::time::Duration;
 
@@ -29,7 +29,7 @@ pub(crate) struct Context<'a, W: Playable> {
     pub(crate) proposed: &'a mut u64,
 }
 
-/// What belongs to the toast besides its text.
+/// The state of the toast, besides its text.
 #[derive(Default)]
 pub(crate) struct Messages {
     pub(crate) time_left: Duration,

@@ -47,7 +47,7 @@ pub(crate) struct Learning {
     stores: bool,
 }
 
-/// What the application must do for the learner.
+/// A request of the learner to the application.
 pub(crate) enum Request {
     Pick(NodeId),
     Open(Opening),

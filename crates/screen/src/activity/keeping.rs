@@ -15,7 +15,7 @@ use crate::store::keeper::{Keeper, Mark};
 #[derive(Default)]
 pub(crate) struct Keeping {
     pub(crate) keeper: Keeper,
-    /// What was refused because the work can't be saved. If the user repeats it, the work is dropped.
+    /// An action that was refused because the work can't be saved. If the user repeats it, the work is dropped.
     pub(crate) asked: Option<Leaving>,
     /// The note to save, while the screen shows the notes of another run.
     pub(crate) own_note: Option<(usize, bool)>,

@@ -1,4 +1,4 @@
-//! What the user is doing, as data for a host. So no host needs to read it from a sentence.
+//! The user's activity, as data for a host. So no host needs to read it from a sentence.
 
 use serde::Serialize;
 

@@ -1,4 +1,4 @@
-//! What hosts ask about the user's work, and the end of the program.
+//! Questions of hosts about the user's work, and the end of the program.
 
 use std::path::PathBuf;
 

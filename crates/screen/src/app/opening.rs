@@ -36,12 +36,12 @@ pub struct Navigation {
     pub left: Option<SavedRun>,
 }
 
-/// What is open, and what was left for it.
+/// The current opening, and those that were left for it.
 #[derive(Default)]
 pub(super) struct Trail {
     /// The address of what is open.
     pub(super) address: Address,
-    /// What `u` returns to, newest last. Only a series of edits leaves more than one.
+    /// The states that `u` returns to, newest last. Only a series of edits leaves more than one.
     left: Vec<Left>,
     /// The edits that `u` has taken back, the next one last.
     undone: Vec<Left>,

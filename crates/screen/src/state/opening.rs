@@ -1,4 +1,4 @@
-//! What a command line, a link or the palette asks to open.
+//! A request to open something, from a command line, a link or the palette.
 
 use crate::homework::TaskText;
 use crate::possible::{Question, State};

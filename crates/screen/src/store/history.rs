@@ -67,7 +67,7 @@ impl Version {
     }
 }
 
-/// What the history knows about a save.
+/// The description of a save in the history.
 #[derive(Debug, Serialize, Deserialize)]
 struct Label {
     /// `None` if the user has only watched.
@@ -88,7 +88,7 @@ pub(crate) struct Piece {
     pub(crate) continues: Option<Version>,
 }
 
-/// Where a run was saved.
+/// The place of a saved run.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Kept {
     /// `None` if it was not saved, because it has no work and `last` has.

@@ -17,7 +17,7 @@ const DELAY_PER_COST: u32 = 10;
 /// Time between two looks at a save that is being written.
 const POLL: Duration = Duration::from_millis(50);
 
-/// What a save shows of the screen. If this is equal, another save is not needed.
+/// The part of the screen's state that a save contains. If this is equal, another save is not needed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Mark {
     pub(crate) work: u64,

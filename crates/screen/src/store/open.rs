@@ -94,14 +94,14 @@ impl<W> DerefMut for Files<W> {
 /// An opened cluster.
 pub(crate) struct Found<W> {
     pub(crate) opened: Opened<W>,
-    /// What was opened, with its seed and its true kind.
+    /// The opening, with its seed and its true kind.
     pub(crate) opening: Opening,
     /// How a saved run was left.
     pub(crate) pose: Option<Pose>,
     pub(crate) purpose: Purpose,
 }
 
-/// What follows after a cluster is opened.
+/// The activity that follows after a cluster is opened.
 pub(crate) enum Purpose {
     /// The user acts, freely or in the library's task.
     Play,

@@ -1,4 +1,4 @@
-//! What the list of saves says about the selected one.
+//! The preview of the selected save.
 
 use crate::machine::KeyValue;
 use crate::playground::{HostKind, World};

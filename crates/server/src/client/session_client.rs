@@ -25,7 +25,7 @@ const PAUSE: Duration = Duration::from_millis(20);
 ///
 /// It opens a session, numbers its commands, and repeats each at one server after the other until
 /// it gets an answer. It sends one command at a time. Use several of these clients to send commands
-/// concurrently. Each method blocks, and has a twin that any runtime can await.
+/// concurrently. Each method blocks, and has a version that any runtime can await.
 ///
 /// ```
 /// use std::time::Duration;

@@ -1,4 +1,4 @@
-//! What a settled server takes from a sender with another [number](super::founding).
+//! The messages that a settled server takes from a sender with another [number](super::founding).
 //!
 //! A newcomer is a member that does not have entry 1 yet, so it does not know the number. It can't be
 //! told from a stranger: a founder of another cluster, with the same ID and a wrong address in its

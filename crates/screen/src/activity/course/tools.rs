@@ -1,4 +1,4 @@
-//! What the learner does to the cluster without a script.
+//! The learner's own actions on the cluster.
 
 use std::time::Duration;
 
