@@ -43,7 +43,7 @@ export function islandsOf({ groups, servers }, places) {
     const placeOf = (/** @type {number} */ own) => places[servers.findIndex(({ id }) => id === own)];
     const island = (/** @type {Group} */ group) => ({
         d: `M${group.servers.map(placeOf).map(({ x, y }) => `${x.toFixed(1)},${y.toFixed(1)}`).join("L")}Z`,
-        class: group.isMajority ? "island decides" : "island",
+        class: group.isMajority === null ? "island untold" : group.isMajority ? "island decides" : "island",
     });
     return groups.length > 1 ? groups.map(island) : [];
 }

@@ -359,6 +359,14 @@ fn what_a_step_says_about_a_server_is_in_the_picture() {
 }
 
 #[test]
+fn a_lost_write_stays_marked_until_the_chapter_starts_again() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut learner = Learner::new(folder.path());
+    learner.command("learn one-server.rule").sees(&["ok ✗ lost"]);
+    assert!(!learner.press("Enter").words().contains("lost"));
+}
+
+#[test]
 fn a_crashed_leader_is_replaced_wherever_the_learner_leaves_the_script() {
     let folder = tempfile::tempdir().unwrap();
     for (chapter, leaves) in [

@@ -46,12 +46,12 @@ pub(super) fn of(learning: &Learning, is_disturbed: bool, is_paused: bool) -> Pa
         Some(attack) => of_attack(step, attack, is_last_step),
         None => (paragraphs(step, phase, learning.prediction), next),
     };
-    let is_over = learning
-        .attack
-        .as_ref()
-        .map_or(phase == Phase::Done && !is_disturbed, |attack| {
-            attack.state == State::Won
-        });
+    // The picture shows the end of this step.
+    let shown = match &learning.attack {
+        Some(attack) => Some(step).filter(|_| attack.state == State::Won),
+        None if is_disturbed || phase == Phase::Playing => None,
+        None => chapter.steps[..played].iter().rfind(|step| step.then.is_some()),
+    };
     if is_quiz && phase == Phase::Done && at.note == 0 {
         paragraphs.insert(0, ParagraphKind::Hint.with(&step.text));
     }
@@ -91,7 +91,7 @@ pub(super) fn of(learning: &Learning, is_disturbed: bool, is_paused: bool) -> Pa
             Phase::Acting(tool, _) if !is_disturbed => Some(tool.button().key),
             _ => None,
         },
-        wrong: if is_over { step.wrong.clone() } else { Vec::new() },
+        wrong: shown.map(|step| step.wrong.clone()).unwrap_or_default(),
         next: next.map(|label| Button::new("Enter", label)),
         buttons: buttons(learning, is_paused),
         list: learning.list.map(|list| self::list(list, learning, &knows)),
@@ -197,7 +197,7 @@ fn of_attack(step: &CourseStep, attack: &Attack, is_last: bool) -> (Vec<Paragrap
 
 fn harm(step: &CourseStep) -> Option<Paragraph> {
     let promise = step.breaks.as_ref()?;
-    Some(ParagraphKind::Harm.with(format!("Broken promise: {promise}")))
+    Some(ParagraphKind::Harm.with(format!("This breaks the promise that {promise}")))
 }
 
 fn paragraphs(step: &CourseStep, phase: Phase, prediction: Option<usize>) -> Vec<Paragraph> {
@@ -209,7 +209,9 @@ fn paragraphs(step: &CourseStep, phase: Phase, prediction: Option<usize>) -> Vec
                 let why = step.why.as_deref().unwrap_or_default();
                 Some(ParagraphKind::Right.with(format!("Right: {text}. {why}").trim_end()))
             }
-            Some((text, Some(why))) => Some(ParagraphKind::Wrong.with(format!("Not “{text}”. {why}"))),
+            Some((_, Some(why))) => right.map(|right| {
+                ParagraphKind::Wrong.with(format!("Not quite. {why} The answer: {}.", right.text()))
+            }),
             None => right.map(|right| ParagraphKind::Hint.with(format!("The answer: {}.", right.text()))),
         };
         let then = step.then.iter().map(|then| ParagraphKind::Text.with(then));
