@@ -298,8 +298,10 @@ export class Logs {
             const ink = isCommitted ? `on-${hue}` : "ink";
             const look = { anchor: "middle", ink, opacity };
             if (hasTerm) {
-                const small = Math.min(Math.max(letter * 0.66, unit * 0.64), column * 0.34);
-                write(`${name}t`, x + column / 2, y + tall * 0.36, isBare ? "term" : `term ${term}`, { ...look, size: small });
+                const small = course
+                    ? Math.min(letter, column * 0.25)
+                    : Math.min(Math.max(letter * 0.66, unit * 0.64), column * 0.34);
+                write(`${name}t`, x + column / 2, y + tall * (course ? 0.42 : 0.36), isBare ? "term" : `term ${term}`, { ...look, size: small });
             }
             // The colours of terms repeat, so the number is always there.
             const content = isBare ? `${term}` : hasTerm || !namesTerm ? value : `${term}: ${value}`;
@@ -308,7 +310,7 @@ export class Logs {
             const most = Math.floor((column - 8) / (letter * 0.29));
             const shown = text.length > most ? `${text.slice(0, most - 1)}…` : text;
             const size = Math.min(letter * 1.1, (column - 12) / widthOf(shown, true));
-            const baseline = hasTerm ? 0.8 : 0.5 + (0.36 * size) / tall;
+            const baseline = hasTerm ? (course ? 0.86 : 0.8) : 0.5 + (0.36 * size) / tall;
             write(`${name}v`, x + column / 2, y + tall * baseline, shown, { ...look, size, weight: 700 });
         };
 
@@ -442,11 +444,12 @@ export class Logs {
         const [dashed, known] = ["dashed: not on disk yet", "line: known to the server"];
         const introduced = [
             namesTerm && !hasTerm && "number: term",
-            knows(stage, "committed") && "full: the server knows it is committed",
+            knows(stage, "committed") && "full, up to the line: known to be committed",
+            namesTerm && "≠: differs from the leader",
             !isQuiz && dashed,
         ].filter(Boolean);
         const legends = course
-            ? [3, 2, 1].map((count) => introduced.slice(0, count).join(" · "))
+            ? [4, 3, 2, 1].map((count) => introduced.slice(0, count).join(" · "))
             : isAsked
             ? ["The answer also shows what is committed.", ""]
             : [
