@@ -93,7 +93,7 @@ pub(super) struct Shared {
     /// One permit for each byte.
     pub(super) uploads: Semaphore,
     pub(super) backups: Arc<Semaphore>,
-    /// The size of the store a moment ago, plus the values that were proposed since.
+    /// An upper estimate of the size of the store. A write that would pass the limit measures it again.
     pub(super) store_bytes: AtomicU64,
     pub(super) store_mib_max: u64,
     /// New servers adopt it.

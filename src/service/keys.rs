@@ -295,6 +295,7 @@ async fn has_room(shared: &Shared, key: &Bytes, value: &Bytes) -> Result<bool, F
         return Ok(true);
     }
     let (_, total): (_, u64) = shared.ask(Question::Size, ReadLevel::Linearizable).await?;
+    shared.store_bytes.store(total + size, Ordering::Relaxed);
     let before = shared
         .read(key, ReadLevel::Local)
         .await?

@@ -42,7 +42,8 @@ pub(super) async fn follow_store(shared: Arc<Shared>, mut applied: watch::Receiv
         shared.ask(Question::News { seen }, ReadLevel::Local).await
     {
         seen = count;
-        shared.store_bytes.store(size, Ordering::Relaxed);
+        // This size can be older than a write that was answered, so it must not lower the estimate.
+        shared.store_bytes.fetch_max(size, Ordering::Relaxed);
         match buckets {
             Some(buckets) => buckets
                 .into_iter()
