@@ -4,17 +4,21 @@
 Usage: surface.py RELEASE TODAY ADDITIONS
 
 RELEASE and TODAY are folders with rustdoc's JSON for each crate. ADDITIONS lists the new items.
-Unlike cargo-semver-checks, this follows re-exports to other crates, and compares types.
+Unlike cargo-semver-checks, this follows re-exports to other crates, and compares types and all
+implemented traits. Modules with the name `__private` are no API, so their items do not count.
 """
 
 import json
 import sys
+from collections import defaultdict
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 Json = Any
+
+PRIVATE = "__private"
 
 
 @dataclass(frozen=True)
@@ -59,6 +63,44 @@ class Surface:
                 self.add(f"{item.crate}::_::{self.json(item)['name']}", item, ())
             self.mentioned -= unnamed
 
+    def implementations(self) -> dict[str, str]:
+        """Returns each implementation of a trait that a program can use, with its associated types."""
+        paths_of: dict[Item, list[str]] = defaultdict(list)
+        for path, entry in self.paths.items():
+            paths_of[entry.item].append(path)
+
+        found = {}
+        for item, block in self.items_of_kind("impl"):
+            # cargo-semver-checks compares `Send` and `Sync`. Blanket ones follow from the others.
+            if block["trait"] is None or block["is_synthetic"] or block["blanket_impl"]:
+                continue
+
+            self.mentioned = set()
+            head = json.dumps(self.plain(item.crate, [block["trait"], block["for"]]))
+            owners = self.mentioned.copy()
+            if not owners <= paths_of.keys():
+                continue
+
+            members = [self.json(member) for member in self.members(item)]
+            types = {
+                member["name"]: self.plain(item.crate, member["inner"]["assoc_type"]["type"])
+                for member in members
+                if "assoc_type" in member["inner"]
+            }
+            shape = json.dumps([self.plain(item.crate, block["generics"]), types], sort_keys=True)
+
+            # Two types can have the same name, so the key has a path as well.
+            for owner in owners:
+                for path in paths_of[owner]:
+                    found[f"{path}: {head}"] = shape
+        return found
+
+    def items_of_kind(self, kind: str) -> Iterator[tuple[Item, Json]]:
+        for name, crate in self.crates.items():
+            for own in crate["index"].values():
+                if own["crate_id"] == 0 and kind in own["inner"]:
+                    yield Item(name, own["id"]), own["inner"][kind]
+
     def json(self, item: Item) -> Json:
         return self.crates[item.crate]["index"][str(item.id)]
 
@@ -99,7 +141,7 @@ class Surface:
         """Returns the public members with their names, and follows re-exports."""
         for member in self.members(item):
             own = self.json(member)
-            if own["visibility"] not in ("public", "default"):
+            if own["visibility"] not in ("public", "default") or own["name"] == PRIVATE:
                 continue
             use = own["inner"].get("use")
             if use is None:
@@ -166,6 +208,27 @@ def breaks(release: Surface, today: Surface) -> Iterator[str]:
             yield f"{path} is exhaustive, but has gained {', '.join(sorted(added))}"
 
 
+def lost_traits(release: Surface, today: Surface) -> Iterator[str]:
+    current = today.implementations()
+    for key, shape in release.implementations().items():
+        path, _, head = key.partition(": ")
+        trait = json.loads(head)[0][0]
+        if path not in today.paths:
+            continue
+        if key not in current:
+            yield f"{path} has lost an implementation of {trait}: {head}"
+        elif current[key] != shape:
+            yield f"{path} has other associated types or bounds for {trait}"
+
+
+def unmarked_private_modules(today: Surface) -> Iterator[str]:
+    for item, _ in today.items_of_kind("module"):
+        own = today.json(item)
+        is_marked = "doc(hidden)" in json.dumps(own["attrs"]) and "no API" in (own["docs"] or "")
+        if own["name"] == PRIVATE and not is_marked:
+            yield f"{item.crate}::{PRIVATE} must be #[doc(hidden)], and its comment must say that it is no API"
+
+
 def additions(release: Surface, today: Surface) -> set[str]:
     """Returns one path for each new item, and each new path to a released item."""
     released = {entry.item for path, entry in today.paths.items() if path in release.paths}
@@ -183,11 +246,17 @@ def additions(release: Surface, today: Surface) -> set[str]:
 
 def main() -> int:
     release, today, listing = Surface(Path(sys.argv[1])), Surface(Path(sys.argv[2])), Path(sys.argv[3])
-    listed = {line.partition("#")[0].strip() for line in listing.read_text(encoding="utf-8").splitlines()} - {""}
+    lines = [line.partition("#") for line in listing.read_text(encoding="utf-8").splitlines()]
+    reasons = {path.strip(): reason.strip() for path, _, reason in lines if path.strip()}
+    listed = set(reasons)
     added = additions(release, today)
     faults = [f"{name} is gone" for name in release.crates.keys() - today.crates.keys()]
     faults += breaks(release, today)
-    faults += [f"{path} is new. Make it pub(crate), or add it to {listing}" for path in sorted(added - listed)]
+    faults += lost_traits(release, today)
+    faults += unmarked_private_modules(today)
+    for path in sorted(added - listed):
+        faults.append(f"{path} is new. Make it pub(crate), move it to `{PRIVATE}`, or add it to {listing}")
+    faults += [f"{path} needs a reason in {listing}" for path, reason in reasons.items() if not reason]
     faults += [f"{path} is not a new public item. Remove it from {listing}" for path in sorted(listed - added)]
     for path in sorted(added):
         entry = today.paths[path]

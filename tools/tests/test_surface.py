@@ -1,0 +1,78 @@
+"""Changes a small crate, and checks what surface.py says. RUSTDOC names a rustdoc that writes JSON."""
+
+import os
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+DISPLAY = "impl fmt::Display for Term { fn fmt(&self, _: &mut fmt::Formatter) -> fmt::Result { todo!() } }"
+FROM_STR = "impl std::str::FromStr for Term { type Err = u8; fn from_str(_: &str) -> Result<Self, Self::Err> { todo!() } }"
+FROM = "impl From<u32> for Term { fn from(_: u32) -> Self { todo!() } }"
+INTO = "impl From<Term> for u64 { fn from(_: Term) -> Self { todo!() } }"
+INTERNAL = "struct Own; impl From<Own> for Term { fn from(_: Own) -> Self { todo!() } }"
+RELEASE = f"""
+use std::fmt;
+pub struct Term(u64);
+pub trait Store {{ type Error: Send; }}
+impl Store for Term {{ type Error = u16; }}
+impl From<u8> for Term {{ fn from(_: u8) -> Self {{ todo!() }} }}
+{DISPLAY} {FROM_STR} {FROM} {INTO} {INTERNAL}
+"""
+PRIVATE = "/// This is no API.\n#[doc(hidden)] pub mod __private { pub struct Row { pub term: crate::Term } }"
+
+
+def report(today, additions="", release=RELEASE):
+    with tempfile.TemporaryDirectory() as folder:
+        root = Path(folder)
+        for name, source in [("release", release), ("today", today)]:
+            (root / "small.rs").write_text(source)
+            subprocess.run([os.environ["RUSTDOC"], "--edition=2024", root / "small.rs", "-o", root / name], check=True)
+        (root / "additions").write_text(additions)
+        tool = Path(__file__).parents[1] / "surface.py"
+        paths = [root / name for name in ["release", "today", "additions"]]
+        return subprocess.run([sys.executable, tool, *paths], capture_output=True, text=True, check=False)
+
+
+class SurfaceTest(unittest.TestCase):
+    def assert_fault(self, fault, *arguments):
+        found = report(*arguments)
+        self.assertEqual(found.returncode, 1, found.stderr)
+        self.assertIn(fault, found.stdout)
+
+    def assert_passes(self, *arguments):
+        found = report(*arguments)
+        self.assertEqual(found.returncode, 0, found.stdout + found.stderr)
+
+    def test_a_removed_trait_is_a_break(self):
+        for block, trait in [(DISPLAY, "Display"), (FROM_STR, "FromStr"), (FROM, "From"), (INTO, "From")]:
+            self.assert_fault(f"small::Term has lost an implementation of {trait}", RELEASE.replace(block, ""))
+
+    def test_a_changed_associated_type_is_a_break(self):
+        self.assert_fault("associated types or bounds for FromStr", RELEASE.replace("Err = u8", "Err = i8"))
+        self.assert_fault("associated types or bounds for Store", RELEASE.replace("Error = u16", "Error = i16"))
+        self.assert_fault("small::Store::Error has another type", RELEASE.replace(": Send", ": Send + Copy"))
+
+    def test_a_new_trait_or_one_for_a_private_type_is_free(self):
+        self.assert_passes(RELEASE.replace(INTERNAL, "").replace("pub struct", "#[derive(Clone)] pub struct"))
+
+    def test_a_new_item_needs_a_reason(self):
+        today = RELEASE + "pub fn check() {}"
+        self.assert_fault("small::check() is new", today)
+        self.assert_fault("small::check() needs a reason", today, "small::check()")
+        self.assert_passes(today, "small::check()  # for stores")
+
+    def test_the_private_module_is_no_api(self):
+        self.assert_passes(RELEASE + PRIVATE)
+        self.assert_passes(RELEASE, "", RELEASE + PRIVATE)
+        self.assert_fault("must be #[doc(hidden)]", RELEASE + PRIVATE.replace("#[doc(hidden)]", ""))
+        self.assert_fault("must be #[doc(hidden)]", RELEASE + PRIVATE.replace("no API", "ours"))
+
+    def test_a_signature_makes_a_private_type_public(self):
+        today = RELEASE + PRIVATE + "pub fn row() -> __private::Row { todo!() }"
+        self.assert_fault("small::_::Row is new", today, "small::row()  # for tables")
+
+
+if __name__ == "__main__":
+    unittest.main()
