@@ -12,6 +12,7 @@ mod experiment;
 mod fuzz;
 mod golab;
 mod grade;
+mod help;
 #[cfg(feature = "serve")]
 mod http;
 mod lab;
@@ -75,22 +76,13 @@ use crate::system::shell::with_python;
 
 const EXAMPLES: &str = "\
 Examples:
-  raft-play learn                            a course, if Raft is new to you
   raft-play                                  five servers; ? shows the keys
   raft-play --nodes 3 --seed 42              three servers, the same run every time
   raft-play --load figure-7                  a scene from the paper
-  raft-play --logs \"1 1 2 / 1 / 1 3\"         your own logs; raft-play possible asks about them
-  raft-play without up-to-date-check         what goes wrong without a rule
   raft-play --load last                      continue where you left
-  raft-play --nodes 3 --program \"python3 raft.py\"   your own Raft: docs/PROTOCOL.md
-  raft-play run --for 5s                     the events of five simulated seconds
-  raft-play run figure-7 --for 2s --format json
-  raft-play run --nodes 5 --for 20s --commands homework.ron
-  raft-play check-history seen.ron           check if a history is linearizable
-  raft-play --task lost-value --student anna   an exercise; raft-play grade checks the solution
-  raft-play experiment election-timeout      how long elections take, as in Figure 16
+  raft-play --task lost-value --student anna   an exercise
   raft-play --lecture 45-minutes             a lecture: PgDn goes through everything
-  raft-play notes                            its speaker notes, in a second terminal";
+  raft-play --nodes 3 --program \"python3 raft.py\"   your own Raft server";
 
 /// The subcommands and options of release 0.1.2. [`CommandLine`] has all.
 #[derive(Clone, Debug, Parser)]
@@ -111,19 +103,19 @@ pub enum Task {
     #[cfg(feature = "tui")]
     #[command(after_help = learn::EXAMPLES)]
     Learn(learn::LearnArgs),
-    /// Ask if a state can occur, who can lead next, or if an entry can be lost
+    /// Ask if logs can occur, who can lead next, or what can be lost
     #[command(after_help = possible::EXAMPLES)]
     Possible(possible::PossibleArgs),
     /// Answer generated questions about logs, or print them as an exam
     #[command(after_help = quiz::EXAMPLES)]
     Quiz(quiz::QuizArgs),
-    /// Run a cluster without a screen, and print its events or its final state
+    /// Run a cluster without a screen, and print what happened
     #[command(after_help = run::EXAMPLES)]
     Run(RunArgs),
-    /// Run many clusters with random faults, and search for violations
+    /// Search for violations in many clusters with random faults
     #[command(after_help = with_python(fuzz::EXAMPLES))]
     Fuzz(FuzzArgs),
-    /// Check if a history is linearizable
+    /// Check if a history of clients is linearizable
     #[command(after_help = check_history::EXAMPLES)]
     CheckHistory(CheckHistoryArgs),
     /// Grade homework: check if a script meets the goals of a task
@@ -142,7 +134,7 @@ pub enum Task {
     /// Show the log of another implementation of Raft
     #[command(after_help = replay::EXAMPLES)]
     Replay(ReplayArgs),
-    /// Show where the configuration file is, or print the current configuration
+    /// Find the configuration file, or print the configuration
     #[cfg(feature = "tui")]
     #[command(after_help = config::EXAMPLES)]
     Config(ConfigArgs),
@@ -163,7 +155,7 @@ pub enum Task {
         /// A subcommand, for example `run`
         command: Option<String>,
     },
-    /// Run servers of a replicated key-value store, for requests over HTTP
+    /// Run servers of a replicated key-value store, with HTTP
     #[cfg(feature = "serve")]
     #[command(after_help = serve::EXAMPLES)]
     Serve(serve::ServeArgs),

@@ -9,7 +9,7 @@ use clap::{ArgMatches, Args, Command, FromArgMatches, Parser, Subcommand};
 
 use super::check_history::FirstValue;
 use super::grade::GradebookArgs;
-
+use super::help::GroupedHelp as _;
 use super::{Cli, CliError, EXAMPLES, ScreenArgs, Task, golab, perform_released, warn, without};
 use crate::save::place::UNSYNCED;
 use crate::system::shell::with_python;
@@ -17,7 +17,7 @@ use crate::system::shell::with_python;
 /// The arguments of `raft-play`.
 #[derive(Clone, Debug, Parser)]
 #[command(version, about, after_help = with_python(EXAMPLES), args_conflicts_with_subcommands = true)]
-#[command(mut_subcommands = AddedOptions::add_to)]
+#[command(mut_subcommands = AddedOptions::add_to, with_grouped_help())]
 #[non_exhaustive]
 pub struct CommandLine {
     // This comes first, because `task` takes the values of the subcommand away.
@@ -82,7 +82,7 @@ enum AnyTask {
     /// See what goes wrong without a rule of Raft, in a short story
     #[command(after_help = without::EXAMPLES)]
     Without(without::WithoutArgs),
-    /// Run the Go lab of MIT 6.5840 unchanged, by seed, and see a failed run
+    /// Run the Go lab of MIT 6.5840 by seed, and see a failed run
     #[command(subcommand, after_help = golab::EXAMPLES)]
     Golab(golab::Task),
 }
