@@ -9,8 +9,10 @@ use std::process::Command;
 
 use raft_play::machine::KeyValue;
 use raft_play::server::Cluster;
+use raft_play_screen::state::opening::Opening;
 use serde_json::{Value, json};
 
+use crate::common::program::program;
 use crate::common::screen::Screen;
 use crate::common::stored::{RELEASED, files, stored, unpacked};
 use crate::common::tools::{lacks_python, python};
@@ -20,7 +22,7 @@ const MAY_DIFFER: &str = "detail duplicates error faults file mistake output rea
 
 /// Returns the exit code and the output.
 fn raft_play(folder: impl AsRef<Path>, arguments: &[&str]) -> (i32, String) {
-    let output = Command::new(env!("CARGO_BIN_EXE_raft-play"))
+    let output = Command::new(program())
         .args(arguments)
         .current_dir(folder)
         .output()
@@ -114,6 +116,12 @@ fn saves_and_scenes_open_with_their_messages() {
             },
             "{file}: {error}"
         );
+        if let Some(is_running) = expected["running"].as_bool() {
+            let mut today = Screen::of_today(folder.path(), 1);
+            today.0.open(Opening::Name(file.clone())).unwrap();
+            today.0.catch_up();
+            assert_eq!(today.0.runs(), is_running, "{file}");
+        }
         assert_past(&mut screen, folder.path(), &expected);
     }
 }
@@ -129,11 +137,17 @@ fn scripts_lead_to_the_same_violations() {
             .into_iter()
             .chain(own.iter().map(String::as_str))
             .collect();
-        assert_shows(
-            &report(folder_of(&file), &arguments)["violations"],
-            &expected["shows"]["violations"],
-            "",
-        );
+        let found = report(folder_of(&file), &arguments);
+        assert_shows(&found["violations"], &expected["shows"]["violations"], "");
+
+        for node in each(&found["nodes"]) {
+            let count = usize::try_from(node["commit"].as_u64().unwrap()).unwrap();
+            let committed: Vec<&Value> = each(&node["log"]).take(count).map(|entry| &entry[1]).collect();
+            assert!(
+                each(&expected["committed"]).all(|command| committed.contains(&command)),
+                "{node}"
+            );
+        }
     }
 }
 
@@ -164,16 +178,14 @@ fn codes_show_the_same_or_say_so() {
 #[test]
 fn solutions_keep_their_grades() {
     for (file, expected) in stored("solutions", "ron") {
-        let (code, text) = raft_play(
-            folder_of(&file),
-            &[
-                "grade",
-                expected["task"].as_str().unwrap(),
-                &file,
-                "--format",
-                "json",
-            ],
-        );
+        // These solutions name their task by the file that the student had.
+        let folder = tempfile::tempdir().unwrap();
+        let mut task = expected["task"].as_str().unwrap().to_owned();
+        if task.ends_with(".task.ron") && file.contains("7a663fb6") {
+            fs::copy(folder_of(&file).join(task), folder.path().join("task.ron")).unwrap();
+            task = folder.path().join("task.ron").display().to_string();
+        }
+        let (code, text) = raft_play(folder_of(&file), &["grade", &task, &file, "--format", "json"]);
         assert_shows(&serde_json::from_str(&text).unwrap(), &expected["grade"], "");
         assert_eq!(code, expected["exit_code"]);
     }
@@ -185,7 +197,9 @@ fn new_title_of_a_task_keeps_the_grades() {
     for (file, expected) in stored("solutions", "ron").filter(|(file, _)| file.contains("student")) {
         let name = expected["task"].as_str().unwrap();
         let included = format!("{}/assets/tasks/{name}.ron", env!("CARGO_MANIFEST_DIR"));
-        let revision = if file.contains("e7408841") || file.contains("save-4") {
+        let revision = if file.contains("7a663fb6") {
+            "@4.ron"
+        } else if file.contains("e7408841") || file.contains("save-4") {
             "@3.ron"
         } else {
             "@2.ron"
@@ -230,7 +244,7 @@ fn tasks_and_lectures_open() {
 #[test]
 fn automatic_saves_continue_with_their_answers() {
     for (file, expected) in stored("state", "tar.gz") {
-        let folder = unpacked(file);
+        let folder = unpacked(&file);
         let mut screen = Screen::load(folder.path(), expected["load"].as_str().unwrap());
         assert_eq!(screen.error(), "");
         assert_shows(&shown(&mut screen, folder.path()), &expected["shows"], "");
@@ -240,6 +254,20 @@ fn automatic_saves_continue_with_their_answers() {
         for other in each(&expected["others"]) {
             let mut screen = Screen::load(folder.path(), other["load"].as_str().unwrap());
             assert_shows(&shown(&mut screen, folder.path()), &other["shows"], "");
+        }
+
+        let folder = unpacked(&file);
+        let mut screen = Screen::of_today(folder.path(), 1);
+        screen.does("600; propose x=new; 100").0.leave().unwrap();
+        let saves = fs::read_dir(folder.path().join("raft-play")).unwrap();
+        let kept: String = saves
+            .map(|save| fs::read_to_string(save.unwrap().path()).unwrap())
+            .collect();
+        for text in each(&expected["keeps"])
+            .filter_map(Value::as_str)
+            .chain(["x=new"])
+        {
+            assert!(kept.contains(text), "{text}");
         }
     }
 }

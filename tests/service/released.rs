@@ -85,7 +85,39 @@ fn backups_are_restored() {
 }
 
 #[test]
+fn links_of_released_leaders_are_understood() {
+    for (file, expected) in stored("wire", "link") {
+        let folder = tempfile::tempdir().unwrap();
+        // The peers accept connections, and never answer.
+        let peers = [2, 3].map(|id| (id, std::net::TcpListener::bind("127.0.0.1:0").unwrap()));
+        let mut line = "serve --listen 127.0.0.1:17197 --http 127.0.0.1:17198".to_owned();
+        for (id, peer) in &peers {
+            write!(line, " --peer {id}={}", peer.local_addr().unwrap()).unwrap();
+        }
+        let mut arguments: Vec<&str> = line.split(' ').collect();
+        arguments.extend(["--data-dir", folder.path().to_str().unwrap()]);
+        arguments.extend(
+            expected["arguments"]
+                .as_array()
+                .unwrap()
+                .iter()
+                .filter_map(Value::as_str),
+        );
+        let mut server = Program::start(&arguments);
+        server.line_with("S1 is running");
+
+        let mut link = TcpStream::connect("127.0.0.1:17197").unwrap();
+        link.write_all(&std::fs::read(file).unwrap()).unwrap();
+        for (key, value) in expected["values"].as_object().unwrap() {
+            let url = format!("http://127.0.0.1:17198/kv/{key}?read=local");
+            eventually(|| patiently("GET", &url, &[], "").2 == *value);
+        }
+    }
+}
+
+#[test]
 fn routes_and_metrics_stay() {
+    let _ports = usual_ports();
     for routes in files("help").iter().filter(|file| file.ends_with("routes.json")) {
         let mut program = Program::start(&["serve", "--demo", "3"]);
         let servers = demo(&mut program, 3);

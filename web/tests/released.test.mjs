@@ -77,6 +77,8 @@ test("a browser keeps its run, its saves and its place in the course", async () 
         assert.ok((await textOf(person)).startsWith(expected.course.text), await textOf(person));
         const progress = await person.page.evaluate(() => localStorage.getItem("raft-play/course"));
         assert.ok(expected.course.finished.every((chapter) => progress.includes(`"${chapter}"`)), progress);
+        const [, solved = ""] = progress.split("solved");
+        assert.ok((expected.course.solved ?? []).every((chapter) => solved.includes(`"${chapter}"`)), progress);
         await person.leaves();
     }
 });

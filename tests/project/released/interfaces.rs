@@ -20,8 +20,11 @@ fn options(help: &str) -> BTreeSet<&str> {
 
 /// Returns the subcommands that a help lists.
 fn subcommands(help: &str) -> BTreeSet<&str> {
-    let list = help.lines().skip_while(|line| *line != "Commands:").skip(1);
-    list.take_while(|line| !line.is_empty())
+    let lists = help
+        .split("\n\n")
+        .filter(|paragraph| paragraph.starts_with("Commands"));
+    lists
+        .flat_map(str::lines)
         .filter_map(|line| line.strip_prefix("  ")?.split(' ').next())
         .collect()
 }
@@ -76,7 +79,7 @@ fn options_words_and_fields_stay() {
             "metrics" | "routes" => continue,
             command if !is_built(command) => continue,
             "raft-play" => raft_play(".", &["--help"]).1,
-            command => raft_play(".", &[command, "--help"]).1,
+            command => raft_play(".", &command.split('.').chain(["--help"]).collect::<Vec<_>>()).1,
         };
         let mut lost = &options(&text) - &options(&help);
         lost.extend(&subcommands(&text) - &subcommands(&help));
@@ -129,7 +132,11 @@ fn check_outputs(outputs: &Value) {
 /// Returns the cells of a table as JSON, so that added columns and reworded sentences do not count.
 fn rows(table: &str) -> Value {
     let cell = |(name, text): (&str, &str)| {
-        let name = if name == "problems" { "faults" } else { name };
+        let name = match name {
+            "problems" => "faults",
+            "Feedback comments" => "reason",
+            _ => name,
+        };
         (
             name.to_owned(),
             Some(text)
@@ -180,6 +187,60 @@ fn grades_of_a_class_keep_each_format() {
         let one = expected["gradescope_of"].as_str().unwrap();
         let (_, text) = raft_play(&folder, &["grade", task, one, "--format", "gradescope"]);
         assert_shows(&serde_json::from_str(&text).unwrap(), &expected["gradescope"], "");
+    }
+}
+
+#[test]
+fn gradebooks_get_the_same_points() {
+    for (file, expected) in stored("gradebooks", "zip") {
+        let export = file.replace(".zip", ".export.csv");
+        let grade = [
+            "grade",
+            expected["task"].as_str().unwrap(),
+            &file,
+            "--gradebook",
+            &export,
+        ];
+        let (code, found) = raft_play(".", &[&grade[..], &texts(&expected["arguments"])].concat());
+        assert_eq!(code, expected["exit_code"]);
+
+        let imported = fs::read_to_string(file.replace(".zip", ".import.csv")).unwrap();
+        assert_eq!(found.lines().next(), imported.lines().next());
+        assert_shows(&rows(&found), &rows(&imported), "");
+    }
+}
+
+#[test]
+fn stories_keep_their_rules_and_fields() {
+    for (_, expected) in stored("stories", "json") {
+        for story in each(&expected["stories"]) {
+            let found = report(".", &["without", story["rule"].as_str().unwrap()]);
+            assert_eq!([&found["rule"], &found["harm"]], [&story["rule"], &story["harm"]]);
+            assert!(found["actions"].is_u64(), "{found}");
+        }
+    }
+}
+
+#[cfg(unix)]
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn golab_keeps_its_options_and_fields() {
+    for (file, expected) in stored("golab", "tar.gz").filter(|_| !crate::lab::golab::lacks_go()) {
+        let folder = crate::common::stored::unpacked(file);
+        for command in each(&expected["commands"]) {
+            let arguments = texts(&command["arguments"]);
+            let (code, text) = raft_play(&folder, &arguments);
+
+            // Another version of Go can turn a seed into another run.
+            let is_one_run = arguments.starts_with(&["golab", "show"]);
+            if !is_one_run || crate::lab::golab::go_version() == Some(26) {
+                assert_eq!(code, command["exit_code"], "{arguments:?}");
+            }
+            for field in command["json"].as_object().into_iter().flatten() {
+                let found: Value = serde_json::from_str(&text).unwrap();
+                assert!(found.get(field.0).is_some(), "{arguments:?}: {}", field.0);
+            }
+        }
     }
 }
 

@@ -28,7 +28,17 @@ fn printed_keys_stay_paired_with_their_questions() {
         assert_eq!(printed.len(), each(&expected["questions"]).count());
         let today = fs::read_to_string(folder.path().join("exam-key.html")).unwrap();
         assert_eq!(links(&today), printed);
+        let mut rest = html_escape::decode_html_entities(&today).into_owned();
         for question in each(&expected["questions"]) {
+            // The key names the right choices in the order of the questions.
+            if let Some(right) = question["right"].as_str() {
+                rest = rest.split_once(right).expect(right).1.to_owned();
+            }
+
+            if let Some(rule) = question["rule"].as_str() {
+                assert_eq!(report(".", &["without", rule])["harm"], question["answer"]);
+                continue;
+            }
             let [logs, words] = ["logs", "question"].map(|field| question[field].as_str().unwrap());
             let answer = report(".", &["possible", "--logs", logs, words]);
             assert_eq!(answer["answer"], question["answer"], "{question}");
@@ -53,8 +63,12 @@ fn the_course_continues_at_its_step() {
         // The next step stores the progress again.
         screen.0.press_key(KeyPress::plain(KeyCode::Char('b')));
         let progress = fs::read_to_string(folder.path().join("raft-play/course.ron")).unwrap();
-        for chapter in texts(&expected["finished"]) {
-            assert!(progress.contains(&format!("{chapter:?}")), "{progress}");
+        for list in ["finished", "solved"] {
+            for chapter in each(&expected[list]) {
+                let (_, rest) = progress.split_once(list).expect(list);
+                let (chapters, _) = rest.split_once(']').unwrap();
+                assert!(chapters.contains(&chapter.to_string()), "{progress}");
+            }
         }
     }
 }
