@@ -12,6 +12,7 @@ from collections import defaultdict
 from pathlib import Path
 
 LINK = re.compile(r"\[([^\]]*)\]\(([^)#:]+)(?:#[^)]*)?\)")
+FROM_SOURCE = re.compile(r"<!-- from source -->\n.*?<!-- end -->\n", re.DOTALL)
 LICENSE = re.compile(r"licen[cs]e|copying|copyright|notice|unlicense", re.IGNORECASE)
 
 
@@ -22,6 +23,22 @@ def unlink_source(page: Path) -> None:
         return link[0] if (page.parent / link[2]).exists() else link[1]
 
     page.write_bytes(LINK.sub(replace, page.read_text(encoding="utf-8")).encode())
+
+
+def start_from_the_archive(readme: Path, target: str) -> None:
+    """Replaces the commands for Cargo, because an archive has no source."""
+    program = ".\\raft-play" if "windows" in target else "./raft-play"
+    start = (
+        f"```console\n$ {program} --nodes 5\n```\n\n"
+        "Type this in a terminal with at least 80 × 24 characters, in the folder of this file. It starts\n"
+        f"five servers. Where the manual says `raft-play`, type `{program}`.\n"
+        "[Installation](docs/INSTALL.md) helps if your system refuses to start the program.\n"
+    )
+    text, count = FROM_SOURCE.subn(lambda _: start, readme.read_text(encoding="utf-8"), count=1)
+    text = FROM_SOURCE.sub("", text)
+    if count == 0 or "cargo " in text:
+        sys.exit(f"{readme}: put each command for Cargo between `<!-- from source -->` and `<!-- end -->`")
+    readme.write_bytes(text.encode())
 
 
 def cargo(*arguments: str) -> str:
@@ -57,6 +74,7 @@ def licenses(target: str) -> str:
 
 def main() -> None:
     folder = Path(sys.argv[1])
+    start_from_the_archive(folder / "README.md", sys.argv[2])
     for page in folder.rglob("*.md"):
         unlink_source(page)
     (folder / "LICENSES-OF-DEPENDENCIES.txt").write_bytes(licenses(sys.argv[2]).encode())

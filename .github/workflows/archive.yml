@@ -1,4 +1,4 @@
-# Tests one system, builds its archive, and attaches that to the release of the tag.
+# Tests one system, builds its archive, tests the program in it, and attaches it to the draft of the release.
 name: Archive
 
 on:
@@ -26,9 +26,17 @@ jobs:
         run: sudo apt-get install --yes musl-tools
       - run: rustup target add wasm32-unknown-unknown "$TARGET"
       - run: tools/archive "$TARGET"
+      - name: Test the unpacked archive
+        run: |
+          archive=$PWD/target/archives/raft-play-$TARGET
+          cd "$RUNNER_TEMP"
+          if [ -e "$archive.zip" ]; then 7z x "$archive.zip"; else tar -xzf "$archive.tar.gz"; fi
+          "$GITHUB_WORKSPACE/tools/acceptance" --features serve,web "raft-play-$TARGET/raft-play"
+        env:
+          AWS_LC_SYS_PREBUILT_NASM: 1
       - if: ${{ !inputs.page }}
         run: rm target/archives/raft-play.html*
-      - uses: actions/upload-artifact@v5
+      - uses: actions/upload-artifact@v7
         with:
           name: ${{ inputs.target }}
           path: target/archives/raft-play*
@@ -40,7 +48,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v6
+      - uses: actions/download-artifact@v8
         with:
           name: ${{ inputs.target }}
       - run: gh release upload "$GITHUB_REF_NAME" --clobber raft-play*

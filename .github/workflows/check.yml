@@ -1,4 +1,4 @@
-# Runs format, Clippy, the tests of the page and the checks of compatibility and licences, on Linux.
+# Runs the tests, format, Clippy, and the checks of the page, of compatibility and of licences, on Linux.
 name: Check
 
 on:
@@ -20,7 +20,13 @@ jobs:
       - run: rustup toolchain install 1.95.0 --component clippy,rustfmt --target wasm32-unknown-unknown
       - run: rustup override set 1.95.0
       - uses: Swatinem/rust-cache@v2
+      - uses: actions/setup-go@v6
+        with:
+          # The newest version that `golab` supports.
+          go-version: "1.26"
+          cache: false
       - run: sudo apt-get update && sudo apt-get install --yes fonts-liberation nlohmann-json3-dev
+      - run: cargo test --locked
       - run: tools/lint
       - run: ./check
       - run: tools/compatible

@@ -1,4 +1,4 @@
-# Makes a release for each tag such as v0.1.3. A system that fails does not hold back the others.
+# Makes a release for each tag such as v0.1.4. A system that fails does not hold back the others.
 name: Release
 
 on:
@@ -9,20 +9,34 @@ permissions:
   contents: read
 
 jobs:
-  # Only this job and the last one of archive.yml may publish. They run no code of the project.
-  release:
+  version:
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v5
+      - name: Compare the tag with the version
+        run: |
+          version=$(cargo metadata --no-deps --format-version 1 | jq -r '.packages[] | select(.name == "raft-play").version')
+          if [ "$GITHUB_REF_NAME" != "v$version" ]; then
+            echo "The tag is $GITHUB_REF_NAME, but Cargo.toml has the version $version. Change one of them." >&2
+            exit 1
+          fi
+
+  # Only `draft`, `publish` and the last job of archive.yml may write. They run no code of the project.
+  draft:
+    needs: version
     runs-on: ubuntu-latest
     timeout-minutes: 15
     permissions:
       contents: write
     steps:
-      - run: gh release view "$GITHUB_REF_NAME" || gh release create "$GITHUB_REF_NAME" --generate-notes
+      - run: gh release view "$GITHUB_REF_NAME" || gh release create "$GITHUB_REF_NAME" --draft --generate-notes
         env:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}
 
   archive:
-    needs: release
+    needs: draft
     strategy:
       fail-fast: false
       matrix:
@@ -39,3 +53,20 @@ jobs:
       runner: ${{ matrix.runner }}
       target: ${{ matrix.target }}
       page: ${{ matrix.page }}
+
+  # The draft has only the archives that have passed their tests. Without any, it stays a draft.
+  publish:
+    needs: [draft, archive]
+    if: ${{ !cancelled() && needs.draft.result == 'success' }}
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    permissions:
+      contents: write
+    steps:
+      - run: |
+          archives=$(gh release view "$GITHUB_REF_NAME" --json assets --jq '.assets | length')
+          test "$archives" != 0
+          gh release edit "$GITHUB_REF_NAME" --draft=false
+        env:
+          GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}

@@ -5,13 +5,18 @@ runs:
   using: composite
   steps:
     - uses: Swatinem/rust-cache@v2
+    - uses: actions/setup-go@v6
+      with:
+        # The newest version that `golab` supports.
+        go-version: "1.26"
+        cache: false
     # For the starters of the lab. The runners have the other languages.
     - if: runner.os == 'Linux'
       shell: bash
       run: sudo apt-get update && sudo apt-get install --yes nlohmann-json3-dev
     - if: runner.os == 'macOS'
       shell: bash
-      run: brew install go nlohmann-json && echo "CPATH=$(brew --prefix)/include" >> "$GITHUB_ENV"
+      run: brew install nlohmann-json && echo "CPATH=$(brew --prefix)/include" >> "$GITHUB_ENV"
     - shell: bash
       run: cargo test --locked --features serve --no-fail-fast
       env:
