@@ -17,6 +17,8 @@ use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
+use crate::common::program::usual_ports;
+
 /// Timeout for operations that should succeed.
 const PATIENCE: Duration = Duration::from_secs(60);
 
@@ -35,7 +37,7 @@ impl Program {
         // Tests run at the same time, so they can't share the default ports.
         let is_usual = arguments.contains(&"--join") && !arguments.contains(&"--listen");
         let free = ["--listen", "127.0.0.1:0", "--http", "127.0.0.1:0"];
-        let mut process = Command::new(env!("CARGO_BIN_EXE_raft-play"))
+        let mut process = Command::new(crate::common::program::program())
             // Nothing listens there, so all tests fail if servers use the proxy.
             .envs(["http_proxy", "https_proxy", "ALL_PROXY"].map(|name| (name, "http://127.0.0.1:0")))
             .env_remove("no_proxy")
@@ -162,6 +164,7 @@ fn demo(program: &mut Program, servers: usize) -> Vec<(String, u32)> {
 
 #[test]
 fn a_demonstration_survives_the_crash_of_a_server() {
+    let _ports = usual_ports();
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().to_str().unwrap();
     let mut program = Program::start(&["serve", "--demo", "3", "--data-dir", path]);
@@ -215,6 +218,7 @@ fn exchange(host: &str, head: &str, body: &str) -> Vec<String> {
 
 #[test]
 fn requests_may_arrive_in_parts_and_with_unknown_headers() {
+    let _ports = usual_ports();
     let mut program = Program::start(&["serve", "--demo", "1"]);
     let (address, _) = demo(&mut program, 1).remove(0);
     assert_eq!(patiently("GET", &format!("{address}/kv/x"), &[], "").0, 404);
@@ -247,6 +251,7 @@ fn requests_may_arrive_in_parts_and_with_unknown_headers() {
 /// The second demonstration must not use the ports of the server that crashed.
 #[test]
 fn two_demonstrations_do_not_mix() {
+    let _ports = usual_ports();
     let mut first = Program::start(&["serve", "--demo", "3"]);
     let servers = demo(&mut first, 3);
     let url = |server: &(String, u32)| format!("{}/kv/x", server.0);
@@ -269,6 +274,7 @@ fn two_demonstrations_do_not_mix() {
 
 #[test]
 fn ctrl_c_stops_all_servers_of_a_demonstration() {
+    let _ports = usual_ports();
     let mut program = Program::start(&["serve", "--demo", "2"]);
     let servers = demo(&mut program, 2);
     program.signal("INT");
@@ -281,6 +287,7 @@ fn ctrl_c_stops_all_servers_of_a_demonstration() {
 /// The user has started a server again with the printed command. Its files must not disappear.
 #[test]
 fn the_end_of_a_demonstration_leaves_files_that_are_in_use() {
+    let _ports = usual_ports();
     let mut program = Program::start(&["serve", "--demo", "2"]);
     let servers = demo(&mut program, 2);
     signal(servers[1].1, "KILL");
@@ -390,7 +397,7 @@ fn a_server_that_can_not_work_does_not_become_a_member() {
         ),
     ];
     for (options, reason) in tries {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_raft-play"));
+        let mut command = Command::new(crate::common::program::program());
         let output = command.args(join).args(options).output().unwrap();
         let error = String::from_utf8(output.stderr).unwrap();
         assert!(
@@ -608,7 +615,7 @@ fn a_server_can_continue_without_the_majority() {
     Program::start(&[&home[..], &found, &free].concat()).line_with("S1 is running");
 
     let run = |options: &[&str]| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_raft-play"));
+        let mut command = Command::new(crate::common::program::program());
         let output = command.args(home).args(options).output().unwrap();
         assert!(output.status.success(), "{output:?}");
         String::from_utf8(output.stdout).unwrap()
@@ -632,7 +639,7 @@ fn wrong_options_are_refused_with_advice() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().to_str().unwrap();
     let error = |arguments: &[&str]| {
-        let output = Command::new(env!("CARGO_BIN_EXE_raft-play"))
+        let output = Command::new(crate::common::program::program())
             .args(["serve", "--data-dir", path])
             .args(arguments)
             .output()

@@ -38,7 +38,7 @@ mod cli {
 #[cfg(feature = "cli")]
 mod lab {
     #[cfg(unix)]
-    mod golab;
+    pub mod golab;
     mod mistakes;
     mod programs;
     #[cfg(unix)]

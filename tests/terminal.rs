@@ -9,6 +9,8 @@ use std::process::{Command, Stdio};
 
 use person::Person;
 
+use crate::common::program::program;
+
 /// Number of window resizes while the user presses keys.
 const ROUNDS: u16 = 60;
 
@@ -305,7 +307,7 @@ fn homework() {
     person.types("q");
     person.leaves(0);
     let grade = |file: &str| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_raft-play"));
+        let mut command = Command::new(program());
         command
             .args(["grade", "lost-value", file])
             .current_dir(person.folder());
@@ -645,7 +647,7 @@ fn no_color() {
 
 #[test]
 fn without_a_terminal() {
-    let output = Command::new(env!("CARGO_BIN_EXE_raft-play"))
+    let output = Command::new(program())
         .args(["--nodes", "3", "--seed", "7"])
         .stdin(Stdio::null())
         .output()

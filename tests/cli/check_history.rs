@@ -4,6 +4,8 @@ use std::fs;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
+use crate::common::program::program;
+
 struct Ended {
     code: Option<i32>,
     out: String,
@@ -11,7 +13,7 @@ struct Ended {
 }
 
 fn raft_play(folder: &Path, arguments: &str) -> Ended {
-    let output = Command::new(env!("CARGO_BIN_EXE_raft-play"))
+    let output = Command::new(program())
         .args(arguments.split_whitespace())
         .current_dir(folder)
         .stdin(Stdio::null())

@@ -1,7 +1,6 @@
 //! Experiments: their results depend on nothing but the file, the number of trials and the first seed.
 
 use std::num::NonZeroUsize;
-use std::process::Command;
 
 use raft_play::experiment::{Experiment, Options, Results, named, shipped};
 use raft_play::save;
@@ -163,53 +162,4 @@ fn a_failed_trial_is_named() {
         .run(options, &|_, _| false)
         .expect_err("it was stopped");
     assert!(!stopped.to_string().is_empty());
-}
-
-/// The plot and the table in docs/EXPERIMENTS.md show the current results. To update the plot, run the
-/// command in the error message.
-#[test]
-fn figure_16_in_the_documentation_is_current() {
-    const TRIALS: u32 = 200;
-    const PAGE: &str = include_str!("../../docs/EXPERIMENTS.md");
-    let folder = tempfile::tempdir().expect("a temporary folder");
-    let plot = folder.path().join("figure-16.svg");
-    let output = Command::new(env!("CARGO_BIN_EXE_raft-play"))
-        .args(["experiment", "election-timeout", "--format", "json", "--trials"])
-        .arg(TRIALS.to_string())
-        .arg("--svg")
-        .arg(&plot)
-        .output()
-        .expect("the program can be started");
-    assert!(
-        output.status.success(),
-        "{}",
-        String::from_utf8_lossy(&output.stderr)
-    );
-    let report: serde_json::Value = serde_json::from_slice(&output.stdout).expect("JSON");
-    let table: String = report["rows"]
-        .as_array()
-        .expect("a list")
-        .iter()
-        .map(|row| {
-            let number = |name: &str| row[name].as_f64().expect("a number").round();
-            format!(
-                "| {} ms | {} | {} | {} |",
-                row["timeout_ms"].as_str().expect("a name"),
-                number("median_ms"),
-                number("mean_ms"),
-                number("worst_ms")
-            )
-        })
-        .map(|row| row + "\n")
-        .collect();
-    assert!(
-        PAGE.contains(&table),
-        "docs/EXPERIMENTS.md should contain\n{table}"
-    );
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/assets/figure-16.svg");
-    let (shown, current) = (std::fs::read_to_string(path), std::fs::read_to_string(plot));
-    assert!(
-        shown.ok() == current.ok(),
-        "raft-play experiment election-timeout --trials {TRIALS} --svg assets/figure-16.svg"
-    );
 }

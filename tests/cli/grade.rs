@@ -394,7 +394,7 @@ fn autograder_of_the_manual_always_has_a_result_that_keeps_the_answers_secret() 
         .unwrap()
         .0
         .replace("lost-value", "two-down");
-    let program = format!("#!/bin/sh\nexec '{}' \"$@\"", env!("CARGO_BIN_EXE_raft-play"));
+    let program = format!("#!/bin/sh\nexec '{}' \"$@\"", crate::common::program::program());
     let result = |solution: &str| {
         let folder = folder_with(&[
             ("source/raft-play", &*program),

@@ -4,9 +4,11 @@ use std::fs;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
+use crate::common::program::program;
+
 /// Returns the exit code, the output and the errors.
 fn raft_play(folder: &Path, arguments: &[&str]) -> (Option<i32>, String, String) {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_raft-play"));
+    let mut command = Command::new(program());
     let output = command
         .args(arguments)
         .current_dir(folder)

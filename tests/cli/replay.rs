@@ -14,7 +14,7 @@ use crate::common::lab::{Lab, act, id, propose, run};
 /// Replays a file in `tests/replay`. Returns the exit code and the output.
 fn replay(arguments: &[&str]) -> (Option<i32>, String, String) {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/replay");
-    let mut process = Process::new(env!("CARGO_BIN_EXE_raft-play"));
+    let mut process = Process::new(crate::common::program::program());
     process.arg("replay").args(arguments).current_dir(folder);
     let output = process.output().expect("the program can be started");
     let text = |bytes| String::from_utf8(bytes).expect("text");

@@ -8,6 +8,8 @@ use std::process::{Command, Output, Stdio};
 
 use raft_play::homework;
 
+use crate::common::program::program;
+
 /// The result of a run.
 #[derive(Debug, PartialEq)]
 struct Ended {
@@ -21,7 +23,7 @@ fn raft_play(arguments: &str) -> Ended {
 }
 
 fn raft_play_in(folder: &Path, arguments: &str) -> Ended {
-    let output = Command::new(env!("CARGO_BIN_EXE_raft-play"))
+    let output = Command::new(program())
         .args(arguments.split_whitespace())
         .current_dir(folder)
         .stdin(Stdio::null())
@@ -361,7 +363,7 @@ fn without_a_terminal_the_screen_says_what_works() {
 
 #[test]
 fn whoever_stops_reading_hears_no_complaint() {
-    let mut child = Command::new(env!("CARGO_BIN_EXE_raft-play"))
+    let mut child = Command::new(program())
         .args(["run", "--for", "20m", "--all"])
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
@@ -378,7 +380,7 @@ fn whoever_stops_reading_hears_no_complaint() {
 #[test]
 fn ctrl_c_ends_a_search_and_not_what_is_told_of_it() {
     let folder = tempfile::tempdir().unwrap();
-    let child = Command::new(env!("CARGO_BIN_EXE_raft-play"))
+    let child = Command::new(program())
         .args(["fuzz", "--for", "2s", "--threads", "1"])
         .current_dir(folder.path())
         .stdout(Stdio::piped())
@@ -504,7 +506,7 @@ fn homework_is_graded_by_exit_code_in_words_or_as_one_object() {
 /// Runs the program with a text on its standard input.
 #[cfg(unix)]
 fn raft_play_reading(folder: &Path, arguments: &str, text: &[u8]) -> Ended {
-    let mut child = Command::new(env!("CARGO_BIN_EXE_raft-play"))
+    let mut child = Command::new(program())
         .args(arguments.split_whitespace())
         .current_dir(folder)
         .stdin(Stdio::piped())
@@ -789,7 +791,7 @@ fn a_class_is_graded_at_once() {
         .unwrap();
     }
     let grade = |files: &[&str]| {
-        let output = Command::new(env!("CARGO_BIN_EXE_raft-play"))
+        let output = Command::new(program())
             .args(["grade", "lost-value", "--format", "csv"])
             .args(files)
             .current_dir(folder.path())

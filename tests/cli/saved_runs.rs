@@ -10,6 +10,7 @@ use raft_play::save::{BYTES_MAX, SavedRun};
 use raft_play::ui::action::Action;
 use raft_play::ui::clock::Clock;
 
+use crate::common::program::program;
 use crate::common::random::Random;
 use crate::common::screen::Screen;
 
@@ -97,7 +98,7 @@ fn edit(path: &Path, old: &str, new: &str) -> String {
 }
 
 fn raft_play(folder: &Path, arguments: &str) -> (i32, String) {
-    let output = Command::new(env!("CARGO_BIN_EXE_raft-play"))
+    let output = Command::new(program())
         .args(arguments.split(' '))
         .current_dir(folder)
         .output()

@@ -2,10 +2,30 @@
 
 use std::path::Path;
 use std::process::Command;
+use std::sync::LazyLock;
 
 use serde_json::Value;
 
 pub const ROOT: &str = env!("CARGO_MANIFEST_DIR");
+
+/// Returns the path of the program to test. `tools/acceptance` names an installed one in `RAFT_PLAY`.
+///
+/// The program that `cargo test` builds is not the one that users get: the dependencies of the tests
+/// switch on features of its own dependencies.
+pub fn program() -> &'static str {
+    static PATH: LazyLock<String> = LazyLock::new(|| {
+        std::env::var("RAFT_PLAY").unwrap_or_else(|_| env!("CARGO_BIN_EXE_raft-play").to_owned())
+    });
+    &PATH
+}
+
+/// Reserves the ports that servers use by default. A test needs this if it depends on getting them,
+/// or if it starts `serve --demo`, which takes them if they are free.
+#[cfg(all(unix, any(feature = "tui", feature = "serve")))]
+pub fn usual_ports() -> std::sync::MutexGuard<'static, ()> {
+    static PORTS: std::sync::Mutex<()> = std::sync::Mutex::new(());
+    PORTS.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
+}
 
 pub struct Ran {
     pub code: i32,
@@ -27,8 +47,7 @@ impl Ran {
 
 /// Runs a command whose words are separated by spaces.
 pub fn run(folder: impl AsRef<Path>, command: &str) -> Ran {
-    let mut program = Command::new(env!("CARGO_BIN_EXE_raft-play"));
-    let output = program
+    let output = Command::new(program())
         .args(command.split(' '))
         .current_dir(&folder)
         .output()

@@ -8,14 +8,14 @@ use std::process::Command;
 
 use tempfile::TempDir;
 
-use crate::common::program::{ROOT, folder_with, run};
+use crate::common::program::{ROOT, folder_with, program, run};
 use crate::common::tools::skip;
 
 const RAFT: &str = "raft/raft.go";
 /// Counts copies of entries of earlier terms, as in Figure 8.
 const OLD_TERM: (&str, &str) = (" && r.Log[index].Term == r.Term {", " {");
 
-fn go_version() -> Option<u32> {
+pub fn go_version() -> Option<u32> {
     let version = Command::new("go")
         .args(["env", "GOVERSION"])
         .output()
@@ -24,7 +24,7 @@ fn go_version() -> Option<u32> {
     (22..=26).find(|minor| version.starts_with(format!("go1.{minor}.").as_bytes()))
 }
 
-fn lacks_go() -> bool {
+pub fn lacks_go() -> bool {
     let is_supported = go_version().is_some();
     if !is_supported {
         skip("Go 1.22 to 1.26 is not installed");
@@ -73,7 +73,7 @@ fn a_missing_lab_or_an_old_go_is_refused_with_a_remedy() {
     assert!(ran.error.contains("Name the folder of your lab"), "{}", ran.error);
     let old = folder_with(&[("go", "#!/bin/sh\necho go1.21.9\necho /nowhere\n")]);
     fs::set_permissions(old.path().join("go"), fs::Permissions::from_mode(0o755)).unwrap();
-    let mut command = Command::new(env!("CARGO_BIN_EXE_raft-play"));
+    let mut command = Command::new(program());
     let lab = lab(&[]);
     let output = command
         .args(["golab", "test"])

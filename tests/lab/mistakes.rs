@@ -16,7 +16,7 @@ const STEPS: usize = 24;
 /// Tests a program in a stage. Returns the report.
 fn report(folder: &Path, program: &str, (stage, seed): (&str, u64)) -> serde_json::Value {
     std::fs::write(folder.join("raft.py"), program).expect("the folder can be written");
-    let mut lab = Process::new(env!("CARGO_BIN_EXE_raft-play"));
+    let mut lab = Process::new(crate::common::program::program());
     lab.args([
         "lab",
         stage,

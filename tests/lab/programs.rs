@@ -451,7 +451,7 @@ fn a_program_ends_with_its_cluster() {
 
 /// Runs `raft-play` in a folder. Returns its exit code and its output.
 fn raft_play(folder: &Path, arguments: &[&str]) -> (Option<i32>, String, String) {
-    let mut process = Process::new(env!("CARGO_BIN_EXE_raft-play"));
+    let mut process = Process::new(crate::common::program::program());
     let output = process.args(arguments).current_dir(folder).output();
     let output = output.expect("the program can be started");
     let text = |bytes| String::from_utf8(bytes).expect("text");
@@ -506,7 +506,7 @@ fn ctrl_c_ends_the_lab_and_its_programs() {
     let text =
         "import os\nopen('new', 'w').write(str(os.getpid()))\nos.rename('new', 'id')\nwhile True: pass\n";
     std::fs::write(folder.path().join("hangs.py"), text).expect("the folder can be written");
-    let mut lab = Process::new(env!("CARGO_BIN_EXE_raft-play"));
+    let mut lab = Process::new(crate::common::program::program());
     lab.args(["lab", "1", "--", python(), "hangs.py"])
         .current_dir(folder.path())
         .stdout(std::process::Stdio::null());

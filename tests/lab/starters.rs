@@ -4,6 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command as Process;
 
+use crate::common::program::program;
 use crate::common::tools::{skip, works};
 
 /// Maximum number of lines of a file.
@@ -71,7 +72,7 @@ fn files_in(path: &Path) -> Vec<PathBuf> {
 
 /// Writes a starter to a folder.
 fn write(starter: &Starter, folder: &Path) {
-    let mut lab = Process::new(env!("CARGO_BIN_EXE_raft-play"));
+    let mut lab = Process::new(program());
     lab.args(["lab", "--starter", starter.language])
         .current_dir(folder);
     let output = lab.output().expect("the program can be started");
@@ -133,7 +134,7 @@ fn assert_run(is_tested: fn(&&Starter) -> bool) {
             skip(&format!("for {}, {reason}", starter.language));
             continue;
         }
-        let mut lab = Process::new(env!("CARGO_BIN_EXE_raft-play"));
+        let mut lab = Process::new(program());
         lab.args(["lab", "1", "--"]).args(starter.run.split(' '));
         let output = lab
             .current_dir(folder.path())

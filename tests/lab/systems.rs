@@ -3,9 +3,9 @@
 use std::path::Path;
 use std::process::Command;
 
+use crate::common::program::program;
 use crate::common::tools::{lacks_python, python};
 
-const PROGRAM: &str = env!("CARGO_BIN_EXE_raft-play");
 const SOLUTION: &str = include_str!("raft.py");
 
 /// Returns the exit code, and both outputs.
@@ -24,9 +24,9 @@ fn folder_with(program: &str) -> tempfile::TempDir {
 }
 
 fn run_program() -> Command {
-    let program = format!("{} {}", python(), Path::new(".").join("raft.py").display());
-    let mut command = Command::new(PROGRAM);
-    command.args(["run", "--nodes", "3", "--for", "2s", "--program", &program]);
+    let server = format!("{} {}", python(), Path::new(".").join("raft.py").display());
+    let mut command = Command::new(program());
+    command.args(["run", "--nodes", "3", "--for", "2s", "--program", &server]);
     command
 }
 
@@ -72,7 +72,7 @@ fn limit_of_open_files_is_not_blamed_on_the_program() {
     ] {
         let fuzz = "fuzz --seeds 1..5 --for 1s --threads 12 --nodes 7 --program 'python3 raft.py'";
         let script = format!("ulimit -n {limit}; exec \"$0\" {fuzz}");
-        let (code, text) = ended(Command::new("sh").args(["-c", &script, PROGRAM]), folder.path());
+        let (code, text) = ended(Command::new("sh").args(["-c", &script, program()]), folder.path());
         assert!(code == Some(expected) && text.contains(words), "{text}");
     }
 }
@@ -94,14 +94,14 @@ fn failed_restart_of_a_program_is_no_verdict() {
         "--program",
         "1=./once -c 'python3 raft.py'",
     ];
-    let (code, text) = ended(Command::new(PROGRAM).args(arguments), folder.path());
+    let (code, text) = ended(Command::new(program()).args(arguments), folder.path());
     assert!(code == Some(2) && text.contains("can't start"), "{text}");
 }
 
 #[test]
 fn subcommands_of_missing_features_say_how_to_get_them() {
     for (feature, is_built) in [("serve", cfg!(feature = "serve")), ("web", cfg!(feature = "web"))] {
-        let (code, text) = ended(Command::new(PROGRAM).args([feature, "--help"]), Path::new("."));
+        let (code, text) = ended(Command::new(program()).args([feature, "--help"]), Path::new("."));
         assert_eq!(code, Some(if is_built { 0 } else { 2 }));
         assert_eq!(
             text.contains(&format!("--features {feature}")),

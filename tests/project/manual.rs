@@ -1,13 +1,18 @@
 //! Checks the links, paths and commands of all pages of the manual.
 
+#[cfg(unix)]
+mod blocks;
+#[cfg(unix)]
+mod examples;
+#[cfg(unix)]
+mod reader;
+
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use raft_play::ui::palette;
 
-use crate::common::program::run;
-
-const ROOT: &str = env!("CARGO_MANIFEST_DIR");
+use crate::common::program::{ROOT, run};
 
 fn pages() -> Vec<(PathBuf, String)> {
     let folders = ["", "docs", "docs/design", "docs/reference"].into_iter();
@@ -128,6 +133,7 @@ fn commands_of_the_palette_exist() {
 }
 
 /// Returns the arguments of each `$ raft-play` in a page, up to the first operator of the shell.
+#[cfg(all(feature = "serve", feature = "web"))]
 fn commands(text: &str) -> Vec<Vec<String>> {
     let text = text
         .replace("\\\n", "")
@@ -147,6 +153,7 @@ fn commands(text: &str) -> Vec<Vec<String>> {
         .collect()
 }
 
+/// This includes the commands that no test can run.
 #[cfg(all(feature = "serve", feature = "web"))]
 #[test]
 fn command_lines_are_accepted() {
@@ -157,55 +164,12 @@ fn command_lines_are_accepted() {
         };
         commands(text)
             .into_iter()
-            .filter_map(|words| Some(parsed(words).err()?.to_string()))
+            .filter_map(|words| parsed(words).err())
+            // clap reports `--version` as an error, too.
+            .filter(clap::Error::use_stderr)
+            .map(|error| error.to_string())
             .collect()
     });
-}
-
-/// The other commands need a terminal, a network, minutes, or files of the reader.
-#[test]
-fn commands_without_a_screen_work_in_the_order_of_their_page() {
-    assert_none(|_, text| {
-        let folder = tempfile::tempdir().unwrap();
-        let is_short = |words: &Vec<String>| {
-            words
-                .first()
-                .is_some_and(|word| ["run", "check-history"].contains(&&**word))
-                && !words.contains(&"--program".to_owned())
-        };
-        let failures = commands(text).into_iter().filter(is_short).filter_map(|words| {
-            let arguments = words
-                .iter()
-                .map(|word| word.replace("assets/", &format!("{ROOT}/assets/")));
-            let mut program = std::process::Command::new(env!("CARGO_BIN_EXE_raft-play"));
-            let output = program.args(arguments).current_dir(&folder).output().unwrap();
-            (!output.status.success())
-                .then(|| format!("{words:?}: {}", String::from_utf8_lossy(&output.stderr)))
-        });
-        failures.collect()
-    });
-}
-
-/// An example of a single seed prints what its page shows, and so do the commands that it proposes.
-#[test]
-fn failures_of_the_fuzzer_are_those_of_the_manual() {
-    let page = fs::read_to_string(Path::new(ROOT).join("docs/FUZZING.md")).unwrap();
-    let examples: Vec<&str> = page.split("$ raft-play fuzz --seed ").skip(1).collect();
-    assert!(!examples.is_empty());
-    for example in examples {
-        let folder = tempfile::tempdir().unwrap();
-        let mut lines = example.lines().take_while(|line| *line != "```");
-        let ran = run(&folder, &format!("fuzz --seed {}", lines.next().unwrap()));
-        assert_eq!(ran.code, 1, "{}", ran.out);
-        // The time of shrinking depends on the computer.
-        for line in lines.filter(|line| *line != "…") {
-            let (_, shown) = line.split_once(": ").unwrap();
-            assert!(ran.out.replace('\\', "/").contains(shown), "{shown}\n{}", ran.out);
-            if let Some(command) = shown.strip_prefix("raft-play run ") {
-                assert_eq!(run(&folder, &format!("run {command}")).code, 0, "{command}");
-            }
-        }
-    }
 }
 
 #[test]

@@ -14,6 +14,7 @@ use raft_play::types::{ClusterId, NodeId};
 use raft_play::wire::{Decoder, Limits};
 
 use super::signal;
+use crate::common::program::program;
 
 pub const SERVERS: usize = 3;
 
@@ -82,7 +83,7 @@ impl Cluster {
         // Without this, a write past the size limit ends the process, unlike a write to a full
         // disk.
         command.args(["-c", "trap '' XFSZ; exec \"$@\"", "sh"]);
-        command.arg(env!("CARGO_BIN_EXE_raft-play"));
+        command.arg(program());
         command
             .args(["serve", "--log", "error", "--data-dir"])
             .arg(&folder);

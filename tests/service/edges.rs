@@ -3,6 +3,7 @@
 use std::fs;
 
 use super::*;
+use crate::common::program::program;
 
 const FREE: [&str; 4] = ["--listen", "127.0.0.1:0", "--http", "127.0.0.1:0"];
 
@@ -76,7 +77,7 @@ fn a_session_keeps_its_first_answers_while_the_store_fills_and_empties() {
 fn a_server_runs_on_if_nobody_reads_its_log() {
     for is_closed in [true, false] {
         let folder = tempfile::tempdir().unwrap();
-        let mut process = Command::new(env!("CARGO_BIN_EXE_raft-play"))
+        let mut process = Command::new(program())
             .args([
                 "serve",
                 "--found",

@@ -1,13 +1,14 @@
 //! What grows is refused at its limit, and the server runs on.
 
 use super::*;
+use crate::common::program::program;
 
 /// Starts the program with a hard limit of open files.
 fn with_files(limit: u32, arguments: &[&str]) -> Program {
     rlimit::increase_nofile_limit(4096).unwrap();
     let script = format!("ulimit -n {limit} && exec \"$0\" \"$@\"");
     let mut process = Command::new("sh")
-        .args(["-c", &script, env!("CARGO_BIN_EXE_raft-play")])
+        .args(["-c", &script, program()])
         .args(arguments)
         .stdout(Stdio::piped())
         .spawn()

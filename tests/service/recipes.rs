@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use super::*;
+use crate::common::program::program;
 
 const SECRET: &str = "0123456789abcdef";
 
@@ -93,7 +94,7 @@ impl Site {
 
     /// Returns the standard error of a command that ends by itself.
     fn run(&self, name: &str, options: &str) -> String {
-        let output = Command::new(env!("CARGO_BIN_EXE_raft-play"))
+        let output = Command::new(program())
             .args(self.words(name, options))
             .arg("--supervised")
             .output()

@@ -1,11 +1,13 @@
 //! The screen that shows real servers, in a real terminal.
 
 use super::{Program, demo, found, patiently, signal, url_of};
+use crate::common::program::usual_ports;
 use crate::terminal::person::Person;
 
 /// Watches a demonstration as a lecturer would: a write, a crash, a look back, and the recording.
 #[test]
 fn the_screen_shows_what_real_servers_do() {
+    let _ports = usual_ports();
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("servers");
     let recording = directory.path().join("run.ron");

@@ -24,13 +24,10 @@ use raft_play::ui::view::{OpenRow, Scene};
 use tempfile::TempDir;
 use vt100::{MouseProtocolMode, Parser};
 
+use crate::common::program::program;
+
 /// Maximum time that the user waits for a text. It is long, because the test machine can be busy.
 const PATIENCE: Duration = Duration::from_secs(30);
-
-/// Returns the program to test. `RAFT_PLAY` can name an installed one.
-fn program() -> PathBuf {
-    std::env::var_os("RAFT_PLAY").map_or_else(|| env!("CARGO_BIN_EXE_raft-play").into(), PathBuf::from)
-}
 
 /// A simulated user at a terminal.
 pub struct Person {
@@ -54,13 +51,19 @@ impl Person {
 
     pub fn starts_with(environment: &[(&str, &str)], arguments: &[&str]) -> Self {
         let home = Rc::new(tempfile::tempdir().unwrap());
-        Self::at(home, &program(), environment, arguments)
+        Self::at(home, program().as_ref(), environment, arguments)
     }
 
     /// Starts the program again in the same folder.
     pub fn starts_again(&self, arguments: &[&str]) -> Self {
         let home = Rc::clone(&self.home);
-        Self::at(home, &program(), &[], arguments)
+        Self::at(home, program().as_ref(), &[], arguments)
+    }
+
+    /// Types a line into a shell, in a folder that is also the home directory.
+    pub fn types_command(home: &Rc<TempDir>, path: &str, line: &str) -> Self {
+        let arguments = ["-c", &format!("exec {line}")];
+        Self::at(Rc::clone(home), "/bin/sh".as_ref(), &[("PATH", path)], &arguments)
     }
 
     /// Runs an ignored test of this binary.
@@ -382,7 +385,7 @@ impl Library<Played> for Collapsing {
 pub fn code_after_closing_the_window() -> u32 {
     let home = tempfile::tempdir().unwrap();
     let pair = native_pty_system().openpty(size(80, 24)).unwrap();
-    let mut command = CommandBuilder::new(env!("CARGO_BIN_EXE_raft-play"));
+    let mut command = CommandBuilder::new(program());
     command.args(["--nodes", "3", "--seed", "1"]);
     command.cwd(home.path());
     command.env_clear();

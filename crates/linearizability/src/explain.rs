@@ -20,8 +20,8 @@ pub fn tell(history: &History, failure: &Failure) -> String {
         .map(|value| words::value(value.as_deref()))
         .collect();
     format!(
-        "key {key}: {} can't be placed.\n  {placed} of the {} operations on {key} can be put in order before it, among them all that were answered \
-         before it was; {key} is then {}.\n",
+        "key {key}: {} can't be placed.\n  {placed} of the {} operations on {key} fit into an order before it, including all \
+         that ended earlier.\n  {key} is then {}.\n",
         line(history, failure.blamed),
         failure.operations,
         values.join(" or ")

@@ -20,6 +20,7 @@ use raft_server::machine::KeyValue;
 use raft_simulator::playground::HostKind;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
+use ratatui::buffer::Buffer;
 
 pub(crate) struct Learner {
     pub(crate) app: App<NarratedWorld<KeyValue>>,
@@ -102,10 +103,14 @@ impl Learner {
         *self.app.scene().view.course.clone().expect("the course is open")
     }
 
-    pub(crate) fn screen(&self) -> String {
-        let mut terminal = Terminal::new(TestBackend::new(80, 24)).expect("it is in memory");
+    pub(crate) fn draw(&self, width: u16, height: u16) -> Buffer {
+        let mut terminal = Terminal::new(TestBackend::new(width, height)).expect("it is in memory");
         let frame = terminal.draw(|frame| self.app.draw(&keymap::help(), frame));
-        let cells = &frame.expect("it is in memory").buffer.content;
+        frame.expect("it is in memory").buffer.clone()
+    }
+
+    pub(crate) fn screen(&self) -> String {
+        let cells = self.draw(80, 24).content;
         let row =
             |row: &[ratatui::buffer::Cell]| row.iter().map(ratatui::buffer::Cell::symbol).collect::<String>();
         let rows: Vec<String> = cells

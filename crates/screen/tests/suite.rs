@@ -10,6 +10,7 @@ mod learner;
 mod lecture;
 #[cfg(feature = "terminal")]
 mod panels;
+#[cfg(feature = "terminal")]
 mod picture;
 #[cfg(feature = "terminal")]
 mod possible;

@@ -1,0 +1,194 @@
+//! Runs the console blocks of the manual, and compares their output and their pictures.
+
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+
+use clap::CommandFactory as _;
+
+use super::blocks::{Block, blocks};
+use super::pages;
+use super::reader::Reader;
+use crate::common::program::ROOT;
+use crate::common::tools::skip;
+
+/// Maximum number of console blocks that no test runs.
+const NOT_RUN_MAX: usize = 8;
+
+/// Defines a test for each page, so that they run in parallel, and the list of the pages.
+macro_rules! pages {
+    ($($(#[$mark:meta])* fn $test:ident() reads $page:literal;)*) => {
+        const TESTED: &[&str] = &[$($page),*];
+        $(
+            #[test]
+            $(#[$mark])*
+            fn $test() {
+                follow($page);
+            }
+        )*
+    };
+}
+
+pages! {
+    fn readme() reads "README.md";
+    fn compatibility() reads "docs/COMPATIBILITY.md";
+    fn course() reads "docs/COURSE.md";
+    fn files() reads "docs/FILES.md";
+    fn fuzzing() reads "docs/FUZZING.md";
+    fn guide() reads "docs/GUIDE.md";
+    fn histories() reads "docs/HISTORIES.md";
+    fn homework() reads "docs/HOMEWORK.md";
+    fn http() reads "docs/HTTP.md";
+    fn install() reads "docs/INSTALL.md";
+    fn operations() reads "docs/OPERATIONS.md";
+    fn page() reads "docs/PAGE.md";
+    fn possible() reads "docs/POSSIBLE.md";
+    fn protocol() reads "docs/PROTOCOL.md";
+    fn replay() reads "docs/REPLAY.md";
+    fn scenes() reads "docs/SCENES.md";
+    fn teaching() reads "docs/TEACHING.md";
+    fn watch() reads "docs/WATCH.md";
+    #[ignore = "slow; ./check runs it"]
+    fn manual_of_experiments() reads "docs/EXPERIMENTS.md";
+    #[ignore = "slow; ./check runs it"]
+    fn manual_of_golab() reads "docs/GOLAB.md";
+    #[ignore = "slow; ./check runs it"]
+    fn manual_of_lab() reads "docs/LAB.md";
+    #[ignore = "slow; ./check runs it"]
+    fn manual_of_performance() reads "docs/PERFORMANCE.md";
+}
+
+/// Does what a page says, from top to bottom.
+fn follow(name: &str) {
+    let path = Path::new(ROOT).join(name);
+    let page = fs::read_to_string(&path).unwrap();
+    let blocks = blocks(&page);
+
+    let has_servers = blocks
+        .iter()
+        .flat_map(|block| &block.needs)
+        .any(|need| need == "serve");
+    let _ports = has_servers.then(crate::common::program::usual_ports);
+
+    let mut reader = Reader::new();
+    let mut real = String::new();
+    let mut copied = 0;
+    for block in &blocks {
+        if let Some(file) = &block.file {
+            fs::write(reader.folder().join(file), &block.text).unwrap();
+        }
+        if block.is_console() && block.not_run.is_none() && block.needs.iter().all(|need| has(need)) {
+            real += &page[copied..block.range.start];
+            real += &reader.runs(block);
+            copied = block.range.end;
+        }
+    }
+    real += &page[copied..];
+    assert_current(&path, &real);
+
+    // A picture in `assets` is the one that a command of the page has drawn under the same name.
+    for file in fs::read_dir(reader.folder()).unwrap() {
+        let drawn = file.unwrap().path();
+        let shown = format!("assets/{}", drawn.file_name().unwrap().display());
+        if page.contains(&format!("{shown})")) {
+            assert_current(&Path::new(ROOT).join(shown), &fs::read_to_string(drawn).unwrap());
+        }
+    }
+}
+
+fn assert_current(path: &Path, real: &str) {
+    let stored = fs::read_to_string(path).unwrap_or_default();
+    if stored != real && std::env::var_os("RAFT_PLAY_MANUAL").is_some() {
+        return fs::write(path, real).unwrap();
+    }
+
+    let mut difference = String::new();
+    let palette = snapbox::report::Palette::plain();
+    let texts = [stored.as_str(), real].map(snapbox::Data::text);
+    snapbox::report::write_diff(&mut difference, &texts[0], &texts[1], None, None, palette).unwrap();
+    assert!(
+        stored == real,
+        "{} differs from what the program prints. If that is intended, run tools/manual.\n{difference}",
+        path.display()
+    );
+}
+
+/// True if this build has a feature, or this computer a program.
+fn has(need: &str) -> bool {
+    let features = [("serve", cfg!(feature = "serve")), ("web", cfg!(feature = "web"))];
+    if let Some((_, is_on)) = features.into_iter().find(|(name, _)| *name == need) {
+        return is_on;
+    }
+
+    let search = Command::new("sh")
+        .args(["-c", &format!("command -v {need}")])
+        .output();
+    let is_installed = match need {
+        // Another version can turn a seed into another run.
+        "go1.26" => crate::lab::golab::go_version() == Some(26),
+        _ => search.unwrap().status.success(),
+    };
+    if !is_installed {
+        skip(&format!("`{need}` is not installed"));
+    }
+    is_installed
+}
+
+fn console_blocks(page: &str) -> impl Iterator<Item = Block> {
+    blocks(page).into_iter().filter(Block::is_console)
+}
+
+#[test]
+fn each_console_block_runs_except_for_a_few() {
+    let mut not_run = Vec::new();
+    for (path, page) in pages() {
+        let is_tested = TESTED.iter().any(|name| path == Path::new(ROOT).join(name));
+        for block in console_blocks(&page) {
+            assert!(is_tested || block.not_run.is_some(), "add {path:?} to `pages!`");
+            not_run.extend(block.not_run);
+        }
+
+        let is_hidden = |block: &Block| !block.is_console() && block.text.starts_with("$ ");
+        assert!(
+            !blocks(&page).iter().any(is_hidden),
+            "{path:?}: mark commands as `console`"
+        );
+    }
+    assert!(not_run.len() <= NOT_RUN_MAX, "{not_run:#?}");
+}
+
+#[test]
+fn each_subcommand_has_an_example_that_runs() {
+    let pages = pages();
+    let blocks = pages.iter().flat_map(|(_, page)| console_blocks(page));
+    let examples: Vec<_> = blocks
+        .filter(|block| block.not_run.is_none())
+        .flat_map(|block| block.examples())
+        .collect();
+
+    for command in raft_play::cli::CommandLine::command().get_subcommands() {
+        let start = ["raft-play", command.get_name()];
+        let is_shown = examples
+            .iter()
+            .any(|example| example.command.split(' ').take(2).eq(start));
+        assert!(is_shown, "{start:?}");
+    }
+}
+
+#[test]
+fn each_page_for_users_begins_with_an_output_or_a_picture() {
+    let rows = include_str!("../../../README.md").lines();
+    let topics = ["| learn ", "| teach ", "| write your own Raft ", "| run servers "];
+    let rows = rows.filter(|row| topics.iter().any(|topic| row.starts_with(topic)));
+    let links = rows.flat_map(|row| row.split("](").skip(1));
+    let names: Vec<&str> = links.filter_map(|rest| rest.split(')').next()).collect();
+    assert!(names.len() > 15, "{names:?}");
+
+    for name in names.into_iter().filter(|name| !name.ends_with("GLOSSARY.md")) {
+        let page = fs::read_to_string(Path::new(ROOT).join(name)).unwrap();
+        let beginning = page.split("\n## ").next().unwrap();
+        let mut examples = console_blocks(beginning).flat_map(|block| block.examples());
+        let shows = beginning.contains("![") || examples.any(|example| !example.output.is_empty());
+        assert!(shows, "{name}");
+    }
+}
