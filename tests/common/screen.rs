@@ -1,6 +1,7 @@
 //! The screen without a terminal, with its saves in a folder.
 
 use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 
 use raft_play::machine::KeyValue;
@@ -42,8 +43,9 @@ impl Screen {
     /// Like [`new`](Self::new), but as the program starts it. The others use only what is released.
     pub fn of_today(folder: &Path, seed: u64) -> Self {
         let opening = raft_play_screen::state::opening::Opening::New(None, Some(seed));
-        let mut screen =
-            Self(App::showing(opening, (desk(folder, seed), None), None, Start::default()).unwrap());
+        let desk = desk(folder, seed);
+        let history = Arc::new(desk.store.clone());
+        let mut screen = Self(App::showing(opening, (desk, Some(history)), None, Start::default()).unwrap());
         screen.does("pause; speed 1");
         screen
     }

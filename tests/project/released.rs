@@ -116,11 +116,13 @@ fn saves_and_scenes_open_with_their_messages() {
             },
             "{file}: {error}"
         );
+
+        // Only the program's own way to open a save restores its pace and its redo.
         if let Some(is_running) = expected["running"].as_bool() {
-            let mut today = Screen::of_today(folder.path(), 1);
-            today.0.open(Opening::Name(file.clone())).unwrap();
-            today.0.catch_up();
-            assert_eq!(today.0.runs(), is_running, "{file}");
+            screen = Screen::of_today(folder.path(), 1);
+            screen.0.open(Opening::Name(file.clone())).unwrap();
+            screen.0.catch_up();
+            assert_eq!(screen.0.runs(), is_running, "{file}");
         }
         assert_past(&mut screen, folder.path(), &expected);
     }
