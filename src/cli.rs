@@ -45,6 +45,7 @@ mod web;
 mod without;
 
 use std::io::{self, Write as _};
+use std::path::Path;
 use std::process::ExitCode;
 
 use clap::{Args, Parser, Subcommand, ValueEnum};
@@ -72,7 +73,7 @@ pub use web::WebArgs;
 use self::screen::{screen, show};
 
 use crate::playground::HostKind;
-use crate::system::shell::with_python;
+use crate::system::shell::{SHELL, with_python};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -235,6 +236,11 @@ pub enum Format {
 /// Says in one sentence what went wrong; [`CliError::code`] is the exit code.
 pub fn perform(cli: &Cli) -> Result<ExitCode, CliError> {
     CommandLine::from(cli.clone()).perform()
+}
+
+/// Returns a name or path as one word of a command that the user may copy.
+fn shell_word(path: impl AsRef<Path>) -> String {
+    SHELL.quote(&path.as_ref().to_string_lossy())
 }
 
 /// Prints a warning. It is lost if standard error is closed.

@@ -166,11 +166,11 @@ fn a_load_in_a_lecture_hall() {
     let mut person = Person::starts(&["--nodes", "3", "--seed", "42", "--speed", "5"]);
     person.sees("leads term 1");
     person.types(":workload ").sees("5 requests per second");
-    person.types("20 keys 2 skew 80\r").sees("a client proposes");
+    person.types("20 keys 2 skew 80\r").sees("Clients");
     person.types(":tab clients\r:zoom inspector\r").sees("; 20/s)");
     person.sees("linearizable so far");
     person.types("w").types("z");
-    person.types("\x1b[15~").sees("▄▀▀").sees("F5 desk");
+    person.types("\x1b[15~").sees("F5 desk");
     person.types("\x1b[15~").sees_not("F5 desk");
     person.types("q");
     person.leaves(0);

@@ -5,7 +5,7 @@ Usage: surface.py RELEASE TODAY ADDITIONS
 
 RELEASE and TODAY are folders with rustdoc's JSON for each crate. ADDITIONS lists the new items.
 Unlike cargo-semver-checks, this follows re-exports to other crates, and compares types and all
-implemented traits. Modules with the name `__private` are no API, so their items do not count.
+implemented traits. Items whose names begin with `__private` are no API, so they do not count.
 """
 
 import json
@@ -141,7 +141,7 @@ class Surface:
         """Returns the public members with their names, and follows re-exports."""
         for member in self.members(item):
             own = self.json(member)
-            if own["visibility"] not in ("public", "default") or own["name"] == PRIVATE:
+            if own["visibility"] not in ("public", "default") or (own["name"] or "").startswith(PRIVATE):
                 continue
             use = own["inner"].get("use")
             if use is None:
@@ -225,8 +225,8 @@ def unmarked_private_modules(today: Surface) -> Iterator[str]:
     for item, _ in today.items_of_kind("module"):
         own = today.json(item)
         is_marked = "doc(hidden)" in json.dumps(own["attrs"]) and "no API" in (own["docs"] or "")
-        if own["name"] == PRIVATE and not is_marked:
-            yield f"{item.crate}::{PRIVATE} must be #[doc(hidden)], and its comment must say that it is no API"
+        if (own["name"] or "").startswith(PRIVATE) and not is_marked:
+            yield f"{item.crate}::{own['name']} must be #[doc(hidden)], and its comment must say that it is no API"
 
 
 def additions(release: Surface, today: Surface) -> set[str]:

@@ -15,6 +15,7 @@ use super::report::Report;
 use super::run::{print_line, terminal_columns};
 use super::start::{self, Begun, Source};
 use crate::check::Property;
+use crate::cli::shell_word;
 use crate::machine::KeyValue;
 use crate::output;
 use crate::playground::{
@@ -80,7 +81,7 @@ const CHECKS: [Property; 12] = [
 pub(super) fn replay(args: &ReplayArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
     let mapping = args.mapping.as_deref().map(Mapping::read).transpose()?;
     let paths = [std::slice::from_ref(&args.file), &args.more].concat();
-    let again = format!("raft-play replay {}", args.file.display());
+    let again = format!("raft-play replay {}", shell_word(&args.file));
     present(
         replay::read_all(&paths, mapping.as_ref())?,
         (args, &again),

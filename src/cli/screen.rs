@@ -10,7 +10,7 @@ use super::config::{self, Config};
 use super::error::CliError;
 use super::replay::Replayed;
 use super::start;
-use super::{Motion, ScreenArgs, Theme};
+use super::{Motion, ScreenArgs, Theme, shell_word};
 use crate::homework::TaskText;
 use crate::lecture::Lecture;
 use crate::playground::{HostKind, ProgramSource as _};
@@ -22,6 +22,7 @@ use crate::save::{BYTES_MAX, Save, Shelf};
 use raft_play_screen::app::{App, Repeat, Start};
 use raft_play_screen::cluster::observed::ObservedWorld;
 use raft_play_screen::cluster::progress::Watcher;
+use raft_play_screen::cluster::session::Playable;
 use raft_play_screen::cluster::speed::Speed;
 use raft_play_screen::cluster::speed::parse_speed;
 use raft_play_screen::hosts::disk::drawn_seed;
@@ -82,6 +83,7 @@ pub(super) fn show_observed(
         farewell,
     };
     let mut app = App::new(world, Box::new(desk), start);
+    advise_on_signs(&mut app);
     if !is_live {
         // The whole recording is read once, so that the user can go to any moment.
         app.repeat_later(Repeat {
@@ -97,7 +99,7 @@ pub(super) fn show_observed(
 /// Shows a recording of a real cluster.
 fn show_recording(path: &Path, args: &ScreenArgs) -> Result<ExitCode, CliError> {
     if let Some(missing) = terminal::missing() {
-        let headless = format!("raft-play run {}", path.display());
+        let headless = format!("raft-play run {}", shell_word(path));
         return Err(ScreenError::NoTerminal { missing, headless }.into());
     }
     let look = Look {
@@ -111,7 +113,7 @@ fn show_recording(path: &Path, args: &ScreenArgs) -> Result<ExitCode, CliError> 
         problem,
     };
     let world = ObservedWorld::recorded(recording::read(path).map_err(wrong)?);
-    let farewell = format!("To see it again: raft-play --load {}", path.display());
+    let farewell = format!("To see it again: raft-play --load {}", shell_word(path));
     show_observed(world, false, &look, farewell)
 }
 
@@ -209,6 +211,7 @@ fn screen_of(args: &ScreenArgs, opening: Opening, replayed: Option<&Replayed>) -
         Some(Arc::new(shelf) as Arc<dyn Slots>),
     );
     let mut app = App::showing(opening, files, args.data_dir.clone(), start).map_err(refused)?;
+    advise_on_signs(&mut app);
     if let Some(folder) = &temporary {
         let folder = folder.as_ref().map_err(ToString::to_string);
         if let Err(reason) = folder.and_then(|folder| app.mirror_to_temporary(folder.path().to_owned())) {
@@ -308,9 +311,9 @@ fn headless(args: &ScreenArgs, opening: &Opening, shelf: &Shelf) -> String {
         Opening::Logs(state, _) => return format!("raft-play possible --logs \"{state}\""),
         Opening::New(Some(nodes), Some(seed)) => format!("--nodes {nodes} --seed {seed}{programs}"),
         Opening::New(None, Some(seed)) => format!("--seed {seed}{programs}"),
-        Opening::Name(name) | Opening::Lecture(name, _) => {
-            Lecture::named(name).map_or_else(|_| name.clone(), |lecture| lecture.scenes[0].name.clone())
-        }
+        Opening::Name(name) | Opening::Lecture(name, _) => shell_word(
+            Lecture::named(name).map_or_else(|_| name.clone(), |lecture| lecture.scenes[0].name.clone()),
+        ),
         Opening::Course(_) => "election".to_owned(),
         _ => "SAVE".to_owned(),
     };
@@ -329,14 +332,28 @@ fn motion(chosen: Option<Motion>) -> view::Motion {
     }
 }
 
-/// Returns true if the terminal can show Unicode, according to the environment variables. Without a
-/// locale, UTF-8 is assumed.
+/// Returns true if the terminal can show our signs, according to the environment variables. Without a
+/// locale, UTF-8 is assumed. The font of the Linux console lacks many of them.
 fn shows_unicode(variable: impl Fn(&str) -> Option<String>) -> bool {
-    let is_dumb = variable("TERM").is_some_and(|term| term == "dumb");
-    let mut locale = ["LC_ALL", "LC_CTYPE", "LANG"].into_iter().filter_map(variable);
-    let locale = locale.find(|value| !value.is_empty());
+    let is_plain = variable("TERM").is_some_and(|term| term == "dumb" || term == "linux");
     let is_utf8 = |locale: String| locale.to_lowercase().replace('-', "").contains("utf8");
-    !is_dumb && locale.is_none_or(is_utf8)
+    !is_plain && locale(variable).is_none_or(is_utf8)
+}
+
+/// Returns true if the terminal may draw our signs two columns wide, as is the custom in East Asia.
+fn may_widen_signs(variable: impl Fn(&str) -> Option<String>) -> bool {
+    locale(variable).is_some_and(|locale| matches!(locale.split('_').next(), Some("ja" | "ko" | "zh")))
+}
+
+fn locale(variable: impl Fn(&str) -> Option<String>) -> Option<String> {
+    let mut values = ["LC_ALL", "LC_CTYPE", "LANG"].into_iter().filter_map(variable);
+    values.find(|value| !value.is_empty())
+}
+
+fn advise_on_signs<W: Playable>(app: &mut App<W>) {
+    if !app.scene().view.ascii && may_widen_signs(|name| std::env::var(name).ok()) {
+        app.warn("If the picture looks torn, start with --ascii.");
+    }
 }
 
 pub(super) fn theme(chosen: Option<Theme>) -> ThemeName {
@@ -367,6 +384,7 @@ mod tests {
             (&[("LANG", "de_DE.ISO-8859-1")], false),
             (&[("LC_ALL", "C"), ("LANG", "en_US.UTF-8")], false),
             (&[("TERM", "dumb"), ("LANG", "en_US.UTF-8")], false),
+            (&[("TERM", "linux"), ("LANG", "en_US.UTF-8")], false),
             (&[("TERM", "xterm"), ("LANG", "en_US.UTF-8")], true),
         ];
         for (environment, expected) in table {
@@ -375,6 +393,17 @@ mod tests {
                 found.map(|(_, value)| (*value).to_owned())
             };
             assert_eq!(shows_unicode(variable), *expected, "{environment:?}");
+        }
+    }
+
+    #[test]
+    fn only_east_asian_locales_may_widen_signs() {
+        for (locale, expected) in [
+            ("ja_JP.UTF-8", true),
+            ("zh_TW.utf8", true),
+            ("kok_IN.UTF-8", false),
+        ] {
+            assert_eq!(may_widen_signs(|_| Some(locale.to_owned())), expected, "{locale}");
         }
     }
 }

@@ -18,6 +18,7 @@ use self::collector::Collector;
 use super::error::CliError;
 use super::http::{agent_with, server_address, url_of};
 use super::screen::{Look, show_observed};
+use crate::cli::shell_word;
 use crate::recording::{Observation, Observed, Recorder};
 use crate::types::{NodeId, Payload};
 use raft_play_screen::cluster::observed::{LiveCluster as _, ObservedWorld};
@@ -108,7 +109,7 @@ pub(super) fn watch(args: &WatchArgs) -> Result<ExitCode, CliError> {
     let farewell = match &args.record {
         Some(path) => format!(
             "The cluster runs on. To see the recording: raft-play --load {}",
-            path.display()
+            shell_word(path)
         ),
         None => format!(
             "The cluster runs on. To see it again: raft-play watch {}",

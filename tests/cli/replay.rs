@@ -252,7 +252,7 @@ fn a_majority_of_the_voters_commits() {
     // The log does not contain the votes and the acknowledgements, so nothing is counted.
     assert!(out.contains("S1 leads term 1\n"), "{out}");
     assert!(out.contains("S1 appends entry 1 (x=1)"), "{out}");
-    assert!(out.contains("S1 commits entry 1\n"), "{out}");
+    assert!(out.contains("S1 commits entry 1 (x=1)\n"), "{out}");
     // Without S2's copy it is a violation.
     let missing = text.iter().filter(|line| !line.contains("0.5"));
     let missing: Vec<&str> = missing.map(String::as_str).collect();

@@ -133,7 +133,7 @@ const CRATES: &[Crate] = &[
                 never: REPEATABLE,
             },
         ],
-        top: Some(&["lib", "compiled", "fuzz", "renamed"]),
+        top: Some(&["lib", "__private", "compiled", "fuzz", "renamed"]),
     },
     Crate {
         folder: "crates/system",

@@ -261,8 +261,8 @@ fn automatic_saves_continue_with_their_answers() {
         let folder = unpacked(&file);
         let mut screen = Screen::of_today(folder.path(), 1);
         screen.does("600; propose x=new; 100").0.leave().unwrap();
-        let saves = fs::read_dir(folder.path().join("raft-play")).unwrap();
-        let kept: String = saves
+        let files = fs::read_dir(folder.path().join("raft-play")).unwrap();
+        let kept: String = files
             .map(|save| fs::read_to_string(save.unwrap().path()).unwrap())
             .collect();
         for text in each(&expected["keeps"])
@@ -326,7 +326,10 @@ fn histories_logs_and_recordings_are_read() {
         fs::write(folder.path().join("recording.ron"), text).unwrap();
         let (_, story) = raft_play(&folder, &["run", "recording.ron"]);
         for line in texts(&expected["story"]) {
-            assert!(story.contains(line), "{line}");
+            // Today, an entry has its command beside its index, before the colon.
+            let (event, reason) = line.split_once(':').unwrap_or((line, ""));
+            let is_told = |told: &str| told.contains(event) && told.contains(reason);
+            assert!(story.lines().any(is_told), "{line}");
         }
     }
 }

@@ -106,8 +106,8 @@ fn links_of_released_leaders_are_understood() {
         let mut server = Program::start(&arguments);
         server.line_with("S1 is running");
 
-        let mut link = TcpStream::connect("127.0.0.1:17197").unwrap();
-        link.write_all(&std::fs::read(file).unwrap()).unwrap();
+        let mut stream = TcpStream::connect("127.0.0.1:17197").unwrap();
+        stream.write_all(&std::fs::read(file).unwrap()).unwrap();
         for (key, value) in expected["values"].as_object().unwrap() {
             let url = format!("http://127.0.0.1:17198/kv/{key}?read=local");
             eventually(|| patiently("GET", &url, &[], "").2 == *value);

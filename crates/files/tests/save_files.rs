@@ -544,7 +544,17 @@ fn a_plain_name_goes_to_saves_where_there_is_such_a_folder() {
         shelf.target("/abs/before.save").unwrap(),
         PathBuf::from("/abs/before.save")
     );
-    for wrong in ["", ".hidden", "a b", "a\u{202e}b", "..", "/", &"x".repeat(65)] {
+    for wrong in [
+        "",
+        ".hidden",
+        " a",
+        "a ",
+        "a:b",
+        "a\u{202e}b",
+        "..",
+        "/",
+        &"x".repeat(65),
+    ] {
         assert!(
             matches!(shelf.target(wrong), Err(SaveError::Name { .. })),
             "{wrong}"

@@ -133,7 +133,7 @@ impl Activity {
         match self {
             Self::Free(free) => free.follow(cx, wall),
             Self::Task(task) => task.follow(cx, wall),
-            Self::Lecture(lecture) => lecture.pass_time(wall.unwrap_or_default()),
+            Self::Lecture(lecture) => lecture.follow(cx, wall),
             Self::Course(learning) | Self::Quiz(learning) => learning.follow(cx),
         }
     }

@@ -48,11 +48,13 @@ use crate::cluster::session::{Playable, Recovery, Session};
 use crate::cluster::simulated::LostMessage;
 use crate::cluster::speed;
 use crate::cluster::speed::Speed;
+use crate::describe::faults::remedies;
 use crate::describe::request;
 use crate::input::keymap;
 use crate::input::keymap::KeyHint;
 use crate::input::palette::Context;
 use crate::lesson::Step as Note;
+use crate::playground::Command;
 use crate::state::action::{Action, Exit, Size};
 use crate::state::course::Learn;
 use crate::state::first_steps::FirstSteps;
@@ -525,7 +527,7 @@ impl<W: Playable> App<W> {
                 self.complain("Close the page to leave.");
             }
             Action::Leave(exit) => self.quit(exit),
-            Action::Suspend => self.request = Some(AppRequest::Suspend),
+            Action::Suspend => self.suspend(),
             Action::Repaint => self.request = Some(AppRequest::Repaint),
         }
     }
@@ -577,19 +579,29 @@ impl<W: Playable> App<W> {
     fn run_words(&mut self, line: &str) {
         match crate::input::palette::intent(line, &self.context()) {
             Ok(Intent::Released(action)) => self.carry_out(action),
-            Ok(Intent::Each(commands)) => {
-                for command in commands {
-                    self.carry_out(Action::Do(command));
-                    if self.view.toast.as_ref().is_some_and(|toast| toast.is_error) {
-                        break;
-                    }
+            Ok(Intent::Each(commands)) => self.do_each(commands),
+            Ok(Intent::EndFaults) => {
+                let commands = remedies(self.session.snapshot(), &self.session.own_disks());
+                if commands.is_empty() {
+                    self.tell("No fault is on");
                 }
+                self.do_each(commands);
             }
             Ok(Intent::Open(_)) if self.view.servers != Servers::Simulated => {
                 self.complain(self.view.servers.refusal());
             }
             Ok(Intent::Open(opening)) => self.try_open(opening),
             Err(sentence) => self.complain(sentence),
+        }
+    }
+
+    /// Executes commands at the same moment, and stops at the first one that is refused.
+    fn do_each(&mut self, commands: Vec<Command>) {
+        for command in commands {
+            self.carry_out(Action::Do(command));
+            if self.view.toast.as_ref().is_some_and(|toast| toast.is_error) {
+                break;
+            }
         }
     }
 
@@ -645,8 +657,13 @@ impl<W: Playable> App<W> {
     pub fn draw(&self, help: &[KeyHint], frame: &mut Frame<'_>) {
         let bar = self.bar(frame.area().width);
         let help = self.found_keys(help);
-        let unsaved = self.unsaved().is_some();
-        crate::draw::draw_all(&self.scene(), (&help, self.search()), (&bar, unsaved), frame);
+        let extras = crate::draw::Extras {
+            search: self.search(),
+            is_unsaved: self.unsaved().is_some(),
+            disks: self.session.own_disks(),
+            compared: self.session.compared_requests(),
+        };
+        crate::draw::draw_all(&self.scene(), &help, &bar, &extras, frame);
     }
 }
 

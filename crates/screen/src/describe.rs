@@ -2,9 +2,11 @@
 
 pub(crate) mod beginner;
 pub(crate) mod content;
+pub(crate) mod faults;
 pub(crate) mod groups;
 pub mod message;
-pub(crate) mod paragraphs;
+pub(crate) mod outcome;
 pub mod prediction;
 pub(crate) mod request;
 pub(crate) mod server;
+pub(crate) mod situation;

@@ -7,7 +7,6 @@ mod banner;
 mod cluster;
 mod compare;
 mod course;
-mod digits;
 mod fields;
 mod header;
 mod help;
@@ -23,7 +22,6 @@ mod open;
 mod over;
 mod palette;
 mod pane;
-mod presenter;
 mod prompt;
 pub(crate) mod sliders;
 mod small;
@@ -49,7 +47,9 @@ use ratatui::layout::{Position, Rect};
 use self::layout::Layout;
 use self::logs::table::Table;
 use self::theme::{Theme, to_ascii};
+use crate::describe::faults::{Disks, faults};
 use crate::input::keymap::KeyHint;
+use crate::playground::ClientBar;
 use crate::state::sliders::Slider;
 use crate::state::view::{LinkChoice, Pane, Scene};
 use crate::types::{LogIndex, NodeId, VirtualTime};
@@ -109,39 +109,47 @@ pub fn key_at(scene: &Scene<'_>, bar: &[KeyHint], area: Rect, place: Position) -
 /// Draws a frame. `keys` are the rows of the help. `bar` are the hints of the key bar, most
 /// important first. The last hint of `bar` is always shown.
 pub fn draw(scene: &Scene<'_>, keys: &[KeyHint], bar: &[KeyHint], frame: &mut Frame<'_>) {
-    draw_all(scene, (keys, None), (bar, false), frame);
+    draw_all(scene, keys, bar, &Extras::default(), frame);
 }
 
 /// The rows of the help, and the text that the user searches for in them.
 pub(crate) type Help<'a> = (&'a [KeyHint], Option<&'a str>);
 
-/// Like [`draw`], with a search in the help, and with a sign if saving fails.
+/// What a frame shows beside its [`Scene`], which is released and can't grow.
+#[derive(Default)]
+pub(crate) struct Extras<'a> {
+    /// The text that the user searches for in the help.
+    pub(crate) search: Option<&'a str>,
+    /// True if saving fails.
+    pub(crate) is_unsaved: bool,
+    pub(crate) disks: Disks,
+    /// The latest requests in both branches of a comparison.
+    pub(crate) compared: [&'a [ClientBar]; 2],
+}
+
+/// Like [`draw`], with the extras.
 pub(crate) fn draw_all(
     scene: &Scene<'_>,
-    (keys, search): Help<'_>,
-    (bar, is_unsaved): (&[KeyHint], bool),
+    keys: &[KeyHint],
+    bar: &[KeyHint],
+    extras: &Extras<'_>,
     frame: &mut Frame<'_>,
 ) {
-    let theme = Theme::of(scene.view);
+    let theme = Theme::of(scene.view).for_terms_of(scene.snapshot);
     if scene.view.ascii {
         let spelled = |hints: &[KeyHint]| hints.iter().map(|hint| hint.spelled(&theme)).collect::<Vec<_>>();
-        draw_frame(
-            scene,
-            (&spelled(keys), search),
-            (&spelled(bar), is_unsaved),
-            &theme,
-            frame,
-        );
+        draw_frame(scene, &spelled(keys), &spelled(bar), extras, &theme, frame);
         to_ascii(frame.buffer_mut());
     } else {
-        draw_frame(scene, (keys, search), (bar, is_unsaved), &theme, frame);
+        draw_frame(scene, keys, bar, extras, &theme, frame);
     }
 }
 
 fn draw_frame(
     scene: &Scene<'_>,
-    keys: Help<'_>,
-    (bar, is_unsaved): (&[KeyHint], bool),
+    keys: &[KeyHint],
+    bar: &[KeyHint],
+    extras: &Extras<'_>,
     theme: &Theme,
     frame: &mut Frame<'_>,
 ) {
@@ -150,17 +158,17 @@ fn draw_frame(
     buffer.set_style(area, theme.base);
     let cursor = if let Some(mut layout) = Layout::of(area, scene) {
         let whole_header = layout.header;
-        if is_unsaved {
+        if extras.is_unsaved {
             layout.header.width -= text::width(header::UNSAVED);
         }
         match &scene.view.course {
             Some(panel) => course::draw(scene, panel, theme, area, buffer),
-            None => draw_main(scene, theme, &layout, bar, buffer),
+            None => draw_main(scene, &extras.disks, theme, &layout, bar, buffer),
         }
-        if is_unsaved {
+        if extras.is_unsaved {
             header::draw_unsaved(theme, whole_header, buffer);
         }
-        let cursor = over::draw(scene, theme, &layout, keys, buffer);
+        let cursor = over::draw(scene, theme, &layout, keys, extras, buffer);
         // The toast is drawn last, so that nothing covers it.
         toast::draw(scene, theme, over::free_row(scene, &layout), buffer);
         cursor
@@ -173,8 +181,16 @@ fn draw_frame(
     }
 }
 
-fn draw_main(scene: &Scene<'_>, theme: &Theme, layout: &Layout, bar: &[KeyHint], buffer: &mut Buffer) {
-    header::draw(scene, theme, layout.header, buffer);
+fn draw_main(
+    scene: &Scene<'_>,
+    disks: &Disks,
+    theme: &Theme,
+    layout: &Layout,
+    bar: &[KeyHint],
+    buffer: &mut Buffer,
+) {
+    let faults = faults(scene.snapshot, disks);
+    header::draw(scene, &faults, theme, layout.header, buffer);
     if let Some(area) = layout.banner {
         banner::draw(scene, theme, area, buffer);
     }
@@ -185,10 +201,11 @@ fn draw_main(scene: &Scene<'_>, theme: &Theme, layout: &Layout, bar: &[KeyHint],
         notes::draw(scene, theme, area, buffer);
     }
     if let Some(area) = layout.caption {
-        presenter::draw_caption(scene, theme, area, buffer);
+        notes::draw_situation(scene, theme, area, buffer);
     }
+    let mut has_client = false;
     if let Some(area) = layout.cluster {
-        cluster::draw(scene, theme, area, buffer);
+        has_client = cluster::draw(scene, &faults, theme, area, buffer);
     }
     if let Some(area) = layout.story {
         story::draw(scene, theme, area, buffer);
@@ -197,10 +214,10 @@ fn draw_main(scene: &Scene<'_>, theme: &Theme, layout: &Layout, bar: &[KeyHint],
         if scene.view.shows_fields {
             fields::draw(scene, theme, area, buffer);
         } else if layout.is_large {
-            presenter::draw_lanes(scene, theme, area, buffer);
+            logs::draw(scene, &Table::of(scene, area, true), theme, buffer);
         } else {
             logs::draw_pane(scene, theme, area, buffer);
-            if !layout.cluster.is_some_and(cluster::has_status) {
+            if !has_client {
                 status::draw_on_edge(scene, theme, pane::edge(area, area.bottom() - 1), buffer);
             }
         }
@@ -226,7 +243,7 @@ pub fn indices_in_view(scene: &Scene<'_>, area: Rect) -> Option<RangeInclusive<u
 fn table<'a>(scene: &Scene<'a>, layout: &Layout) -> Option<Table<'a>> {
     let area = layout.logs.filter(|_| !scene.view.shows_fields)?;
     Some(if layout.is_large {
-        presenter::parts(scene, area).1
+        Table::of(scene, area, true)
     } else {
         Table::of(scene, pane::inner(area), false)
     })

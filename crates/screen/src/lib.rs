@@ -46,6 +46,6 @@ use raft_server as server;
 #[cfg(any(test, feature = "terminal"))]
 use raft_server::node;
 use raft_server::{machine, storage};
-#[cfg(any(test, feature = "terminal"))]
+use raft_simulator::__private as meaning;
 use raft_simulator::check;
 use raft_simulator::playground;

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use raft_play_screen::app::AppRequest;
 use raft_play_screen::cluster::clock::Clock;
-use raft_play_screen::state::action::Exit;
+use raft_play_screen::state::action::{Action, Exit};
 use raft_play_screen::state::opening::Opening;
 use raft_play_screen::state::view::Pace;
 use raft_simulator::fuzz::Random;
@@ -533,4 +533,41 @@ fn the_list_shows_all_of_a_long_description() {
     user.command("pause").command("partition 1 2 | 3 4 5").waits(2);
     user.press("o")
         .sees(&["Figure 8: 5 servers, 1 action, partitioned"]);
+}
+
+#[test]
+fn work_whose_save_was_deleted_is_saved_again_before_it_leaves() {
+    let home = Home::default();
+    let mut user = home.user();
+    user.run(40).command("propose x=mine").command("pause").waits(60);
+    assert!(home.has("x=mine"));
+
+    for save in files_in(&home.0.path().join("state")).keys() {
+        std::fs::remove_file(save).expect("it can be deleted");
+    }
+    user.command("open figure-7");
+
+    assert!(home.has("x=mine"), "{}", user.toast());
+}
+
+#[test]
+fn work_is_saved_before_the_program_is_suspended() {
+    let home = Home::default();
+    let mut user = home.user();
+    user.run(40).command("propose x=mine");
+
+    user.app.update(Action::Suspend);
+
+    assert!(home.has("x=mine"));
+    assert!(matches!(user.app.take_request(), Some(AppRequest::Suspend)));
+}
+
+#[test]
+fn the_name_of_a_save_can_have_spaces() {
+    let home = Home::default();
+    let mut user = home.user();
+    let work = user.run(40).command("pause").command("save week 4").hash();
+
+    assert!(user.app.saves().iter().any(|row| row.name == "week 4"));
+    assert_eq!(home.loads("week 4").hash(), work);
 }

@@ -46,6 +46,21 @@ const ENDS: &[(&str, &str)] = &[
     ("Sent twice, applied twice?", "x is aab at S1 and no violation"),
     ("Disruptive server", "S1 leads term 1 and no violation"),
     ("Five servers", "no leader"),
+    (
+        "Behind compaction",
+        "S3 is up and snapshot at S3 and no violation",
+    ),
+    ("An acknowledged write is lost", "entry x=1 nowhere and a leader"),
+    (
+        "Two majorities",
+        "S3 leads term 2 and commit 2 at S3 and no violation",
+    ),
+    ("One server", "S1 leads term 2 and x is 1 at S1"),
+    ("One-way link", "a leader and no violation"),
+    ("Partial connectivity", "S3 leads and no violation"),
+    ("The single-server bug", "S1 leads term 3 and commit 3 at S1"),
+    ("Slow network", "a leader and no violation"),
+    ("3 + 3 + 3", "a leader and term 20 and no violation"),
 ];
 
 /// Scenes from the repository. Speaker notes are collected.
@@ -267,6 +282,16 @@ fn every_lecture_needs_only_a_clicker() {
     }
 }
 
+/// On a screen with 200 columns, a line has room for 50 large letters.
+#[test]
+fn every_scene_needs_only_a_clicker() {
+    for scene in save::shipped_names() {
+        for (_, _, shown, ..) in through(scene, false) {
+            assert!(shown.chars().count() <= 50, "{scene}: {shown}");
+        }
+    }
+}
+
 /// The lecturer shows something else, and `PgDn` and `PgUp` continue as planned.
 #[test]
 fn questions_from_the_audience_do_not_disturb_the_lecture() {
@@ -313,14 +338,6 @@ fn a_lecture_begins_with_a_command() {
     assert!(toast.is_some_and(|toast| toast.is_error), "{toast:?}");
     hall.press(KeyCode::PageDown);
     assert_eq!(hall.speaker().scene, "Figure 8", "the old lecture goes on");
-}
-
-/// On a screen with 200 columns, a line has room for 50 large letters.
-#[test]
-fn everything_that_the_audience_reads_fits_into_large_letters() {
-    for (_, _, shown, ..) in through("90-minutes", false) {
-        assert!(shown.chars().count() <= 50, "{shown}");
-    }
 }
 
 /// A lecturer who has left by mistake finds the same cluster at the same note.

@@ -10,6 +10,7 @@ impl Learner {
         let cells = rows.flat_map(|row| row.split(['│', '┃']));
         let texts = cells.map(|text| text.trim_matches([' ', '★', '☆', '●']));
         let mut values: Vec<String> = texts
+            .map(|text| text.trim_end_matches(" slow disk"))
             .filter(|text| text.starts_with("x=") && !text.contains(' '))
             .map(str::to_owned)
             .collect();
@@ -67,7 +68,7 @@ fn a_hidden_answer_hides_values_and_requests() {
     assert!(learner.app.scene().view.notes.hide_answer());
     assert!(learner.values().is_empty() && !learner.words().contains("client x=1"));
     learner.press("PgDn").sees(&["client x=1 → S1: ok"]);
-    assert_ne!(learner.values().len(), 0);
+    assert_ne!(learner.values().len(), 0, "{}", learner.screen());
 }
 
 #[test]
@@ -159,8 +160,22 @@ fn a_joint_configuration_has_a_short_form_and_only_the_copies_of_voters_count() 
     let mut learner = Learner::new(folder.path());
     learner
         .command("open naive-swap")
-        .sees(&["copies at voters"])
         .command("voters 3,4,5 force")
+        .sees(&["S3's copies (needs 2 and 2) 3/3>3/3"])
         .run(40)
+        .command("propose 3 x=1")
         .sees(&["2 joint", "2 {3-5}"]);
+}
+
+#[test]
+fn a_confirmed_write_is_lost_only_when_another_entry_has_its_place() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut learner = Learner::new(folder.path());
+    learner.command("open lost-entry").command("propose 1 x=1").run(6);
+    learner.sees(&["x=1 at S1: ok, 0 copies"]);
+
+    learner.command("power-cut 1,2,3").command("restart 2,3").run(200);
+    let cells = learner.draw(120, 50).content;
+    let screen: String = cells.iter().map(ratatui::buffer::Cell::symbol).collect();
+    assert!(screen.contains("x=1 at S1: ok, but lost"), "{screen}");
 }

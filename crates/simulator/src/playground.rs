@@ -12,7 +12,7 @@ mod history;
 mod host;
 mod load;
 mod mirror;
-mod narrate;
+pub(crate) mod narrate;
 mod network;
 mod program;
 mod record;
@@ -23,7 +23,7 @@ mod spacetime;
 mod story;
 mod timeline;
 mod trace;
-mod world;
+pub(crate) mod world;
 mod written;
 
 pub use choice::Choice;

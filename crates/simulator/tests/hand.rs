@@ -304,11 +304,11 @@ fn it_is_told_with_what_the_message_says() {
     let told: Vec<&str> = by_you.map(|line| line.long.as_str()).collect();
     insta::assert_snapshot!(told.join("\n"), @r"
     you propose x=1 at S1
-    you hold S1's entry 2 to S2: later messages overtake it
-    you duplicate S1's entry 2 to S2: it arrives twice
-    you drop S1's entry 2 to S3: it never arrives
-    you release S1's entry 2 to S2: it arrives in 12.071 ms
-    you deliver S1's entry 2 to S2: at once
+    you hold S1's x=1 to S2: later messages overtake it
+    you duplicate S1's x=1 to S2: it arrives twice
+    you drop S1's x=1 to S3: it never arrives
+    you release S1's x=1 to S2: it arrives in 12.071 ms
+    you deliver S1's x=1 to S2: at once
     ");
     assert!(
         lines

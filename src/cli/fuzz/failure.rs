@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 use super::super::FuzzArgs;
 use super::super::error::CliError;
 use super::command_line;
+use crate::cli::shell_word;
 use crate::fuzz::{Broken, Failure, LastGoodState, Moment, Options, Plan, Run, Small, brink, shrink};
 use crate::machine::{KeyValue, plain};
 use crate::playground::{TimedCommand, WrongStep};
@@ -155,7 +156,7 @@ impl Files {
         let failure = &small.failure;
         let mut line = format!(
             "raft-play run {} --for {}",
-            self.save.display(),
+            shell_word(&self.save),
             length(image.now, small.end.at)
         );
         line += &expectation(failure);
@@ -176,7 +177,7 @@ impl Files {
         writeln!(
             out,
             "  shortly before: {line}\n  on the screen: raft-play --load {}",
-            self.save.display()
+            shell_word(&self.save)
         )?;
         Ok(())
     }

@@ -6,6 +6,7 @@ use std::process::ExitCode;
 
 use super::{print_line, terminal_columns};
 use crate::cli::error::CliError;
+use crate::cli::shell_word;
 use crate::cli::values::Expectation;
 use crate::cli::{Format, RunArgs};
 use crate::playground::{Rewind as _, Weight};
@@ -19,7 +20,7 @@ pub(super) fn run(path: &Path, args: &RunArgs, out: &mut impl Write) -> Result<E
         return Err(CliError::Usage(format!(
             "{} is a recording of real servers. It can only be shown as text, or on the screen: raft-play --load {}",
             path.display(),
-            path.display()
+            shell_word(path)
         )));
     }
     let wrong = |problem| CliError::Recording {

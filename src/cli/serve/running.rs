@@ -16,6 +16,7 @@ use super::{
     unusable,
 };
 use crate::cli::error::CliError;
+use crate::cli::shell_word;
 use crate::http_server;
 use crate::server::{AskError, Begin, BeginError, Server, ServerError, ServerOptions, StreamLayer, TcpLinks};
 use crate::service::{Metrics, Policy, Service, ServiceOptions, Store};
@@ -198,7 +199,7 @@ fn advice(stored: &Stored, own: &Address, http: SocketAddr, directory: Option<&P
     let mut text = match directory {
         Some(directory) => format!(
             "Ctrl-C stops it. To start it again:\n  raft-play serve --data-dir {}\n",
-            directory.display()
+            shell_word(directory)
         ),
         None => "Ctrl-C removes it from the cluster, and deletes its files.\n".to_owned(),
     };

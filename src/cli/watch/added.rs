@@ -7,6 +7,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use crate::cli::serve::LEAVE_TIMEOUT;
+use crate::cli::shell_word;
 
 /// Maximum time until a server has left the cluster and stopped.
 const END_TIMEOUT: Duration = LEAVE_TIMEOUT.saturating_add(Duration::from_secs(5));
@@ -78,7 +79,7 @@ impl Added {
     fn advice(&self) -> String {
         format!(
             "The cluster still counts on it. To continue it: raft-play serve --data-dir {}",
-            self.folder.display()
+            shell_word(&self.folder)
         )
     }
 

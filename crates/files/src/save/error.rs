@@ -160,7 +160,7 @@ pub enum SaveError {
     },
     /// The name of the save is invalid.
     #[error(
-        "`{name}` can't be the name of a save. Use up to 64 letters, digits, `-`, `_` and `.`, and do not begin with `.`"
+        "`{name}` can't be the name of a save. Use up to 64 letters, digits, spaces, `-`, `_` and `.`, and do not begin with `.`"
     )]
     Name {
         /// The name.

@@ -46,7 +46,10 @@ pub const SCENES: Included = Included {
         "behind-compaction", "disruptive-server", "duplicate-command", "figure-7", "figure-8", "five-nodes",
         "lost-entry", "lost-vote", "minority-leader", "naive-swap", "one-node", "one-way-link",
         "partial-connectivity", "single-server-bug", "slow-network", "split-vote", "stale-read", "three-groups"
-    ], 2 => ["behind-compaction", "duplicate-command", "figure-7", "stale-read"]),
+    ], 2 => [
+        "behind-compaction", "duplicate-command", "figure-7", "lost-entry", "naive-swap", "one-node",
+        "one-way-link", "partial-connectivity", "single-server-bug", "slow-network", "stale-read", "three-groups"
+    ], 3 => ["behind-compaction"]),
 };
 /// Name of the automatic save.
 #[doc(hidden)]
@@ -612,8 +615,9 @@ fn is_path(name: &str) -> bool {
 }
 
 fn is_slug(name: &str) -> bool {
-    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
-    !name.is_empty() && name.len() <= NAME_MAX && !name.starts_with('.') && name.bytes().all(is_plain)
+    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_. ".contains(&byte);
+    let has_plain_ends = !name.starts_with(['.', ' ']) && !name.ends_with(' ');
+    !name.is_empty() && name.len() <= NAME_MAX && has_plain_ends && name.bytes().all(is_plain)
 }
 
 fn bad_name(name: &str) -> SaveError {

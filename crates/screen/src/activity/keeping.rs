@@ -130,12 +130,19 @@ impl<W: Playable> Context<'_, W> {
     /// Saves the run as `last` now, unless that has been done.
     pub(crate) fn flush(&mut self) -> Result<(), String> {
         self.keeping.keeper.wait();
-        if self.keeping.keeper.saved != Some(self.mark()) {
+        if self.keeping.keeper.saved != Some(self.mark()) || self.is_save_gone() {
             self.begin_save();
             self.keeping.keeper.wait();
             return self.keeping.keeper.failure.clone().map_or(Ok(()), Err);
         }
         Ok(())
+    }
+
+    /// True if the file with the work was deleted or replaced since it was written.
+    fn is_save_gone(&self) -> bool {
+        let keeper = &self.keeping.keeper;
+        let written = keeper.slots.as_ref().zip(keeper.continues);
+        written.is_some_and(|(slots, version)| !slots.has(version))
     }
 
     /// True if the run has work that is in no save.

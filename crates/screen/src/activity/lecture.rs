@@ -66,6 +66,17 @@ impl Lecturing {
         }
     }
 
+    pub(super) fn follow<W: Playable>(&mut self, cx: &mut Context<'_, W>, wall: Option<Duration>) {
+        self.pass_time(wall.unwrap_or_default());
+
+        // The question was about the planned state. A lecturer who improvises needs the whole picture.
+        let is_improvised = !self.playback.is_playing() && self.playback.is_disturbed(cx);
+        let notes = &mut cx.view.notes;
+        if let Some(step) = notes.steps.get_mut(notes.current).filter(|_| is_improvised) {
+            step.shows_commits = true;
+        }
+    }
+
     /// Adds the time that has passed on the wall clock.
     pub(super) fn pass_time(&mut self, wall: Duration) {
         self.elapsed = self.elapsed.map(|elapsed| elapsed.saturating_add(wall));

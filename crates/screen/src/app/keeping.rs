@@ -44,6 +44,19 @@ impl<W: Playable> App<W> {
         }
     }
 
+    /// Asks to suspend the program. It may never continue, so the work is saved first.
+    pub(super) fn suspend(&mut self) {
+        let is_kept = self.keeping.keeper.slots.is_some() && self.library.saves_last();
+        if is_kept
+            && self.cx().has_work()
+            && let Err(reason) = self.cx().flush()
+        {
+            self.complain(format!("Your work is not saved automatically: {reason}"));
+        }
+
+        self.request = Some(AppRequest::Suspend);
+    }
+
     /// Asks to end the program.
     pub(crate) fn end(&mut self, exit: Exit) {
         self.request = Some(AppRequest::Leave(exit));

@@ -49,6 +49,19 @@ fn digit_of(key: KeyPress) -> Option<u64> {
     }
 }
 
+/// Returns what the same key types on a US keyboard, if it has typed a letter of the Russian layout.
+fn on_latin_layout(key: KeyPress) -> Option<KeyPress> {
+    const RUSSIAN: &str = "йцукенгшщзхъфывапролджэячсмитьбюЙЦУКЕНГШЩЗХЪФЫВАПРОЛДЖЭЯЧСМИТЬБЮ";
+    const LATIN: &str = "qwertyuiop[]asdfghjkl;'zxcvbnm,.QWERTYUIOP{}ASDFGHJKL:\"ZXCVBNM<>";
+
+    let mut letters = RUSSIAN
+        .chars()
+        .map(KeyCode::Char)
+        .zip(LATIN.chars().map(KeyCode::Char));
+    let (_, code) = letters.find(|(russian, _)| *russian == key.code)?;
+    Some(KeyPress { code, ..key })
+}
+
 impl<W: Playable> App<W> {
     /// Executes the action of a key, or tells the user that the key has no function.
     pub fn press_key(&mut self, key: KeyPress) {
@@ -61,7 +74,9 @@ impl<W: Playable> App<W> {
         if self.searches(key) || self.is_clicked(key) || self.names_far_end(key) {
             return;
         }
+
         let action = keymap::action(self.mode(), key);
+        let action = action.or_else(|| keymap::action(self.mode(), on_latin_layout(key)?));
         let action = self.with_digits(first, key, action);
         self.update(action.unwrap_or_else(|| Action::Unbound(key.to_string())));
     }

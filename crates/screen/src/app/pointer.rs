@@ -142,16 +142,16 @@ impl<W: Playable> App<W> {
     }
 
     fn scroll_story(&mut self, step: Step) {
-        const LINES: usize = 3;
+        const ROWS: usize = 3;
         let Some(seen) = draw::lines_in_view(&self.scene(), self.area()) else {
             return;
         };
         let story = self.session.story();
-        let last = story.shown_before(seen.end).saturating_sub(1);
+        let last = story.row_at(seen.end - 1);
         self.view.story_scroll = match step {
-            Step::Back if story.shown_before(seen.start) == 0 => return,
-            Step::Back => story.shown_at(last.saturating_sub(LINES)),
-            Step::Forward if last + LINES + 1 < story.shown_len() => story.shown_at(last + LINES),
+            Step::Back if story.row_at(seen.start) == 0 => return,
+            Step::Back => story.line_at(last.saturating_sub(ROWS)),
+            Step::Forward if last + ROWS + 1 < story.row_count() => story.line_at(last + ROWS),
             Step::Forward => None,
         };
     }

@@ -1,6 +1,7 @@
 mod because;
 mod clients;
 mod disk;
+mod faults;
 mod files;
 mod filter;
 mod hand;
@@ -8,6 +9,7 @@ mod keys;
 mod links;
 mod nodes;
 mod notes;
+mod outcomes;
 mod point;
 mod presenter;
 mod prompts;

@@ -13,6 +13,7 @@ use std::sync::Arc;
 use super::progress::Work;
 use super::session::Banner;
 use super::session::Playable;
+use super::story::Told;
 use crate::check::Property;
 use crate::consensus::RoleName;
 use crate::playground::{
@@ -51,7 +52,7 @@ pub struct ObservedWorld {
     known_until: VirtualTime,
     live: Option<Box<dyn LiveCluster>>,
     view: ObservedView,
-    lines: Vec<StoryLine>,
+    lines: Vec<Told>,
     work: Option<Work>,
 }
 
@@ -245,6 +246,13 @@ impl Playable for ObservedWorld {
     }
 
     fn drain_story(&mut self) -> Vec<StoryLine> {
+        self.__private_drain_told()
+            .into_iter()
+            .map(|(line, _)| line)
+            .collect()
+    }
+
+    fn __private_drain_told(&mut self) -> Vec<Told> {
         std::mem::take(&mut self.lines)
     }
 

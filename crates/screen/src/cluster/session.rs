@@ -22,10 +22,11 @@ use super::filter::Filter;
 use super::position::{Journey, PRESENT};
 use super::progress::{Watcher, Work};
 use super::simulated::LostMessage;
-use super::story::Story;
+use super::story::{Story, Told};
+use crate::meaning::Meaning;
 use crate::playground::{
-    BranchId, ClientBar, ClientsView, Command, CommandError, DiskRecords, HostKind, Moment, PORTION, Rewind,
-    Snapshot, StoryLine, TimedCommand, Timeline,
+    BranchId, ClientBar, ClientsView, Command, CommandError, DiskRecords, DiskSettings, HostKind, Moment,
+    PORTION, Rewind, Snapshot, StoryLine, TimedCommand, Timeline,
 };
 use crate::possible;
 use crate::save::{Fingerprint, Past};
@@ -43,6 +44,17 @@ pub trait Playable: Rewind + Sized {
     /// Returns the lines of the story since the last call. They leave out heartbeats.
     fn drain_story(&mut self) -> Vec<StoryLine>;
 
+    /// Like [`drain_story`](Self::drain_story), with the meaning of each line. This is no API.
+    #[doc(hidden)]
+    fn __private_drain_told(&mut self) -> Vec<Told> {
+        let lines = self.drain_story().into_iter();
+        lines.map(|line| (line, Meaning::default())).collect()
+    }
+    /// Returns the servers whose disks have their own settings. This is no API.
+    #[doc(hidden)]
+    fn __private_own_disks(&self) -> BTreeMap<NodeId, DiskSettings> {
+        BTreeMap::new()
+    }
     /// Returns the current state of the cluster.
     fn snapshot(&mut self) -> Snapshot;
 
@@ -178,13 +190,16 @@ pub struct Session<W: Playable> {
     /// The number of the user's commands, bookmarks, edits and answers.
     work: u64,
     mirrored: Mirrored,
+    /// The latest requests in both branches of the last comparison.
+    compared: [Vec<ClientBar>; 2],
 }
 
 impl<W: Playable> Session<W> {
     /// Creates a session for this cluster.
     pub fn new(mut world: W) -> Self {
         let timeline = Timeline::new(&mut world);
-        let story = world.drain_story();
+        let mut story = Story::new();
+        story.extend_told(world.__private_drain_told());
         let begun = world.happened();
         let live = world.receive().map(|known_until| Live {
             known_until,
@@ -204,7 +219,7 @@ impl<W: Playable> Session<W> {
             travels: Travels::new(world.told().saturating_sub(story.len() as u64)),
             journey: PRESENT.clone(),
             world,
-            story: Story::from(story),
+            story,
             timeline,
             unspent: Duration::ZERO,
             work_limit: None,
@@ -213,6 +228,7 @@ impl<W: Playable> Session<W> {
             journal: None,
             watcher: Watcher::default(),
             is_stopped: false,
+            compared: Default::default(),
             begun,
             work: 0,
             mirrored: Mirrored::Branch(BranchId::MAIN),
@@ -595,22 +611,23 @@ impl<W: Playable> Session<W> {
         is_reached
     }
 
+    /// Returns the servers whose disks have their own settings.
+    pub(crate) fn own_disks(&self) -> BTreeMap<NodeId, DiskSettings> {
+        self.world.__private_own_disks()
+    }
+
     /// Takes over new lines of the story, except those that are known from before. Returns true if
     /// there were any lines.
     fn harvest(&mut self) -> bool {
-        let lines = self.world.drain_story();
+        let lines = self.world.__private_drain_told();
         let has_lines = !lines.is_empty();
         let first = self.world.told().saturating_sub(lines.len() as u64);
         let known = self.travels.forgotten + self.story.len() as u64;
         let known = usize::try_from(known.saturating_sub(first)).unwrap_or(usize::MAX);
-        let lines = lines.into_iter().skip(known);
         if let Some(journal) = &mut self.journal {
-            let before = journal.len();
-            journal.extend(lines);
-            self.story.extend(journal[before..].iter().cloned());
-        } else {
-            self.story.extend(lines);
+            journal.extend(lines.iter().skip(known).map(|(line, _)| line.clone()));
         }
+        self.story.extend_told(lines.into_iter().skip(known));
         if self.story.len() > STORY_LIMIT {
             let surplus = self.story.len() - STORY_KEPT;
             self.story.forget(surplus);

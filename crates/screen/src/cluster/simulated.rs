@@ -1,16 +1,18 @@
 //! A simulated cluster with its story. The user interface works on this type.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::path::PathBuf;
 
 use super::progress::Work;
 use super::session::Banner;
 use super::session::Playable;
+use super::story::Told;
 use crate::machine::Inspect;
+use crate::meaning::{own_disks, request_ids, tell_with_meanings};
 use crate::playground::{
-    Calls, Checkpoint, ClientBar, ClientsView, Command, CommandError, DiskRecords, HostKind, ImageError,
-    Loss, MessageId, Narrator, Record, Rewind, Settings, Snapshot, Spacetime, StoryLine, TimedCommand,
-    TraceEvent, Weight, World, WorldOptions,
+    Calls, Checkpoint, ClientBar, ClientsView, Command, CommandError, DiskRecords, DiskSettings, HostKind,
+    ImageError, Loss, MessageId, Narrator, Record, Rewind, Settings, Snapshot, Spacetime, StoryLine,
+    TimedCommand, TraceEvent, World, WorldOptions,
 };
 use crate::save::Past;
 use crate::types::{Envelope, NodeId, VirtualTime};
@@ -45,7 +47,7 @@ pub struct NarratedWorld<M> {
     /// time.
     deeds: (VirtualTime, u32),
     /// Lines of the story that were not returned yet.
-    lines: Vec<StoryLine>,
+    lines: Vec<Told>,
     /// The number of all lines so far.
     told: u64,
     /// The most recently lost messages, oldest first.
@@ -225,6 +227,7 @@ impl<M: Inspect + Default> NarratedWorld<M> {
 impl<M: Inspect + Default> NarratedWorld<M> {
     /// Converts new trace records into lines of the story. Leaves out heartbeats.
     fn tell(&mut self) {
+        let requests = request_ids(&self.world);
         let records = self.world.drain_records();
         if let Some(diagram) = &mut self.diagram {
             for record in &records {
@@ -232,11 +235,9 @@ impl<M: Inspect + Default> NarratedWorld<M> {
             }
         }
         self.note_lost(&records);
-        let lines = records.iter().filter_map(|record| self.narrator.tell(record));
-        let before = self.lines.len();
-        self.lines
-            .extend(lines.filter(|line| line.weight != Weight::Routine));
-        self.told += (self.lines.len() - before) as u64;
+        let lines = tell_with_meanings(&mut self.narrator, &records, &requests);
+        self.told += lines.len() as u64;
+        self.lines.extend(lines);
     }
 }
 
@@ -392,6 +393,17 @@ impl<M: Inspect + Default> Playable for NarratedWorld<M> {
     }
 
     fn drain_story(&mut self) -> Vec<StoryLine> {
+        self.__private_drain_told()
+            .into_iter()
+            .map(|(line, _)| line)
+            .collect()
+    }
+
+    fn __private_own_disks(&self) -> BTreeMap<NodeId, DiskSettings> {
+        own_disks(&self.world)
+    }
+
+    fn __private_drain_told(&mut self) -> Vec<Told> {
         self.tell();
         std::mem::take(&mut self.lines)
     }

@@ -1,10 +1,17 @@
-//! The story: what happened in the cluster, line by line, and which lines the filter shows.
+//! The story: what happened in the cluster, line by line, and the outcomes that the lines belong to.
 //!
-//! The matching lines are stored, so that a frame doesn't have to filter the whole story.
+//! The outcomes and the lines that match the filter are stored, so that a frame doesn't have to read the
+//! whole story.
+
+pub(crate) mod outcome;
+mod rows;
 
 use std::ops::{Deref, Range};
+use std::sync::LazyLock;
 
+use self::rows::Rows;
 use super::filter::Filter;
+use crate::meaning::Meaning;
 use crate::playground::{Mark, StoryLine};
 
 /// The lines of a story, oldest first. All lines are identified by their index, whether the filter
@@ -12,8 +19,15 @@ use crate::playground::{Mark, StoryLine};
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Story {
     lines: Vec<StoryLine>,
+    /// One for each line.
+    meanings: Vec<Meaning>,
+    /// `None` until there is a line, because [`Self::new`] is `const`.
+    rows: Option<Box<Rows>>,
     only: Option<Only>,
 }
+
+/// A line with its meaning.
+pub(crate) type Told = (StoryLine, Meaning);
 
 /// The lines that match the filter.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -36,6 +50,8 @@ impl Story {
     pub const fn new() -> Self {
         Self {
             lines: Vec::new(),
+            meanings: Vec::new(),
+            rows: None,
             only: None,
         }
     }
@@ -99,12 +115,72 @@ impl Story {
         }
     }
 
-    /// Appends lines.
+    pub(crate) fn meaning(&self, line: usize) -> &Meaning {
+        &self.meanings[line]
+    }
+
+    pub(crate) fn rows(&self) -> &Rows {
+        static NONE: LazyLock<Rows> = LazyLock::new(Rows::default);
+        self.rows.as_deref().unwrap_or(&NONE)
+    }
+
+    /// Returns the number of rows on the screen. With a filter, each line that matches is a row.
+    pub(crate) fn row_count(&self) -> usize {
+        self.only
+            .as_ref()
+            .map_or(self.rows().all().len(), |only| only.shown.len())
+    }
+
+    /// Returns the row of a line. With a filter, it is that of the last match up to the line.
+    pub(crate) fn row_at(&self, line: usize) -> usize {
+        match self.only {
+            None => self
+                .rows()
+                .of_line(line)
+                .unwrap_or(self.row_count().saturating_sub(1)),
+            Some(_) => self.shown_before(line.saturating_add(1)).saturating_sub(1),
+        }
+    }
+
+    /// Returns the first line of a row.
+    pub(crate) fn line_at(&self, row: usize) -> Option<usize> {
+        match self.only {
+            None => Some(self.rows().all().get(row)?.lines[0]),
+            Some(_) => self.shown_at(row),
+        }
+    }
+
+    /// Returns the lines from this one on, with their meanings.
+    pub(crate) fn told_from(&self, line: usize) -> Vec<Told> {
+        let told = self.lines.iter().zip(&self.meanings).skip(line);
+        told.map(|(line, meaning)| (line.clone(), meaning.clone()))
+            .collect()
+    }
+
+    /// Appends lines. Each one is an outcome of its own.
     pub fn extend(&mut self, lines: impl IntoIterator<Item = StoryLine>) {
+        self.extend_told(lines.into_iter().map(|line| (line, Meaning::default())));
+    }
+
+    pub(crate) fn extend_told(&mut self, told: impl IntoIterator<Item = Told>) {
         let from = self.lines.len();
-        self.lines.extend(lines.into_iter().map(for_screen));
+        for (line, meaning) in told {
+            self.lines.push(for_screen(line));
+            self.meanings.push(meaning);
+        }
+
+        self.sort_into_rows(from);
         if let Some(only) = &mut self.only {
             only.take_in(&self.lines, from);
+        }
+    }
+
+    fn sort_into_rows(&mut self, from: usize) {
+        if from == 0 {
+            self.rows = None;
+        }
+        for meaning in &self.meanings[from..] {
+            self.rows.get_or_insert_default().add(&self.lines, meaning);
         }
     }
 
@@ -112,6 +188,9 @@ impl Story {
     pub fn truncate(&mut self, lines: usize) {
         let shown = self.shown_before(lines);
         self.lines.truncate(lines);
+        self.meanings.truncate(lines);
+
+        self.sort_into_rows(0);
         if let Some(only) = &mut self.only {
             only.shown.truncate(shown);
         }
@@ -121,6 +200,9 @@ impl Story {
     pub fn forget(&mut self, lines: usize) {
         let shown = self.shown_before(lines);
         self.lines.drain(..lines);
+        self.meanings.drain(..lines);
+
+        self.sort_into_rows(0);
         if let Some(only) = &mut self.only {
             only.shown.drain(..shown);
             for line in &mut only.shown {
@@ -131,9 +213,8 @@ impl Story {
 
     /// Replaces all lines. The filter stays.
     pub fn replace(&mut self, lines: Vec<StoryLine>) {
-        let filter = self.only.take().map(|only| only.filter);
-        self.lines = lines.into_iter().map(for_screen).collect();
-        self.show_only(filter);
+        self.truncate(0);
+        self.extend(lines);
     }
 }
 

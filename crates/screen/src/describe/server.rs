@@ -74,9 +74,8 @@ pub(crate) fn is_stale(leader: &NodeView, snapshot: &Snapshot) -> bool {
     current.is_none_or(|current| current.term > leader.term)
 }
 
-/// Describes what matters more than a server's values, in several lengths, longest first. While a
-/// note asks a question (`is_asked`), it does not say how many votes are needed.
-pub(crate) fn activity(node: &NodeView, snapshot: &Snapshot, is_asked: bool) -> Vec<String> {
+/// Describes what matters more than a server's values, in several lengths, longest first.
+pub(crate) fn activity(node: &NodeView, snapshot: &Snapshot) -> Vec<String> {
     if let Some(reason) = node.unreachable.as_ref().or(node.failure.as_ref()) {
         return vec![reason.clone()];
     }
@@ -87,18 +86,15 @@ pub(crate) fn activity(node: &NodeView, snapshot: &Snapshot, is_asked: bool) -> 
             let leads = matches!(role, RoleView::Leader { .. }).then(|| format!("leader, {waiting}"));
             leads.into_iter().chain([waiting, "frozen".to_owned()]).collect()
         }
-        _ if node.disk.syncs_fail => vec!["disk fails".to_owned(), "disk!".to_owned()],
-        _ if node.disk.room == Some(0) => vec!["disk full".to_owned(), "full".to_owned()],
         (_, RoleView::Leader { transfer, .. }) => {
             let forms = |target| ["transfers to", "transfer:", "to"].map(|words| format!("{words} {target}"));
             transfer.iter().flat_map(forms).collect()
         }
         (_, RoleView::Candidate { granted, .. } | RoleView::PreCandidate { granted, .. }) => {
             let count = Count::of(granted, node, snapshot);
-            let needed = (!is_asked && !count.is_joint())
-                .then(|| format!("{} of {} votes", count.has(), count.needs()));
+            let of_all = (!count.is_joint()).then(|| format!("{} votes", count.shares()));
             let others = [count.counted("vote", "votes"), count.short()];
-            needed.into_iter().chain(others).collect()
+            of_all.into_iter().chain(others).collect()
         }
         (_, RoleView::Follower { .. }) => node.incoming.map_or_else(Vec::new, |(incoming, received)| {
             let pieces = pieces(received, incoming.bytes, snapshot);

@@ -1,6 +1,7 @@
 //! The picture of the cluster: cards for the servers, islands for the groups, and the messages between.
 
 mod card;
+mod client;
 mod route;
 mod seating;
 mod wires;
@@ -9,34 +10,44 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use ratatui::style::Modifier;
 
+use self::client::Corner;
 pub(super) use self::seating::Seating;
-use super::layout::take_bottom;
 use super::text::{Pen, longest};
-use super::{Hit, pane, status};
+use super::{Hit, pane};
+use crate::describe::faults::{Fault, Site};
 use crate::describe::groups::Group;
 use crate::draw::theme::{Theme, glyph};
 use crate::state::view::{Pane, Scene};
 
-/// Height from which the pane has rows for the clients, and keeps its frame around islands.
+/// Height from which the pane keeps its frame around islands.
 const ROOMY_FROM: u16 = 16;
 
 /// The parts of the pane.
 struct Parts {
     has_frame: bool,
-    status: Rect,
+    inner: Rect,
+    client: Option<Corner>,
     seating: Seating,
 }
 
 impl Parts {
     fn of(scene: &Scene<'_>, area: Rect) -> Option<Self> {
-        let groups = scene.groups();
-        let has_frame = has_status(area) || groups.len() < 2;
-        let mut inner = if has_frame { pane::inner(area) } else { area };
-        let status = take_bottom(&mut inner, if has_status(area) { status::ROWS } else { 0 });
+        let has_frame = !scene.view.presents && (area.height >= ROOMY_FROM || scene.groups().len() < 2);
+        let inner = if has_frame { pane::inner(area) } else { area };
+
+        // Many servers need the client's place, too.
+        let mut rest = inner;
+        let client = Corner::take(&mut rest);
+        let beside_client = Seating::of(scene.snapshot, scene.groups(), rest);
+        let (client, seating) = match beside_client {
+            Some(seating) => (client, seating),
+            None => (None, Seating::of(scene.snapshot, scene.groups(), inner)?),
+        };
         Some(Self {
             has_frame,
-            status,
-            seating: Seating::of(scene.snapshot, groups, inner)?,
+            inner,
+            client,
+            seating,
         })
     }
 }
@@ -46,20 +57,26 @@ pub(super) fn fits(scene: &Scene<'_>, area: Rect) -> bool {
     Parts::of(scene, area).is_some()
 }
 
-/// True if a pane of this size shows the requests of clients.
-pub(super) const fn has_status(area: Rect) -> bool {
-    area.height >= ROOMY_FROM
-}
-
-pub(super) fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+/// Draws the pane. Returns true if it has room for the client.
+pub(super) fn draw(
+    scene: &Scene<'_>,
+    faults: &[Fault],
+    theme: &Theme,
+    area: Rect,
+    buffer: &mut Buffer,
+) -> bool {
     let Some(parts) = Parts::of(scene, area) else {
-        return;
+        return false;
     };
     if parts.has_frame {
         pane::draw("Cluster", &legend(scene), theme, area, buffer);
     }
-    draw_seating(scene, &parts.seating, theme, buffer);
-    status::draw(scene, theme, parts.status, buffer);
+
+    draw_seating(scene, &parts.seating, faults, theme, buffer);
+    if let Some(client) = &parts.client {
+        client.draw(scene, &parts.seating, parts.inner, theme, buffer);
+    }
+    parts.client.is_some()
 }
 
 /// Explains the signs that stay on the screen for a while. A message explains itself.
@@ -79,17 +96,26 @@ fn legend(scene: &Scene<'_>) -> String {
 }
 
 /// Draws the islands with their servers and messages.
-pub(super) fn draw_seating(scene: &Scene<'_>, seating: &Seating, theme: &Theme, buffer: &mut Buffer) {
+pub(super) fn draw_seating(
+    scene: &Scene<'_>,
+    seating: &Seating,
+    faults: &[Fault],
+    theme: &Theme,
+    buffer: &mut Buffer,
+) {
     for island in &seating.islands {
         if let Some(frame) = island.frame {
             draw_island(&island.group, theme, frame, buffer);
         }
         for (id, area) in &island.seats {
             if let Some(node) = scene.snapshot.node(*id) {
-                card::draw(scene, node, theme, *area, buffer);
+                let fault = faults
+                    .iter()
+                    .find(|fault| [Site::Server(*id), Site::AllDisks].contains(&fault.site));
+                card::draw(scene, node, fault, theme, *area, buffer);
             }
         }
-        wires::draw(scene, island, theme, buffer);
+        wires::draw(scene, island, faults, theme, buffer);
     }
 }
 

@@ -1,30 +1,37 @@
-//! The comparison of two branches: all servers with their logs, and the stories. Differences are
-//! marked.
-
-use std::collections::BTreeSet;
+//! The comparison of two branches: the picture of each one, and the events in which they differ.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Modifier;
 
-use super::label;
-use super::pane;
-use super::text::{Pen, fit, width};
-use crate::cluster::compare::{Comparison, Side};
-use crate::describe::content;
+use super::cluster::{self, Seating};
+use super::layout::take_top;
+use super::logs::table::{self, Table};
+use super::text::Pen;
+use super::{logs, pane, status};
+use crate::cluster::compare::Comparison;
+use crate::cluster::position::PRESENT;
+use crate::cluster::story::Story;
 use crate::describe::server::Standing;
 use crate::draw::theme::{Theme, glyph};
-use crate::playground::{Condition, NodeView, StoryLine};
-use crate::types::{LogIndex, NodeId};
+use crate::playground::{ClientBar, NodeView, Snapshot, StoryLine};
+use crate::state::view::{Scene, View};
 
 /// Width of the gap between the branches.
 const GUTTER: u16 = 3;
 /// Minimum height of the stories.
 const STORY_ROWS: u16 = 4;
-/// Maximum width of an entry's value.
-const VALUE: u16 = 8;
+/// Maximum height of the cards.
+const CARD_ROWS: u16 = 13;
 
-pub fn draw(comparison: &Comparison, theme: &Theme, screen: Rect, buffer: &mut Buffer) {
+pub fn draw(
+    scene: &Scene<'_>,
+    comparison: &Comparison,
+    requests: [&[ClientBar]; 2],
+    theme: &Theme,
+    screen: Rect,
+    buffer: &mut Buffer,
+) {
     let area = Rect {
         height: screen.height.saturating_sub(1),
         ..screen
@@ -33,23 +40,102 @@ pub fn draw(comparison: &Comparison, theme: &Theme, screen: Rect, buffer: &mut B
         Some(at) => format!("Comparison · equal until {at} s · {} differs", glyph::CONFLICT),
         None => "Comparison · no difference so far".to_owned(),
     };
-    let inner = pane::draw_box(&name, "Esc closes", theme, area, buffer);
-    let columns = Columns::of(inner);
-    titles(comparison, theme, &columns, buffer);
-    let ids: BTreeSet<NodeId> = comparison
-        .sides
-        .iter()
-        .flat_map(|side| side.snapshot.nodes.iter().map(|node| node.id))
-        .collect();
-    let nodes = u16::try_from(ids.len()).unwrap_or(u16::MAX);
-    let room = inner.height.saturating_sub(1 + STORY_ROWS);
-    let rows = if nodes.saturating_mul(2) <= room { 2 } else { 1 };
-    let mut row = 1;
-    for id in ids.into_iter().take(usize::from(room / rows)) {
-        node(comparison, id, rows == 2, theme, &columns, row, buffer);
-        row += rows;
+    let mut rest = pane::draw_box(&name, "Esc closes", theme, area, buffer);
+
+    let story = Story::new();
+    let views = requests.map(|requests| View {
+        host: scene.view.host,
+        requests: requests.to_vec(),
+        ..View::default()
+    });
+    let scenes = [0, 1].map(|side| Scene {
+        snapshot: &comparison.sides[side].snapshot,
+        story: &story,
+        journey: &PRESENT,
+        view: &views[side],
+        clients: None,
+        disk: None,
+    });
+
+    // The logs get their rows first. The last row of a table counts copies, which is left out.
+    let most = |rows: &dyn Fn(&Scene<'_>) -> u16| scenes.iter().map(rows).max().unwrap_or(0);
+    let client_rows = most(&|scene| {
+        if scene.view.requests.is_empty() {
+            0
+        } else {
+            status::ROWS
+        }
+    });
+    let room = rest.height.saturating_sub(1 + client_rows + STORY_ROWS);
+    let log_rows = most(&|scene| table::rows(scene, 1) - 1).min(room);
+
+    titles(comparison, theme, &Columns::of(take_top(&mut rest, 1)), buffer);
+    draw_cards(
+        &scenes,
+        (room - log_rows).min(CARD_ROWS),
+        &mut rest,
+        theme,
+        buffer,
+    );
+    draw_logs(
+        &scenes,
+        &Columns::of(take_top(&mut rest, log_rows)),
+        theme,
+        buffer,
+    );
+
+    let clients = Columns::of(take_top(&mut rest, client_rows));
+    for (scene, area) in scenes.iter().zip(clients.sides) {
+        status::draw_requests(scene, theme, area, buffer);
     }
-    stories(comparison, theme, &columns, row, inner.height, buffer);
+    clients.divide(theme, buffer);
+    stories(comparison, theme, &Columns::of(rest), buffer);
+}
+
+/// Draws the cards of both branches in rows that it takes from `rest`, if they fit.
+fn draw_cards(scenes: &[Scene<'_>; 2], height: u16, rest: &mut Rect, theme: &Theme, buffer: &mut Buffer) {
+    let columns = Columns::of(Rect { height, ..*rest });
+    let seatings = [0, 1].map(|side| {
+        let scene = &scenes[side];
+        Seating::of(scene.snapshot, scene.groups(), columns.sides[side]).filter(Seating::has_frames)
+    });
+    let [Some(one), Some(other)] = seatings else {
+        return;
+    };
+
+    take_top(rest, height);
+    for (scene, seating) in scenes.iter().zip([one, other]) {
+        cluster::draw_seating(scene, &seating, &[], theme, buffer);
+    }
+    columns.divide(theme, buffer);
+}
+
+fn draw_logs(scenes: &[Scene<'_>; 2], columns: &Columns, theme: &Theme, buffer: &mut Buffer) {
+    let tables = [0, 1].map(|side| Table::of(&scenes[side], columns.sides[side], false));
+    for (scene, table) in scenes.iter().zip(&tables) {
+        logs::draw(scene, table, theme, buffer);
+    }
+
+    // The mark stands in the row that the server has on the left.
+    let [own, other] = scenes.each_ref().map(|scene| scene.snapshot);
+    let state = |node: &NodeView, snapshot: &Snapshot| {
+        (
+            Standing::of(node, snapshot),
+            node.term,
+            node.commit,
+            node.log.last_position(),
+        )
+    };
+    for row in 0..columns.gutter.height {
+        let mut lanes = tables[0]
+            .lanes
+            .iter()
+            .filter(|lane| lane.area.y == columns.gutter.y + row);
+        let differs = lanes.any(|lane| {
+            other.node(lane.node.id).map(|node| state(node, other)) != Some(state(lane.node, own))
+        });
+        columns.mark(differs, theme, row, buffer);
+    }
 }
 
 /// The columns of the two branches, and the gap between them.
@@ -71,6 +157,12 @@ impl Columns {
                 ),
             ],
             gutter: at(inner.x + column, GUTTER.min(inner.width.saturating_sub(column))),
+        }
+    }
+
+    fn divide(&self, theme: &Theme, buffer: &mut Buffer) {
+        for row in 0..self.gutter.height {
+            self.mark(false, theme, row, buffer);
         }
     }
 
@@ -106,125 +198,13 @@ fn titles(comparison: &Comparison, theme: &Theme, columns: &Columns, buffer: &mu
     columns.mark(false, theme, 0, buffer);
 }
 
-/// Draws a server in both branches: its role and commit index, and the end of its log if there is
-/// room.
-fn node(
-    comparison: &Comparison,
-    id: NodeId,
-    has_log: bool,
-    theme: &Theme,
-    columns: &Columns,
-    row: u16,
-    buffer: &mut Buffer,
-) {
-    let [one, other] = comparison.sides.each_ref().map(|side| side.snapshot.node(id));
-    let [left, right] = comparison.sides.each_ref().map(|side| headline(side, id));
-    for ((side, text), area) in comparison.sides.iter().zip([&left, &right]).zip(columns.sides) {
-        let style = side.snapshot.node(id).map_or(theme.faint, |node| {
-            label::style(Standing::of(node, &side.snapshot), node.term, theme)
-        });
-        Pen::new(buffer, area, row)
-            .write(&text.0, style)
-            .write(&text.1, theme.base);
-    }
-    columns.mark(left != right, theme, row, buffer);
-    if !has_log {
-        return;
-    }
-    let mut differs = false;
-    for (own, others, area) in [(one, other, columns.sides[0]), (other, one, columns.sides[1])] {
-        if let Some(own) = own {
-            differs |= log(own, others, theme, &mut Pen::new(buffer, area, row + 1));
-        }
-    }
-    columns.mark(differs, theme, row + 1, buffer);
-}
-
-/// Formats the first row of a server: `★ S3 t4 leader`, and ` · 5 of 6 committed`. A server that is
-/// down has lost its commit index, so its last saved entry is shown.
-fn headline(side: &Side, id: NodeId) -> (String, String) {
-    let Some(node) = side.snapshot.node(id) else {
-        return (format!("  {id}"), " does not exist".to_owned());
-    };
-    let standing = Standing::of(node, &side.snapshot);
-    let name = format!(
-        "{} {id} t{} {}",
-        label::symbol(standing),
-        node.term,
-        standing.words()[0]
-    );
-    let progress = if node.condition == Condition::Down {
-        format!(" · saved up to {}", node.durable)
-    } else {
-        format!(" · {} of {} committed", node.commit, node.log.last_index())
-    };
-    (name, progress)
-}
-
-/// Draws the end of a log, as far as it fits. Returns true if an entry is missing in the other
-/// branch or differs from it.
-fn log(node: &NodeView, other: Option<&NodeView>, theme: &Theme, pen: &mut Pen<'_>) -> bool {
-    let differs = |index: LogIndex| {
-        let others = other.map(|other| other.log.term_at(index));
-        others != Some(node.log.term_at(index))
-    };
-    let (base, last) = (node.log.base().index, node.log.last_index());
-    let indices = || (base.number() + 1..=last.number()).map(LogIndex::new);
-    let cells: Vec<String> = indices().map(|index| cell(node, index, differs(index))).collect();
-    let room = pen.left().saturating_sub(4);
-    let mut columns = 0;
-    let fits = cells.iter().rev().take_while(|cell| {
-        columns += width(cell);
-        columns <= room
-    });
-    let hidden = cells.len() - fits.count();
-    let start = match (hidden, base.number()) {
-        (0, 0) => "  ".to_owned(),
-        (0, _) => format!("  {}", glyph::SNAPSHOT),
-        (1.., _) => format!("  {}", glyph::MORE_LEFT),
-    };
-    pen.write(&start, theme.faint);
-    for (index, cell) in indices().zip(&cells).skip(hidden) {
-        let style = match node.log.term_at(index) {
-            Some(term) if index <= node.commit => theme.committed(term),
-            Some(term) => theme.term(term),
-            None => theme.faint,
-        };
-        let style = if differs(index) {
-            style.add_modifier(Modifier::BOLD | Modifier::UNDERLINED)
-        } else {
-            style
-        };
-        pen.write(cell, style);
-    }
-    let last_known = other.map(|other| other.log.last_index());
-    indices().any(differs) || last_known.is_some_and(|others| others > last)
-}
-
-/// Formats an entry: ` 3 x=2`. Starts with `≠` if the other branch has a different entry, and ends
-/// with `┃` at the commit index.
-fn cell(node: &NodeView, index: LogIndex, differs: bool) -> String {
-    let sign = if differs { glyph::CONFLICT } else { ' ' };
-    let mark = if index == node.commit { glyph::COMMIT } else { ' ' };
-    node.log.entry(index).map_or_else(String::new, |entry| {
-        let value = content::entry(entry);
-        format!("{sign}{} {}{mark}", entry.term, fit(&value, VALUE))
-    })
-}
-
-fn stories(
-    comparison: &Comparison,
-    theme: &Theme,
-    columns: &Columns,
-    from: u16,
-    height: u16,
-    buffer: &mut Buffer,
-) {
-    let room = usize::from(height.saturating_sub(from + 1));
+fn stories(comparison: &Comparison, theme: &Theme, columns: &Columns, buffer: &mut Buffer) {
+    let height = columns.gutter.height;
+    let room = usize::from(height.saturating_sub(1));
     let told = [comparison.told(0), comparison.told(1)];
     for (lines, area) in told.iter().zip(columns.sides) {
-        Pen::new(buffer, area, from).write("Story", theme.faint);
-        for (row, line) in (from + 1..height).zip(shown(lines, room)) {
+        Pen::new(buffer, area, 0).write("Story", theme.faint);
+        for (row, line) in (1..height).zip(shown(lines, room)) {
             let mut pen = Pen::new(buffer, area, row);
             match line {
                 Some((line, is_shared)) => story_line(line, *is_shared, theme, &mut pen),
@@ -234,9 +214,7 @@ fn stories(
             }
         }
     }
-    for row in from..height {
-        columns.mark(false, theme, row, buffer);
-    }
+    columns.divide(theme, buffer);
 }
 
 /// Returns the lines that are shown if there is room for this number. They are the latest lines and

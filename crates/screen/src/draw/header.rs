@@ -8,9 +8,11 @@ use super::label;
 use super::text::{Pen, width};
 use crate::cluster::speed::Speed;
 use crate::consensus::Rule;
+use crate::describe::faults::Fault;
 use crate::describe::groups::Cut;
 use crate::describe::server::{Standing, is_stale};
 use crate::draw::theme::{Theme, glyph};
+use crate::input::key::KeyCode;
 use crate::playground::{Condition, NodeView};
 use crate::state::view::{Pace, Scene};
 
@@ -54,12 +56,14 @@ impl Part {
     }
 }
 
-pub fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+pub fn draw(scene: &Scene<'_>, faults: &[Fault], theme: &Theme, area: Rect, buffer: &mut Buffer) {
     buffer.set_style(area, theme.bar);
     let (safe, safe_style) = safe(scene, theme);
     let mut parts = time(scene, theme);
     parts.extend(leaders(scene, theme));
+    parts.extend(of_faults(faults, theme));
     parts.extend(settings(scene, theme));
+    parts.extend(pressed_key(scene, theme));
     let room = area.width.saturating_sub(width(&safe));
     shorten(&mut parts, room);
     let mut pen = Pen::new(
@@ -145,21 +149,59 @@ fn time(scene: &Scene<'_>, theme: &Theme) -> Vec<Part> {
         Part::new(0, pace.1, [pace.0]),
         Part::new(5, theme.strong, of.into_iter().chain([now])),
         Part::optional(0, theme.accent, branch),
-        Part::optional(7, Style::new(), [speed(scene)]),
+        Part::optional(7, Style::new(), speed(scene)),
     ]
 }
 
-fn speed(scene: &Scene<'_>) -> String {
-    let speed = scene.view.speed;
-    let ratio = match scene.view.speed_now(scene.snapshot).ratio(scene.snapshot) {
-        None => "max".to_owned(),
-        Some((numerator, 1)) => format!("{numerator}×"),
-        Some((numerator, denominator)) => format!("{numerator}/{denominator}×"),
-    };
-    match speed {
-        Speed::Auto => format!("auto {ratio}"),
-        Speed::Times { .. } | Speed::Max => ratio,
+/// Returns the speed if the user has chosen one.
+fn speed(scene: &Scene<'_>) -> Option<String> {
+    match scene.view.speed {
+        Speed::Auto => None,
+        Speed::Max => Some("max".to_owned()),
+        Speed::Times {
+            numerator,
+            denominator: 1,
+        } => Some(format!("{numerator}×")),
+        Speed::Times {
+            numerator,
+            denominator,
+        } => Some(format!("{numerator}/{denominator}×")),
     }
+}
+
+/// Names the faults of links, disks and clocks, and the command that ends them.
+fn of_faults(faults: &[Fault], theme: &Theme) -> Vec<Part> {
+    let Some(first) = faults.first() else {
+        return Vec::new();
+    };
+    let names: Vec<String> = faults.iter().map(Fault::with_site).collect();
+    let some = (1..names.len())
+        .rev()
+        .map(|count| format!(" {} +{} ", names[..count].join(", "), names.len() - count));
+    let shortest = match faults.len() {
+        1 => format!(" {} ", first.words[0]),
+        count => format!(" {count} faults "),
+    };
+
+    let forms = [format!(" {} ", names.join(", "))]
+        .into_iter()
+        .chain(some)
+        .chain([shortest]);
+    let remedy = [":heal all ends faults", ":heal all"].map(str::to_owned);
+    vec![
+        Part::optional(2, theme.alarm, forms),
+        Part::optional(6, theme.accent, remedy),
+    ]
+}
+
+/// Shows the audience the key that the lecturer has pressed, unless it is one of a clicker.
+fn pressed_key(scene: &Scene<'_>, theme: &Theme) -> Option<Part> {
+    use KeyCode::{Down, Left, PageDown, PageUp, Right, Up};
+    let key = scene.view.last_key.as_ref().filter(|_| scene.view.presents)?;
+    let is_clicker = [PageDown, PageUp, Left, Right, Up, Down]
+        .iter()
+        .any(|own| own.to_string() == *key);
+    (!is_clicker).then(|| Part::optional(6, theme.chosen, [format!(" {} ", theme.spelled(key))]))
 }
 
 /// Returns what differs from the paper's Raft on a whole network, and the seed.
@@ -201,11 +243,14 @@ fn settings(scene: &Scene<'_>, theme: &Theme) -> Vec<Part> {
             .collect::<Vec<_>>()
             .join(" + ")
     });
+    // The seed repeats a new cluster. A user who wants to write it down pauses.
+    let is_wanted = scene.view.pace == Pace::Paused && scene.view.title.is_none() && !scene.view.presents;
+    let seed = is_wanted.then(|| format!("seed {}", snapshot.seed));
     vec![
         Part::optional(6, on_ground(theme.wall, theme), cuts.into_iter().flatten()),
         Part::optional(4, theme.bad, broken),
         Part::optional(5, Style::new(), extensions),
-        Part::optional(9, Style::new(), [format!("seed {}", snapshot.seed)]),
+        Part::optional(9, Style::new(), seed),
     ]
 }
 

@@ -1,4 +1,4 @@
-//! The help: all keys, and the meaning of the symbols. It has as many pages as it needs.
+//! The help. Its first page has the most important keys and the signs, and the others have all keys.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -7,7 +7,7 @@ use super::text::fill;
 use super::text::{Pen, width};
 use super::{Help, pane};
 use crate::draw::theme::Theme;
-use crate::input::keymap::{KeyGroup, KeyHint};
+use crate::input::keymap::{KeyGroup, KeyHint, is_basic};
 
 /// The legend. Each group consists of the gap between its items, and the items.
 const LEGEND: [(&str, &[&str]); 3] = [
@@ -40,85 +40,97 @@ const LEGEND: [(&str, &[&str]); 3] = [
     (
         " · ",
         &[
-            "1/8×: an eighth of real time",
-            "auto: slower while something happens",
-            "safe ✓: no promise is broken",
-            "seed: decides all that is random",
-            "last: a log's last entry",
+            "in the Story: ┃ leads",
+            "○ votes",
+            "■ has a copy",
+            "safe ✓: no guarantee is violated",
         ],
     ),
 ];
-/// Maximum width of the help.
+/// Maximum size of the help.
 const WIDTH: u16 = 88;
+const HEIGHT: u16 = 24;
 /// Width from which the keys are shown in two columns.
 const TWO_COLUMNS: u16 = 72;
 
 /// A row of the list of keys.
+#[derive(Clone, Copy)]
 enum Row<'a> {
     Heading(&'static str),
     Key(&'a KeyHint),
 }
 
-/// The layout of the help.
-struct Sheet<'a> {
+/// A page: keys in columns, and lines of the legend below them.
+#[derive(Default)]
+struct Page<'a> {
     rows: Vec<Row<'a>>,
     legend: Vec<String>,
+}
+
+/// The layout of the help.
+struct Sheet<'a> {
+    pages: Vec<Page<'a>>,
     area: Rect,
     columns: usize,
-    /// The number of rows per column.
-    height: usize,
 }
 
 impl<'a> Sheet<'a> {
-    fn of(keys: &'a [KeyHint], screen: Rect) -> Self {
-        let rows = rows(keys);
-        let room = pane::box_inner(pane::centered(screen, WIDTH, screen.height, 0));
+    fn of(keys: &'a [KeyHint], is_search: bool, screen: Rect) -> Self {
+        let room = pane::box_inner(pane::centered(screen, WIDTH, screen.height.min(HEIGHT), 0));
         let columns: usize = if room.width < TWO_COLUMNS { 1 } else { 2 };
-        let legend: Vec<String> = LEGEND
-            .iter()
-            .flat_map(|(gap, signs)| fill(signs, gap, room.width))
-            .collect();
-        let wanted = rows.len().div_ceil(columns) + 1 + legend.len() + 2;
-        let wanted = u16::try_from(wanted).unwrap_or(u16::MAX);
-        let below = screen.height.saturating_sub(wanted) / 2;
-        let area = pane::centered(screen, WIDTH, wanted, below);
-        Self {
-            rows,
-            legend,
-            area,
-            columns,
-            height: usize::from(pane::box_inner(area).height).max(1),
+        let height = usize::from(room.height).max(1);
+        let pages_of = |rows: Vec<Row<'a>>| -> Vec<Page<'a>> {
+            let page = |rows: &[Row<'a>]| Page {
+                rows: rows.to_vec(),
+                legend: Vec::new(),
+            };
+            rows.chunks(columns * height).map(page).collect()
+        };
+
+        let mut pages = Vec::new();
+        if !is_search {
+            pages = pages_of(keys.iter().filter(|hint| is_basic(hint)).map(Row::Key).collect());
+            for line in LEGEND
+                .iter()
+                .flat_map(|(gap, signs)| fill(signs, gap, room.width))
+            {
+                match pages.last_mut().filter(|page| page.height(columns) < height) {
+                    Some(page) => page.legend.push(line),
+                    None => pages.push(Page {
+                        rows: Vec::new(),
+                        legend: vec![line],
+                    }),
+                }
+            }
         }
+        pages.extend(pages_of(rows(keys)));
+        pages.resize_with(pages.len().max(1), Page::default);
+
+        let wanted = room.height + 2;
+        let area = pane::centered(screen, WIDTH, wanted, screen.height.saturating_sub(wanted) / 2);
+        Self { pages, area, columns }
+    }
+}
+
+impl Page<'_> {
+    /// Returns the row of the legend. An empty row separates it from the keys.
+    fn legend_row(&self, columns: usize) -> usize {
+        self.rows.len().div_ceil(columns) + usize::from(!self.rows.is_empty())
     }
 
-    /// Returns the number of rows per page.
-    fn capacity(&self) -> usize {
-        self.columns * self.height
-    }
-
-    fn pages_of_keys(&self) -> usize {
-        self.rows.len().div_ceil(self.capacity()).max(1)
-    }
-
-    /// Returns true if the legend fits below the last keys. Otherwise it gets its own page.
-    fn has_signs_below(&self) -> bool {
-        let on_last = self.rows.len() - (self.pages_of_keys() - 1) * self.capacity();
-        on_last.div_ceil(self.columns) + 1 + self.legend.len() <= self.height
-    }
-
-    fn pages(&self) -> usize {
-        self.pages_of_keys() + usize::from(!self.has_signs_below())
+    fn height(&self, columns: usize) -> usize {
+        self.legend_row(columns) + self.legend.len()
     }
 }
 
 /// Returns the number of pages that the help needs on a screen of this size.
 pub fn pages(keys: &[KeyHint], screen: Rect) -> usize {
-    Sheet::of(keys, screen).pages()
+    Sheet::of(keys, false, screen).pages.len()
 }
 
 pub fn draw(theme: &Theme, (keys, search): Help<'_>, page: usize, screen: Rect, buffer: &mut Buffer) {
-    let sheet = Sheet::of(keys, screen);
-    let pages = sheet.pages();
+    let sheet = Sheet::of(keys, search.is_some(), screen);
+    let pages = sheet.pages.len();
     let page = page.min(pages - 1);
     let turn = (pages > 1).then(|| format!("{} of {pages} · ↑↓ turn · ", page + 1));
     let (name, keys) = match search {
@@ -132,23 +144,17 @@ pub fn draw(theme: &Theme, (keys, search): Help<'_>, page: usize, screen: Rect, 
         sheet.area,
         buffer,
     );
-    let first = (page * sheet.capacity()).min(sheet.rows.len());
-    let shown = &sheet.rows[first..sheet.rows.len().min(first + sheet.capacity())];
-    let split = shown.len().div_ceil(sheet.columns).max(1);
-    draw_columns(&sheet, shown, split, theme, inner, buffer);
-    // Below the last keys stands as much of the legend as fits, even if the next page has all of it.
-    if page + 1 >= sheet.pages_of_keys() {
-        let top = if shown.is_empty() { 0 } else { split + 1 };
-        for (row, line) in (top..sheet.height).zip(&sheet.legend) {
-            let row = u16::try_from(row).unwrap_or(u16::MAX);
-            Pen::new(buffer, inner, row).write(line, theme.faint);
-        }
+
+    let page = &sheet.pages[page];
+    draw_columns(&page.rows, sheet.columns, theme, inner, buffer);
+    for (row, line) in (page.legend_row(sheet.columns)..).zip(&page.legend) {
+        let row = u16::try_from(row).unwrap_or(u16::MAX);
+        Pen::new(buffer, inner, row).write(line, theme.base);
     }
 }
 
 fn rows(keys: &[KeyHint]) -> Vec<Row<'_>> {
     let mut rows = Vec::new();
-    // The first page has what a beginner needs, also how to quit.
     let (node, network, rest) = (KeyGroup::Node, KeyGroup::Network, KeyGroup::Rest);
     for group in [
         node,
@@ -167,16 +173,10 @@ fn rows(keys: &[KeyHint]) -> Vec<Row<'_>> {
     rows
 }
 
-fn draw_columns(
-    sheet: &Sheet<'_>,
-    shown: &[Row<'_>],
-    split: usize,
-    theme: &Theme,
-    inner: Rect,
-    buffer: &mut Buffer,
-) {
-    let share = inner.width / u16::try_from(sheet.columns).unwrap_or(1);
-    let keys = sheet.rows.iter().map(key_width).max().unwrap_or(0);
+fn draw_columns(shown: &[Row<'_>], columns: usize, theme: &Theme, inner: Rect, buffer: &mut Buffer) {
+    let split = shown.len().div_ceil(columns).max(1);
+    let share = inner.width / u16::try_from(columns).unwrap_or(1);
+    let keys = shown.iter().map(key_width).max().unwrap_or(0);
     for (place, row) in shown.iter().enumerate() {
         let column = u16::try_from(place / split).unwrap_or(u16::MAX);
         let area = Rect {

@@ -24,6 +24,8 @@ const NOTES_FROM: u16 = 15;
 const BOTH_FROM: u16 = 22;
 /// Height that the logs leave to the cluster and the story if they can.
 const TOP_ROWS: u16 = 7;
+/// Height of islands with two rows of large cards.
+const PRESENTED_ROWS: u16 = 11;
 /// Minimum height of the story.
 const STORY_ROWS: u16 = 3;
 /// Width of a story with the short form of each line.
@@ -44,7 +46,7 @@ pub struct Layout {
     pub(crate) task: Option<Rect>,
     /// The notes strip.
     pub notes: Option<Rect>,
-    /// The latest event, for presentations.
+    /// The sentence that states the situation, if no note is shown.
     pub caption: Option<Rect>,
     /// The picture of the cluster.
     pub cluster: Option<Rect>,
@@ -58,7 +60,7 @@ pub struct Layout {
     pub timeline: Rect,
     /// The key bar.
     pub keys: Rect,
-    /// True if the logs are the lanes of a presentation.
+    /// True in a presentation. It has no story, and its panes have no frames.
     pub is_large: bool,
 }
 
@@ -81,8 +83,8 @@ impl Layout {
         let banner = has_banner.then(|| take_top(&mut rest, if is_crowded { 1 } else { 2 }));
         let rows = if is_crowded { 1 } else { notes::rows(scene, area) };
         let notes = has_notes.then(|| take_top(&mut rest, rows));
-        // The banner already names the latest event.
-        let caption = (scene.view.presents && !has_banner).then(|| take_top(&mut rest, 1));
+        let has_caption = !has_notes && !has_banner && area.height >= STACKED_FROM;
+        let caption = has_caption.then(|| take_top(&mut rest, 1));
         let mut layout = Self {
             header,
             banner,
@@ -102,7 +104,7 @@ impl Layout {
             Some(Pane::Story) => layout.story = Some(rest),
             Some(Pane::Logs | Pane::Cluster) => layout.logs = Some(rest),
             Some(Pane::Inspector) => layout.inspector = Some(rest),
-            None if is_large => layout.logs = Some(rest),
+            None if is_large => layout.place_presented(scene, rest),
             None if area.height < STACKED_FROM && area.width >= BESIDE_FROM => {
                 layout.story = Some(take_left(&mut rest, (area.width * 2 / 5).min(STORY_COLUMNS)));
                 layout.logs = Some(rest);
@@ -110,6 +112,25 @@ impl Layout {
             None => layout.place_stacked(scene, area, rest),
         }
         Some(layout)
+    }
+
+    /// The layout for a projector: the cluster above the logs, which have room between their rows if possible.
+    fn place_presented(&mut self, scene: &Scene<'_>, mut rest: Rect) {
+        let (roomy, tight) = (table::rows_with_gaps(scene), table::rows(scene, 1));
+        let logs = if roomy + PRESENTED_ROWS <= rest.height {
+            roomy
+        } else {
+            tight
+        };
+
+        let above = Rect {
+            height: rest.height.saturating_sub(logs),
+            ..rest
+        };
+        if !scene.view.shows_fields && cluster::fits(scene, above) {
+            self.cluster = Some(take_top(&mut rest, above.height));
+        }
+        self.logs = Some(rest);
     }
 
     /// The usual layout: the cluster and the story above the logs.

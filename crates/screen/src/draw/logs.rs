@@ -24,6 +24,7 @@ use super::text::{Pen, longest, width};
 use super::{Hit, pane};
 use crate::describe::prediction::Count;
 use crate::draw::theme::{Theme, glyph};
+use crate::playground::Condition;
 use crate::state::servers::Servers;
 use crate::state::view::{Pane, Scene};
 use crate::types::LogIndex;
@@ -102,11 +103,12 @@ pub(super) fn draw(scene: &Scene<'_>, table: &Table<'_>, theme: &Theme, buffer: 
     }
     for lane in &table.lanes {
         table.heading.draw(scene, lane, theme, buffer);
-        for column in &table.columns {
-            draw_cell(scene, lane, column, table.heading.scale, theme, buffer);
+        let covered = draw_snapshot(scene, lane, &table.columns, theme, buffer);
+        for column in &table.columns[covered..] {
+            draw_cell(scene, lane, column, theme, buffer);
         }
     }
-    for (&row, groups) in table.separators.iter().zip(table.groups.windows(2)) {
+    for &row in &table.separators {
         let mut pen = Pen::new(buffer, row, 0);
         pen.skip(1).write(
             &glyph::DASH
@@ -114,13 +116,6 @@ pub(super) fn draw(scene: &Scene<'_>, table: &Table<'_>, theme: &Theme, buffer: 
                 .repeat(usize::from(row.width.saturating_sub(2))),
             theme.wall,
         );
-        // A presentation has no islands that could say it.
-        if scene.view.presents {
-            let [above, below] = [0, 1].map(|side| longest(&groups[side].titles(), row.width / 3));
-            Pen::new(buffer, row, 0)
-                .skip(3)
-                .write(&format!(" ↑ {above}   ↓ {below} "), theme.wall);
-        }
     }
     if let Some(row) = table.copies {
         draw_copies(scene, table, theme, row, buffer);
@@ -161,14 +156,44 @@ fn draw_titles(scene: &Scene<'_>, table: &Table<'_>, theme: &Theme, row: Rect, b
     }
 }
 
-fn draw_cell(
+/// Draws the compacted entries of a log as one block. Returns the number of its columns.
+fn draw_snapshot(
     scene: &Scene<'_>,
     lane: &Lane<'_>,
-    column: &Column,
-    scale: u16,
+    columns: &[Column],
     theme: &Theme,
     buffer: &mut Buffer,
-) {
+) -> usize {
+    // A real server can have reported only the end of its log, and the course has its own words.
+    let base = lane.node.log.base();
+    let has_snapshot = lane
+        .node
+        .snapshot
+        .is_some_and(|snapshot| snapshot.last.index >= base.index);
+    let count = columns.partition_point(|column| column.span.last <= base.index.number());
+    if count == 0 || !has_snapshot || scene.view.course.is_some() || lane.node.unknown.log {
+        return 0;
+    }
+
+    let area = area_of(&columns[0], lane.area).union(area_of(&columns[count - 1], lane.area));
+    let (sign, index, term) = (glyph::SNAPSHOT, base.index, base.term);
+    let forms = [
+        format!(" {sign} snapshot up to {index}, term {term}"),
+        format!(" {sign} up to {index}, term {term}"),
+        format!(" {sign} {index} t{term}"),
+        format!("{sign}{index}"),
+        sign.to_string(),
+    ];
+    let style = match scene.commit(lane.node) {
+        Some(_) => theme.committed(term),
+        None => theme.term_tinted(term),
+    };
+    buffer.set_style(area, style);
+    Pen::new(buffer, area, 0).write(&longest(&forms, area.width), style);
+    count
+}
+
+fn draw_cell(scene: &Scene<'_>, lane: &Lane<'_>, column: &Column, theme: &Theme, buffer: &mut Buffer) {
     let (node, area, last) = (
         lane.node,
         area_of(column, lane.area),
@@ -183,7 +208,7 @@ fn draw_cell(
             } else {
                 cell.style(node, theme)
             };
-            cell.draw(column.measures, scale, style, area, buffer);
+            cell.draw(column.measures, style, area, buffer);
         }
         None if is_pointed_at => buffer.set_style(area, theme.chosen),
         None => {}
@@ -207,6 +232,12 @@ fn draw_copies(scene: &Scene<'_>, table: &Table<'_>, theme: &Theme, row: Rect, b
         return;
     };
     let is_asked = scene.view.notes.ask();
+    let has_open_entry = node.log.last_index() > node.commit && node.condition != Condition::Down;
+    // During a question, the row must not give away whether an entry is open.
+    if !(has_open_entry || is_asked || scene.inspected().is_some()) {
+        return;
+    }
+
     let mut majority = None;
     for column in &table.columns {
         let index = LogIndex::new(column.span.last);
@@ -228,35 +259,11 @@ fn draw_copies(scene: &Scene<'_>, table: &Table<'_>, theme: &Theme, row: Rect, b
         majority = Some(count);
     }
     let Some(count) = majority else { return };
+
     // The count is about the selected server's entries, which can differ from the leader's.
-    let is_model = snapshot
-        .current_leader()
-        .is_some_and(|leader| leader.id == node.id);
-    let name = if is_model {
-        "copies".to_owned()
-    } else {
-        format!("{}'s copies", node.id)
-    };
-    let all_vote = snapshot
-        .configuration_of(node)
-        .is_none_or(|own| own.voters.len() == snapshot.nodes.len());
-    let place = if all_vote { "on disk" } else { "at voters" };
-    let mut names = vec![format!("{name} {place}"), name.clone()];
-    if !is_asked {
-        let needed = count.needed();
-        let short = if all_vote {
-            name.clone()
-        } else {
-            format!("{name} {place}")
-        };
-        names.splice(
-            ..0,
-            [
-                format!("{name} {place} ({})", count.majority()),
-                format!("{short} ({needed})"),
-            ],
-        );
-    }
+    let name = format!("{}'s copies", node.id);
+    let with_majority = (!is_asked).then(|| format!("{name} ({})", count.needed()));
+    let names: Vec<String> = with_majority.into_iter().chain([name]).collect();
     Pen::new(buffer, row, 0).skip(1).write(
         &longest(&names, table.heading.width().saturating_sub(2)),
         theme.faint,

@@ -4,6 +4,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
 use super::text::{Pen, fit, width, wrap_rows};
+use crate::describe::situation::situation;
 use crate::draw::theme::{Theme, glyph};
 use crate::lesson::Fact;
 use crate::state::view::{Notes, Scene};
@@ -44,6 +45,13 @@ pub fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
             pen.align_right(width(&hint) + 1).write(&hint, theme.faint);
         }
     }
+}
+
+/// States the situation, in the place of a note.
+pub(super) fn draw_situation(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+    Pen::new(buffer, area, 0)
+        .skip(3)
+        .prose(&situation(scene.snapshot), theme.strong, theme);
 }
 
 /// Returns the height of the notes. It is the same for all steps, so that the picture stays still.

@@ -3,9 +3,10 @@
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 
-use super::{Help, Hit, compare, help, links, messages, open, palette, prompt, sliders, task, why};
+use super::{Extras, Hit, compare, help, links, messages, open, palette, prompt, sliders, task, why};
 use crate::draw::layout::Layout;
 use crate::draw::theme::Theme;
+use crate::input::keymap::KeyHint;
 use crate::state::view::{Overlay, Scene};
 
 /// Draws the open overlay. Returns the position of the text cursor.
@@ -13,7 +14,8 @@ pub fn draw(
     scene: &Scene<'_>,
     theme: &Theme,
     layout: &Layout,
-    keys: Help<'_>,
+    keys: &[KeyHint],
+    extras: &Extras<'_>,
     buffer: &mut Buffer,
 ) -> Option<Position> {
     let screen = *buffer.area();
@@ -22,7 +24,7 @@ pub fn draw(
         ..layout.timeline
     };
     match scene.view.overlay.as_ref()? {
-        Overlay::Help(page) => help::draw(theme, keys, *page, screen, buffer),
+        Overlay::Help(page) => help::draw(theme, (keys, extras.search), *page, screen, buffer),
         Overlay::Why(line) => why::draw(scene, theme, *line, layout, buffer),
         Overlay::Because(because) => why::draw_of(scene, theme, because, layout, buffer),
         Overlay::Palette(palette) => return palette::draw(palette, theme, screen, buffer),
@@ -37,7 +39,9 @@ pub fn draw(
             sliders::draw(&scene.snapshot.settings, *slider, theme, layout, buffer);
         }
         Overlay::Task(progress) => task::draw(progress, theme, layout, buffer),
-        Overlay::Compare(comparison) => compare::draw(comparison, theme, screen, buffer),
+        Overlay::Compare(comparison) => {
+            compare::draw(scene, comparison, extras.compared, theme, screen, buffer);
+        }
         Overlay::Link { from, one_way } => prompt::link(*from, *one_way, theme, bottom, buffer),
         // The logs pane draws the cursor, and the key bar shows its keys.
         Overlay::Point(_) => {}

@@ -1,10 +1,11 @@
-//! The requests of clients, and the copies that a leader still waits for.
+//! The requests of clients in a line of text, for places without room for the client's card.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 
 use super::text::{Pen, fit, width};
+use crate::check::Property;
 use crate::describe::{request, server};
 use crate::draw::theme::{Theme, glyph};
 use crate::playground::{BarEnd, ClientBar};
@@ -22,6 +23,14 @@ pub(super) fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Bu
     let shown = &parts[parts.len().saturating_sub(usize::from(area.height))..];
     for (row, part) in (0..).zip(shown) {
         write(part, Pen::new(buffer, area, row).skip(1));
+    }
+}
+
+/// Draws only the requests.
+pub(super) fn draw_requests(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+    for (row, bar) in (0..).zip(scene.view.shown_requests()) {
+        let part = of_request(bar, scene, theme, area.width.saturating_sub(1));
+        write(&part, Pen::new(buffer, area, row).skip(1));
     }
 }
 
@@ -48,34 +57,50 @@ fn write(part: &Part, pen: &mut Pen<'_>) {
 fn parts(scene: &Scene<'_>, theme: &Theme, room: u16) -> Vec<Part> {
     let requests = scene.view.shown_requests().iter();
     let mut parts: Vec<Part> = requests.map(|bar| of_request(bar, scene, theme, room)).collect();
-    let leader = scene
-        .view
-        .proposal_goal(scene.snapshot)
-        .and_then(|id| scene.snapshot.node(id));
-    let progress = leader
-        .filter(|_| scene.view.course.is_none() && !scene.view.notes.hide_answer())
-        .and_then(|leader| server::progress(leader, scene.snapshot, scene.view.notes.ask()));
-    parts.extend(progress.map(|text| vec![(fit(&text, room).into_owned(), theme.base)]));
+    parts.extend(progress(scene).map(|text| vec![(fit(&text, room).into_owned(), theme.base)]));
     parts.split_off(parts.len().saturating_sub(usize::from(ROWS)))
+}
+
+/// Describes the copies that the leader still waits for, or else its lease.
+pub(super) fn progress(scene: &Scene<'_>) -> Option<String> {
+    let (view, snapshot) = (scene.view, scene.snapshot);
+    let leader = snapshot.node(view.proposal_goal(snapshot)?)?;
+    let is_shown = view.course.is_none() && !view.notes.hide_answer();
+    server::progress(leader, snapshot, view.notes.ask()).filter(|_| is_shown)
+}
+
+/// Returns why the answer to a request is wrong, or `None` if it is not known to be.
+fn mistake<'a>(bar: &ClientBar, scene: &Scene<'a>) -> Option<&'a str> {
+    let BarEnd::Answered { at, .. } = bar.end else {
+        return None;
+    };
+    if let Some(panel) = &scene.view.course {
+        let mark = panel.wrong.iter().find(|(sent, _)| *sent == request::sent(bar));
+        return mark.map(|(_, wrong)| wrong.as_str());
+    }
+
+    let violation = scene.view.violation.as_ref()?;
+    let is_about_reads = violation.property == Property::ReadsSeeAcknowledged.title();
+    (is_about_reads && violation.at == at && bar.way.is_some()).then_some("old")
+}
+
+/// Describes what the client has got, in up to `room` columns before a mark for a wrong answer.
+pub(super) fn outcome(bar: &ClientBar, scene: &Scene<'_>, theme: &Theme, room: u16) -> (String, Style) {
+    let outcome = fit(&request::outcome(bar), room).into_owned();
+    match (mistake(bar, scene), &bar.end) {
+        (Some(wrong), _) => (format!("{outcome} {} {wrong}", glyph::DOWN), theme.bad),
+        (None, BarEnd::Waiting) => (outcome, theme.warn),
+        (None, BarEnd::Answered { .. }) => (outcome, theme.good),
+        (None, BarEnd::Refused(_) | BarEnd::Unknown(_)) => (outcome, theme.bad),
+    }
 }
 
 /// Describes a request: `client x=1 → S2: waits`.
 fn of_request(bar: &ClientBar, scene: &Scene<'_>, theme: &Theme, room: u16) -> Part {
     const NAME: &str = "client ";
-    let mut marks = scene.view.course.iter().flat_map(|panel| &panel.wrong);
-    let mark =
-        marks.find(|(sent, _)| *sent == request::sent(bar) && matches!(bar.end, BarEnd::Answered { .. }));
-    let style = match bar.end {
-        _ if mark.is_some() => theme.bad,
-        BarEnd::Waiting => theme.warn,
-        BarEnd::Answered { .. } => theme.good,
-        BarEnd::Refused(_) | BarEnd::Unknown(_) => theme.bad,
-    };
     let to = request::receiver(bar).map_or_else(|| ": ".to_owned(), |to| format!(" → {to}: "));
-    let mut outcome = fit(&request::outcome(bar), room / 3).into_owned();
-    if let Some((_, wrong)) = mark {
-        outcome = format!("{outcome} {} {wrong}", glyph::DOWN);
-    }
+    let (outcome, style) = outcome(bar, scene, theme, room / 3);
+
     let left = room.saturating_sub(width(NAME) + width(&to) + width(&outcome));
     vec![
         (NAME.to_owned(), theme.faint),

@@ -1,28 +1,30 @@
-//! The Story pane. The newest row is at the bottom, and each action of the user begins a paragraph.
+//! The Story pane. Each row is an outcome, and the newest one is at the bottom. The row with the cursor
+//! unfolds into its events.
 
-use std::collections::VecDeque;
+mod lifelines;
+mod window;
+
 use std::ops::Range;
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
-use ratatui::style::Modifier;
+use ratatui::style::{Modifier, Style};
 
-use super::text::{Pen, fit, longest, width, wrap};
-use super::{Hit, pane, timeline};
-use crate::describe::paragraphs::Rows;
+use self::lifelines::{Lifelines, Signs};
+use self::window::{Item, cursor, has_cursor, visible};
+use super::layout::take_top;
+use super::text::{Pen, fit, width, wrap};
+use super::{Hit, pane};
+use crate::describe::outcome::{self, Piece, Sentence, Tone};
 use crate::draw::theme::{Theme, glyph};
 use crate::input::keymap;
-use crate::playground::Weight;
+use crate::meaning::Lifeline;
+use crate::playground::{Mark, Weight};
 use crate::state::first_steps::PURPOSE;
 use crate::state::view::{Pane, Scene};
 
-/// Width from which a row has its time.
-const TIME_FROM: u16 = 44;
-/// Height from which empty rows separate the paragraphs.
-const PARAGRAPHS_FROM: u16 = 12;
-
-/// The places of a row's lines among the shown lines. It is empty between two paragraphs.
-type Row = Range<usize>;
+/// Width of the sentences from which they leave room for their times.
+const TIME_FROM: u16 = 46;
 
 /// Returns the text for an empty story.
 fn empty(scene: &Scene<'_>) -> &'static str {
@@ -41,7 +43,11 @@ pub(super) fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Bu
     let has_hint = !scene.story.is_empty() && scene.story.filter().is_none();
     let inner = pane::draw(
         "Story",
-        if has_hint { "Enter: why?" } else { "" },
+        &theme.spelled(if has_hint {
+            "↑ unfolds · Enter: why?"
+        } else {
+            ""
+        }),
         theme,
         area,
         buffer,
@@ -67,156 +73,191 @@ pub(super) fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Bu
             Pen::new(buffer, inner, row).skip(1).write(&line, theme.faint);
         }
     }
-    for (y, row) in (0..).zip(visible(scene, inner.height)) {
-        draw_row(scene, row, theme, &mut Pen::new(buffer, inner, y));
+
+    let (lifelines, list) = parts(scene, area);
+    if let Some(lifelines) = &lifelines {
+        lifelines.draw_numbers(theme, &mut Pen::new(buffer, inner, 0));
+    }
+    for (y, item) in (0..).zip(visible(scene, list.height)) {
+        draw_item(
+            scene,
+            item,
+            lifelines.as_ref(),
+            theme,
+            &mut Pen::new(buffer, list, y),
+        );
     }
 }
 
-fn rows<'a>(scene: &Scene<'a>) -> Rows<'a> {
-    Rows {
-        story: scene.story,
-        cursor: cursor(scene),
-        passed: scene.journey.passed(scene.story.len()),
+/// Returns the lifelines if they are shown, and the area of the rows.
+fn parts(scene: &Scene<'_>, area: Rect) -> (Option<Lifelines>, Rect) {
+    let mut inner = pane::inner(area);
+    let newest = scene
+        .story
+        .len()
+        .checked_sub(1)
+        .filter(|_| scene.story.filter().is_none());
+    let are_known = newest.is_some_and(|line| !scene.story.meaning(line).lifelines.is_empty());
+
+    let lifelines = Lifelines::of(scene.snapshot, inner).filter(|_| are_known);
+    take_top(&mut inner, lifelines.is_some().into());
+    (lifelines, inner)
+}
+
+/// Returns the line that an item stands for. That of a row is its first one.
+fn line_of(scene: &Scene<'_>, item: Item) -> usize {
+    match item {
+        Item::Row(row) | Item::Gap(row) => scene.story.rows().all()[row].lines[0],
+        Item::Event(line) | Item::Match(line) => line,
     }
 }
 
-/// Returns the highlighted line: the explained one, or else the last line up to now.
-fn cursor(scene: &Scene<'_>) -> Option<usize> {
-    let newest = scene.story.len().checked_sub(1)?;
-    let explained = scene.view.explained().map(|line| line.min(newest));
-    explained.or(scene.journey.here(scene.story.len()))
+/// Returns the servers as an item shows them. A row shows them as they are when the next one begins.
+fn servers_at<'a>(scene: &Scene<'a>, item: Item, passed: usize) -> &'a [Lifeline] {
+    let story = scene.story;
+    let line = line_of(scene, item);
+    let line = match item {
+        Item::Row(row) => {
+            let next = story
+                .rows()
+                .all()
+                .get(row + 1)
+                .map_or(story.len(), |next| next.lines[0]);
+            if line < passed {
+                next.min(passed) - 1
+            } else {
+                next - 1
+            }
+        }
+        Item::Gap(_) => line - 1,
+        Item::Event(_) | Item::Match(_) => line,
+    };
+    &story.meaning(line).lifelines
 }
 
-/// Returns the place of the last shown line up to this one.
-fn place(scene: &Scene<'_>, line: usize) -> Option<usize> {
-    scene.story.shown_before(line.saturating_add(1)).checked_sub(1)
+fn draw_item(scene: &Scene<'_>, item: Item, lifelines: Option<&Lifelines>, theme: &Theme, pen: &mut Pen<'_>) {
+    let story = scene.story;
+    let passed = scene.journey.passed(story.len());
+    let index = line_of(scene, item);
+    let line = &story[index];
+    let is_future = index >= passed;
+
+    let (signs, forms) = match item {
+        Item::Row(row) => {
+            let outcome = story.rows().all()[row].after(passed);
+            let now = story.meaning(if is_future { story.len() } else { passed } - 1);
+            let forms = outcome::of_outcome(outcome, line, &now.lifelines);
+            (Signs::of(outcome, line.node, theme), forms)
+        }
+        Item::Event(_) | Item::Match(_) => {
+            let forms = outcome::of_event(line, &story.meaning(index).fact);
+            (Signs::of_event(line.node), forms)
+        }
+        Item::Gap(_) => (Signs::default(), Vec::new()),
+    };
+    if let Some(lifelines) = lifelines {
+        let only = is_future.then_some(theme.faint);
+        lifelines.draw(servers_at(scene, item, passed), &signs, only, theme, pen);
+    }
+    if forms.is_empty() {
+        return;
+    }
+
+    // The first line of a row is the first of its events, unless it is the only one.
+    let is_alone = !matches!(item, Item::Row(row) if story.rows().all()[row].lines.len() > 1);
+    let is_here = is_alone && has_cursor(scene) && cursor(scene) == Some(index);
+    pen.skip(matches!(item, Item::Event(_)).into());
+    pen.put(if is_here { glyph::HERE } else { ' ' }, theme.accent);
+
+    let style = match (item, line.weight) {
+        _ if is_future => theme.faint,
+        (Item::Event(_), _) if is_here => theme.strong,
+        (Item::Event(_), _) => theme.faint,
+        (_, Weight::Act) => theme.accent.remove_modifier(Modifier::BOLD),
+        _ if line.mark == Some(Mark::Violation) => theme.bad,
+        (_, Weight::Turn) => theme.strong,
+        (_, Weight::Step | Weight::Routine) => theme.base,
+    };
+    let time = if pen.left() >= TIME_FROM {
+        format!(" {} ", line.at)
+    } else {
+        String::new()
+    };
+    let room = pen.left().saturating_sub(width(&time));
+    write(&forms, room, style, is_future, theme, pen);
+    pen.align_right(width(&time)).write(&time, theme.faint);
 }
 
-/// Returns the longest text of the latest row that fits.
-pub(super) fn latest(scene: &Scene<'_>, columns: u16) -> String {
-    let (rows, here) = (rows(scene), cursor(scene).and_then(|line| place(scene, line)));
-    longest(
-        &here.map(|here| rows.texts(rows.around(here))).unwrap_or_default(),
-        columns,
-    )
+/// Writes the longest form that fits.
+fn write(forms: &[Sentence], room: u16, style: Style, is_future: bool, theme: &Theme, pen: &mut Pen<'_>) {
+    let columns = |pieces: &[Piece]| pieces.iter().map(|piece| width(&piece.text)).sum::<u16>();
+    let Some(sentence) = forms.iter().find(|form| columns(form) <= room).or(forms.last()) else {
+        return;
+    };
+
+    // If even the shortest form is too long, its beginning gives way to the result.
+    let has_result = sentence.last().is_some_and(|last| last.tone != Tone::Plain);
+    let mut surplus = if has_result {
+        columns(sentence).saturating_sub(room)
+    } else {
+        0
+    };
+    for piece in sentence {
+        let own = width(&piece.text);
+        let cut = if piece.tone == Tone::Plain {
+            surplus.min(own.saturating_sub(8))
+        } else {
+            0
+        };
+        surplus -= cut;
+        let text = fit(&piece.text, own - cut);
+
+        match piece.tone {
+            _ if is_future => pen.write(&text, style),
+            Tone::Plain if style == theme.faint => pen.write(&text, style),
+            Tone::Plain => pen.prose(&text, style, theme),
+            Tone::Good => pen.write(&text, theme.good),
+            Tone::Waiting => pen.write(&text, theme.warn),
+            Tone::Bad => pen.write(&text, theme.bad),
+            Tone::Entry {
+                term,
+                is_committed: true,
+            } => pen.write(&text, theme.committed(term)),
+            Tone::Entry {
+                term,
+                is_committed: false,
+            } => pen.write(&text, theme.term_tinted(term)),
+        };
+    }
 }
 
 /// Returns the row of the highlighted line on the screen, if it is visible.
 pub(super) fn cursor_row(scene: &Scene<'_>, area: Rect) -> Option<u16> {
-    let (inner, here) = (pane::inner(area), place(scene, cursor(scene)?)?);
-    let row = visible(scene, inner.height)
-        .iter()
-        .position(|row| row.contains(&here))?;
-    Some(inner.y + u16::try_from(row).ok()?)
+    let (_, list) = parts(scene, area);
+    let here = cursor(scene)?;
+    let items = visible(scene, list.height);
+    let row = items.iter().rposition(|item| line_of(scene, *item) == here)?;
+    Some(list.y + u16::try_from(row).ok()?)
 }
 
-/// Returns the visible rows.
-fn visible(scene: &Scene<'_>, height: u16) -> VecDeque<Row> {
-    let (rows, count, room) = (rows(scene), scene.story.shown_len(), usize::from(height));
-    let Some(newest) = count.checked_sub(1).filter(|_| room > 0) else {
-        return VecDeque::new();
-    };
-    let is_past = scene.journey.past.is_some() || scene.journey.cursor.is_some();
-    // The line that must be visible, and the number of rows below it.
-    let (line, below) = match (scene.view.explained(), scene.view.story_scroll) {
-        (Some(line), _) => (Some(line), room / 2),
-        (None, Some(line)) => (Some(line), 0),
-        (None, None) if is_past => (cursor(scene).or(Some(0)), room / 3),
-        (None, None) => (None, 0),
-    };
-    let anchor = line.map_or(newest, |line| place(scene, line).unwrap_or(0));
-    let is_act = |place: usize| {
-        scene
-            .story
-            .shown_at(place)
-            .is_some_and(|line| scene.story[line].weight == Weight::Act)
-    };
-    let gap = |place: usize| {
-        (height >= PARAGRAPHS_FROM && is_act(place) && !is_act(place - 1)).then_some(place..place)
-    };
-    let grow = |shown: &mut VecDeque<Row>, length: usize| {
-        while let Some(end) = shown
-            .back()
-            .map(|row| row.end)
-            .filter(|end| *end < count && shown.len() < length)
-        {
-            shown.extend(gap(end).into_iter().chain([rows.around(end)]));
-        }
-        shown.truncate(length);
-    };
-    let mut shown = VecDeque::from([rows.around(anchor)]);
-    grow(&mut shown, 1 + below.min(room - 1));
-    while let Some(start) = shown
-        .front()
-        .map(|row| row.start)
-        .filter(|start| *start > 0 && shown.len() < room)
-    {
-        for row in gap(start)
-            .into_iter()
-            .chain([rows.around(start - 1)])
-            .take(room - shown.len())
-        {
-            shown.push_front(row);
-        }
-    }
-    if shown.back().is_some_and(Range::is_empty) {
-        shown.pop_back();
-    }
-    grow(&mut shown, room);
-    shown
-}
-
-fn draw_row(scene: &Scene<'_>, row: Row, theme: &Theme, pen: &mut Pen<'_>) {
-    let Some(first) = scene.story.shown(row.clone()).next() else {
-        return;
-    };
-    let (rows, line) = (rows(scene), &scene.story[first]);
-    let is_here = rows
-        .cursor
-        .and_then(|line| place(scene, line))
-        .is_some_and(|here| row.contains(&here));
-    let style = match line.weight {
-        Weight::Act if first < rows.passed => theme.accent.remove_modifier(Modifier::BOLD),
-        _ if is_here => theme.strong,
-        Weight::Turn if first < rows.passed => theme.strong,
-        Weight::Act | Weight::Turn | Weight::Step | Weight::Routine => theme.faint,
-    };
-    if pen.left() >= TIME_FROM {
-        let columns = scene.story.last().map_or(0, |newest| newest.at.to_string().len());
-        pen.skip(1)
-            .write(&format!("{:>columns$}", line.at), theme.faint)
-            .skip(1);
-    }
-    match line.mark {
-        _ if is_here => pen.put(glyph::HERE, theme.accent),
-        Some(mark) if first >= rows.passed => pen.put(timeline::symbol(mark), theme.faint),
-        Some(mark) => pen.put(timeline::symbol(mark), timeline::style(mark, theme)),
-        None => pen.skip(1),
-    };
-    pen.skip(1);
-    let text = longest(&rows.texts(row), pen.left());
-    if style == theme.faint {
-        pen.write(&text, style);
-    } else {
-        pen.prose(&text, style, theme);
-    }
-}
-
-/// Returns the range of the visible lines, by index.
+/// Returns the range from the first line of the top row to that of the bottom row, by index.
 pub(super) fn in_view(scene: &Scene<'_>, area: Rect) -> Range<usize> {
-    let rows = visible(scene, pane::inner(area).height);
-    let first = rows.front().and_then(|row| scene.story.shown_at(row.start));
-    let last = rows
-        .back()
-        .and_then(|row| scene.story.shown_at(row.end.checked_sub(1)?));
-    first.unwrap_or(0)..last.unwrap_or(0) + 1
+    let (_, list) = parts(scene, area);
+    let mut items = visible(scene, list.height);
+    items.retain(|item| matches!(item, Item::Row(_) | Item::Match(_)));
+
+    let line = |item: Option<&Item>| item.map_or(0, |item| line_of(scene, *item));
+    line(items.first())..line(items.last()) + 1
 }
 
 pub(super) fn hit(scene: &Scene<'_>, area: Rect, place: Position) -> Hit {
-    let inner = pane::inner(area);
-    let row = inner
-        .contains(place)
-        .then(|| visible(scene, inner.height).remove(usize::from(place.y - inner.y)));
-    let line = row.flatten().and_then(|row| scene.story.shown(row).next());
-    line.map_or(Hit::Pane(Pane::Story), Hit::Line)
+    let (_, list) = parts(scene, area);
+    if !list.contains(place) {
+        return Hit::Pane(Pane::Story);
+    }
+
+    match visible(scene, list.height).get(usize::from(place.y - list.y)) {
+        Some(Item::Gap(_)) | None => Hit::Pane(Pane::Story),
+        Some(item) => Hit::Line(line_of(scene, *item)),
+    }
 }

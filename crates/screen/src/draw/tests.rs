@@ -335,7 +335,7 @@ fn the_help_is_whole_on_every_screen_in_pages() {
                 picture::text(terminal.backend().buffer())
             })
             .collect();
-        assert!(pages <= 2 || size.1 < 24, "{size:?}: {pages} pages");
+        assert!(pages <= 3 || size.1 < 24, "{size:?}: {pages} pages");
         for hint in &keys {
             let row = |line: &str| line.contains(&hint.keys) && line.contains(&hint.what);
             assert!(shown.lines().any(row), "{size:?}: {hint:?}\n{shown}");

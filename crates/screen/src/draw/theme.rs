@@ -8,12 +8,14 @@
 //! replaces every other colour with a sequence that also resets bold and reverse.
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 
 use ratatui::buffer::Buffer;
 use ratatui::style::{Color, Modifier, Style};
 
+use crate::playground::Snapshot;
 use crate::state::view::{Motion, ThemeName, View};
-use crate::types::Term;
+use crate::types::{LogIndex, Term};
 
 /// The styles of the screen.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -47,6 +49,8 @@ pub struct Theme {
     palette: Palette,
     /// Pale versions of the terms' colours, and the colour of text on top of them.
     pale: Option<(&'static [u8], u8)>,
+    /// The terms whose own colour is taken, each with the place of another colour.
+    moved: Vec<(Term, usize)>,
 }
 
 /// How the terms are distinguished.
@@ -76,6 +80,38 @@ impl Theme {
             motion: view.motion,
             ..Self::named(view.theme)
         }
+    }
+
+    /// Gives the terms of the servers and of their logs different colours, as far as there are enough.
+    pub(crate) fn for_terms_of(mut self, snapshot: &Snapshot) -> Self {
+        let Palette::Colours(colours, _) = self.palette else {
+            return self;
+        };
+        let count = colours.len();
+        if snapshot
+            .nodes
+            .iter()
+            .all(|node| node.term.number() <= count as u64)
+        {
+            return self;
+        }
+
+        // Earlier terms choose first, so that a new term changes no colour.
+        let terms = latest_terms(snapshot, count);
+        let mut taken = BTreeSet::new();
+        for &term in terms.iter().skip(terms.len().saturating_sub(count)) {
+            let own = place_of(term, count);
+            let place = (own..count).chain(0..own).find(|place| !taken.contains(place));
+            taken.extend(place);
+            self.moved
+                .extend(place.filter(|place| *place != own).map(|place| (term, place)));
+        }
+        self
+    }
+
+    fn colour_of(&self, colours: &[u8], term: Term) -> u8 {
+        let moved = self.moved.iter().find(|(own, _)| *own == term);
+        colours[moved.map_or_else(|| place_of(term, colours.len()), |(_, place)| *place)]
     }
 
     /// Replaces the arrows in key names with `Lt`, `Rt`, `Up` and `Dn` if only ASCII can be drawn.
@@ -131,8 +167,9 @@ impl Theme {
             chosen: bold(foreground(16)).bg(Color::Indexed(222)),
             is_ascii: false,
             motion: Motion::Smooth,
-            palette: Palette::Colours(&[75, 214, 42, 176, 227, 252], 16),
-            pale: Some((&[24, 94, 22, 53, 58, 240], 231)),
+            palette: Palette::Colours(&[75, 214, 42, 176, 227, 252, 141, 87, 180, 148], 16),
+            pale: Some((&[24, 94, 22, 53, 58, 240, 54, 23, 95, 64], 231)),
+            moved: Vec::new(),
         }
     }
 
@@ -151,8 +188,9 @@ impl Theme {
             chosen: bold(foreground(231)).bg(Color::Indexed(25)),
             is_ascii: false,
             motion: Motion::Smooth,
-            palette: Palette::Colours(&[25, 130, 22, 126, 94, 240], 231),
-            pale: Some((&[153, 223, 157, 225, 230, 252], 16)),
+            palette: Palette::Colours(&[25, 130, 22, 126, 94, 240, 55, 23, 88, 58], 231),
+            pale: Some((&[153, 223, 157, 225, 230, 252, 183, 159, 224, 187], 16)),
+            moved: Vec::new(),
         }
     }
 
@@ -171,8 +209,9 @@ impl Theme {
             chosen: bold(foreground(16)).bg(Color::Indexed(226)),
             is_ascii: false,
             motion: Motion::Smooth,
-            palette: Palette::Colours(&[51, 226, 46, 213], 16),
-            pale: Some((&[24, 58, 22, 53], 231)),
+            palette: Palette::Colours(&[51, 226, 46, 213, 214, 231, 147, 210], 16),
+            pale: Some((&[24, 58, 22, 53, 94, 240, 54, 52], 231)),
+            moved: Vec::new(),
         }
     }
 
@@ -195,6 +234,7 @@ impl Theme {
             motion: Motion::Smooth,
             palette: Palette::Plain,
             pale: None,
+            moved: Vec::new(),
         }
     }
 
@@ -203,7 +243,7 @@ impl Theme {
         match self.palette {
             // Term 0 has no colour, because no election has taken place.
             Palette::Colours(..) if term == Term::default() => self.faint,
-            Palette::Colours(colours, _) => foreground(colour_of(colours, term)),
+            Palette::Colours(colours, _) => foreground(self.colour_of(colours, term)),
             Palette::Plain => Style::new(),
         }
     }
@@ -211,7 +251,9 @@ impl Theme {
     /// Returns the style for a block that belongs to a term: the term's colour as background.
     pub fn term_block(&self, term: Term) -> Style {
         match self.palette {
-            Palette::Colours(colours, text) => foreground(text).bg(Color::Indexed(colour_of(colours, term))),
+            Palette::Colours(colours, text) => {
+                foreground(text).bg(Color::Indexed(self.colour_of(colours, term)))
+            }
             Palette::Plain => Style::new().add_modifier(Modifier::REVERSED),
         }
     }
@@ -225,7 +267,7 @@ impl Theme {
                 bg: self.bar.bg,
                 ..foreground(text)
             },
-            Some((colours, text)) => foreground(text).bg(Color::Indexed(colour_of(colours, term))),
+            Some((colours, text)) => foreground(text).bg(Color::Indexed(self.colour_of(colours, term))),
             None => Style::new(),
         }
     }
@@ -266,14 +308,39 @@ impl Theme {
     }
 }
 
-/// Returns the colour of a term. Term 1 has the first colour.
-fn colour_of(colours: &[u8], term: Term) -> u8 {
-    let count = colours.len() as u64;
-    let place = (term.number() + count - 1) % count;
-    usize::try_from(place)
-        .ok()
-        .and_then(|place| colours.get(place).copied())
-        .unwrap_or_default()
+/// Returns the place of a term's own colour. Term 1 has the first one.
+fn place_of(term: Term, colours: usize) -> usize {
+    let count = colours as u64;
+    usize::try_from((term.number() % count + count - 1) % count).unwrap_or(0)
+}
+
+/// Returns the terms of all servers, and up to `most` of the last terms of each log.
+fn latest_terms(snapshot: &Snapshot, most: usize) -> BTreeSet<Term> {
+    let mut terms = BTreeSet::new();
+    for node in &snapshot.nodes {
+        terms.insert(node.term);
+
+        let mut last = node.log.last_index().number();
+        let term_at = |index| node.log.term_at(LogIndex::new(index));
+        for _ in 0..most {
+            let Some(term) = term_at(last) else { break };
+            terms.insert(term);
+
+            // The terms of a log never fall, so a search by halves finds the entry before this term.
+            let (mut before, mut first) = (node.log.base().index.number().saturating_sub(1), last);
+            while before + 1 < first {
+                let middle = before.midpoint(first);
+                if term_at(middle) < Some(term) {
+                    before = middle;
+                } else {
+                    first = middle;
+                }
+            }
+            last = before;
+        }
+    }
+    terms.remove(&Term::default());
+    terms
 }
 
 /// The symbols of the screen.
@@ -284,6 +351,10 @@ pub mod glyph {
     pub(crate) const STALE_LEADER: char = '☆';
     /// The edge of a group.
     pub(crate) const DASH: char = '╌';
+    /// A server that has voted for the winner of an election.
+    pub(crate) const VOTE: char = '○';
+    /// A server that has an entry on its disk.
+    pub(crate) const COPY: char = '■';
     /// A candidate.
     pub const CANDIDATE: char = '◆';
     /// A pre-candidate.
@@ -349,7 +420,7 @@ pub const fn ascii(character: char) -> char {
         '○' => 'O',
         '▣' => '@',
         '✗' | '╳' | '×' => 'x',
-        '‖' | '━' => '=',
+        '‖' | '━' | '■' => '=',
         '▒' | '☆' => '%',
         '█' | '§' | '┏' | '┓' | '┗' | '┛' => '#',
         '░' | '•' | '·' | '╌' => '.',

@@ -3,6 +3,9 @@
 //!
 //! While nothing moves, there is no next frame, and the program uses no CPU time.
 
+#[cfg(unix)]
+mod decoder;
+#[cfg(any(test, not(unix)))]
 mod paste;
 
 use std::cell::RefCell;
@@ -19,7 +22,7 @@ use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Receiver, after, bounded, never, select};
 use crossterm::event::{
-    self, Event, KeyCode as TerminalKey, KeyEvent, KeyModifiers, MouseButton, MouseEvent, MouseEventKind,
+    Event, KeyCode as TerminalKey, KeyEvent, KeyModifiers, MouseButton, MouseEvent, MouseEventKind,
 };
 
 use super::terminal::{self, Missing, Mouse, Screen};
@@ -411,8 +414,6 @@ impl Loop {
             // The program continues after a stop, and possibly after a SIGSTOP, which can't be
             // caught. The shell may have changed the terminal meanwhile.
             Signal::Continue => self.wake(app)?,
-            // crossterm reports a new size only after its first read. The terminal can be resized
-            // before that.
             Signal::Resize => app.update(Action::Resize(self.size()?)),
         }
         Ok(())
@@ -452,13 +453,21 @@ impl Loop {
 /// Starts a thread that reads keys and mouse events, because reading blocks.
 fn input() -> io::Result<Receiver<io::Result<Event>>> {
     let (sender, receiver) = bounded(256);
+    #[cfg(unix)]
+    let mut reader = decoder::Reader::start()?;
+    #[cfg(unix)]
+    let mut next_events = move || reader.next_events();
+    #[cfg(not(unix))]
+    let next_events = paste::next_events;
+
     thread::Builder::new().name("input".to_owned()).spawn(move || {
         loop {
-            let events = match read_events() {
+            let events = match next_events() {
                 Ok(events) => events,
                 Err(error) => return drop(sender.send(Err(error))),
             };
-            if events.into_iter().any(|event| sender.send(Ok(event)).is_err()) {
+            let mut events = events.into_iter().filter(has_meaning);
+            if events.any(|event| sender.send(Ok(event)).is_err()) {
                 return;
             }
         }
@@ -466,19 +475,11 @@ fn input() -> io::Result<Receiver<io::Result<Event>>> {
     Ok(receiver)
 }
 
-/// Waits for input, and returns the events that have a meaning.
-fn read_events() -> io::Result<Vec<Event>> {
-    let first = event::read()?;
-    let mut events = if cfg!(windows) {
-        paste::join_keys(first, |gap| event::poll(gap)?.then(event::read).transpose())?
-    } else {
-        vec![first]
-    };
-    events.retain(|event| match event {
+fn has_meaning(event: &Event) -> bool {
+    match event {
         Event::Mouse(mouse) => pointed(*mouse).is_some(),
         other => !other.is_key_release(),
-    });
-    Ok(events)
+    }
 }
 
 /// Returns the error that stands for a reader thread that has ended.

@@ -176,6 +176,22 @@ pub fn help_for(servers: Servers) -> Vec<KeyHint> {
     usual.filter(|hint| !hint.keys.is_empty()).chain(more).collect()
 }
 
+/// True for the keys that a newcomer needs, which are those of the README.
+pub(crate) fn is_basic(hint: &KeyHint) -> bool {
+    const KEYS: [&str; 15] = [
+        "Space", "1-9", "n", "c", "r", "p", "h", "↓", "↑", "Enter", "u", "s", "o", "q", ":",
+    ];
+
+    // The user can have chosen another key, so the row of the table decides.
+    let is_its_row =
+        |row: &&Row| row.what == hint.what || row.real.is_some_and(|(_, what)| what == hint.what);
+    let mut rows = rows()
+        .iter()
+        .filter(|row| row.mode == Mode::Main)
+        .filter(is_its_row);
+    rows.any(|row| row.keys.split(' ').next().is_some_and(|key| KEYS.contains(&key)))
+}
+
 /// Returns the keys of a row for the help. Uses the default text unless the user has changed a key.
 fn shown_keys(user: &UserKeys, row: &Row, usual: &str) -> String {
     let is_usual = |binding: &Binding| row.mode != Mode::Main || !user.moves(binding.words);

@@ -14,6 +14,8 @@ pub(crate) enum Intent {
     Released(Action),
     /// Executes commands at the same moment, and stops at the first one that is refused.
     Each(Vec<Command>),
+    /// Ends all faults, restores all links, and starts all servers.
+    EndFaults,
     /// Opens something that no [`Action`] can name.
     Open(Opening),
 }
@@ -23,7 +25,7 @@ impl Intent {
     pub(crate) fn into_action(self, line: &str) -> Action {
         match self {
             Self::Released(action) => action,
-            Self::Each(_) | Self::Open(_) => Action::Words(line.to_owned()),
+            Self::Each(_) | Self::EndFaults | Self::Open(_) => Action::Words(line.to_owned()),
         }
     }
 }

@@ -59,7 +59,7 @@ impl<'a> Scene<'a> {
 
     /// Returns what a server is doing, or else its values. The longest form is first.
     pub(crate) fn details(&self, node: &NodeView) -> Vec<String> {
-        let mut details = server::activity(node, self.snapshot, self.view.notes.ask());
+        let mut details = server::activity(node, self.snapshot);
         if details.is_empty() && self.view.shows_values() {
             details.push(content::values(node));
         }

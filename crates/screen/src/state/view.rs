@@ -77,7 +77,7 @@ pub struct View {
     pub ascii: bool,
     /// How messages are animated.
     pub motion: Motion,
-    /// True in the large layout for lecture halls. It has one lane for each server.
+    /// True in the layout for lecture halls, which has no story.
     pub presents: bool,
     /// True if the fields of Figure 2 are shown instead of the logs.
     pub shows_fields: bool,
@@ -196,7 +196,10 @@ impl View {
             .filter(|_| self.speed == Speed::Auto);
         let awaited = note.and_then(|note| note.until.as_ref());
         let seconds = awaited.map_or(0, |condition| condition.expected_time(snapshot).as_secs());
+        let is_first_screen = self.welcomes && snapshot.nodes.iter().all(|node| node.term.number() == 0);
         let denominator = match seconds {
+            // A newcomer reads the screen before the first election.
+            0 if is_first_screen && self.speed == Speed::Auto => 40,
             0 if self.presents
                 && self.speed == Speed::Auto
                 && self.speed.ratio(snapshot) == Some((1, 40)) =>

@@ -14,10 +14,12 @@ mod act;
 mod client;
 mod election;
 mod event;
+mod facts;
 mod fault;
 mod gossip;
 mod hand;
 mod made;
+pub(crate) mod meaning;
 mod membership;
 mod memory;
 mod protection;
@@ -32,6 +34,10 @@ mod words;
 
 pub use words::node_names;
 
+use std::sync::Arc;
+
+use self::facts::Facts;
+use self::meaning::{Lifeline, Meaning};
 use self::memory::Memory;
 use self::telling::Telling;
 use super::record::{Record, Timer, TraceEvent};
@@ -40,7 +46,7 @@ use super::story::StoryLine;
 #[cfg(doc)]
 use super::story::Weight;
 use crate::machine::Inspect;
-use crate::types::{Entries, NodeId, Term, VirtualTime};
+use crate::types::{Entries, NodeId, ProposalId, Term, VirtualTime};
 
 /// Describes a command in a few characters.
 type Describe = fn(&[u8]) -> String;
@@ -50,6 +56,8 @@ type Describe = fn(&[u8]) -> String;
 pub struct Narrator {
     describe: Describe,
     memory: Memory,
+    /// Those of the last line. Lines share them until a server changes.
+    lifelines: Arc<[Lifeline]>,
 }
 
 impl Narrator {
@@ -61,6 +69,7 @@ impl Narrator {
         Self {
             describe,
             memory: Memory::default(),
+            lifelines: Arc::default(),
         }
     }
 
@@ -73,6 +82,7 @@ impl Narrator {
         Self {
             describe: M::describe,
             memory: Memory::of(snapshot),
+            lifelines: Arc::default(),
         }
     }
 
@@ -98,6 +108,20 @@ impl Narrator {
             .map(|telling| telling.of(record))
     }
 
+    fn facts(&self) -> Facts<'_> {
+        Facts {
+            memory: &self.memory,
+            describe: self.describe,
+        }
+    }
+
+    fn lifelines(&mut self) -> Arc<[Lifeline]> {
+        if !self.memory.lifelines().eq(self.lifelines.iter().copied()) {
+            self.lifelines = self.memory.lifelines().collect();
+        }
+        Arc::clone(&self.lifelines)
+    }
+
     fn line(&self, at: VirtualTime, what: &TraceEvent) -> Option<Telling> {
         let (memory, describe) = (&self.memory, self.describe);
         match what {
@@ -110,7 +134,7 @@ impl Narrator {
                 snapshot,
                 torn_bytes,
             } => Some(fault::started(*node, *term, *last, *snapshot, *torn_bytes)),
-            TraceEvent::Stopped { node, how } => fault::stopped(memory, *node, how),
+            TraceEvent::Stopped { node, how } => fault::stopped(memory, describe, *node, how),
             TraceEvent::Node { node, event } => event::line(memory, describe, *node, event),
             TraceEvent::Routes { node, event } => Some(gossip::event(*node, event)),
             TraceEvent::JoinSentOn { seed, leader } => Some(gossip::join_sent_on(*seed, *leader)),
@@ -121,8 +145,10 @@ impl Narrator {
             },
             TraceEvent::Sent { envelope, .. } => election::asks(memory, envelope),
             TraceEvent::Delivered { envelope, .. } => replication::delivered(memory, envelope),
-            TraceEvent::Handled { envelope, how, .. } => Some(hand::handled(at, envelope, *how)),
-            TraceEvent::Lost { envelope, reason, .. } => Some(fault::message_lost(memory, envelope, *reason)),
+            TraceEvent::Handled { envelope, how, .. } => Some(hand::handled(describe, at, envelope, *how)),
+            TraceEvent::Lost { envelope, reason, .. } => {
+                Some(fault::message_lost(memory, describe, envelope, *reason))
+            }
             TraceEvent::SnapshotBegun { node, index, .. } => Some(snapshots::begun(*node, *index)),
             TraceEvent::SnapshotFailed { node, reason } => Some(snapshots::failed(*node, reason)),
             // The write is reported when it is on disk.
@@ -140,6 +166,61 @@ impl Narrator {
             TraceEvent::Compared { node, difference } => Some(tutor::compared(*node, difference)),
             TraceEvent::Printed { node, text } => Some(fault::printed(*node, text)),
         }
+    }
+}
+
+/// Converts records into lines with their meanings, and leaves out routine ones.
+///
+/// `requests` has the ID of each request, by the ordinal of its record. The records must end with a
+/// whole step of a server, because a refusal is told before its answer is recorded.
+pub fn tell_with_meanings(
+    narrator: &mut Narrator,
+    records: &[Record],
+    requests: &[(u64, ProposalId)],
+) -> Vec<(StoryLine, Meaning)> {
+    let mut told: Vec<(StoryLine, Meaning)> = Vec::new();
+    for record in records {
+        let line = narrator
+            .line(record.at, &record.what)
+            .filter(|line| !line.is_routine());
+        let line = line.map(|line| {
+            let request = requests.binary_search_by_key(&record.ordinal, |(ordinal, _)| *ordinal);
+            let request = request.ok().map(|place| requests[place].1);
+            (line.of(record), narrator.facts().of(&record.what, request))
+        });
+        narrator.memory.note(record);
+
+        if let Some((line, fact)) = line {
+            let meaning = Meaning {
+                fact,
+                ..plain_meaning(narrator)
+            };
+            told.push((line, meaning));
+        }
+
+        if let TraceEvent::Answered { proposal, answer, .. } = &record.what
+            && let Some((_, meaning)) = told.last_mut()
+        {
+            meaning.answers.push((*proposal, facts::answer(answer)));
+        }
+    }
+    told
+}
+
+/// Like [`Narrator::tell_command`], with the meaning of the line.
+pub fn tell_command_with_meaning(narrator: &mut Narrator, record: &Record) -> Option<(StoryLine, Meaning)> {
+    let meaning = Meaning {
+        fact: narrator.facts().of(&record.what, None),
+        ..plain_meaning(narrator)
+    };
+    Some((narrator.tell_command(record)?, meaning))
+}
+
+/// Returns the meaning of a line that is no part of anything larger.
+pub fn plain_meaning(narrator: &mut Narrator) -> Meaning {
+    Meaning {
+        lifelines: narrator.lifelines(),
+        ..Meaning::default()
     }
 }
 

@@ -6,12 +6,14 @@ use std::hash::Hash;
 
 use self::hasher::TraceHasher;
 use super::record::{Record, TraceEvent};
-use crate::types::VirtualTime;
+use crate::types::{ProposalId, VirtualTime};
 
 /// Records that were not collected yet, and the hash of the whole trace.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Trace {
     uncollected: Vec<Record>,
+    /// The ID of each request among them, by the ordinal of its record. It is no part of the hash.
+    requests: Vec<(u64, ProposalId)>,
     /// True if records are not stored. The hash is still computed.
     discards_records: bool,
     next_ordinal: u64,
@@ -55,12 +57,25 @@ impl Trace {
     }
 
     pub(super) fn collect(&mut self) -> Vec<Record> {
+        self.requests.clear();
         std::mem::take(&mut self.uncollected)
+    }
+
+    /// Notes the ID of the request that was recorded last.
+    pub(super) fn note_request(&mut self, id: ProposalId) {
+        if let Some(record) = self.uncollected.last() {
+            self.requests.push((record.ordinal, id));
+        }
+    }
+
+    pub(super) fn requests(&self) -> &[(u64, ProposalId)] {
+        &self.requests
     }
 
     /// Moves the uncollected records to `records`, and reuses the memory of that list.
     pub(super) fn collect_into(&mut self, records: &mut Vec<Record>) {
         records.clear();
+        self.requests.clear();
         std::mem::swap(&mut self.uncollected, records);
     }
 

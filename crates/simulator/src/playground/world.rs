@@ -101,6 +101,17 @@ pub struct World<M> {
     replay: Option<Replay>,
 }
 
+/// Returns the ID of each request among the records that are not drained yet, by its ordinal.
+pub fn request_ids<M>(world: &World<M>) -> Vec<(u64, ProposalId)> {
+    world.trace.requests().to_vec()
+}
+
+/// Returns the servers whose disks have their own settings.
+pub fn own_disks<M>(world: &World<M>) -> BTreeMap<NodeId, DiskSettings> {
+    let own = |id| Some((id, world.nodes[&id].disk?));
+    world.nodes.keys().copied().filter_map(own).collect()
+}
+
 /// Position in the event queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 struct Slot {

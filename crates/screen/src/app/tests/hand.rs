@@ -153,7 +153,7 @@ fn the_list_is_seen_at_every_size() {
     let seen = screen(&mut keyboard, 80, 24);
     assert!(seen.contains("held, ") && seen.contains("ms left"), "{seen}");
     assert!(
-        seen.contains("You hold S1's entry"),
+        seen.contains("You hold S1's x=1"),
         "the newest line stays in sight: {seen}"
     );
     let mut keyboard = Keyboard::new(3, 1);

@@ -176,3 +176,15 @@ fn a_link_waits_for_the_second_digit_of_its_other_end() {
     assert_eq!(cut, [(1, 3), (2, 3), (3, 12), (4, 5)]);
     assert!(snapshot.partition.len() < 2);
 }
+
+#[test]
+fn the_letters_of_a_russian_layout_are_keys_but_stay_letters_in_a_text() {
+    let (mut russian, mut latin) = (Keyboard::with_leader(5, 42), Keyboard::with_leader(5, 42));
+    russian.type_in("т1с1к2СЖ").type_in("x=да").press("Enter");
+    latin.type_in("n1c1r2C:").type_in("x=да").press("Enter");
+
+    assert_eq!(commands(&russian), commands(&latin));
+    assert!(
+        matches!(&commands(&russian)[..], [_, _, _, _, Command::Propose { command, .. }] if command == "x=да")
+    );
+}

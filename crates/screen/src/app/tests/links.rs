@@ -148,7 +148,7 @@ fn all_words_and_all_keys_can_be_reached_from_what_lies_over_the_screen() {
 }
 
 #[test]
-fn if_most_links_are_cut_only_the_others_are_drawn() {
+fn if_half_of_the_links_are_cut_only_the_others_are_drawn() {
     let mut keyboard = Keyboard::new(5, 1);
     let mut cut = |link: &str| {
         keyboard.app.update(Action::Words(format!("cut {link}")));
@@ -158,5 +158,5 @@ fn if_most_links_are_cut_only_the_others_are_drawn() {
         (signs, screen.contains("only these links work"))
     };
     let seen = ["1-2", "1-4", "1-5", "2-4", "2-5", "4-5"].map(&mut cut);
-    assert_eq!(seen[4..], [(5, false), (0, true)]);
+    assert_eq!(seen[3..], [(4, false), (0, true), (0, true)]);
 }

@@ -18,19 +18,19 @@ fn the_back_row_reads_who_leads_and_what_happened() {
         insta::assert_snapshot!(format!("presenter_{width}x{height}"), shown);
     }
     let large = screen(&mut keyboard, 200, 50);
-    for part in [" c ", "✗ down", "● follower", "██"] {
+    for part in [" c ", "✗ down", "● follower"] {
         assert!(large.contains(part), "{part} is missing in\n{large}");
     }
     assert!(!large.contains("Story"), "{large}");
     let small = screen(&mut keyboard, 80, 24);
     assert!(small.contains("no leader"), "{small}");
-    assert!(small.contains(&format!("You crash {lead}")), "{small}");
+    assert!(small.contains(&format!("{lead} ✗ down")), "{small}");
     keyboard.type_in(":speed 1").press("Enter Space").wait(3_000);
     let small = screen(&mut keyboard, 80, 24);
     assert!(small.contains("leads term 2"), "{small}");
     keyboard.press("F5");
     let desk = screen(&mut keyboard, 80, 24);
-    assert!(desk.contains("Story") && !desk.contains("██"), "{desk}");
+    assert!(desk.contains("Story"), "{desk}");
 }
 
 /// Overlays work as usual. So do the keys that presentation remotes send, such as F5 and Esc.

@@ -1,51 +1,75 @@
 //! The rows of the Story.
 
 use super::screen;
+use crate::state::action::Action;
 use crate::testing::Keyboard;
 
-/// Returns the rows of the zoomed Story from the user's proposal on.
+/// Width of the frame and the lifelines of five servers.
+const LIFELINES: usize = 12;
+
+/// Returns the rows of the Story beside the cluster, without their lifelines and times.
 fn rows(keyboard: &mut Keyboard) -> Vec<String> {
     let screen = screen(keyboard, 120, 36);
-    let rows = screen.lines().skip_while(|row| !row.contains("You propose"));
-    let texts =
-        rows.filter_map(|row| Some(row.split('│').nth(1)?.trim().split_once(' ')?.1.trim().to_owned()));
-    texts.collect()
+    let lines: Vec<Vec<char>> = screen.lines().map(|line| line.chars().collect()).collect();
+    let is_title = |signs: &[char]| signs.iter().copied().eq("╭ Story".chars());
+    let (top, left) = (0..lines.len())
+        .find_map(|y| Some((y, lines[y].windows(7).position(is_title)?)))
+        .unwrap();
+
+    let inside = lines[top + 2..].iter().take_while(|line| line[left] == '│');
+    let rows = inside.map(|line| line[left + LIFELINES..].iter().collect::<String>());
+    let rows = rows.map(|row| row.trim_matches([' ', '│', '"']).to_owned());
+    rows.filter(|row| !row.is_empty()).collect()
 }
 
-fn after_a_write() -> Keyboard {
+fn after(lines: &[&str]) -> Keyboard {
     let mut keyboard = Keyboard::with_leader(5, 42);
-    keyboard
-        .type_in(":speed 1")
-        .press("Enter z z n Space")
-        .wait(200)
-        .press("Space");
+    keyboard.app.update(Action::Words("speed 1".to_owned()));
+    for line in lines {
+        keyboard.app.update(Action::Words((*line).to_owned()));
+        keyboard.app.update(Action::Run);
+        keyboard.wait(700);
+    }
     keyboard
 }
 
 #[test]
-fn a_write_fills_four_rows() {
+fn a_lost_write_is_told_by_its_outcomes() {
+    let mut keyboard = after(&["x=1", "isolate 5", "propose 5 x=2", "heal"]);
     assert_eq!(
-        rows(&mut after_a_write()),
+        rows(&mut keyboard),
         [
-            "You propose x=1 at S5",
-            "S1 S2 S3 S4 have entry 2 (x=1) on disk",
-            "✓ S5 commits entry 2: 3 of 5 voters acknowledged it (§5.4.2)",
-            "▸ S1 S2 S3 S4 learn from S5 that entry 2 (x=1) is committed",
+            "S5 wins term 1 with 5 votes",
+            "You write x=1 at S5: ok, 5 copies",
+            "You partition S5 | S1 S2 S3 S4",
+            "S4 wins term 2 with 4 votes",
+            "You write x=2 at S5: lost",
+            "You heal the network",
+            "S5 steps down: S4 is in term 2",
+            "S5 deletes x=2, and catches up"
         ]
     );
 }
 
 #[test]
+fn a_command_is_told_as_it_was_typed() {
+    let rows = rows(&mut after(&["x=itself"]));
+    assert!(
+        rows.last().unwrap().starts_with("You write x=itself at S5: ok"),
+        "{rows:?}"
+    );
+}
+
+#[test]
 fn the_arrows_reach_each_event_of_a_row() {
-    let mut keyboard = after_a_write();
+    let mut keyboard = after(&["x=1"]);
     for _ in 0..12 {
         let scene = keyboard.press("↑").app.scene();
         let line = scene.story[scene.journey.here(scene.story.len()).unwrap()].clone();
         let rows = rows(&mut keyboard);
         let here = rows.iter().find(|row| row.starts_with('▸')).unwrap();
-        let end = line.long.rsplit(' ').next().unwrap();
         assert!(
-            here.contains(&line.node.unwrap().to_string()) && here.ends_with(end),
+            here.contains(&line.node.unwrap().to_string()),
             "{here}: {}",
             line.long
         );

@@ -143,7 +143,7 @@ fn a_refused_command_is_not_mistaken_for_a_later_one() {
     assert_eq!(is_about("you propose secret=two"), 3, "{story:#?}");
     assert_eq!(is_about("secret=two was refused"), 3, "{story:#?}");
     assert_eq!(is_about("secret=two"), 6, "{story:#?}");
-    assert!(is_about("(x=1)") > 1, "{story:#?}");
+    assert!(is_about(" x=1") > 1, "{story:#?}");
 }
 
 /// A server that was cut off repeats its requests, and the others their refusals.

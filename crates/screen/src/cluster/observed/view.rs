@@ -8,8 +8,10 @@ use bytes::Bytes;
 
 use crate::check::{Ballot, Base, Checker, Fact, Found, Kept, Property};
 use crate::cluster::session::Banner;
+use crate::cluster::story::Told;
 use crate::consensus::{Event, Log, ReplicationState, RoleName};
 use crate::machine::{Inspect, KeyValue, SessionTable};
+use crate::meaning::{plain_meaning, tell_command_with_meaning, tell_with_meanings};
 use crate::node::Routes;
 use crate::playground::{
     Clock, Command, Condition, DiskView, Mark, Narrator, NodeView, PeerView, Record, RoleView, Settings,
@@ -142,7 +144,7 @@ impl ObservedView {
     }
 
     /// Moves time to the next observation, and returns the new lines of the story.
-    pub(super) fn apply(&mut self, observation: &Observation) -> Vec<StoryLine> {
+    pub(super) fn apply(&mut self, observation: &Observation) -> Vec<Told> {
         let Observation { at, what } = observation;
         if *at > self.now {
             (self.now, self.carried_out) = (*at, 0);
@@ -150,43 +152,49 @@ impl ObservedView {
         self.place += 1;
         self.carried_out += 1;
         let mut lines = Vec::new();
+        // A line about the observation itself, of which the narrator knows nothing.
+        let mut own = None;
         match what {
-            Observed::State(id, incarnation, state) => lines.extend(self.find(*id, *incarnation, state)),
+            Observed::State(id, incarnation, state) => own = self.find(*id, *incarnation, state),
             Observed::Gap(id) => self.forget(*id),
             Observed::Step(id, step) => self.step(*id, step, &mut lines),
-            Observed::Unreachable(id, reason) => lines.extend(self.lose(*id, reason)),
+            Observed::Unreachable(id, reason) => own = self.lose(*id, reason),
             Observed::Called(id, call) => {
                 if self.calls.len() == CALLS_MAX {
                     self.calls.pop_front();
                 }
                 self.calls.push_back((*id, call.clone()));
                 self.heard += 1;
-                lines.extend(self.answer(*id, call));
+                own = self.answer(*id, call);
             }
             Observed::Commanded(command) => {
                 self.reads.extend(key_read(command));
                 let (at, ordinal) = (self.now, self.place as u64);
                 let what = TraceEvent::Commanded(command.clone());
-                lines.extend(self.narrator.tell_command(&Record { at, ordinal, what }));
+                lines.extend(tell_command_with_meaning(
+                    &mut self.narrator,
+                    &Record { at, ordinal, what },
+                ));
             }
             Observed::Failed {
                 command,
                 outcome,
                 reason,
-            } => lines.push(self.fail(command, outcome, reason)),
+            } => own = Some(self.fail(command, outcome, reason)),
             Observed::ClocksDiffer => {
                 self.has_order = false;
                 self.checker = self.checker.take().map(|checker| checker.watching(WITHOUT_ORDER));
             }
         }
-        lines.retain(|line| line.weight != Weight::Routine && !self.is_repeated(line));
+        lines.extend(own.map(|line| (line, plain_meaning(&mut self.narrator))));
+        lines.retain(|(line, _)| !self.is_repeated(line));
         self.told += lines.len() as u64;
         lines
     }
 
-    fn tell(&mut self, what: TraceEvent) -> Option<StoryLine> {
+    fn tell(&mut self, what: TraceEvent) -> Vec<Told> {
         let (at, ordinal) = (self.now, self.place as u64);
-        self.narrator.tell(&Record { at, ordinal, what })
+        tell_with_meanings(&mut self.narrator, &[Record { at, ordinal, what }], &[])
     }
 
     /// Returns true if the story has just told the same step. A server that was cut off tries the same
@@ -356,7 +364,7 @@ impl ObservedView {
     }
 
     /// Applies one step of a server. The facts have the order that the checker needs.
-    fn step(&mut self, id: NodeId, step: &Step, lines: &mut Vec<StoryLine>) {
+    fn step(&mut self, id: NodeId, step: &Step, lines: &mut Vec<Told>) {
         let Some(node) = self.nodes.get_mut(&id) else {
             return;
         };

@@ -2,8 +2,11 @@
 
 use super::{Playable, Session};
 use crate::cluster::compare::{Comparison, Side};
-use crate::playground::{Branch, BranchId};
+use crate::playground::{Branch, BranchId, ClientBar};
 use crate::types::VirtualTime;
+
+/// Number of requests that are kept of each branch.
+const REQUESTS: usize = 2;
 
 impl<W: Playable> Session<W> {
     /// Compares the current branch with another one at a given time. A branch that ends earlier is
@@ -18,13 +21,22 @@ impl<W: Playable> Session<W> {
         let here = self.timeline.return_point(&mut self.world)?;
         let kept = self.travels.put_aside();
         let sides = self.work("comparing", at, |session| {
-            [shown, other].map(|branch| session.side(branch, at))
+            [(0, shown), (1, other)].map(|(place, branch)| {
+                let side = session.side(branch, at);
+                session.compared[place] = session.world.requests(REQUESTS);
+                side
+            })
         });
         let is_back = self.return_to(&here);
         self.travels.put_back(kept);
         self.look();
         let [one, other] = sides;
         Some(Comparison::new([one?, other?])).filter(|_| is_back)
+    }
+
+    /// Returns the latest requests in both branches of the last comparison.
+    pub(crate) fn compared_requests(&self) -> [&[ClientBar]; 2] {
+        self.compared.each_ref().map(Vec::as_slice)
     }
 
     fn side(&mut self, branch: BranchId, at: VirtualTime) -> Option<Side> {

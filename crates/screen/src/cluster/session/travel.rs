@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use super::{Playable, Session};
 use crate::cluster::position::{BranchRow, Journey, Past};
-use crate::playground::{BranchId, Moment, ReturnPoint, StoryLine, TimedCommand};
+use crate::cluster::story::Told;
+use crate::playground::{BranchId, Moment, ReturnPoint, TimedCommand};
 use crate::types::VirtualTime;
 use std::time::Duration;
 
@@ -57,7 +58,7 @@ pub(super) struct Aside {
 struct Tail {
     /// The number of lines before the first one, counted from the start of the run.
     from: u64,
-    lines: Vec<StoryLine>,
+    lines: Vec<Told>,
 }
 
 impl Travels {
@@ -373,7 +374,7 @@ impl<W: Playable> Session<W> {
             .max(self.travels.forgotten);
         let own = usize::try_from(from - self.travels.forgotten).unwrap_or(usize::MAX);
         let left_here = left_here.min(self.story.len());
-        let lines = self.story[own.min(self.story.len())..].to_vec();
+        let lines = self.story.told_from(own);
         self.story.truncate(left_here);
         self.travels.tails.insert(id, Tail { from, lines });
         let here = self.timeline.branch().id();
@@ -387,7 +388,7 @@ impl<W: Playable> Session<W> {
     /// Restores the story of a branch from its own lines and those of the branches that it comes
     /// from.
     fn take_story_out(&mut self, id: BranchId) {
-        let mut story: Vec<StoryLine> = Vec::new();
+        let mut story: Vec<Told> = Vec::new();
         let mut first = 0;
         for tail in self
             .lineage(id)
@@ -404,7 +405,8 @@ impl<W: Playable> Session<W> {
             }
             story.extend_from_slice(&tail.lines);
         }
-        self.story.replace(story);
+        self.story.truncate(0);
+        self.story.extend_told(story);
         self.travels.forgotten = first;
         if let Some(tail) = self.travels.tails.get_mut(&id) {
             tail.lines = Vec::new();

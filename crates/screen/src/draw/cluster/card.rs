@@ -4,6 +4,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
 
+use crate::describe::faults::{Fault, Site};
 use crate::describe::server::{self, Standing};
 use crate::draw::text::{Pen, longest, width};
 use crate::draw::theme::{Theme, glyph};
@@ -63,7 +64,14 @@ impl Face {
     }
 }
 
-pub(super) fn draw(scene: &Scene<'_>, node: &NodeView, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+pub(super) fn draw(
+    scene: &Scene<'_>,
+    node: &NodeView,
+    fault: Option<&Fault>,
+    theme: &Theme,
+    area: Rect,
+    buffer: &mut Buffer,
+) {
     let face = Face::of(scene, node);
     let is_selected = scene.view.selected(scene.snapshot) == Some(node.id);
     let marker = if is_selected { glyph::HERE } else { ' ' };
@@ -137,6 +145,21 @@ pub(super) fn draw(scene: &Scene<'_>, node: &NodeView, theme: &Theme, area: Rect
         pen.skip(1);
     }
     let details = longest(&face.details, pen.left());
+    if let Some(fault) = fault.filter(|_| face.standing != Standing::Down) {
+        let shortest = fault.words.last().map_or(0, |word| width(word));
+        let fit_together = width(&details) + 1 + shortest <= pen.left();
+
+        // The values give way to a fault, unless all servers have it. The header says enough about that.
+        if !details.is_empty() && (fit_together || fault.site == Site::AllDisks) {
+            pen.write(&details, plain).skip(1);
+        }
+        if shortest <= pen.left() {
+            let words = longest(&fault.words, pen.left());
+            pen.write(&words, theme.bad);
+        }
+        return;
+    }
+
     let word = face.words.iter().find(|word| width(word) <= pen.left());
     match word.filter(|_| details.is_empty() && inner.height == 1) {
         Some(word) => pen.write(word, role),

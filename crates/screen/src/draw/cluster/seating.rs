@@ -78,6 +78,18 @@ impl Seating {
         seats.find(|(_, card)| card.contains(place)).map(|(id, _)| *id)
     }
 
+    /// Returns the card of a server.
+    pub(super) fn seat(&self, id: NodeId) -> Option<Rect> {
+        let mut seats = self.islands.iter().flat_map(|island| &island.seats);
+        seats.find(|(own, _)| *own == id).map(|(_, card)| *card)
+    }
+
+    /// True if the cards have frames.
+    pub(in crate::draw) fn has_frames(&self) -> bool {
+        let mut seats = self.islands.iter().flat_map(|island| &island.seats);
+        seats.all(|(_, card)| card.height > LINE.height)
+    }
+
     /// True if the cards have room for the word of a role.
     pub(in crate::draw) fn names_roles(&self) -> bool {
         let mut seats = self.islands.iter().flat_map(|island| &island.seats);

@@ -10,10 +10,11 @@ use ratatui::style::{Modifier, Style};
 use super::route::{self, Stop};
 use super::seating::Island;
 use crate::cluster::speed::is_routine;
+use crate::describe::faults::{Fault, Site};
 use crate::describe::server::Standing;
 use crate::draw::text::{Pen, width};
 use crate::draw::theme::{Theme, glyph};
-use crate::playground::MessageView;
+use crate::playground::{MessageView, Place};
 use crate::state::view::{Host, Motion, Scene};
 use crate::types::NodeId;
 
@@ -35,7 +36,8 @@ struct Wires<'a> {
     buffer: &'a mut Buffer,
 }
 
-/// Returns the links that work in at least one direction, if most links of an undivided cluster are cut.
+/// Returns the links that work in at least one direction, if at least half of the links of an undivided
+/// cluster are cut.
 pub(super) fn few_working_links(scene: &Scene<'_>) -> Option<Vec<Link>> {
     let snapshot = scene.snapshot;
     let ids = || snapshot.nodes.iter().map(|node| node.id);
@@ -47,10 +49,10 @@ pub(super) fn few_working_links(scene: &Scene<'_>) -> Option<Vec<Link>> {
     let (cut, working): (Vec<Link>, Vec<Link>) = links.partition(|&(one, other)| {
         snapshot.cut.contains(&(one, other)) && snapshot.cut.contains(&(other, one))
     });
-    (cut.len() > working.len().max(FEW_CUTS) && scene.groups().len() < 2).then_some(working)
+    (cut.len() > FEW_CUTS && cut.len() >= working.len() && scene.groups().len() < 2).then_some(working)
 }
 
-pub(super) fn draw(scene: &Scene<'_>, island: &Island, theme: &Theme, buffer: &mut Buffer) {
+pub(super) fn draw(scene: &Scene<'_>, island: &Island, faults: &[Fault], theme: &Theme, buffer: &mut Buffer) {
     let snapshot = scene.snapshot;
     let is_here = |from, to| island.group.servers.contains(&from) && island.group.servers.contains(&to);
     let mut wires = Wires {
@@ -74,10 +76,11 @@ pub(super) fn draw(scene: &Scene<'_>, island: &Island, theme: &Theme, buffer: &m
         .iter()
         .filter(|node| Standing::of(node, snapshot).is_active())
     {
+        let is_member = |id| snapshot.place_in(id, node) != Place::Outsider;
         let others = snapshot
             .nodes
             .iter()
-            .filter(|other| other.id != node.id && other.is_up());
+            .filter(|other| other.id != node.id && other.is_up() && is_member(other.id));
         for other in others.filter(|other| is_here(node.id, other.id)) {
             lines.insert((node.id.min(other.id), node.id.max(other.id)), faint(node.term));
         }
@@ -120,8 +123,13 @@ pub(super) fn draw(scene: &Scene<'_>, island: &Island, theme: &Theme, buffer: &m
         };
         wires.put(&way, 500, &[sign], theme.wall.add_modifier(Modifier::BOLD));
     }
+    wires.put_faults(faults, &mut lines, theme);
+
+    // A broadcast has one label, and the other copies are only arrows.
+    let mut labelled = BTreeSet::new();
     for message in messages {
-        wires.put_message(scene, message, theme);
+        let is_first = labelled.insert((message.envelope.from, scene.carried(message)));
+        wires.put_message(scene, message, is_first || scene.is_chosen(message), theme);
     }
     wires.draw_lines(&lines, is_plain);
 }
@@ -167,7 +175,30 @@ impl Wires<'_> {
         way
     }
 
-    fn put_message(&mut self, scene: &Scene<'_>, message: &MessageView, theme: &Theme) {
+    /// Names the faults of links. One of all links stands on the longest link that is drawn.
+    fn put_faults(&mut self, faults: &[Fault], lines: &mut BTreeMap<Link, Style>, theme: &Theme) {
+        let servers = &self.island.group.servers;
+        for fault in faults {
+            let link = match fault.site {
+                Site::Link(from, to) if servers.contains(&from) && servers.contains(&to) => {
+                    Some((from.min(to), from.max(to)))
+                }
+                Site::AllLinks => lines
+                    .keys()
+                    .copied()
+                    .max_by_key(|link| self.way(link.0, link.1).len()),
+                Site::Link(..) | Site::AllDisks | Site::Server(_) => None,
+            };
+
+            if let Some(link) = link {
+                lines.entry(link).or_insert(theme.faint);
+                let way = self.way(link.0, link.1);
+                self.put(&way, 500, &fault.words, theme.bad);
+            }
+        }
+    }
+
+    fn put_message(&mut self, scene: &Scene<'_>, message: &MessageView, has_label: bool, theme: &Theme) {
         let envelope = &message.envelope;
         let way = self.way(envelope.from, envelope.to);
         let share = match theme.motion {
@@ -212,6 +243,7 @@ impl Wires<'_> {
         let forms: Vec<String> = forms
             .into_iter()
             .skip(usize::from(envelope.message.result().is_some()))
+            .filter(|_| has_label)
             .chain([shortest])
             .collect();
         let style = if is_chosen {

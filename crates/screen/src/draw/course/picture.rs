@@ -29,7 +29,7 @@ fn parts(scene: &Scene<'_>, knows: &Vocabulary, mut area: Rect) -> (Option<Seati
 pub(super) fn draw(scene: &Scene<'_>, knows: &Vocabulary, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let (seating, mut side) = parts(scene, knows, area);
     if let Some(seating) = &seating {
-        cluster::draw_seating(scene, seating, theme, buffer);
+        cluster::draw_seating(scene, seating, &[], theme, buffer);
     }
     if knows.has("log") {
         let rows = logs::table::rows(scene, 1) + 2;

@@ -7,7 +7,6 @@ use ratatui::style::Style;
 use super::columns::Measures;
 use super::fold::Span;
 use crate::describe::content;
-use crate::draw::digits;
 use crate::draw::text::{Pen, fit, width};
 use crate::draw::theme::{Theme, glyph};
 use crate::playground::{Condition, NodeView};
@@ -107,8 +106,8 @@ impl Cell {
         }
     }
 
-    /// Fills an area with the cell. `scale` is the size of the digits.
-    pub(super) fn draw(&self, measures: Measures, scale: u16, style: Style, area: Rect, buffer: &mut Buffer) {
+    /// Fills an area with the cell.
+    pub(super) fn draw(&self, measures: Measures, style: Style, area: Rect, buffer: &mut Buffer) {
         buffer.set_style(area, style);
         let inner = Rect {
             x: area.x + measures.margin,
@@ -116,8 +115,8 @@ impl Cell {
             ..area
         };
         let number = if measures.number > 0 { &self.number[..] } else { "" };
-        digits::write(number, scale, style, inner, buffer);
-        let mut pen = Pen::new(buffer, inner, area.height / 2);
+        Pen::new(buffer, inner, 0).write(number, style);
+        let mut pen = Pen::new(buffer, inner, 0);
         let short = self
             .short
             .as_ref()
@@ -131,7 +130,7 @@ impl Cell {
         if let Some(sign) = self.sign.filter(|_| measures.width > 1) {
             // In a wide column, a check at the edge would seem to belong to the next entry.
             if sign != glyph::CHECK || pen.left() == 0 || measures.value == 0 {
-                pen = Pen::new(buffer, inner, area.height / 2);
+                pen = Pen::new(buffer, inner, 0);
                 pen.align_right(1);
             }
             pen.put(sign, style);

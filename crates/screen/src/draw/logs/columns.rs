@@ -8,7 +8,6 @@ use super::cell::Cell;
 use super::fold::{Landmarks, Span};
 use super::heading::Heading;
 use crate::consensus::Log;
-use crate::draw::digits;
 use crate::draw::text::width;
 use crate::state::view::Scene;
 use crate::types::Payload;
@@ -144,12 +143,7 @@ impl Columns<'_, '_> {
                 .nodes
                 .iter()
                 .filter_map(|node| Cell::of(self.scene, node, span));
-            let widths = cells.map(|cell| {
-                (
-                    digits::width(&cell.number, self.heading.scale),
-                    width(&cell.value),
-                )
-            });
+            let widths = cells.map(|cell| (width(&cell.number), width(&cell.value)));
             widths.fold((0, 0), |all, own| (own.0.max(all.0), own.1.max(all.1)))
         };
         let (number, value) = *self
@@ -167,8 +161,6 @@ impl Columns<'_, '_> {
         };
         let margin = u16::from(!matches!(detail, Detail::Tight | Detail::Bare));
         let cell = margin + number + u16::from(number > 0 && value > 0) + value + 1;
-        // Large cells keep their sign apart from their value if they can.
-        let cell = cell + 2 * u16::from(self.heading.scale > 0 && detail == Detail::Value(16));
         Measures {
             margin,
             number,

@@ -1,16 +1,15 @@
 //! The beginning of a server's row: name, role, term, commit index and last index.
 
 use ratatui::buffer::Buffer;
-use ratatui::layout::{Rect, Size};
-use ratatui::style::Style;
+use ratatui::layout::Rect;
 
 use super::table::Lane;
 use crate::consensus::ReplicationState;
-use crate::describe::server::{self, Standing};
+use crate::describe::server::Standing;
+use crate::draw::label;
 use crate::draw::layout::take_left;
 use crate::draw::text::{Pen, longest, width};
 use crate::draw::theme::{Theme, glyph};
-use crate::draw::{digits, label};
 use crate::playground::{Condition, NodeView, RoleView};
 use crate::state::view::Scene;
 
@@ -18,6 +17,9 @@ use crate::state::view::Scene;
 const WORDS_FROM: u16 = 96;
 /// Width of a lane from which it has room for short words, and for `match` and `next`.
 const WIDE_FROM: u16 = 70;
+
+/// Length up to which a log needs no number for its last index.
+const SHORT_LOG: u64 = 6;
 
 /// A column of numbers.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -60,20 +62,10 @@ impl Number {
         };
         known.unwrap_or_else(|| glyph::UNKNOWN.to_string())
     }
-
-    const fn scale(self, scale: u16) -> u16 {
-        if matches!(self, Self::Term | Self::Commit) {
-            scale
-        } else {
-            0
-        }
-    }
 }
 
 /// The widths of the parts.
 pub(super) struct Heading {
-    /// The size of large digits. 0 for plain text.
-    pub(super) scale: u16,
     /// The letter of the group. 0 without letters.
     letter: u16,
     name: u16,
@@ -84,56 +76,47 @@ pub(super) struct Heading {
 }
 
 impl Heading {
-    pub(super) fn of(scene: &Scene<'_>, lane: Size, is_large: bool, has_letters: bool) -> Self {
+    /// `lane` is the width of a lane.
+    pub(super) fn of(scene: &Scene<'_>, lane: u16, has_letters: bool) -> Self {
         let nodes = &scene.snapshot.nodes;
-        let widest = |text: &dyn Fn(&NodeView) -> String, scale| {
-            nodes
-                .iter()
-                .map(|node| digits::width(&text(node), scale))
-                .max()
-                .unwrap_or(0)
+        let widest = |text: &dyn Fn(&NodeView) -> String| {
+            nodes.iter().map(|node| width(&text(node))).max().unwrap_or(0)
         };
+        let columns = |numbers: &[Number]| {
+            let column =
+                |number: &Number| widest(&|node| number.of(scene, node)).max(width(number.title())) + 1;
+            numbers.iter().map(|number| (*number, column(number))).collect()
+        };
+
         let is_course = scene.view.course.is_some();
+        let is_long = |node: &NodeView| node.unknown.log || node.log.last_index().number() > SHORT_LOG;
+        let numbers: &[Number] = match lane {
+            _ if is_course => &[],
+            // Each entry of a short log has a column, so its last index can be read there.
+            WIDE_FROM.. if !nodes.iter().any(is_long) => &[Number::Term, Number::Commit],
+            _ => &[Number::Term, Number::Commit, Number::Last],
+        };
         let leads = scene
             .inspected()
             .is_some_and(|node| matches!(node.role, RoleView::Leader { .. }));
-        let has_progress = leads && !is_large && !is_course && lane.width >= WIDE_FROM;
-        let with_scale = |scale: u16| {
-            let number = |number: Number| {
-                let own = widest(&|node| number.of(scene, node), number.scale(scale));
-                // Two large numbers must not look like one.
-                let gap = 1 + 2 * number.scale(scale);
-                (number, (own + gap).max(width(number.title()) + 1))
-            };
-            Self {
-                scale,
-                letter: u16::from(has_letters),
-                name: 1 + widest(&|node| node.id.to_string(), scale) + 1,
-                role: match lane.width {
-                    _ if is_course => 0,
-                    WORDS_FROM.. => 15,
-                    WIDE_FROM.. => 11,
-                    _ => 1,
-                },
-                numbers: [Number::Term, Number::Commit, Number::Last]
-                    .into_iter()
-                    .filter(|_| !is_course)
-                    .map(number)
-                    .collect(),
-                progress: [Number::Match, Number::Next]
-                    .into_iter()
-                    .filter(|_| has_progress)
-                    .map(number)
-                    .collect(),
-            }
-        };
-        // Large digits must leave room for some entries.
-        let fits = |heading: &Self| {
-            digits::height(heading.scale) <= lane.height
-                && heading.width() + 24 * heading.scale.pow(2) <= lane.width
-        };
-        let mut large = [2, 1].into_iter().filter(|_| !scene.view.ascii).map(with_scale);
-        large.find(fits).unwrap_or_else(|| with_scale(0))
+        let has_progress = leads && !is_course && lane >= WIDE_FROM;
+
+        Self {
+            letter: u16::from(has_letters),
+            name: 1 + widest(&|node| node.id.to_string()) + 1,
+            role: match lane {
+                _ if is_course => 0,
+                WORDS_FROM.. => 15,
+                WIDE_FROM.. => 11,
+                _ => 1,
+            },
+            numbers: columns(numbers),
+            progress: columns(if has_progress {
+                &[Number::Match, Number::Next]
+            } else {
+                &[]
+            }),
+        }
     }
 
     /// Returns the distance of the first cell from the left edge.
@@ -176,7 +159,7 @@ impl Heading {
     }
 
     pub(super) fn draw(&self, scene: &Scene<'_>, lane: &Lane<'_>, theme: &Theme, buffer: &mut Buffer) {
-        let (node, mut rest, middle) = (lane.node, lane.area, lane.area.height / 2);
+        let node = lane.node;
         let standing = Standing::of(node, scene.snapshot);
         let is_selected = scene.view.selected(scene.snapshot) == Some(node.id);
         let group = if lane.group.is_multiple_of(2) {
@@ -184,40 +167,34 @@ impl Heading {
         } else {
             theme.warn
         };
-        Pen::new(buffer, take_left(&mut rest, self.letter), middle).put(letter(lane.group), group);
-        Pen::new(buffer, take_left(&mut rest, 1), middle)
-            .put(if is_selected { glyph::HERE } else { ' ' }, theme.accent);
         let name = match standing {
             _ if is_selected && scene.view.finger() == Some(None) => theme.chosen,
             Standing::Down => theme.faint,
-            Standing::Leader if self.scale > 0 => theme.term(node.term),
             _ => theme.strong,
         };
-        digits::write(
-            &node.id.to_string(),
-            self.scale,
-            name,
-            take_left(&mut rest, self.name - 1),
-            buffer,
-        );
-        draw_role(
-            scene,
-            node,
-            self.scale > 0,
-            theme,
-            take_left(&mut rest, self.role),
-            buffer,
-        );
-        for (number, mut area) in self.places(lane.area) {
-            let (text, scale) = (number.of(scene, node), number.scale(self.scale));
+
+        let mut rest = lane.area;
+        Pen::new(buffer, take_left(&mut rest, self.letter), 0).put(letter(lane.group), group);
+        Pen::new(buffer, take_left(&mut rest, self.name), 0)
+            .put(if is_selected { glyph::HERE } else { ' ' }, theme.accent)
+            .write(&node.id.to_string(), name);
+
+        let role = label::style(standing, node.term, theme);
+        let mut pen = Pen::new(buffer, take_left(&mut rest, self.role), 0);
+        pen.put(label::symbol(standing), role).put(' ', role);
+        let word = longest(&standing.words(), pen.left());
+        pen.write(&word, role);
+
+        for (number, area) in self.places(lane.area) {
+            let text = number.of(scene, node);
             let style = match number {
                 Number::Term => theme.term(node.term),
                 Number::Last => theme.faint,
                 Number::Commit | Number::Match | Number::Next => theme.strong,
             };
-            let margin = area.width.saturating_sub(digits::width(&text, scale));
-            take_left(&mut area, margin);
-            digits::write(&text, scale, style, area, buffer);
+            Pen::new(buffer, area, 0)
+                .align_right(width(&text))
+                .write(&text, style);
         }
     }
 }
@@ -225,38 +202,4 @@ impl Heading {
 /// Returns the name of a group.
 pub(super) fn letter(group: usize) -> char {
     ('A'..='Z').nth(group).unwrap_or(glyph::UNKNOWN)
-}
-
-/// Draws the role. A high lane replaces the server's card, so it also has its details and its timer.
-fn draw_role(
-    scene: &Scene<'_>,
-    node: &NodeView,
-    is_large: bool,
-    theme: &Theme,
-    area: Rect,
-    buffer: &mut Buffer,
-) {
-    let standing = Standing::of(node, scene.snapshot);
-    let style = match standing {
-        Standing::Leader if area.height > 1 => theme.term_block(node.term),
-        _ => label::style(standing, node.term, theme),
-    };
-    // The role is in the row of the name, or in its top row if the name is large.
-    let middle = area.height / 2;
-    let above = middle.saturating_sub(1);
-    let [role, details, timer] = if is_large {
-        [above, middle, middle + 1]
-    } else {
-        [middle, middle + 1, above]
-    };
-    let mut pen = Pen::new(buffer, area, role);
-    pen.put(label::symbol(standing), style).put(' ', style);
-    let word = longest(&standing.words(), pen.left());
-    pen.write(&word, style);
-    if area.height > 2 && area.width > 1 {
-        Pen::new(buffer, area, details).write(&longest(&scene.details(node), area.width), Style::new());
-        if let Some(left) = server::time_left(node, scene.snapshot) {
-            Pen::new(buffer, area, timer).bar(left, area.width - 1, theme.faint);
-        }
-    }
 }

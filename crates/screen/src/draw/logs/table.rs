@@ -10,10 +10,8 @@ use crate::state::view::Scene;
 
 /// Minimum width of a block of rows, if many servers need several blocks side by side.
 pub(in crate::draw) const BLOCK_MIN: u16 = 38;
-/// Maximum height of a lane, with the gap below it.
-const PITCH_MAX: u16 = 8;
 
-/// The row of a server. For a presentation, it is several lines high.
+/// The row of a server.
 pub(in crate::draw) struct Lane<'a> {
     pub(in crate::draw) node: &'a NodeView,
     /// Its group, by index.
@@ -41,12 +39,17 @@ pub(in crate::draw) fn rows(scene: &Scene<'_>, blocks: u16) -> u16 {
     1 + servers.div_ceil(blocks) + if blocks == 1 { others } else { 0 }
 }
 
+/// Returns the height that the table needs with a gap after each lane. The gaps contain the separators.
+pub(in crate::draw) fn rows_with_gaps(scene: &Scene<'_>) -> u16 {
+    1 + 2 * count(scene.snapshot.nodes.len())
+}
+
 fn count(length: usize) -> u16 {
     u16::try_from(length).unwrap_or(u16::MAX)
 }
 
 impl<'a> Table<'a> {
-    /// Lays out the table. If `is_large`, lanes share the whole height.
+    /// Lays out the table. If `is_large`, it has gaps between the lanes if they fit.
     pub(in crate::draw) fn of(scene: &Scene<'a>, area: Rect, is_large: bool) -> Self {
         let groups = scene.groups();
         let members = groups.iter().enumerate().flat_map(|(place, group)| {
@@ -57,11 +60,7 @@ impl<'a> Table<'a> {
         let (servers, rows) = (count(members.len()).max(1), area.height.saturating_sub(1).max(1));
         let between = count(groups.len().saturating_sub(1));
         let has_separators = servers + between <= rows;
-        let free = rows - if has_separators { between } else { 0 };
-        // Large digits are worth more than the row of copies.
-        let pitch = ((free - 1) / servers).max((free / servers).min(3));
-        let pitch = if is_large { pitch.clamp(1, PITCH_MAX) } else { 1 };
-        let height = if pitch > 3 { (pitch - 1).min(6) } else { pitch };
+        let has_gaps = is_large && rows_with_gaps(scene) <= area.height;
 
         let blocks = servers.div_ceil(rows).min(area.width / BLOCK_MIN).max(1);
         let per_block = usize::from(servers.div_ceil(blocks).min(rows));
@@ -70,36 +69,32 @@ impl<'a> Table<'a> {
         let chosen = members.iter().position(|(node, _)| Some(node.id) == selected);
         let members = &members[chosen.map_or(0, |chosen| (chosen + 1).saturating_sub(shown))..];
 
-        let row = |block: u16, y: u16, height| {
-            Rect::new(
-                area.x + block * (area.width / blocks),
-                y,
-                area.width / blocks,
-                height,
-            )
-        };
+        let row =
+            |block: u16, y: u16| Rect::new(area.x + block * (area.width / blocks), y, area.width / blocks, 1);
         let (mut lanes, mut separators, mut y) = (Vec::<Lane<'a>>::new(), Vec::new(), area.y + 1);
         for (block, members) in (0..blocks).zip(members.chunks(per_block)) {
             y = area.y + 1;
             for &(node, group) in members {
                 if has_separators && lanes.last().is_some_and(|lane| lane.group != group) {
-                    separators.push(row(block, y, 1));
+                    separators.push(row(block, y));
+                    y += 1;
+                } else if has_gaps && !lanes.is_empty() {
                     y += 1;
                 }
-                let area = row(block, y, height).intersection(area);
+                let area = row(block, y).intersection(area);
                 lanes.push(Lane { node, group, area });
-                y += pitch;
+                y += 1;
             }
         }
         let has_copies = blocks == 1 && y < area.bottom() && scene.view.course.is_none();
-        let lane = row(0, area.y, height);
-        let heading = Heading::of(scene, lane.as_size(), is_large, between > 0 && !has_separators);
+        let lane = row(0, area.y);
+        let heading = Heading::of(scene, lane.width, between > 0 && !has_separators);
         Self {
             lanes,
             groups,
-            titles: (0..blocks).map(|block| row(block, area.y, 1)).collect(),
+            titles: (0..blocks).map(|block| row(block, area.y)).collect(),
             separators,
-            copies: has_copies.then(|| row(0, y, 1)),
+            copies: has_copies.then(|| row(0, y)),
             columns: columns::choose(scene, &heading, lane.width),
             heading,
         }

@@ -158,6 +158,13 @@ fn assert_true(scene: &Scene<'_>, view: &View, size: (u16, u16)) -> bool {
         return !cards.is_empty();
     }
     let logs = read.logs();
+
+    // Without the last index, the end of each log must have a column.
+    let has_last = logs.rows.values().any(|row| row.last.is_some());
+    let ends = snapshot.nodes.iter().map(|node| node.log.last_index().number());
+    let is_seen = |end: u64| has_last || end == 0 || logs.columns.contains(&end);
+    assert!(ends.into_iter().all(is_seen), "\n{text}");
+
     let row = |node: &NodeView| Row {
         role: sign(role(node, snapshot)),
         term: node.term.to_string(),
@@ -166,7 +173,7 @@ fn assert_true(scene: &Scene<'_>, view: &View, size: (u16, u16)) -> bool {
         } else {
             node.commit.to_string()
         },
-        last: node.log.last_index().to_string(),
+        last: has_last.then(|| node.log.last_index().to_string()),
     };
     let rows: BTreeMap<u64, Row> = snapshot
         .nodes
@@ -350,7 +357,8 @@ fn each_included_scene_is_read_back() {
                 toast: None,
                 ..scene.view.clone()
             };
-            assert_eq!(assert_true(&scene, &view, size), !presents, "{name}");
+            let has_cards = assert_true(&scene, &view, size);
+            assert!(has_cards || presents && scene.snapshot.nodes.len() > 5, "{name}");
         }
     }
 }

@@ -4,23 +4,21 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ratatui::buffer::Buffer;
 
-/// The signs of the large font, side by side.
-const SIGNS: &str = "0123456789S-?";
-const FONT: [&str; 5] = [
-    "### .#. ##. ##. #.# ### .## ### ### ### .## ... ##.",
-    "#.# ##. ..# ..# #.# #.. #.. ..# #.# #.# #.. ... ..#",
-    "#.# .#. .#. .#. ### ##. ### .#. ### ### .#. ### .#.",
-    "#.# .#. #.. ..# ..# ..# #.# .#. #.# ..# ..# ... ...",
-    "### ### ### ##. ..# ##. ### .#. ### ##. ##. ... .#.",
-];
-
 /// A server's row in the logs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Row {
     pub role: char,
     pub term: String,
     pub commit: String,
-    pub last: String,
+    pub last: Option<String>,
+}
+
+/// The columns at which the numbers of the logs end.
+#[derive(Clone, Copy)]
+struct Ends {
+    term: usize,
+    commit: usize,
+    last: Option<usize>,
 }
 
 /// The content of the logs.
@@ -91,67 +89,16 @@ impl Screen {
         text.contains("╌╌╌╌") || text.contains("....")
     }
 
-    /// Returns the large sign whose upper left pixel is here. A cell is two pixels high.
-    fn large(&self, x: usize, top: usize, scale: usize) -> Option<char> {
-        let is_set = |x, y: usize| matches!((self.at(x, y / 2), y % 2), ('█', _) | ('▀', 0) | ('▄', 1));
-        let has = |place: usize| {
-            let is_same = |(across, down): (usize, usize)| {
-                is_set(x + across, top + down)
-                    == (FONT[down / scale].as_bytes()[4 * place + across / scale] == b'#')
-            };
-            (0..5 * scale)
-                .flat_map(|down| (0..3 * scale).map(move |across| (across, down)))
-                .all(is_same)
-        };
-        SIGNS
-            .chars()
-            .enumerate()
-            .find(|(place, _)| has(*place))
-            .map(|(_, sign)| sign)
-    }
-
-    /// Returns the server whose row begins at this line, with the column of its name.
-    fn row(&self, names: std::ops::Range<usize>, ends: [usize; 3], y: usize) -> Option<(u64, usize, Row)> {
-        if let Some((x, (id, after))) = names.clone().find_map(|x| Some((x, self.name(x, y)?))) {
-            let [term, commit, last] = ends.map(|end| self.word_before(end, y));
-            let role = self.from(after, y).trim_start().chars().next()?;
-            return Some((
-                id,
-                x,
-                Row {
-                    role,
-                    term,
-                    commit,
-                    last,
-                },
-            ))
-            .filter(|(.., row)| !row.last.is_empty());
-        }
-        let mut starts = names.flat_map(|x| {
-            [(2 * y, 1), (2 * y + 1, 1), (2 * y, 2), (2 * y + 1, 2)].map(|(top, scale)| (x, top, scale))
-        });
-        let (x, top, scale) = starts.find(|&(x, top, scale)| {
-            "▄█▀".contains(self.at(x + scale, y)) && self.large(x, top, scale) == Some('S')
-        })?;
-        let step = 4 * scale;
-        let id: String = (1..)
-            .map_while(|place| self.large(x + place * step, top, scale))
-            .collect();
-        let number = |end: usize| {
-            let signs =
-                (1..).map_while(|place| self.large((end + scale).checked_sub(place * step)?, top, scale));
-            signs.collect::<Vec<char>>().into_iter().rev().collect::<String>()
-        };
-        let mut lines = y..=(top + 5 * scale - 1) / 2;
-        let after = x + (id.len() + 1) * step - scale;
-        let mut around = lines.clone().flat_map(|y| (after..ends[0]).map(move |x| (x, y)));
+    /// Returns the server whose row is in this line, with the column of its name.
+    fn row(&self, mut names: std::ops::Range<usize>, ends: Ends, y: usize) -> Option<(u64, usize, Row)> {
+        let (x, (id, after)) = names.find_map(|x| Some((x, self.name(x, y)?)))?;
         let row = Row {
-            role: around.find_map(|(x, y)| Some(self.at(x, y)).filter(|sign| "★☆◆◇●○✗‖".contains(*sign)))?,
-            term: number(ends[0]),
-            commit: number(ends[1]),
-            last: lines.find_map(|y| Some(self.word_before(ends[2], y)).filter(|word| !word.is_empty()))?,
+            role: self.from(after, y).trim_start().chars().next()?,
+            term: self.word_before(ends.term, y),
+            commit: self.word_before(ends.commit, y),
+            last: ends.last.map(|end| self.word_before(end, y)),
         };
-        Some((id.parse().ok()?, x, row))
+        Some((id, x, row)).filter(|(.., row)| !row.term.is_empty())
     }
 
     /// Reads each block of the logs, below its titles.
@@ -160,11 +107,16 @@ impl Screen {
         let mut letter = None;
         for (x, top) in self.places().filter(|place| self.begins(*place, " commit ")) {
             let (before, after) = (self.0[top][..x].iter().collect::<String>(), self.from(x + 7, top));
-            if !(before.trim_end().ends_with(" term") && after.trim_start().starts_with("last")) {
+            if !before.trim_end().ends_with(" term") {
                 continue;
             }
             let term = before.trim_end().chars().count();
-            let ends = [term, x + 7, x + 7 + after.find("last").unwrap() + 4];
+            let last = after.find("last").filter(|at| after[..*at].trim().is_empty());
+            let ends = Ends {
+                term,
+                commit: x + 7,
+                last: last.map(|at| x + 7 + at + 4),
+            };
             logs.columns
                 .extend(after.split(' ').filter_map(|word| word.parse::<u64>().ok()));
             // The names are left of the titles, and right of the block before.

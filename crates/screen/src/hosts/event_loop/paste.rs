@@ -10,9 +10,17 @@ const FIRST_GAP: Duration = Duration::from_millis(3);
 /// Maximum time between later characters. The console passes a long text on in parts.
 const LATER_GAP: Duration = Duration::from_millis(40);
 
+/// Waits for input, and returns its events.
+#[cfg(not(unix))]
+pub(super) fn next_events() -> io::Result<Vec<Event>> {
+    use crossterm::event::{poll, read};
+
+    join_keys(read()?, |gap| poll(gap)?.then(read).transpose())
+}
+
 /// Returns `first` and the events that follow at once, with their characters joined to a paste.
 /// `next` waits for another event for up to the given time.
-pub(super) fn join_keys(
+fn join_keys(
     first: Event,
     mut next: impl FnMut(Duration) -> io::Result<Option<Event>>,
 ) -> io::Result<Vec<Event>> {

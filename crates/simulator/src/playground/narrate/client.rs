@@ -3,6 +3,7 @@
 use super::Describe;
 use super::memory::Memory;
 use super::reading;
+use super::replication::briefly;
 use super::session;
 use super::telling::Telling;
 use super::words::{label, last_label};
@@ -85,8 +86,9 @@ pub(super) fn answered(
             let what = what.map_or_else(String::new, |text| format!(" ({text})"));
             let what = format!("entry {index}{what}");
             let answer = readable(answer);
+            let short = briefly(describe, *index, *index, memory.entry(own, *index));
             Some(
-                Telling::step(own, format!("{own} answers {what}: {}", label(&answer)))
+                Telling::step(own, format!("{own} answers {short}: {}", label(&answer)))
                     .long(format!(
                         "{own} answers its client: {what} is done, {}",
                         last_label(&answer)
@@ -123,7 +125,7 @@ pub(super) fn answered(
         ClientAnswer::Overwritten { index } => Some(
             Telling::turn(own, format!("{own} tells its client: no effect"))
                 .long(format!(
-                    "{own} tells its client: entry {index} was overwritten and had no effect"
+                    "{own} tells its client: the command was overwritten and had no effect"
                 ))
                 .because("A later leader can overwrite uncommitted entries", "§5.3")
                 .value(format!("another entry is committed as entry {index}"))

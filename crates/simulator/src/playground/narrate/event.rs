@@ -96,7 +96,8 @@ fn words(memory: &Memory, describe: Describe, own: NodeId, event: &Event) -> Opt
             theirs,
         } => {
             let what = replication::contents(memory, describe, own, *from, *through);
-            replication::truncated(own, *leader, &what, *from, (*its, *theirs))
+            let short = replication::briefly(describe, *from, *through, memory.entry(own, *from));
+            replication::truncated(own, *leader, (&short, &what), *from, (*its, *theirs))
         }
         Event::CheckFailed {
             leader,
@@ -196,7 +197,7 @@ fn words(memory: &Memory, describe: Describe, own: NodeId, event: &Event) -> Opt
         Event::SnapshotNotNeeded { leader, last, commit } => {
             snapshots::not_needed(own, *leader, *last, *commit)
         }
-        Event::CommitWithheld { position } => return replication::withheld(memory, own, *position),
+        Event::CommitWithheld { position } => return replication::withheld(memory, describe, own, *position),
         Event::CommitLearned {
             leader,
             through,

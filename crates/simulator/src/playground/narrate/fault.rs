@@ -1,16 +1,17 @@
 //! Texts for starts, stops, lost messages and violations.
 
+use super::Describe;
 use super::gossip;
 use super::hand;
 use super::memory::Memory;
+use super::replication::{self, briefly, contents};
 use super::telling::Telling;
-use super::words::entries;
 use crate::check::Property;
 use crate::machine::{plain, readable};
 use crate::playground::record::{Loss, Stop};
 use crate::playground::story::Mark;
 use crate::types::{
-    AppendEntriesResponse, Envelope, LogIndex, LogPosition, Message, MessageKind, NodeId, Term,
+    AppendEntries, AppendEntriesResponse, Envelope, LogIndex, LogPosition, Message, MessageKind, NodeId, Term,
 };
 
 pub(super) fn started(
@@ -51,7 +52,7 @@ pub(super) fn started(
 
 /// Describes how a server stopped, and what it lost. Returns `None` if the line about the command
 /// already says everything.
-pub(super) fn stopped(memory: &Memory, own: NodeId, how: &Stop) -> Option<Telling> {
+pub(super) fn stopped(memory: &Memory, describe: Describe, own: NodeId, how: &Stop) -> Option<Telling> {
     match how {
         Stop::Crash { unsynced_from: None } | Stop::PowerCut { lost: None } => None,
         Stop::Crash {
@@ -70,7 +71,7 @@ pub(super) fn stopped(memory: &Memory, own: NodeId, how: &Stop) -> Option<Tellin
         ),
         Stop::PowerCut {
             lost: Some((first, last)),
-        } => Some(lost(memory, own, *first, *last)),
+        } => Some(lost(memory, describe, own, *first, *last)),
         Stop::Failed { reason } => Some(
             Telling::turn(own, format!("{own} fails: {}", readable(reason.as_bytes())))
                 .mark(Mark::Crash)
@@ -80,10 +81,11 @@ pub(super) fn stopped(memory: &Memory, own: NodeId, how: &Stop) -> Option<Tellin
     }
 }
 
-fn lost(memory: &Memory, own: NodeId, first: LogIndex, last: LogIndex) -> Telling {
-    let what = entries(first, last);
+fn lost(memory: &Memory, describe: Describe, own: NodeId, first: LogIndex, last: LogIndex) -> Telling {
+    let what = contents(memory, describe, own, first, last);
+    let short = briefly(describe, first, last, memory.entry(own, last));
     let was = if first == last { "it was" } else { "they were" };
-    Telling::turn(own, format!("{own} loses {what}: not synced"))
+    Telling::turn(own, format!("{own} loses {short}: not synced"))
         .long(format!("{own} loses {what}: {was} not synced"))
         .because("A power failure loses unsynced data", "")
         .value(format!("{own}'s disk: synced up to {}", memory.node(own).durable))
@@ -94,9 +96,14 @@ fn lost(memory: &Memory, own: NodeId, first: LogIndex, last: LogIndex) -> Tellin
 
 /// Describes a lost message. If a link delivers nothing, only the first important message is
 /// reported.
-pub(super) fn message_lost(memory: &Memory, envelope: &Envelope, reason: Loss) -> Telling {
+pub(super) fn message_lost(
+    memory: &Memory,
+    describe: Describe,
+    envelope: &Envelope,
+    reason: Loss,
+) -> Telling {
     let (from, to) = (envelope.from, envelope.to);
-    let what = named(envelope);
+    let what = named(describe, envelope);
     let (cause, is_known) = match reason {
         Loss::Cut => ("the link is cut", is_known_lost(memory, envelope)),
         Loss::ReceiverDown => (
@@ -106,7 +113,7 @@ pub(super) fn message_lost(memory: &Memory, envelope: &Envelope, reason: Loss) -
         Loss::Chance => ("the network lost it", false),
         Loss::NoRoute => ("the address is unknown", memory.is_told(from, to)),
         Loss::NobodyThere => ("the address is outdated", memory.is_told(from, to)),
-        Loss::ByHand => return hand::dropped(envelope),
+        Loss::ByHand => return hand::dropped(describe, envelope),
     };
     let short = format!("{what} to {to} is lost");
     // If the sender has no valid address, heartbeats are reported too. They can be the only
@@ -121,7 +128,7 @@ pub(super) fn message_lost(memory: &Memory, envelope: &Envelope, reason: Loss) -
     let telling = telling
         .long(format!(
             "{} does not reach {to}: {cause}",
-            named_in_full(envelope)
+            named_in_full(memory, describe, envelope)
         ))
         .because(
             "Messages can be lost. Raft sends important ones again",
@@ -153,22 +160,29 @@ fn confirms_committed(memory: &Memory, envelope: &Envelope) -> bool {
     }
 }
 
-fn named_in_full(envelope: &Envelope) -> String {
+fn named_in_full(memory: &Memory, describe: Describe, envelope: &Envelope) -> String {
+    let from = envelope.from;
     match &envelope.message {
         Message::AppendEntriesResponse(AppendEntriesResponse::Matched { through, .. }) => {
-            format!("{}'s acknowledgement of entry {through}", envelope.from)
+            let entry = contents(memory, describe, from, *through, *through);
+            format!("{from}'s acknowledgement of {entry}")
         }
-        _ => named(envelope),
+        Message::AppendEntries(AppendEntries { entries, .. }) if !entries.is_empty() => {
+            let range = (entries.first_index(), entries.last_index());
+            let entries = replication::named(describe, range, |index| entries.entry(index));
+            format!("{from}'s {entries}")
+        }
+        _ => named(describe, envelope),
     }
 }
 
-/// Names a message by its sender and its content: `S1's entry 5`.
-pub(super) fn named(envelope: &Envelope) -> String {
+/// Names a message by its sender and its content: `S1's x=5`.
+pub(super) fn named(describe: Describe, envelope: &Envelope) -> String {
     let from = envelope.from;
     match &envelope.message {
-        Message::AppendEntries(request) if !request.entries.is_empty() => {
-            let (first, last) = (request.entries.first_index(), request.entries.last_index());
-            format!("{from}'s {}", entries(first, last))
+        Message::AppendEntries(AppendEntries { entries, .. }) if !entries.is_empty() => {
+            let (first, last) = (entries.first_index(), entries.last_index());
+            format!("{from}'s {}", briefly(describe, first, last, entries.entry(last)))
         }
         message => format!("{from}'s {}", message.kind().name()),
     }

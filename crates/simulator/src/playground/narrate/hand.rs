@@ -1,5 +1,6 @@
 //! Texts for manual actions on messages, and for manual mode.
 
+use super::Describe;
 use super::fault::named;
 use super::telling::Telling;
 use super::words::duration;
@@ -8,8 +9,8 @@ use crate::playground::record::Handling;
 use crate::types::{Envelope, NodeId, VirtualTime};
 
 /// Describes a message that the user dropped.
-pub(super) fn dropped(envelope: &Envelope) -> Telling {
-    about(envelope, "drop", "it never arrives")
+pub(super) fn dropped(describe: Describe, envelope: &Envelope) -> Telling {
+    about(describe, envelope, "drop", "it never arrives")
         .because(
             "Messages can be lost. Raft sends important ones again",
             "§5.3, §5.5",
@@ -18,15 +19,15 @@ pub(super) fn dropped(envelope: &Envelope) -> Telling {
 }
 
 /// Describes other actions on messages. `now` is the time of the action.
-pub(super) fn handled(now: VirtualTime, envelope: &Envelope, how: Handling) -> Telling {
+pub(super) fn handled(describe: Describe, now: VirtualTime, envelope: &Envelope, how: Handling) -> Telling {
     let telling = match how {
-        Handling::Held => about(envelope, "hold", "later messages overtake it"),
+        Handling::Held => about(describe, envelope, "hold", "later messages overtake it"),
         Handling::Released { due } => {
             let left = duration(due.since(now));
-            about(envelope, "release", &format!("it arrives in {left}"))
+            about(describe, envelope, "release", &format!("it arrives in {left}"))
         }
-        Handling::Delivered => about(envelope, "deliver", "at once"),
-        Handling::Duplicated { .. } => about(envelope, "duplicate", "it arrives twice"),
+        Handling::Delivered => about(describe, envelope, "deliver", "at once"),
+        Handling::Duplicated { .. } => about(describe, envelope, "duplicate", "it arrives twice"),
     };
     let section = match how {
         Handling::Held | Handling::Released { .. } | Handling::Delivered => "§2, §5.6",
@@ -62,9 +63,9 @@ pub(super) fn now(node: NodeId, what: &str, sentence: &str) -> Telling {
     telling.because(sentence, "§5, §7")
 }
 
-fn about(envelope: &Envelope, verb: &str, effect: &str) -> Telling {
+fn about(describe: Describe, envelope: &Envelope, verb: &str, effect: &str) -> Telling {
     let Envelope { from, to, term, .. } = envelope;
-    let what = format!("you {verb} {} to {to}", named(envelope));
+    let what = format!("you {verb} {} to {to}", named(describe, envelope));
     Telling::act(Some(*from), what.clone())
         .long(format!("{what}: {effect}"))
         .value(format!("{from} to {to}, term {term}: {effect}"))

@@ -10,6 +10,7 @@ use bytes::Bytes;
 
 use self::network::NetworkMemory;
 pub(super) use self::node::{NodeMemory, Standing};
+use super::meaning::{self, Lifeline};
 use crate::consensus::{Event, IgnoredInput, Rule, RuleSet};
 use crate::node::RouteEvent;
 use crate::playground::command::Command;
@@ -71,6 +72,32 @@ impl Memory {
     /// Returns an entry of a server's log, or `None` if it is unknown.
     pub(super) fn entry(&self, id: NodeId, index: LogIndex) -> Option<&Entry> {
         self.nodes.get(&id)?.entries.get(&index)
+    }
+
+    /// Returns the known entries of a server's log in a range.
+    pub(super) fn entries(
+        &self,
+        id: NodeId,
+        first: LogIndex,
+        last: LogIndex,
+    ) -> impl Iterator<Item = (LogIndex, &Entry)> {
+        let later = self.node(id).entries.range(first..);
+        later
+            .map(|(index, entry)| (*index, entry))
+            .take_while(move |(index, _)| *index <= last)
+    }
+
+    pub(super) fn lifelines(&self) -> impl Iterator<Item = Lifeline> {
+        self.nodes.iter().map(|(&id, node)| Lifeline {
+            id,
+            term: node.term,
+            standing: match node.standing {
+                _ if node.is_down => meaning::Standing::Down,
+                Standing::Follower => meaning::Standing::Follower,
+                Standing::PreCandidate | Standing::Candidate { .. } => meaning::Standing::Candidate,
+                Standing::Leader { .. } => meaning::Standing::Leader,
+            },
+        })
     }
 
     /// Returns the client request in an entry. Returns `None` if the entry is unknown or not from a

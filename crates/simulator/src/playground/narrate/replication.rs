@@ -14,23 +14,40 @@ use crate::types::{
     NodeId, Payload, ProposalId, Term,
 };
 
+/// Maximum number of entries of a range that are all named.
+pub(super) const NAMED_MAX: usize = 3;
+
 /// Describes the content of an entry in a few characters.
-fn payload(describe: Describe, entry: &Entry) -> String {
+pub(super) fn payload(describe: Describe, entry: &Entry) -> String {
     match &entry.payload {
         Payload::Configuration(configuration) => configuration.to_string(),
         _ => label(&entry.payload.brief(describe)),
     }
 }
 
-/// Formats an entry: `entry 6 (x=4)`, or `entry 6` if its content is unknown.
-fn entry(memory: &Memory, describe: Describe, own: NodeId, index: LogIndex) -> String {
-    match memory.entry(own, index) {
-        Some(entry) => format!("entry {index} ({})", payload(describe, entry)),
-        None => entries(index, index),
-    }
+/// Formats a range of entries with their commands: `entry 6 (x=4)`, `entries 5–6 (no-op, x=4)`.
+///
+/// An index alone would be ambiguous, because entries of different terms can share it.
+pub(super) fn named<'e>(
+    describe: Describe,
+    (first, last): (LogIndex, LogIndex),
+    entry: impl Fn(LogIndex) -> Option<&'e Entry>,
+) -> String {
+    let first = first.min(last);
+    let name = |index| Some(payload(describe, entry(LogIndex::new(index))?));
+    let names = if last.number() - first.number() < NAMED_MAX as u64 {
+        let names: Option<Vec<String>> = (first.number()..=last.number()).map(name).collect();
+        names.map(|names| names.join(", "))
+    } else {
+        let ends = name(first.number()).zip(name(last.number()));
+        ends.map(|(first, last)| format!("{first} … {last}"))
+    };
+
+    let range = entries(first, last);
+    names.map_or_else(|| range.clone(), |names| format!("{range} ({names})"))
 }
 
-/// Formats a range of entries. A single entry includes its content.
+/// Like [`named`], for the log of a server.
 pub(super) fn contents(
     memory: &Memory,
     describe: Describe,
@@ -38,10 +55,15 @@ pub(super) fn contents(
     first: LogIndex,
     last: LogIndex,
 ) -> String {
-    if first >= last {
-        entry(memory, describe, own, last)
-    } else {
-        entries(first, last)
+    named(describe, (first, last), |index| memory.entry(own, index))
+}
+
+/// Formats a range of entries for a short form: `x=4`, `3 entries`.
+pub(super) fn briefly(describe: Describe, first: LogIndex, last: LogIndex, entry: Option<&Entry>) -> String {
+    match entry {
+        _ if first < last => format!("{} entries", (last.number() - first.number()).saturating_add(1)),
+        Some(entry) => payload(describe, entry),
+        None => entries(last, last),
     }
 }
 
@@ -79,9 +101,11 @@ fn noop_appended(own: NodeId, index: LogIndex, term: Term) -> Telling {
 }
 
 fn command_appended(own: NodeId, index: LogIndex, carried: Option<String>) -> Telling {
-    let named = carried.map_or_else(String::new, |text| format!(" ({text})"));
-    let named = format!("entry {index}{named}");
-    Telling::step(own, format!("{own} appends {named}"))
+    let range = entries(index, index);
+    let named = carried
+        .as_ref()
+        .map_or_else(|| range.clone(), |text| format!("{range} ({text})"));
+    Telling::step(own, format!("{own} appends {}", carried.unwrap_or(range)))
         .long(format!(
             "{own} appends {named} and sends it. It is not on disk yet"
         ))
@@ -231,6 +255,10 @@ pub(super) fn flushed(
             format!("the snapshot, {others}")
         }
     };
+    let short = match node.installing {
+        None => briefly(describe, first, through, memory.entry(own, through)),
+        Some(_) => what.clone(),
+    };
     let (acknowledged, otherwise) = if memory.keeps(Rule::PersistEntriesBeforeAcknowledging) {
         (
             "it acknowledges the entries now",
@@ -250,7 +278,7 @@ pub(super) fn flushed(
         "its copy was already counted"
     };
     let telling = match node.role() {
-        RoleName::Leader => Telling::step(own, format!("{own}'s own disk has {what}"))
+        RoleName::Leader => Telling::step(own, format!("{own}'s own disk has {short}"))
             .long(format!("{own}'s own disk has {what}: {counts}"))
             .rule(Rule::LeaderCountsFlushedOnly)
             .value(format!(
@@ -259,7 +287,8 @@ pub(super) fn flushed(
             ))
             .otherwise("Until now, a power failure could have lost this copy."),
         RoleName::Follower | RoleName::PreCandidate | RoleName::Candidate => {
-            Telling::step(own, format!("{own} has {what} on disk"))
+            Telling::step(own, format!("{own} has {short} on disk"))
+                .long(format!("{own} has {what} on disk"))
                 .rule(Rule::PersistEntriesBeforeAcknowledging)
                 // The line about receiving the entries is routine, so this line explains where they
                 // come from.
@@ -286,7 +315,7 @@ fn with(mut holders: std::collections::BTreeSet<NodeId>, own: NodeId) -> std::co
 pub(super) fn truncated(
     own: NodeId,
     leader: NodeId,
-    what: &str,
+    (short, what): (&str, &str),
     from: LogIndex,
     (its, theirs): (Term, Term),
 ) -> Telling {
@@ -296,7 +325,7 @@ pub(super) fn truncated(
     } else {
         format!("{own} deletes {what}, without a conflict")
     };
-    let telling = Telling::turn(own, format!("{own} deletes {what}"))
+    let telling = Telling::turn(own, format!("{own} deletes {short}"))
         .long(long)
         .rule(Rule::TruncateOnlyOnConflict)
         .value(format!("{own}'s entry {from}: term {its}"))
@@ -414,19 +443,20 @@ pub(super) fn committed(
     let node = memory.node(own);
     let (first, term) = (node.commit.next(), node.term);
     let of = memory.entry(own, through).map_or(term, |entry| entry.term);
-    let what = entries(first, through);
+    let what = contents(memory, describe, own, first, through);
+    let short = briefly(describe, first, through, memory.entry(own, through));
     let it = if first == through { "it" } else { "them" };
     let telling = if let Some((old_copies, old_voters)) = outgoing {
         let counted = format!("{old_copies} of {old_voters} old and {copies} of {voters} new voters");
-        Telling::turn(own, format!("{own} commits {what}: 2 majorities"))
+        Telling::turn(own, format!("{own} commits {short}: 2 majorities"))
             .long(format!("{own} commits {what}: {counted} have {it} (§6)"))
             .value(format!("acknowledged by {counted}"))
             .otherwise("In a joint configuration, a single majority commits nothing.")
     } else if copies == 0 {
         // The log of another implementation does not say which servers have it.
-        Telling::turn(own, format!("{own} commits {what}"))
+        Telling::turn(own, format!("{own} commits {short}")).long(format!("{own} commits {what}"))
     } else if of == term {
-        Telling::turn(own, format!("{own} commits {what}: {copies} of {voters} voters"))
+        Telling::turn(own, format!("{own} commits {short}: {copies} of {voters}"))
             .long(format!(
                 "{own} commits {what}: {copies} of {voters} voters acknowledged {it} (§5.4.2)"
             ))
@@ -435,7 +465,7 @@ pub(super) fn committed(
                 voters / 2 + 1
             ))
     } else {
-        Telling::turn(own, format!("{own} commits {what}: unsafe"))
+        Telling::turn(own, format!("{own} commits {short}: unsafe"))
             .long(format!(
                 "{own} commits {what} of term {of}, because {copies} of {voters} voters acknowledged {it}: unsafe"
             ))
@@ -456,7 +486,10 @@ pub(super) fn committed(
     };
     telling
         .mark(Mark::Commit)
-        .value(format!("term of {}: {of}", entry(memory, describe, own, through)))
+        .value(format!(
+            "term of {}: {of}",
+            contents(memory, describe, own, through, through)
+        ))
         .value(format!("{own}'s own term: {term}"))
         .value(format!(
             "{}: {}",
@@ -473,20 +506,27 @@ pub(super) fn committed(
 
 /// Describes why an entry of an earlier term can't be committed yet. The leader checks this
 /// repeatedly, but it is only reported once per entry.
-pub(super) fn withheld(memory: &Memory, own: NodeId, position: LogPosition) -> Option<Telling> {
+pub(super) fn withheld(
+    memory: &Memory,
+    describe: Describe,
+    own: NodeId,
+    position: LogPosition,
+) -> Option<Telling> {
     let node = memory.node(own);
     if node.is_withholding(position) {
         return None;
     }
     let (index, of, term) = (position.index, position.term, node.term);
     let holders = node.holders_of(own, index);
+    let what = contents(memory, describe, own, index, index);
+    let short = briefly(describe, index, index, memory.entry(own, index));
     Some(
-        Telling::step(own, format!("{own} waits: entry {index} has term {of}"))
+        Telling::step(own, format!("{own} waits: {short} has term {of}"))
             .long(format!(
-                "{own} can't commit entry {index} yet: it is of term {of}, not {term} (§5.4.2)"
+                "{own} can't commit {what} yet: it is of term {of}, not {term} (§5.4.2)"
             ))
             .rule(Rule::CommitOwnTermOnly)
-            .value(format!("entry {index} is on the disks of {}", nodes(&holders)))
+            .value(format!("{what} is on the disks of {}", nodes(&holders)))
             .value(format!("its term: {of}"))
             .value(format!("{own}'s own term: {term}"))
             .otherwise(format!(
@@ -507,8 +547,8 @@ pub(super) fn commit_learned(
     let first = memory.node(own).commit.next();
     let what = contents(memory, describe, own, first, through);
     let is = if first < through { "are" } else { "is" };
-    let short = entries(first, through);
-    Telling::step(own, format!("{own} learns: {short} {is} committed"))
+    let short = briefly(describe, first, through, memory.entry(own, through));
+    Telling::step(own, format!("{own} learns: {short} committed"))
         .long(format!("{own} learns from {leader} that {what} {is} committed"))
         .because(
             "The leader's messages tell the followers what is committed",

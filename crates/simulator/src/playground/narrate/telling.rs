@@ -56,6 +56,10 @@ impl Telling {
         Self::new(None, Weight::Turn, short).mark(Mark::Violation)
     }
 
+    pub(super) fn is_routine(&self) -> bool {
+        self.weight == Weight::Routine
+    }
+
     /// Returns the index of the entry that the line is about.
     pub(super) fn index(&self) -> Option<LogIndex> {
         self.why.index

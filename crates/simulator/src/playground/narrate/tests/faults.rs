@@ -56,7 +56,7 @@ fn conflicts_refusals_and_withheld_commits_name_both_sides() {
     assert_eq!(
         short,
         [
-            "S5 deletes entries 3–4",
+            "S5 deletes 2 entries",
             "S4 denies S1: old log",
             "S2 refuses: the leader is S3",
             "S4 rejects: it has no entry 6",
@@ -164,7 +164,7 @@ fn a_dead_link_is_told_once_until_it_is_mended() {
         TraceEvent::Commanded(Command::Heal),
         entry(),
     ]);
-    let told = "S3's entry 5 does not reach S1: the link is cut";
+    let told = "S3's entry 5 (no-op) does not reach S1: the link is cut";
     assert_eq!(long, [told, "you heal the network", told]);
 }
 

@@ -101,7 +101,7 @@ fn a_proposal_reads_from_the_client_and_back() {
             "S3 appends entry 6 (x=4) and sends it. It is not on disk yet",
             "S3's own disk has entry 6 (x=4): its copy counts now",
             "S4 has entries 5–6 on disk",
-            "S3 commits entry 6: 3 of 5 voters acknowledged it (§5.4.2)",
+            "S3 commits entry 6 (x=4): 3 of 5 voters acknowledged it (§5.4.2)",
             "S3 answers its client: entry 6 (x=4) is done, ok",
         ]
     );

@@ -16,6 +16,7 @@ impl<M: Inspect + Default> World<M> {
         let id = self.next_proposal;
         self.next_proposal = id.next();
         self.requests.asked += 1;
+        self.trace.note_request(id);
         id
     }
 

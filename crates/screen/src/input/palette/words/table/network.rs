@@ -4,10 +4,11 @@ use super::super::complete::any_node;
 use super::super::form::{bare, required};
 use super::super::network::{cut, isolate, link_setting, mend};
 use super::super::shape::{shape, shapes};
-use super::super::{Word, word};
+use super::super::{Word, intent, word};
 use crate::input::palette::arguments::{share, span};
 use crate::playground::Command;
 use crate::state::action::{Action, Question};
+use crate::state::intent::Intent;
 
 pub(super) static WORDS: &[Word] = &[
     word(
@@ -57,11 +58,14 @@ pub(super) static WORDS: &[Word] = &[
         "latency, loss and timeouts, while time runs",
         |text, _| bare(text, Action::Ask(Question::Sliders)),
     ),
-    word(
+    intent(
         "heal",
-        "heal",
-        "end the partition and restore all links",
-        |text, _| bare(text, Action::Do(Command::Heal)),
+        "heal [all]",
+        "restore all links; all: also end every other fault",
+        |text, _| match text.trim() {
+            "all" => Ok(Intent::EndFaults),
+            _ => bare(text, Action::Do(Command::Heal)).map(Intent::Released),
+        },
     ),
     word(
         "loss",

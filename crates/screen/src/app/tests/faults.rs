@@ -1,0 +1,90 @@
+//! Each fault can be seen, and one command ends them all.
+
+use super::screen;
+use crate::describe::situation::situation;
+use crate::state::action::Action;
+use crate::testing::Keyboard;
+
+/// Commands, and the words that show them.
+const FAULTS: [(&str, &str); 9] = [
+    ("loss 60%", "loss 60 %"),
+    ("loss 5>1 30%", "S5→S1 loss 30 %"),
+    ("duplication 20%", "duplicates 20 %"),
+    ("reordering 20%", "reordering 20 %"),
+    ("straggling 20%", "stragglers 20 %"),
+    ("latency 100..200", "delay 200 ms"),
+    ("disk 2 80..90", "S2 disk 90 ms"),
+    ("disk 2 fails", "S2 disk fails"),
+    ("drift 3 -50%", "S3 clock 50 % slow"),
+];
+
+fn does(keyboard: &mut Keyboard, lines: &[&str]) {
+    for line in lines {
+        keyboard.app.update(Action::Words((*line).to_owned()));
+        let toast = keyboard.app.view.toast.take();
+        assert!(
+            !toast.as_ref().is_some_and(|toast| toast.is_error),
+            "{line}: {toast:?}"
+        );
+    }
+}
+
+fn header(keyboard: &mut Keyboard, width: u16) -> String {
+    screen(keyboard, width, 24).lines().next().unwrap().to_owned()
+}
+
+#[test]
+fn the_header_names_each_fault_and_the_command_that_ends_it() {
+    for (command, words) in FAULTS {
+        let mut keyboard = Keyboard::with_leader(5, 42);
+        does(&mut keyboard, &[command]);
+        for width in [80, 120] {
+            let header = header(&mut keyboard, width);
+            assert!(header.contains(words), "{header}");
+            assert!(
+                screen(&mut keyboard, width, 24).contains(":heal all"),
+                "{command}"
+            );
+        }
+
+        does(&mut keyboard, &["heal all"]);
+        assert!(!header(&mut keyboard, 120).contains(words), "{command}");
+    }
+}
+
+#[test]
+fn after_all_faults_at_once_the_cluster_works_again() {
+    let mut keyboard = Keyboard::with_leader(5, 42);
+    does(&mut keyboard, &FAULTS.map(|(command, _)| command));
+    does(
+        &mut keyboard,
+        &["crash 1", "freeze 4", "isolate 5", "heal all", "speed 1", "run"],
+    );
+
+    let sentence = situation(keyboard.wait(1_000).app.scene().snapshot);
+    assert!(sentence.ends_with("and reaches all voters."), "{sentence}");
+    assert!(!screen(&mut keyboard, 120, 36).contains(":heal all"));
+}
+
+#[test]
+fn one_sentence_states_the_situation() {
+    let mut keyboard = Keyboard::with_leader(5, 42);
+    let mut after = |lines: &[&str], millis| {
+        does(&mut keyboard, lines);
+        situation(keyboard.wait(millis).app.scene().snapshot)
+    };
+
+    assert_eq!(
+        after(&["isolate 5", "x=2"], 0),
+        "S5 leads term 1, but reaches only 1 of 5, so x=2 waits."
+    );
+    let two = after(&["speed 1", "run"], 1_000);
+    assert!(
+        two.starts_with("Two leaders. Only S") && two.ends_with(" reaches a majority, so x=2 waits."),
+        "{two}"
+    );
+    assert_eq!(
+        after(&["crash 5", "partition 1,2|3,4|5", "crash leader"], 1_000),
+        "No leader. No server reaches a majority, so none can win."
+    );
+}

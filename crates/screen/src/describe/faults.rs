@@ -1,0 +1,168 @@
+//! The faults of links, disks and clocks that are on. Unlike a crash or a cut, they have no sign of
+//! their own.
+
+use std::collections::BTreeMap;
+
+use crate::playground::{
+    Command, Condition, DiskFault, DiskSettings, LinkSettings, NodeView, Snapshot, Span,
+};
+use crate::types::NodeId;
+
+/// The settings of the disks that differ from those of the cluster. A [`Snapshot`] lacks them.
+pub(crate) type Disks = BTreeMap<NodeId, DiskSettings>;
+
+/// Where a fault acts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Site {
+    AllLinks,
+    Link(NodeId, NodeId),
+    AllDisks,
+    Server(NodeId),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Fault {
+    pub(crate) site: Site,
+    /// Its name in several lengths, longest first.
+    pub(crate) words: Vec<String>,
+}
+
+impl Fault {
+    fn new<const N: usize>(site: Site, words: [&str; N]) -> Self {
+        Self {
+            site,
+            words: words.map(str::to_owned).to_vec(),
+        }
+    }
+
+    /// Names it with its site: `S1→S4 loss 30 %`.
+    pub(crate) fn with_site(&self) -> String {
+        let words = &self.words[0];
+        match self.site {
+            Site::AllLinks | Site::AllDisks => words.clone(),
+            Site::Link(from, to) => format!("{from}→{to} {words}"),
+            Site::Server(id) => format!("{id} {words}"),
+        }
+    }
+}
+
+/// Returns all faults that are on. Those of real servers are unknown.
+pub(crate) fn faults(snapshot: &Snapshot, disks: &Disks) -> Vec<Fault> {
+    if snapshot.is_observed {
+        return Vec::new();
+    }
+
+    let common = of_link(Site::AllLinks, snapshot.settings.link);
+    let mut all = common.clone();
+    for (&(from, to), &settings) in &snapshot.links {
+        let own = of_link(Site::Link(from, to), settings).into_iter();
+        all.extend(own.filter(|own| common.iter().all(|fault| fault.words != own.words)));
+    }
+
+    all.extend(of_disk(Site::AllDisks, snapshot.settings.disk));
+    for node in &snapshot.nodes {
+        let own = disks.get(&node.id).filter(|own| **own != snapshot.settings.disk);
+        all.extend(own.and_then(|own| of_disk(Site::Server(node.id), *own)));
+        all.extend(of_server(node));
+    }
+    all
+}
+
+/// Returns the longest time, if it is more than twice as long as usual.
+fn delay(span: Span, usual: Span) -> Option<String> {
+    (span.max() > 2 * usual.max()).then(|| format!("{} ms", span.max().as_millis()))
+}
+
+fn percent(ppm: u32) -> String {
+    format!("{} %", f64::from(ppm) / 10_000.0)
+}
+
+fn of_link(site: Site, link: LinkSettings) -> Vec<Fault> {
+    let shares = [
+        ("loss", link.loss_ppm),
+        ("duplicates", link.duplication_ppm),
+        ("reordering", link.reordering_ppm),
+        ("stragglers", link.straggling_ppm),
+    ];
+    let shares = shares.into_iter().filter(|(_, ppm)| *ppm > 0);
+    let amounts = shares.map(|(name, ppm)| (name, percent(ppm)));
+    let delay = delay(link.latency, LinkSettings::default().latency).map(|time| ("delay", time));
+
+    let fault =
+        |(name, amount): (&str, String)| Fault::new(site, [&format!("{name} {amount}"), &amount, "!"]);
+    amounts.chain(delay).map(fault).collect()
+}
+
+fn of_disk(site: Site, disk: DiskSettings) -> Option<Fault> {
+    let time = delay(disk.latency, DiskSettings::default().latency)?;
+    let whole = format!("{} {time}", if site == Site::AllDisks { "disks" } else { "disk" });
+    Some(Fault::new(site, [&whole, "slow disk", "disk!"]))
+}
+
+fn of_server(node: &NodeView) -> impl Iterator<Item = Fault> {
+    let site = Site::Server(node.id);
+    let fails = node
+        .disk
+        .syncs_fail
+        .then(|| Fault::new(site, ["disk fails", "disk!"]));
+    let full = node.disk.room.map(|room| match room {
+        0 => Fault::new(site, ["disk full", "full"]),
+        _ => Fault::new(site, [&format!("disk: {room} bytes left"), "disk fills", "disk!"]),
+    });
+
+    let ppm = node.clock.drift_ppm;
+    let drift = (ppm != 0).then(|| {
+        let pace = if ppm < 0 { "slow" } else { "fast" };
+        let whole = format!("clock {} {pace}", percent(ppm.unsigned_abs()));
+        Fault::new(site, [&whole, &format!("{pace} clock"), "clock!"])
+    });
+    fails.into_iter().chain(full).chain(drift)
+}
+
+/// Returns the commands that end these faults, restore all links, and start all servers.
+pub(crate) fn remedies(snapshot: &Snapshot, disks: &Disks) -> Vec<Command> {
+    let mut commands = Vec::new();
+    if !snapshot.cut.is_empty() {
+        commands.push(Command::Heal);
+    }
+
+    // A scene can have links and disks that are faster than usual. They stay so.
+    let (link, disk) = (snapshot.settings.link, snapshot.settings.disk);
+    let is_faulty = |link: &LinkSettings| !of_link(Site::AllLinks, *link).is_empty();
+    if is_faulty(&link) || snapshot.links.values().any(is_faulty) {
+        let usual = LinkSettings::default();
+        let latency = delay(link.latency, usual.latency).map_or(link.latency, |_| usual.latency);
+        commands.push(Command::Link {
+            from: None,
+            to: None,
+            settings: LinkSettings { latency, ..usual },
+        });
+    }
+
+    let is_slow = |disk: &DiskSettings| of_disk(Site::AllDisks, *disk).is_some();
+    if is_slow(&disk) || disks.values().any(is_slow) {
+        let settings = if is_slow(&disk) {
+            DiskSettings::default()
+        } else {
+            disk
+        };
+        commands.push(Command::Disk { node: None, settings });
+    }
+
+    for view in &snapshot.nodes {
+        let node = view.id;
+        if view.disk.syncs_fail || view.disk.room.is_some() {
+            let fault = DiskFault::Mended;
+            commands.push(Command::DiskFault { node, fault });
+        }
+        if view.clock.drift_ppm != 0 {
+            commands.push(Command::Drift { node, ppm: 0 });
+        }
+        match view.condition {
+            Condition::Down => commands.push(Command::Restart(node)),
+            Condition::Frozen => commands.push(Command::Thaw(node)),
+            Condition::Up => {}
+        }
+    }
+    commands
+}

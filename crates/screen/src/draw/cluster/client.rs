@@ -1,0 +1,155 @@
+//! The client as a card. Its latest request travels to a server, and the answer returns.
+//!
+//! In the simulator, a request takes no time. So its way is only drawn, in the moments after it.
+
+use std::time::Duration;
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::{Position, Rect};
+use ratatui::style::Modifier;
+
+use super::route::{self, Stop};
+use super::seating::Seating;
+use crate::describe::request;
+use crate::draw::layout::{take_bottom, take_left};
+use crate::draw::text::{Pen, fit, width, wrap};
+use crate::draw::theme::{Theme, glyph};
+use crate::draw::{pane, status};
+use crate::playground::{BarEnd, ClientBar};
+use crate::state::view::Scene;
+use crate::types::VirtualTime;
+
+/// The virtual time for the way between the client and a server.
+const TRAVEL: Duration = Duration::from_millis(12);
+/// Width of an area from which the client stands beside the servers.
+const BESIDE_FROM: u16 = 76;
+/// Width of the card beside the servers, and of the gap after it.
+const COLUMNS: u16 = 20;
+const GAP: u16 = 3;
+/// Width of the card below the servers.
+const COLUMNS_BELOW: u16 = 28;
+/// Height that a card below the servers leaves to them.
+const SERVER_ROWS: u16 = 11;
+/// Height above which the servers can spare a row for the remark.
+const SPACIOUS: u16 = 16;
+
+/// The place of the client.
+pub(super) struct Corner {
+    card: Rect,
+    /// For the copies that the leader counts.
+    remark: Rect,
+}
+
+impl Corner {
+    /// Takes the place from an area. Returns `None` if the servers need all of it.
+    pub(super) fn take(area: &mut Rect) -> Option<Self> {
+        if area.width >= BESIDE_FROM && area.height >= 4 {
+            let own_row = (area.height > SPACIOUS).then(|| take_bottom(area, 1));
+            let mut side = take_left(area, COLUMNS + GAP);
+            side.width = COLUMNS;
+            let card = Rect::new(side.x, side.y + (side.height - 4) / 2, COLUMNS, 4);
+            let below = Rect::new(side.x, card.bottom(), COLUMNS, side.bottom() - card.bottom());
+            let remark = own_row.unwrap_or(below);
+            return Some(Self { card, remark });
+        }
+
+        let spare = area.height.checked_sub(SERVER_ROWS).filter(|rows| *rows >= 3)?;
+        let mut remark = take_bottom(area, spare.min(4));
+        take_bottom(area, (spare - remark.height).min(1));
+        let card = take_left(&mut remark, COLUMNS_BELOW);
+        let remark = take_bottom(&mut remark, card.height - 1);
+        Some(Self { card, remark })
+    }
+
+    /// Draws the client. The servers must be drawn before, because its link uses the cells that they leave.
+    pub(super) fn draw(
+        &self,
+        scene: &Scene<'_>,
+        seating: &Seating,
+        area: Rect,
+        theme: &Theme,
+        buffer: &mut Buffer,
+    ) {
+        let remark = status::progress(scene).unwrap_or_default();
+        for (row, line) in (0..).zip(wrap(&remark, self.remark.width.saturating_sub(2))) {
+            Pen::new(buffer, self.remark, row)
+                .skip(1)
+                .write(&line, theme.base);
+        }
+
+        let requests = scene.view.shown_requests();
+        let Some(latest) = requests.last() else { return };
+        pane::outline(
+            pane::ROUND,
+            theme.accent.remove_modifier(Modifier::BOLD),
+            self.card,
+            buffer,
+        );
+        Pen::new(buffer, pane::edge(self.card, self.card.y), 0).write(" client ", theme.accent);
+
+        let inner = pane::inner(self.card);
+        let shown = &requests[requests.len().saturating_sub(inner.height.into())..];
+        for (row, bar) in (0..).zip(shown) {
+            let (outcome, style) = status::outcome(bar, scene, theme, inner.width / 2 + 4);
+            let room = inner.width.saturating_sub(width(&outcome) + 3);
+            Pen::new(buffer, inner, row)
+                .skip(1)
+                .write(&fit(&request::sent(bar), room), theme.strong)
+                .align_right(width(&outcome) + 1)
+                .write(&outcome, style);
+        }
+
+        if let Some(seat) = request::receiver(latest).and_then(|id| seating.seat(id)) {
+            let is_card = |cell| {
+                self.card.contains(cell) || self.remark.contains(cell) || seating.node_at(cell).is_some()
+            };
+            let way = route::between([self.card, seat], area, is_card);
+            draw_link(latest, scene.snapshot.now, &way, area, theme, buffer);
+        }
+    }
+}
+
+fn draw_link(
+    bar: &ClientBar,
+    now: VirtualTime,
+    way: &[Stop],
+    area: Rect,
+    theme: &Theme,
+    buffer: &mut Buffer,
+) {
+    let travelled = |since: VirtualTime| {
+        let share = now.since(since).as_nanos() * way.len() as u128 / TRAVEL.as_nanos();
+        usize::try_from(share).ok().filter(|stops| *stops < way.len())
+    };
+    let sent = bar.tries.last().map_or(bar.called, |(at, _)| *at);
+    let message = match bar.end.at() {
+        Some(answered) => travelled(answered).map(|stops| (way.len() - 1 - stops, request::outcome(bar))),
+        None => travelled(sent).map(|stops| (stops, request::sent(bar))),
+    };
+    if message.is_none() && bar.end != BarEnd::Waiting {
+        return;
+    }
+
+    let is_free = |buffer: &Buffer, cell: Position| area.contains(cell) && buffer[cell].symbol() == " ";
+    let mut label = Rect::ZERO;
+    if let Some((at, text)) = message {
+        let text = fit(&text, 8);
+        let mut stops: Vec<(usize, &Stop)> = way.iter().enumerate().collect();
+        stops.sort_by_key(|(place, _)| place.abs_diff(at));
+
+        let mut places = stops
+            .iter()
+            .map(|(_, stop)| Rect::new(stop.cell.x, stop.cell.y, width(&text), 1));
+        if let Some(place) = places.find(|place| place.positions().all(|cell| is_free(buffer, cell))) {
+            Pen::new(buffer, place, 0).write(&text, theme.chosen);
+            label = place;
+        }
+    }
+
+    let style = theme.accent.remove_modifier(Modifier::BOLD);
+    for Stop { cell, .. } in way {
+        if is_free(buffer, *cell) && !label.contains(*cell) {
+            Pen::new(buffer, Rect::new(cell.x, cell.y, 1, 1), 0).put(glyph::DOT, style);
+        }
+    }
+}

@@ -1,0 +1,285 @@
+//! Finds the fact of a record. Like the texts, it reads the memory before that has noted the record.
+
+use super::Describe;
+use super::meaning::{Action, Answer, Ask, Cause, Fact, NamedEntry, Stretch};
+use super::memory::Memory;
+use super::replication::{NAMED_MAX, payload};
+use super::words::{label, last_label};
+use crate::consensus::{ChangeCause, Event, RoleName};
+use crate::machine::readable;
+use crate::node::ClientAnswer;
+use crate::playground::command::Command;
+use crate::playground::record::{Loss, Stop, TraceEvent};
+use crate::types::{
+    AppendEntriesResponse, Entry, Envelope, LogIndex, LogPosition, Message, MessageKind, NodeId, ProposalId,
+};
+
+pub(super) struct Facts<'a> {
+    pub(super) memory: &'a Memory,
+    pub(super) describe: Describe,
+}
+
+impl Facts<'_> {
+    /// `request` is the ID that the world has given to a command.
+    pub(super) fn of(&self, what: &TraceEvent, request: Option<ProposalId>) -> Fact {
+        match what {
+            TraceEvent::Commanded(command) => self.of_command(command, request, true),
+            TraceEvent::ClientAsked(command) => self.of_command(command, request, false),
+            TraceEvent::Node { node, event } => self.of_event(*node, event),
+            TraceEvent::Started { node, last, .. } => {
+                let unsynced = self.memory.node(*node).durable.next();
+                Fact::Started(self.stretch(*node, unsynced, last.index))
+            }
+            TraceEvent::Stopped { how, .. } => match how {
+                Stop::Crash { .. } => Fact::Detail,
+                Stop::PowerCut { .. } | Stop::Failed { .. } => Fact::Other,
+            },
+            TraceEvent::Sent { envelope, .. } | TraceEvent::Delivered { envelope, .. } => {
+                self.of_message(envelope)
+            }
+            TraceEvent::Lost { envelope, reason, .. } if *reason != Loss::ByHand => self.of_message(envelope),
+            TraceEvent::Lost { .. } | TraceEvent::Handled { .. } => Fact::Action(Action::Other),
+            TraceEvent::Applied { node, position, .. } => {
+                Fact::OfEntries(self.stretch(*node, position.index, position.index))
+            }
+            TraceEvent::Answered { proposal, .. } => Fact::OfRequest(Some(*proposal)),
+            TraceEvent::Routes { .. }
+            | TraceEvent::JoinSentOn { .. }
+            | TraceEvent::TimerFired { .. }
+            | TraceEvent::WriteBegun { .. }
+            | TraceEvent::SnapshotBegun { .. } => Fact::Detail,
+            TraceEvent::SnapshotFailed { .. }
+            | TraceEvent::Violated { .. }
+            | TraceEvent::Compared { .. }
+            | TraceEvent::Printed { .. } => Fact::Other,
+        }
+    }
+
+    fn of_command(&self, command: &Command, request: Option<ProposalId>, is_users: bool) -> Fact {
+        match (request, command) {
+            (Some(id), _) => Fact::Request {
+                id,
+                ask: self.ask(command),
+                is_users,
+            },
+            // A foreign log says that a client has asked, but not what it was told.
+            (None, _) if !is_users => Fact::Detail,
+            (None, Command::Crash(_) | Command::CutPower(_) | Command::Tear(_)) => Fact::Action(Action::Stop),
+            (None, _) => Fact::Action(Action::Other),
+        }
+    }
+
+    fn ask(&self, command: &Command) -> Ask {
+        match command {
+            Command::Propose { command, .. } => Ask::Write(label(&(self.describe)(command.as_bytes()))),
+            Command::Read { query, .. } => Ask::Read(label(&readable(query.as_bytes()))),
+            Command::Via { command, .. } => self.ask(command),
+            Command::Join
+            | Command::JoinVia(_)
+            | Command::Promote(_)
+            | Command::ForcePromote(_)
+            | Command::Demote(_)
+            | Command::Remove(_)
+            | Command::Reconfigure { .. }
+            | Command::ForceReconfigure { .. } => Ask::Members,
+            _ => Ask::Other,
+        }
+    }
+
+    fn of_message(&self, envelope: &Envelope) -> Fact {
+        let Envelope { from, to, .. } = *envelope;
+        match &envelope.message {
+            Message::AppendEntries(request) => Fact::OfEntries(self.of_entries(request.entries.iter())),
+            Message::AppendEntriesResponse(AppendEntriesResponse::Matched { through, .. }) => {
+                Fact::OfEntries(self.stretch(from, *through, *through))
+            }
+            Message::AppendEntriesResponse(_) | Message::InstallSnapshotResponse(_) => Fact::OfRepair(from),
+            Message::InstallSnapshot(_) => Fact::OfRepair(to),
+            Message::RequestVote(_) | Message::RequestPreVote(_) => Fact::OfElection(from),
+            Message::RequestVoteResponse(_) | Message::RequestPreVoteResponse(_) => Fact::OfElection(to),
+            Message::Forward(forward) => Fact::OfRequest(Some(forward.id)),
+            Message::ForwardResponse(response) => Fact::OfRequest(Some(response.id)),
+            _ => Fact::Detail,
+        }
+    }
+
+    #[expect(clippy::too_many_lines, reason = "one arm for each kind of event")]
+    fn of_event(&self, own: NodeId, event: &Event) -> Fact {
+        let node = self.memory.node(own);
+        let appended = |index, name: Option<String>, cause| {
+            let position = LogPosition {
+                term: node.term,
+                index,
+            };
+            let name = name.unwrap_or_else(|| format!("entry {index}"));
+            Fact::Appended(NamedEntry { position, name }, cause)
+        };
+        let noop = || Some(payload(self.describe, &Entry::noop(node.term)));
+
+        match event {
+            Event::ElectionStarted { term, .. } | Event::PreVoteStarted { asked: term, .. } => {
+                Fact::Campaign {
+                    term: *term,
+                    is_pre_vote: matches!(event, Event::PreVoteStarted { .. }),
+                }
+            }
+            Event::VoteGranted { candidate, .. } => Fact::Vote {
+                candidate: *candidate,
+                term: node.term,
+            },
+            Event::BecameLeader { tally, .. } => Fact::Won {
+                term: tally.term,
+                votes: &tally.granted & &tally.configuration.all_voters(),
+            },
+            Event::VoteRefused { candidate, .. }
+            | Event::PreVoteGranted { candidate, .. }
+            | Event::PreVoteRefused { candidate, .. } => Fact::OfElection(*candidate),
+            Event::AdoptedTerm {
+                from,
+                kind: MessageKind::RequestVote,
+                ..
+            } => Fact::OfElection(*from),
+            Event::AdoptedTerm {
+                role: RoleName::Leader,
+                ..
+            }
+            | Event::LostQuorum { .. }
+            | Event::TransferAborted { .. }
+            | Event::DataLost { .. } => Fact::Other,
+            Event::AdoptedTerm { .. }
+            | Event::RecognisedLeader { .. }
+            | Event::OwnVoteCounted { .. }
+            | Event::VoteCounted { .. }
+            | Event::PreVoteCounted { .. } => Fact::OfElection(own),
+
+            Event::Proposed {
+                index,
+                proposal: None,
+            } => appended(*index, noop(), Cause::Election),
+            Event::Proposed {
+                index,
+                proposal: Some(id),
+            } => {
+                // The entry itself is known only if a real server was observed.
+                let request = self.memory.request_at(own, *index);
+                let request = request.or_else(|| self.memory.proposal_for(own));
+                let name = request.map(|request| label(&request.brief(self.describe)));
+                appended(*index, name, Cause::Request(*id))
+            }
+            Event::ReadAppended { index } => appended(*index, noop(), Cause::Read),
+            Event::ConfigurationAppended {
+                index, after, cause, ..
+            } => {
+                let cause = match cause {
+                    ChangeCause::Proposal(id) => Cause::Request(*id),
+                    ChangeCause::LeaveJoint => Cause::LeaveJoint,
+                    ChangeCause::CaughtUp(_) => Cause::Promotion,
+                };
+                appended(*index, Some(after.to_string()), cause)
+            }
+            Event::Flushed { through, .. } => Fact::Saved {
+                entries: self.stretch(own, node.durable.next(), *through),
+                is_caught_up: self.is_caught_up(own, *through),
+            },
+            Event::Truncated { from, through, .. } => Fact::Deleted(self.stretch(own, *from, *through)),
+            Event::CommittedByCounting { through, .. } | Event::CommitLearned { through, .. } => {
+                Fact::Committed(self.stretch(own, node.commit.next(), *through))
+            }
+            Event::CommitWithheld {
+                position: LogPosition { index, .. },
+            }
+            | Event::RemovedItself { index } => Fact::OfEntries(self.stretch(own, *index, *index)),
+
+            Event::CheckFailed { .. } | Event::PieceReceived { .. } => Fact::Behind(own),
+            Event::SnapshotNeeded { follower, .. } => Fact::Behind(*follower),
+            Event::SnapshotNotNeeded { .. } => Fact::OfRepair(own),
+            Event::Backed { follower, .. }
+            | Event::SnapshotProgressed { follower, .. }
+            | Event::SnapshotResumed { follower, .. } => Fact::OfRepair(*follower),
+            Event::SnapshotInstalled { last, kept, .. } => Fact::Installed {
+                last: last.index,
+                keeps_rest: kept.is_some(),
+            },
+            Event::SnapshotTaken { .. } => Fact::Snapshot,
+
+            Event::ProposalRefused { proposal: id, .. }
+            | Event::PassedOn { id, .. }
+            | Event::AnswerCame { id, .. }
+            | Event::AnswerLost { id, .. } => Fact::OfRequest(Some(*id)),
+            Event::ReadWaits { .. }
+            | Event::RoundConfirmed { .. }
+            | Event::ReadConfirmed { .. }
+            | Event::ReadByLease { .. }
+            | Event::NoLease
+            | Event::ReadRefused { .. }
+            | Event::WaitingReadsRefused { .. }
+            | Event::WaitsEnded { .. }
+            | Event::ChangeRefused { .. }
+            | Event::ConfigurationChanged { .. }
+            | Event::TransferStarted { .. }
+            | Event::TransferAsked { .. }
+            | Event::TransferRefused { .. } => Fact::OfRequest(None),
+
+            Event::Stayed { .. }
+            | Event::CaughtUp { .. }
+            | Event::Stamped { .. }
+            | Event::Stored { .. }
+            | Event::MatchAdvanced { .. }
+            | Event::SnapshotOutdated { .. }
+            | Event::Ignored { .. } => Fact::Detail,
+        }
+    }
+
+    fn is_caught_up(&self, own: NodeId, last: LogIndex) -> bool {
+        let memory = self.memory;
+        let term = memory.node(own).term;
+        let is_of_this_term = memory.entry(own, last).is_none_or(|entry| entry.term == term);
+        is_of_this_term && memory.leader().is_none_or(|id| memory.node(id).commit <= last)
+    }
+
+    fn stretch(&self, own: NodeId, first: LogIndex, last: LogIndex) -> Stretch {
+        self.of_entries(self.memory.entries(own, first, last))
+    }
+
+    fn of_entries<'e>(&self, entries: impl Iterator<Item = (LogIndex, &'e Entry)>) -> Stretch {
+        let entries: Vec<_> = entries.collect();
+        let position = |(index, entry): (LogIndex, &Entry)| LogPosition {
+            term: entry.term,
+            index,
+        };
+
+        let terms = entries.chunk_by(|one, other| one.1.term == other.1.term);
+        let terms = terms.map(|run| (run[0].0, position(run[run.len() - 1])));
+
+        let step = if entries.len() <= NAMED_MAX {
+            1
+        } else {
+            entries.len() - 1
+        };
+        let named = entries.iter().step_by(step).map(|&found| NamedEntry {
+            position: position(found),
+            name: payload(self.describe, found.1),
+        });
+        Stretch {
+            terms: terms.collect(),
+            named: named.collect(),
+        }
+    }
+}
+
+pub(super) fn answer(answer: &ClientAnswer) -> Answer {
+    match answer {
+        ClientAnswer::Done { answer, .. } | ClientAnswer::Read { answer, .. } => {
+            Answer::Done(last_label(&readable(answer)))
+        }
+        ClientAnswer::SessionOpened(session) => Answer::Done(session.to_string()),
+        ClientAnswer::Joined(node) => Answer::Done(node.to_string()),
+        ClientAnswer::SessionClosed(_) | ClientAnswer::TransferStarted => Answer::Done(String::new()),
+        ClientAnswer::Refused(_)
+        | ClientAnswer::SessionRefused { .. }
+        | ClientAnswer::ChangeRefused(_)
+        | ClientAnswer::TransferRefused(_)
+        | ClientAnswer::Overwritten { .. } => Answer::Refused,
+        ClientAnswer::Unknown => Answer::Unknown,
+    }
+}

@@ -1,0 +1,203 @@
+//! The meaning of a line of the story, as data. The screen finds outcomes from these, never from texts.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use crate::types::{LogIndex, LogPosition, NodeId, ProposalId, Term};
+
+/// What a line of the story says.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Meaning {
+    /// The event.
+    pub fact: Fact,
+    /// The answers that clients got with it.
+    pub answers: Vec<(ProposalId, Answer)>,
+    /// All servers after it, by ID.
+    pub lifelines: Arc<[Lifeline]>,
+}
+
+/// An event. Its server is the `node` of its line.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum Fact {
+    /// It is no part of anything larger.
+    #[default]
+    Other,
+    /// It matters only as a part of whatever happened last.
+    Detail,
+    /// The user gave a command that gets no answer.
+    Action(Action),
+    /// A client sent a request.
+    Request {
+        /// Its identity.
+        id: ProposalId,
+        /// Its content.
+        ask: Ask,
+        /// False for a client of the workload.
+        is_users: bool,
+    },
+    /// A step of a request. Without an ID, it is the one that got an answer, or else the latest.
+    OfRequest(Option<ProposalId>),
+    /// The server asks for votes.
+    Campaign {
+        /// The term that it wants to lead.
+        term: Term,
+        /// True if it only asks whether it would win.
+        is_pre_vote: bool,
+    },
+    /// A step of this candidate's election.
+    OfElection(NodeId),
+    /// The server votes.
+    Vote {
+        /// The server that gets the vote.
+        candidate: NodeId,
+        /// The term of the vote.
+        term: Term,
+    },
+    /// The server becomes the leader.
+    Won {
+        /// Its term.
+        term: Term,
+        /// The votes that it has counted. Empty for a log that does not name them.
+        votes: BTreeSet<NodeId>,
+    },
+    /// The leader appends an entry.
+    Appended(NamedEntry, Cause),
+    /// Another step of the replication of these entries.
+    OfEntries(Stretch),
+    /// The entries are on the server's disk.
+    Saved {
+        /// The entries.
+        entries: Stretch,
+        /// True if the server now has an entry of its leader's term, and all committed ones.
+        is_caught_up: bool,
+    },
+    /// The server starts. These entries were not synced before it stopped, and are on its disk now.
+    Started(Stretch),
+    /// The server deletes these entries.
+    Deleted(Stretch),
+    /// The server decides or learns that these entries are committed.
+    Committed(Stretch),
+    /// This follower's log lacks entries of the leader, or has others.
+    Behind(NodeId),
+    /// Another step in the repair of this follower's log.
+    OfRepair(NodeId),
+    /// The server installs a snapshot.
+    Installed {
+        /// The last entry that the snapshot covers.
+        last: LogIndex,
+        /// True if the server keeps the entries after it.
+        keeps_rest: bool,
+    },
+    /// The server has taken a snapshot.
+    Snapshot,
+}
+
+/// The kind of a command.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Action {
+    /// It stops its server.
+    Stop,
+    /// Any other.
+    Other,
+}
+
+/// The content of a request.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Ask {
+    /// A command for the state machine, in a few characters.
+    Write(String),
+    /// A question for the state machine.
+    Read(String),
+    /// A change of the members.
+    Members,
+    /// A transfer of the leadership, or a step of a session.
+    Other,
+}
+
+/// What a client is told.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Answer {
+    /// The request took effect. The text is the answer of the state machine, and can be empty.
+    Done(String),
+    /// The request has no effect.
+    Refused,
+    /// The server does not know if the request takes effect, or has stopped.
+    Unknown,
+}
+
+/// Why a leader appends an entry.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Cause {
+    /// It is the no-op of a new leader.
+    Election,
+    /// A client has asked for it.
+    Request(ProposalId),
+    /// It is the entry of a read through the log.
+    Read,
+    /// It ends a joint configuration.
+    LeaveJoint,
+    /// A learner has caught up.
+    Promotion,
+}
+
+/// An entry, with its command in a few characters.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct NamedEntry {
+    /// Its identity.
+    pub position: LogPosition,
+    /// Its command, or `entry 7` if that is unknown.
+    pub name: String,
+}
+
+/// Consecutive entries of a log, as far as the narrator knows them.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Stretch {
+    /// For each term, the index of its first entry and its last entry.
+    pub terms: Vec<(LogIndex, LogPosition)>,
+    /// All entries if they are few, or else the first and the last one.
+    pub named: Vec<NamedEntry>,
+}
+
+impl Stretch {
+    /// Returns the last entry.
+    pub fn last(&self) -> Option<LogPosition> {
+        self.terms.last().map(|(_, last)| *last)
+    }
+
+    /// Returns the term of the entry at this index.
+    pub fn term_at(&self, index: LogIndex) -> Option<Term> {
+        let mut terms = self.terms.iter();
+        let (_, last) = terms.find(|(first, last)| (*first..=last.index).contains(&index))?;
+        Some(last.term)
+    }
+
+    /// Returns the number of entries.
+    pub fn count(&self) -> u64 {
+        let length = |(first, last): &(LogIndex, LogPosition)| last.index.number() - first.number() + 1;
+        self.terms.iter().map(length).sum()
+    }
+}
+
+/// A server at one moment.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Lifeline {
+    /// The server.
+    pub id: NodeId,
+    /// Its term.
+    pub term: Term,
+    /// Its role.
+    pub standing: Standing,
+}
+
+/// The role of a server, if it runs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Standing {
+    /// It is stopped.
+    Down,
+    /// It follows.
+    Follower,
+    /// It asks for votes or for pre-votes.
+    Candidate,
+    /// It leads.
+    Leader,
+}
