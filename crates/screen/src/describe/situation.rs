@@ -67,7 +67,9 @@ fn with_leader(leader: &NodeView, snapshot: &Snapshot) -> String {
 
     match Standing::of(leader, snapshot) {
         Standing::Frozen => format!("{id} leads term {term}, but it is frozen."),
-        Standing::StaleLeader => format!("{id} still leads term {term}, but a later term has had a leader."),
+        Standing::StaleLeader => {
+            format!("No working leader. {id} does not know yet that term {term} is over.")
+        }
         _ if !reach.is_enough() => {
             format!(
                 "{id} leads term {term}, but reaches only {}, so {harm}.",

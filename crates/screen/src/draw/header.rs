@@ -153,10 +153,10 @@ fn time(scene: &Scene<'_>, theme: &Theme) -> Vec<Part> {
     ]
 }
 
-/// Returns the speed if the user has chosen one.
+/// Returns the speed if the user has chosen one, or if a newcomer could think that nothing moves.
 fn speed(scene: &Scene<'_>) -> Option<String> {
     match scene.view.speed {
-        Speed::Auto => None,
+        Speed::Auto => scene.view.welcomes.then(|| "slow motion".to_owned()),
         Speed::Max => Some("max".to_owned()),
         Speed::Times {
             numerator,

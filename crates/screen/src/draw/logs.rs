@@ -228,11 +228,12 @@ fn draw_cell(scene: &Scene<'_>, lane: &Lane<'_>, column: &Column, theme: &Theme,
 
 fn draw_copies(scene: &Scene<'_>, table: &Table<'_>, theme: &Theme, row: Rect, buffer: &mut Buffer) {
     let snapshot = scene.snapshot;
-    let Some(node) = scene.view.selected(snapshot).and_then(|id| snapshot.node(id)) else {
+    let selected = scene.view.selected(snapshot).and_then(|id| snapshot.node(id));
+    let Some(node) = selected.filter(|node| node.condition != Condition::Down) else {
         return;
     };
     let is_asked = scene.view.notes.ask();
-    let has_open_entry = node.log.last_index() > node.commit && node.condition != Condition::Down;
+    let has_open_entry = node.log.last_index() > node.commit;
     // During a question, the row must not give away whether an entry is open.
     if !(has_open_entry || is_asked || scene.inspected().is_some()) {
         return;

@@ -199,7 +199,7 @@ impl View {
         let is_first_screen = self.welcomes && snapshot.nodes.iter().all(|node| node.term.number() == 0);
         let denominator = match seconds {
             // A newcomer reads the screen before the first election.
-            0 if is_first_screen && self.speed == Speed::Auto => 40,
+            0 if is_first_screen && self.speed == Speed::Auto => 25,
             0 if self.presents
                 && self.speed == Speed::Auto
                 && self.speed.ratio(snapshot) == Some((1, 40)) =>

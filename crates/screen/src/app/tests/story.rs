@@ -45,7 +45,7 @@ fn a_lost_write_is_told_by_its_outcomes() {
             "S4 wins term 2 with 4 votes",
             "You write x=2 at S5: lost",
             "You heal the network",
-            "S5 steps down: S4 is in term 2",
+            "S5 sees term 2, and steps down",
             "S5 deletes x=2, and catches up"
         ]
     );
@@ -74,4 +74,23 @@ fn the_arrows_reach_each_event_of_a_row() {
             line.long
         );
     }
+}
+
+#[test]
+fn in_a_full_story_the_rows_that_decided_nothing_give_way() {
+    let rounds = [["isolate leader", "heal"]; 5].concat();
+    let rows = rows(&mut after(&rounds));
+
+    assert!(rows[0].starts_with("S5 wins term 1"), "{rows:#?}");
+    let deposed = rows.iter().filter(|row| row.contains("steps down")).count();
+    assert!((1..5).contains(&deposed), "{rows:#?}");
+}
+
+#[test]
+fn a_write_at_a_stale_leader_is_doomed_at_once() {
+    let rows = rows(&mut after(&["isolate 5", "propose 5 x=2"]));
+    assert!(
+        rows.last().unwrap().contains("x=2 at S5: will be lost"),
+        "{rows:?}"
+    );
 }

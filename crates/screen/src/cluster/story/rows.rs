@@ -66,6 +66,8 @@ pub(crate) struct Rows {
     open: BTreeSet<Key>,
     /// The entries of the user's requests. Only their copies are counted.
     counted: BTreeSet<Key>,
+    /// The highest term of a committed entry. A new entry of an earlier term can't be committed.
+    committed_term: Term,
 }
 
 impl Rows {
@@ -86,7 +88,7 @@ impl Rows {
 
         let row = match (self.row_for(line, meaning), &meaning.fact) {
             (Some(row), _) => row,
-            (None, Fact::Other | Fact::Started(_)) => self.event(lines),
+            (None, Fact::Other | Fact::Deposed | Fact::Started(_)) => self.event(lines),
             // The beginning of its outcome is unknown, for example because it is before a save.
             (None, _) if line.weight >= Weight::Act || self.all.is_empty() => self.event(lines),
             (None, _) => self.all.len() - 1,
@@ -104,7 +106,7 @@ impl Rows {
     /// Applies a fact to all rows that it concerns. Returns the row of its line, if it has one.
     fn row_for(&mut self, line: &StoryLine, meaning: &Meaning) -> Option<usize> {
         match &meaning.fact {
-            Fact::Other | Fact::Detail => None,
+            Fact::Other | Fact::Deposed | Fact::Detail => None,
             Fact::Action(action) => Some(self.begin(Outcome::Action(*action))),
             Fact::Request { id, ask, is_users } => Some(self.request(*id, ask, *is_users)),
             Fact::OfRequest(id) => {
@@ -311,11 +313,12 @@ impl Rows {
         self.open.insert(own);
         if matches!(self.all[row].latest(), Outcome::Request(request) if !matches!(request.ask, Ask::Read(_)))
         {
+            let is_doomed = entry.position.term < self.committed_term;
             self.counted.insert(own);
             self.change(row, |outcome| {
                 if let Outcome::Request(request) = outcome {
                     request.entry = Some(entry.clone());
-                    request.fate = Fate::Open;
+                    request.fate = if is_doomed { Fate::Lost } else { Fate::Open };
                     request.holders.clear();
                 }
             });
@@ -360,6 +363,8 @@ impl Rows {
     /// Finds the entries that are committed with these, and those that are lost.
     fn decide(&mut self, committed: &Stretch) {
         let Some(last) = committed.last() else { return };
+        self.committed_term = self.committed_term.max(last.term);
+
         let fate = |&(index, term): &Key| match committed.term_at(index) {
             Some(own) if own == term => Some(Fate::Committed),
             Some(_) => Some(Fate::Lost),

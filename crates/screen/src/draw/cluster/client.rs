@@ -78,7 +78,11 @@ impl Corner {
         }
 
         let requests = scene.view.shown_requests();
-        let Some(latest) = requests.last() else { return };
+        // Without the Story, an empty card keeps the picture in balance.
+        if requests.is_empty() && !scene.view.presents {
+            return;
+        }
+
         pane::outline(
             pane::ROUND,
             theme.accent.remove_modifier(Modifier::BOLD),
@@ -99,7 +103,9 @@ impl Corner {
                 .write(&outcome, style);
         }
 
-        if let Some(seat) = request::receiver(latest).and_then(|id| seating.seat(id)) {
+        if let Some(latest) = requests.last()
+            && let Some(seat) = request::receiver(latest).and_then(|id| seating.seat(id))
+        {
             let is_card = |cell| {
                 self.card.contains(cell) || self.remark.contains(cell) || seating.node_at(cell).is_some()
             };

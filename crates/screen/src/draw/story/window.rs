@@ -2,11 +2,16 @@
 
 use std::collections::VecDeque;
 
+use crate::cluster::story::Story;
+use crate::cluster::story::outcome::Outcome;
+use crate::meaning::Fact;
 use crate::playground::Weight;
 use crate::state::view::{Pace, Scene};
 
 /// Number of events that a row unfolds while time is paused at the present.
 const LATEST_EVENTS: usize = 2;
+/// Number of rows before the newest one that never give way.
+const RECENT_ROWS: usize = 3;
 
 /// A line on the screen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -58,7 +63,7 @@ pub(super) fn visible(scene: &Scene<'_>, height: u16) -> Vec<Item> {
     let mut shown = VecDeque::from(items(scene, anchor, room));
     let mut later = (anchor + 1..count).flat_map(|row| items(scene, row, room));
     shown.extend(later.by_ref().take(below.min(room - shown.len())));
-    for row in (0..anchor).rev() {
+    for row in earlier_rows(scene, anchor, room - shown.len()) {
         let own = items(scene, row, room);
         if shown.len() + own.len() > room {
             break;
@@ -70,6 +75,38 @@ pub(super) fn visible(scene: &Scene<'_>, height: u16) -> Vec<Item> {
     shown.extend(later.take(room - shown.len()));
 
     with_gaps(scene, shown.into(), room)
+}
+
+/// Returns the rows before `anchor`, the latest first. If they are too many for `room`, older ones that
+/// decided nothing give way, unless the user looks for something.
+fn earlier_rows(scene: &Scene<'_>, anchor: usize, room: usize) -> Vec<usize> {
+    let mut rows: Vec<usize> = (anchor.saturating_sub(3 * room)..anchor).collect();
+    let is_searching =
+        is_browsing(scene) || scene.view.story_scroll.is_some() || scene.story.filter().is_some();
+    let mut surplus = if is_searching {
+        0
+    } else {
+        rows.len().saturating_sub(room)
+    };
+
+    rows.retain(|row| {
+        let gives_way = surplus > 0 && row + RECENT_ROWS < anchor && is_minor(scene.story, *row);
+        surplus -= usize::from(gives_way);
+        !gives_way
+    });
+    rows.reverse();
+    rows
+}
+
+/// True if the lifelines say enough about a row.
+fn is_minor(story: &Story, row: usize) -> bool {
+    let row = &story.rows().all()[row];
+    match row.after(story.len()) {
+        Outcome::Election(election) => election.winner.is_none(),
+        Outcome::Repair(repair) => repair.deleted.named.is_empty() && !repair.has_snapshot,
+        Outcome::Event(_) => story.meaning(row.lines[0]).fact == Fact::Deposed,
+        _ => false,
+    }
 }
 
 /// Returns a row, and some of its events if it has the cursor. They are at most `room` items.

@@ -459,9 +459,15 @@ fn link(from: Option<NodeId>, to: Option<NodeId>, settings: &LinkSettings) -> Te
         (None, Some(to)) => format!("all → {to}"),
         (Some(from), Some(to)) => format!("{from} → {to}"),
     };
-    let parts: Vec<String> = std::iter::once(latency(settings.latency))
-        .chain(shares(settings))
-        .collect();
+    let is_usual = settings.latency == LinkSettings::default().latency;
+    let mut parts: Vec<String> = shares(settings).collect();
+    if !is_usual {
+        parts.insert(0, latency(settings.latency));
+    }
+    if parts.is_empty() {
+        parts.push("no faults".to_owned());
+    }
+
     Telling::act(from, format!("you set {links}: {}", parts.join(", ")))
         .because(
             "Raft stays safe if messages are late, lost, duplicated or reordered",

@@ -337,7 +337,7 @@ pub(super) fn adopted(
             ))
         }
         RoleName::Leader => {
-            Telling::turn(own, format!("{own} steps down: {from} is in term {term}")).long(format!(
+            Telling::turn(own, format!("{own} sees term {term}, and steps down")).long(format!(
                 "{own} steps down: {from}'s {} has term {term}, higher than {before}",
                 kind.name()
             ))

@@ -142,10 +142,8 @@ impl Facts<'_> {
             Event::AdoptedTerm {
                 role: RoleName::Leader,
                 ..
-            }
-            | Event::LostQuorum { .. }
-            | Event::TransferAborted { .. }
-            | Event::DataLost { .. } => Fact::Other,
+            } => Fact::Deposed,
+            Event::LostQuorum { .. } | Event::TransferAborted { .. } | Event::DataLost { .. } => Fact::Other,
             Event::AdoptedTerm { .. }
             | Event::RecognisedLeader { .. }
             | Event::OwnVoteCounted { .. }

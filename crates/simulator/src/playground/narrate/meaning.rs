@@ -22,6 +22,8 @@ pub enum Fact {
     /// It is no part of anything larger.
     #[default]
     Other,
+    /// A leader hears of a later term, and steps down.
+    Deposed,
     /// It matters only as a part of whatever happened last.
     Detail,
     /// The user gave a command that gets no answer.
