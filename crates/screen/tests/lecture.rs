@@ -313,6 +313,15 @@ fn questions_from_the_audience_do_not_disturb_the_lecture() {
     assert_eq!(hall.seen(), plan[0]);
 }
 
+#[test]
+fn hidden_commit_indices_return_when_the_lecturer_improvises() {
+    let mut hall = Hall::begins("minority-leader");
+    assert!(hall.app.scene().view.notes.hide_answer());
+
+    hall.press(KeyCode::Char('c')).app.tick(Duration::from_millis(33));
+    assert!(!hall.app.scene().view.notes.hide_answer());
+}
+
 /// Clickers have a key that sends `b`, and none that closes a window.
 #[test]
 fn a_clicker_continues_from_any_window() {

@@ -472,6 +472,28 @@ mod tests {
     }
 
     #[test]
+    fn the_terms_on_one_screen_have_different_colours() {
+        let mut snapshot = crate::testing::fixture::fresh(5);
+        for name in [ThemeName::Dark, ThemeName::Light, ThemeName::HighContrast] {
+            for step in 1..=12 {
+                for (place, node) in (0..).zip(&mut snapshot.nodes) {
+                    node.term = Term::new(1 + place * step);
+                }
+
+                let theme = Theme::named(name).for_terms_of(&snapshot);
+                let mut colours: Vec<String> = snapshot
+                    .nodes
+                    .iter()
+                    .map(|node| format!("{:?}", theme.term(node.term)))
+                    .collect();
+                colours.sort();
+                colours.dedup();
+                assert_eq!(colours.len(), 5, "{name:?}, terms {step} apart");
+            }
+        }
+    }
+
+    #[test]
     fn mono_uses_no_colour() {
         let theme = Theme::named(ThemeName::Mono);
         let term = Term::new(3);
