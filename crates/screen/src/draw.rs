@@ -115,7 +115,7 @@ pub fn draw(scene: &Scene<'_>, keys: &[KeyHint], bar: &[KeyHint], frame: &mut Fr
 /// The rows of the help, and the text that the user searches for in them.
 pub(crate) type Help<'a> = (&'a [KeyHint], Option<&'a str>);
 
-/// What a frame shows beside its [`Scene`], which is released and can't grow.
+/// The content of a frame beside its [`Scene`], which is released and can't grow.
 #[derive(Default)]
 pub(crate) struct Extras<'a> {
     /// The text that the user searches for in the help.

@@ -11,7 +11,7 @@ use crate::types::NodeId;
 /// The settings of the disks that differ from those of the cluster. A [`Snapshot`] lacks them.
 pub(crate) type Disks = BTreeMap<NodeId, DiskSettings>;
 
-/// Where a fault acts.
+/// The place at which a fault acts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Site {
     AllLinks,

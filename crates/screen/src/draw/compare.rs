@@ -116,7 +116,7 @@ fn draw_logs(scenes: &[Scene<'_>; 2], columns: &Columns, theme: &Theme, buffer: 
         logs::draw(scene, table, theme, buffer);
     }
 
-    // The mark stands in the row that the server has on the left.
+    // The mark is in the row that the server has on the left.
     let [own, other] = scenes.each_ref().map(|scene| scene.snapshot);
     let state = |node: &NodeView, snapshot: &Snapshot| {
         (

@@ -104,7 +104,7 @@ fn parts(scene: &Scene<'_>, area: Rect) -> (Option<Lifelines>, Rect) {
     (lifelines, inner)
 }
 
-/// Returns the line that an item stands for. That of a row is its first one.
+/// Returns the line of an item. For a row, that is its first line.
 fn line_of(scene: &Scene<'_>, item: Item) -> usize {
     match item {
         Item::Row(row) | Item::Gap(row) => scene.story.rows().all()[row].lines[0],

@@ -162,7 +162,7 @@ fn assert_runs_are_told_truly(seeds: Range<u64>) {
     }
     assert!(
         lost > 0 && installed > 0,
-        "the runs are too calm: {lost} {installed}"
+        "lost {lost}, installed {installed}: both must occur"
     );
 }
 

@@ -52,7 +52,7 @@ pub(crate) struct Request {
     pub(crate) holders: BTreeSet<NodeId>,
 }
 
-/// What has become of an entry.
+/// The state of an entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Fate {
     Open,

@@ -259,7 +259,7 @@ impl Rows {
             election.winner = Some(Winner { id, term, votes });
         });
 
-        // What follows is the work of another leader.
+        // Later lines belong to another leader.
         self.joinable = Joinable {
             election: self.joinable.election,
             ..Joinable::default()

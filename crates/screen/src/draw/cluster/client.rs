@@ -21,7 +21,7 @@ use crate::types::VirtualTime;
 
 /// The virtual time for the way between the client and a server.
 const TRAVEL: Duration = Duration::from_millis(12);
-/// Width of an area from which the client stands beside the servers.
+/// Width of an area from which the client is beside the servers.
 const BESIDE_FROM: u16 = 76;
 /// Width of the card beside the servers, and of the gap after it.
 const COLUMNS: u16 = 20;

@@ -175,7 +175,7 @@ impl Wires<'_> {
         way
     }
 
-    /// Names the faults of links. One of all links stands on the longest link that is drawn.
+    /// Names the faults of links. A fault of all links is written on the longest one.
     fn put_faults(&mut self, faults: &[Fault], lines: &mut BTreeMap<Link, Style>, theme: &Theme) {
         let servers = &self.island.group.servers;
         for fault in faults {

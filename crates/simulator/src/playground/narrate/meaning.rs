@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use crate::types::{LogIndex, LogPosition, NodeId, ProposalId, Term};
 
-/// What a line of the story says.
+/// The content of a line of the story.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Meaning {
     /// The event.
@@ -116,7 +116,7 @@ pub enum Ask {
     Other,
 }
 
-/// What a client is told.
+/// The answer to a client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Answer {
     /// The request took effect. The text is the answer of the state machine, and can be empty.
