@@ -159,10 +159,10 @@ fn assert_true(scene: &Scene<'_>, view: &View, size: (u16, u16)) -> bool {
     }
     let logs = read.logs();
 
-    // Without the last index, the end of each log must have a column.
+    // Without the last index, the end of each log must be in a title.
     let has_last = logs.rows.values().any(|row| row.last.is_some());
     let ends = snapshot.nodes.iter().map(|node| node.log.last_index().number());
-    let is_seen = |end: u64| has_last || end == 0 || logs.columns.contains(&end);
+    let is_seen = |end: u64| has_last || end == 0 || logs.columns.contains(&end) || logs.folds.contains(&end);
     assert!(ends.into_iter().all(is_seen), "\n{text}");
 
     let row = |node: &NodeView| Row {

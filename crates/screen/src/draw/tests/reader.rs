@@ -28,6 +28,8 @@ pub struct Logs {
     pub groups: Vec<BTreeSet<u64>>,
     /// The indices that have a column of their own.
     pub columns: BTreeSet<u64>,
+    /// The last index of each fold.
+    pub folds: BTreeSet<u64>,
 }
 
 /// A server's card.
@@ -119,6 +121,9 @@ impl Screen {
             };
             logs.columns
                 .extend(after.split(' ').filter_map(|word| word.parse::<u64>().ok()));
+            let folds = after.split(' ').filter_map(|word| word.rsplit_once(['…', '>']));
+            logs.folds
+                .extend(folds.filter_map(|(_, last)| last.parse::<u64>().ok()));
             // The names are left of the titles, and right of the block before.
             let is_blank = |x: &usize| self.at(*x, top) == ' ';
             let left = (0..term - 4).rev().take_while(is_blank).last().unwrap_or(0);
