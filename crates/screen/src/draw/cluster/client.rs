@@ -110,7 +110,7 @@ impl Corner {
                 self.card.contains(cell) || self.remark.contains(cell) || seating.node_at(cell).is_some()
             };
             let way = route::between([self.card, seat], area, is_card);
-            draw_link(latest, scene.snapshot.now, &way, area, theme, buffer);
+            draw_link(latest, scene.snapshot.now, &way, (area, seating), theme, buffer);
         }
     }
 }
@@ -119,7 +119,7 @@ fn draw_link(
     bar: &ClientBar,
     now: VirtualTime,
     way: &[Stop],
-    area: Rect,
+    (area, seating): (Rect, &Seating),
     theme: &Theme,
     buffer: &mut Buffer,
 ) {
@@ -136,7 +136,15 @@ fn draw_link(
         return;
     }
 
-    let is_free = |buffer: &Buffer, cell: Position| area.contains(cell) && buffer[cell].symbol() == " ";
+    // The spaces in the title of a group are not free.
+    let is_title = |cell: Position| {
+        let mut frames = seating.islands.iter().filter_map(|island| island.frame);
+        frames.any(|frame| frame.contains(cell) && frame.y == cell.y)
+    };
+    let is_free = |buffer: &Buffer, cell: Position| {
+        area.contains(cell) && !is_title(cell) && buffer[cell].symbol() == " "
+    };
+
     let mut label = Rect::ZERO;
     if let Some((at, text)) = message {
         let text = fit(&text, 8);
