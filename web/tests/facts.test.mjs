@@ -59,9 +59,10 @@ function setsOf(cell) {
 /** Compares one moment. Adds the kinds of facts that it had to `seen`. */
 function compare({ servers, requests }, rows, seen) {
     const screen = rows.join("\n");
+    const last = screen.includes("term commit last") ? " +\\d+" : "";
     for (const { id, role, term, values, log, sets } of servers) {
         const about = `S${id} in\n${screen.replace(/ {9,}|─{9,}/g, "   ")}`;
-        const heading = new RegExp(`^│.S${id} (\\S) ([a-z -]+?) +(\\d+) +[-\\d]+ +\\d+`);
+        const heading = new RegExp(`^│.S${id} (\\S) ([a-z -]+?) +(\\d+) +[-\\d]+${last}`);
         const line = rows.find((line) => heading.test(line));
         const [, sign, words, number] = heading.exec(line);
         const outside = words === "not a member";
@@ -85,9 +86,11 @@ function compare({ servers, requests }, rows, seen) {
         const kinds = { outside, joint: sets && latest?.includes(">"), snapshot: line.includes("snapshot"), values };
         Object.keys(kinds).filter((kind) => kinds[kind]).forEach((kind) => seen.add(kind));
     }
-    const told = [...screen.matchAll(/│ client (.*?): (.*?) {2}/g)].map(([, sent, outcome]) => `${sent} ${outcome}`);
-    // The count of the leader can take the row of the older request.
-    assert.deepEqual(requests.map((request) => request.replace(/[…✓✕] /, "")).slice(-told.length), told);
+    const top = rows.findIndex((row) => row.startsWith("│╭ client"));
+    const card = top < 0 ? [] : rows.slice(top + 1, top + 3).map((row) => row.split("│")[2].trim());
+    // The card names no server, because a line leads to it.
+    const asked = requests.map((request) => request.replace(/[…✓✕] /, "").replace(/ → S\d+/, ""));
+    assert.deepEqual(asked.slice(-2), card.filter(Boolean).map((row) => row.replace(/ +/g, " ")));
 }
 
 test("in random runs, the picture has the facts of the text screen", async () => {

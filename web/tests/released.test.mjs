@@ -42,7 +42,9 @@ test("links open their step, their cluster and its past", async () => {
             await person.page.locator("h1", { hasText: expected.headline }).waitFor();
         }
         if (expected.text) {
-            assert.ok((await textOf(person)).startsWith(expected.text), `${path}: ${await textOf(person)}`);
+            const text = await textOf(person);
+            // The stored sentence is not always the first one, as in a quiz.
+            assert.ok(text.includes(expected.text), `${path}: ${text}`);
         }
         if (expected.after_1s) {
             // A new cluster has already begun to run.
