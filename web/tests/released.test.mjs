@@ -7,6 +7,11 @@ import { test } from "node:test";
 import { newContext, open, visit } from "./browser.mjs";
 
 const RELEASED = new URL("../../tests/released/", import.meta.url);
+/** Today's words for the same events. */
+const REWORDED = {
+    "S2 learns from S5 that entries 2–3 are committed": "S2 learns: 2 entries committed",
+    "S1 learns: entry 1 is committed": "S1 learns: no-op committed",
+};
 const read = (path) => readFile(new URL(path, RELEASED), "utf8");
 const run = (person, lines) => person.lab((lab, lines) => lines.map((line) => lab.command(line)), lines);
 
@@ -39,7 +44,7 @@ test("links open their step, their cluster and its past", async () => {
     for (const [path, link, expected] of await stored(/links\/.*\.txt$/)) {
         const person = await open(link.trim());
         if (expected.headline) {
-            await person.page.locator("h1", { hasText: expected.headline }).waitFor();
+            await person.page.locator("h1", { hasText: REWORDED[expected.headline] ?? expected.headline }).waitFor();
         }
         if (expected.text) {
             const text = await textOf(person);
