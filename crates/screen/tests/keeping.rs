@@ -464,7 +464,7 @@ fn a_random_player_loses_nothing() {
 }
 
 #[test]
-#[ignore = "slow; ./check runs it"]
+#[ignore = "takes minutes"]
 fn many_random_players_lose_nothing() {
     (12..150).for_each(play);
 }
