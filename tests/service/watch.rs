@@ -23,7 +23,7 @@ fn the_screen_shows_what_real_servers_do() {
     // A client writes, and then the user.
     assert_eq!(patiently("PUT", &format!("{url}/kv/colour"), &[], "blue").0, 201);
     person.sees("colour=blue");
-    person.types(":propose y=7\r").sees("(y=7)");
+    person.types(":propose y=7\r").sees("y=7: committed");
     assert_eq!(patiently("GET", &format!("{url}/kv/y"), &[], "").2, "7");
 
     // A crash looks the same as a broken network, so the screen must not call it a crash.
@@ -87,7 +87,9 @@ fn a_refusal_is_part_of_the_story() {
         patiently("PUT", &format!("{url}/kv/colour"), &token, "green").0,
         201
     );
-    person.sees("(colour=green)").sees_not("(secret=two)");
+    person
+        .sees("colour=green: committed")
+        .sees_not("appends secret=two");
     person.types("q");
     person.leaves(0);
 }

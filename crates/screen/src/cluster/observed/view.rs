@@ -230,9 +230,12 @@ impl ObservedView {
         }
         let rule = "A request that was refused has no effect. If there was no answer, it can still take \
                     effect";
+
+        // The outcome can begin with the user's text, which must not get a capital letter in the Story.
+        let short = format!("result: {outcome}");
         StoryLine {
-            long: format!("{outcome}: {reason}"),
-            ..self.line(None, outcome.to_owned(), Weight::Turn, None, rule)
+            long: format!("{short}: {reason}"),
+            ..self.line(None, short, Weight::Turn, None, rule)
         }
     }
 
