@@ -44,7 +44,7 @@ function goalOf({ level, heading, lacksRule }) {
 
     const key = lacksRule ? won !== null && "Enter" : "b";
     const look = { role: "switch", "aria-checked": `${!lacksRule}`, "aria-disabled": !key && "true", "data-key": key, title: !key && "Reach the goal first" };
-    const words = make("span", {}, lacksRule ? "Rule off: " : "Rule on: ", make("span", {}, rule));
+    const words = make("span", {}, lacksRule ? "Missing rule: " : "Rule on: ", make("span", {}, rule));
     return [
         make("div", { class: won ? "goal card won" : "goal card" }, make("h2", {}, won ?? heading), make("ul", {}, items), score),
         make("div", { class: "rule" }, make("button", look, make("i"), words)),
@@ -58,6 +58,20 @@ function goalOf({ level, heading, lacksRule }) {
 function dashesOf([part, parts]) {
     const dashes = Array.from({ length: parts }, (_, place) => make("i", { class: place < part && "reached" }));
     return make("span", { class: "dashes", role: "img", "aria-label": `Part ${part} of ${parts}` }, dashes);
+}
+
+/**
+ * Explains the signs of the page that are new in the first part of the course.
+ * @param {Course} course
+ */
+function signsOf({ knows }) {
+    if (!knows.includes("follower")) {
+        return "Dots on the lines are messages. Buttons act on the server with the halo.";
+    }
+    if (!knows.includes("term")) {
+        return "A red ✕ shows where a message can't get through.";
+    }
+    return knows.includes("client") ? "" : "Each term has its own colour.";
 }
 
 export class CoursePanel {
@@ -99,8 +113,7 @@ export class CoursePanel {
         const others = buttons.filter(({ key }) => key !== "?" && key !== "u");
         const texts = paragraphs.filter(({ kind }) => kind !== "harm");
         const isUntouched = level?.moves === 0 && lacksRule && texts.length === 1;
-        const isFirst = !course.knows.includes("follower");
-        const help = isUntouched ? "Select a server in the picture, then a button below." : isFirst && "Moving dots are messages. Buttons act on the server with the halo.";
+        const help = isUntouched ? "Select a server in the picture, then a button below." : signsOf(course);
         show(this.#panel, [paragraphs, choices, next, others, lacksRule, level], () => {
             const [first, ...rest] = texts.map((paragraph) => paragraphOf(paragraph, hues));
             const answers = choices.map((label, place) => buttonOf({ key: `${place + 1}`, label }, "answer"));

@@ -37,6 +37,11 @@ function touches(box, seat) {
     return distance(nearest, seat) < seat.r;
 }
 
+/** The ways in which a label can give way, in its own heights: twelve directions, nearest first. */
+const SHIFTS = [0.5, 1, 1.5, 2, 2.5, 3, 4].flatMap((length) =>
+    Array.from({ length: 12 }, (_, hour) => ({ x: length * Math.sin((hour * Math.PI) / 6), y: -length * Math.cos((hour * Math.PI) / 6) })),
+);
+
 /** The room for labels in one frame. A label is drawn only where it covers no server and no earlier label. */
 export class Room {
     /** @type {Box[]} */
@@ -72,6 +77,17 @@ export class Room {
             this.#taken.push(box);
         }
         return isFree;
+    }
+
+    /**
+     * Takes the nearest free place for a box, and returns its centre.
+     * @param {Box} box
+     * @param {Box} area the place must be inside it
+     */
+    takeNear(box, area) {
+        const places = SHIFTS.map(({ x, y }) => ({ ...box, x: box.x + x * box.height, y: box.y + y * box.height }));
+        const place = places.find((own) => encloses(area, own) && this.take(own));
+        return place && centreOf(place);
     }
 }
 

@@ -50,7 +50,7 @@ const cross = ({ x, y }, size) => ({
  * @param {Stage} stage
  * @param {ReturnType<typeof waysOf>} ways
  */
-export function drawLinks(frame, { picture, servers, cut, open }, ways) {
+export function drawLinks(frame, { picture, servers, cut, open, course }, ways) {
     const { layers, hues, room, small, unit } = frame;
     /** @type {(from: number, to: number) => boolean} */
     const isCut = (from, to) => cut.some((link) => link[0] === from && link[1] === to);
@@ -67,7 +67,9 @@ export function drawLinks(frame, { picture, servers, cut, open }, ways) {
         const isChosen = Boolean(open?.link && ends.includes(open.link.from) && ends.includes(open.link.to));
         // Beside a cut link, a missing line would look like another one.
         const isCompared = cut.length > 0 && servers.length < 6;
-        const isOffered = Boolean(open?.link) || isCompared || ends.includes(frame.server ?? 0);
+        // A beginner takes the lines for cables, so they must not come and go.
+        const isCable = Boolean(course) && servers.length < 4;
+        const isOffered = Boolean(open?.link) || isCable || isCompared || ends.includes(frame.server ?? 0);
         const way = (sender !== undefined || cuts.length || fault || isOffered) && ways(low, high);
         if (!way) {
             continue;
@@ -79,7 +81,7 @@ export function drawLinks(frame, { picture, servers, cut, open }, ways) {
         layers.links.put(`grip${name}`, "path", { d: way.d, "stroke-width": unit * 1.3, "data-link": name });
 
         // The links of a selected server come and go, and must not move any words.
-        if (sender !== undefined) {
+        if (sender !== undefined || isCable) {
             room.note(way.at);
         }
 
@@ -107,11 +109,12 @@ export const travelled = ({ sent, arrives, held }, now) => clamp(((held ?? now) 
 
 /**
  * Draws each message as what it carries. A heartbeat is a dot, and so is a message without room.
+ * The texts of the course speak of messages, so there such a dot keeps its words, on a stem.
  * @param {Frame} frame
  * @param {Stage} stage
  * @param {ReturnType<typeof waysOf>} ways
  */
-export function drawMessages(frame, { messages, picture, now }, ways) {
+export function drawMessages(frame, { messages, picture, now, course }, ways) {
     const { layers, hues, room, small, unit } = frame;
     /** @param {Message & { label: string }} message */
     const rankOf = ({ id, held, label }) => (id === frame.message ? 0 : held !== null ? 1 : label ? 2 : 3);
@@ -130,7 +133,7 @@ export function drawMessages(frame, { messages, picture, now }, ways) {
         }
         counts.set(`${from}>${to}`, count + 1);
 
-        const text = held === null ? message.label : `‖ ${message.label || "heartbeat"}`;
+        const text = held === null || (course && message.label) ? message.label : `‖ ${message.label || "heartbeat"}`;
         const height = small * 1.5;
         const width = Math.max(height, widthOf(text, { size: small, weight: 700 }) + small * (text.length > 1 ? 1 : 0));
 
@@ -142,7 +145,16 @@ export function drawMessages(frame, { messages, picture, now }, ways) {
             return { message, isMarked, centre: place, width, height, text };
         }
         const size = unit * (text ? 0.85 : 0.55);
-        return { message, isMarked, centre: way.at(clamp(share, GAP, 1 - GAP)), width: size, height: size, text: "" };
+        const dot = way.at(clamp(share, GAP, 1 - GAP));
+        const home = /** @type {Box} */ (frame.homes.get(from));
+        const aside = course && text ? room.takeNear(around(dot, width, height), home) : undefined;
+        if (aside) {
+            const colour = hues(message.term).full;
+            layers.links.put(`stem${message.id}`, "line", { x1: dot.x, y1: dot.y, x2: aside.x, y2: aside.y, stroke: colour, "stroke-width": 1.5 });
+            layers.links.put(`foot${message.id}`, "circle", { cx: dot.x, cy: dot.y, r: unit * 0.3, fill: colour });
+            return { message, isMarked, centre: aside, width, height, text };
+        }
+        return { message, isMarked, centre: dot, width: size, height: size, text: "" };
     });
 
     // Dots pass below the words. A transform moves a shape without laying out its text again.

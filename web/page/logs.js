@@ -5,7 +5,7 @@
 /** @import { Box, Entry, Figure, Server, Stage } from "./stage.js" */
 /** @typedef {Pick<Frame, "motion" | "hues" | "unit" | "small" | "seats" | "server"> & { layers: Pick<Frame["layers"], "logs" | "flying"> }} Pen */
 /** @typedef {{ role: number | null, term: number | null, commit: number | null, start: number }} Heading the x of each column */
-/** @typedef {{ start: number, width: number, first: number, count: number, last: number, isBare: boolean }} Columns */
+/** @typedef {{ start: number, width: number, first: number, count: number, last: number, isBare: boolean, isPlain?: boolean }} Columns */
 /**
  * @typedef {object} Moment
  * @property {Server[]} servers
@@ -115,12 +115,12 @@ export class Logs {
     }
 
     /** @type {(pen: Pen, moment: Moment, area: Box, start: number) => Columns} */
-    #columnsOf({ unit, small }, { servers, isAboutTerms }, area, start) {
+    #columnsOf({ unit, small }, { servers, isAboutTerms, isPlain }, area, start) {
         const room = area.x + area.width - start;
         const last = Math.max(0, ...servers.map(({ lastIndex }) => lastIndex));
         const entries = servers.flatMap(({ log }) => log);
         const longest = Math.max(0, ...entries.map(({ value }) => widthOf(value, { size: small, weight: 600 })));
-        const named = clamp(longest + 2.3 * small, 4.6 * small, 9 * small);
+        const named = clamp(longest + (isPlain ? 2.6 : 2.3) * small, 4.6 * small, 9 * small);
 
         // As in Figure 7 of the paper, entries without a command show only their term if that helps.
         const hasCommands = entries.some(({ value }) => value !== "no-op" && value !== "");
@@ -130,7 +130,7 @@ export class Logs {
         const width = Math.min(room / Math.min(Math.max(last, 4), fitting), isBare ? 4.5 * unit : Math.max(named, 6.4 * unit));
 
         const newest = Math.max(1, last - fitting + 1);
-        return { start, width, first: Math.min(this.first ?? newest, newest), count: Math.min(last, fitting), last, isBare };
+        return { start, width, first: Math.min(this.first ?? newest, newest), count: Math.min(last, fitting), last, isBare, isPlain };
     }
 
     /**
@@ -177,7 +177,7 @@ export class Logs {
 
     /** @type {(pen: Pen, heading: Heading, area: Box) => void} */
     #drawHead({ layers: { logs }, unit, small }, heading, area) {
-        const { start, width, first, count, last } = this.#columns;
+        const { start, width, first, count, last, isPlain } = this.#columns;
         const y = area.y + (LOGS_HEAD * unit) / 2;
         const letters = { size: small, fill: "var(--dim)" };
         const nameWidth = widthOf("logs", letters);
@@ -197,7 +197,7 @@ export class Logs {
             const isBack = place === 0 && first > 1;
             const isOn = !isBack && place === count - 1 && index < last;
             const centre = { x: start + (place + 0.5) * width, y };
-            const forms = isBack ? [`‹ ${index}`, "‹"] : isOn ? [`${index} ›`, "›"] : [`${index}`, ""];
+            const forms = isBack ? [isPlain ? `… ${index}` : `‹ ${index}`, "‹"] : isOn ? [`${index} ›`, "›"] : [`${index}`, ""];
             const own = isBack || isOn ? { ...letters, weight: 700, fill: "var(--you)" } : letters;
             logs.write(`index${index}`, centre, forms.find((text) => widthOf(text, own) < width) ?? "", own);
             if (isBack || isOn) {
@@ -225,7 +225,7 @@ export class Logs {
         if (snapshot >= first) {
             const box = cellOf(first, Math.min(snapshot - first + 1, count));
             const letters = { size: small, weight: 600, fill: "var(--pane)" };
-            const text = [`snapshot up to ${snapshot}`, "snapshot", "snap"].find((form) => widthOf(form, letters) < box.width - 4);
+            const text = [moment.isPlain ? "snapshot" : `snapshot up to ${snapshot}`, "snapshot", "snap"].find((form) => widthOf(form, letters) < box.width - 4);
             layers.logs.put(`snapshot${id}`, "rect", { ...box, rx: small * 0.4, fill: "var(--dim)" });
             layers.logs.write(`snapshot${id}text`, centreOf(box), text ?? "", letters);
         }
@@ -274,12 +274,13 @@ export class Logs {
         layer.put(name, "rect", { ...box, rx: small * 0.4, ...chip.box, ...edge, opacity, "data-entry": entryName });
 
         const { x, y } = centreOf(box);
-        const { isBare } = this.#columns;
+        const { isBare, isPlain } = this.#columns;
+        const number = isPlain ? `t${term}` : `${term}`;
         const size = clamp(Math.min(box.height * 0.55, box.width * (isBare ? 0.55 : 0.19)), SMALLEST, unit * (isBare ? 1.5 : 1));
         const bold = { size, weight: 700, fill: chip.ink };
-        const taken = hasTerm ? widthOf(`${term}`, bold) + size * 0.55 : 0;
+        const taken = hasTerm ? widthOf(number, bold) + size * 0.55 : 0;
         if (hasTerm) {
-            layer.write(`${name}term`, { x: isBare ? x : box.x + size * 0.55 + widthOf(`${term}`, bold) / 2 - 1, y }, `${term}`, bold, { opacity });
+            layer.write(`${name}term`, { x: isBare ? x : box.x + size * 0.55 + widthOf(number, bold) / 2 - 1, y }, number, bold, { opacity });
         }
         if (!isBare || !hasTerm) {
             const letters = { size: Math.max(SMALLEST, size * 0.92), weight: 500, fill: chip.ink };

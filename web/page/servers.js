@@ -175,7 +175,8 @@ function placesBeside(seat, home, width, height) {
         sides.reverse();
     }
     const isAtTop = seat.y < middle.y - seat.r / 2;
-    const centres = isAtTop ? [...sides, below, lower] : [below, lower, ...sides];
+    const underLinks = sides.map((side) => ({ x: side.x, y: seat.y + seat.r * 0.35 + height / 2 }));
+    const centres = isAtTop ? [...sides, below, lower] : [below, lower, ...sides, ...underLinks];
     return centres.map((centre) => around(centre, width, height)).filter((box) => encloses(home, box));
 }
 

@@ -30,7 +30,6 @@ async function play([glossary, solutions]) {
         const labels = all("#cluster [aria-label], #cluster [title]").map((element) => `${element.ariaLabel} ${element.title}`);
         const text = [document.body.innerText, ...labels, ...all("#cluster text").map(({ textContent }) => textContent)]
             .join(" ")
-            .replace(/In the Raft paper: .*/, "")
             // A title announces what its chapter explains.
             .replace(now.title, "");
         const place = `${now.title}, step ${now.step[0]}`;
@@ -163,6 +162,16 @@ test("the level about a vote shows that vote, also after Undo", async () => {
     await page.getByRole("heading", { name: "One term has two leaders" }).waitFor();
     await assertAccessible(page);
     await person.leaves();
+});
+
+test("a phone names the message that a level is about", async () => {
+    for (const [level, keys, label] of [["log", [], "x=2 stuck"], ["one-vote", ["g"], "no-op"], ["figure-8", ["2", "r"], "no-op"]]) {
+        const person = await open(`#learn=${level}`, { ...PHONE, reducedMotion: "reduce" });
+        await (await person.press(...keys)).frame();
+        const labels = await person.page.locator(".board text[transform]").allTextContents();
+        assert.ok(labels.includes(label), `${level}: ${labels}`);
+        await person.leaves();
+    }
 });
 
 test("a name that is typed at once goes into the field of a task", async () => {
