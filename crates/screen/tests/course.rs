@@ -273,6 +273,36 @@ fn each_level_is_won_with_keys_and_builds_only_on_the_core() {
 }
 
 #[test]
+fn the_manual_has_the_goal_and_the_rule_of_each_level() {
+    let manual = include_str!("../../../docs/COURSE.md");
+    for (chapter, level) in levels(&Course::included()) {
+        let row = format!("| `{}` | {}. | {}. |", chapter.name, level.aim, chapter.rule);
+        assert!(manual.contains(&row), "{row}");
+    }
+}
+
+#[test]
+fn a_delivered_message_travels_before_it_does_its_harm() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut learner = Learner::new(folder.path());
+    make(learner.command("learn log"), "n1").sees(&["x=2 stuck"]);
+
+    learner.press("d").sees(&["x=2 ▾", "[ ] S2 lacks x=3"]);
+    learner.watch().sees(&["[✓] S2 lacks x=3"]);
+    assert!(learner.app.scene().snapshot.messages.is_empty());
+}
+
+#[test]
+fn both_leaders_of_a_term_name_the_server_that_voted_twice() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut learner = Learner::new(folder.path());
+    for (level, moves) in [("one-vote", "g2 p2 g1"), ("disk", "g2 C3 r3 g1")] {
+        let screen = make(learner.command(&format!("learn {level}")), moves).screen();
+        assert_eq!(screen.matches("elected by S3").count(), 2, "{screen}");
+    }
+}
+
+#[test]
 fn the_glossary_explains_each_word_with_earlier_ones() {
     let course = Course::included();
     let mut earlier = BTreeSet::new();
@@ -455,7 +485,8 @@ fn a_failed_try_says_what_has_happened() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
     for (level, moves, reason) in [
-        ("repair", "h g1", "S2 is down, and S3 has a more up-to-date log"),
+        ("repair", "h g1", "S2 has a more up-to-date log, and S3 has"),
+        ("snapshots", "g2", "S1 is down, and S3 is down"),
         ("one-vote", "g1 g2", "no-op has reached a second server"),
         ("disk", "g1 g2", "S3 has voted for S1"),
         ("who-may-win", "c3 n1 r3", "copied x=2 to every server"),

@@ -64,7 +64,11 @@ impl Vocabulary {
         let first_vote = node
             .vote
             .filter(|vote| *vote != node.id && !self.has("client") && self.has("term"));
+        // A restarted server knows no leader, but its log shows that the election is over.
+        let is_over = matches!(node.role, RoleView::Follower { leader: None })
+            && node.log.last_position().term == node.term;
         let vote = server::deciding_vote(node, snapshot)
+            .filter(|_| !is_over)
             .or(first_vote)
             .filter(|_| self.has("vote"));
         let holds_back = snapshot.settings.rules.keeps(Rule::PersistVoteBeforeAnswering);
@@ -74,7 +78,7 @@ impl Vocabulary {
             (_, Some(vote)) if is_saving => format!("voted for {vote}, saving…"),
             (_, Some(vote)) => format!("voted for {vote}"),
             (RoleView::Follower { .. }, _) if refused.is_some() => refused.unwrap_or_default(),
-            _ if is_saving => "saving…".to_owned(),
+            _ if is_saving => "disk is busy".to_owned(),
             // The candidate's own vote counts here while it is still being saved.
             (RoleView::Candidate { granted, .. }, _) if node.is_up() && self.has("vote") => {
                 match granted.iter().filter(|id| **id != node.id).count() {
@@ -90,6 +94,10 @@ impl Vocabulary {
     pub(crate) fn entry(&self, payload: &Payload) -> String {
         match payload {
             _ if self.has_only_terms => String::new(),
+            // These change nothing that the learner knows of.
+            Payload::OpenSession { .. } | Payload::ClusterTime(_) if !self.has("session") => {
+                "no-op".to_owned()
+            }
             Payload::OpenSession { .. } => "session".to_owned(),
             Payload::ClusterTime(_) => "time".to_owned(),
             Payload::SessionCommand(command) => {
@@ -126,6 +134,7 @@ impl Vocabulary {
                     .filter(|value| !value.is_empty())
                     .collect();
                 match &values[..] {
+                    [] if !self.has("client") => "I lead".to_owned(),
                     [] => "copy".to_owned(),
                     [only] => only.clone(),
                     [first, second] if first.len() + second.len() <= message::LETTERS => {
@@ -135,7 +144,12 @@ impl Vocabulary {
                 }
             }
             Message::InstallSnapshot(_) if !self.has("snapshot") => "copy".to_owned(),
-            _ => message::carried(message),
+            _ => match message.result() {
+                Some(true) if matches!(message, Message::AppendEntriesResponse(_)) => "got it".to_owned(),
+                Some(true) => "yes".to_owned(),
+                Some(false) => "no".to_owned(),
+                None => message::carried(message),
+            },
         }
     }
 

@@ -32,9 +32,13 @@ impl Face {
         }
     }
 
-    pub(crate) fn for_learner(node: &NodeView, snapshot: &Snapshot, knows: &Vocabulary) -> Self {
+    pub(crate) fn for_learner(
+        node: &NodeView,
+        snapshot: &Snapshot,
+        knows: &Vocabulary,
+        activity: String,
+    ) -> Self {
         let values = knows.values(node);
-        let activity = knows.activity(node, snapshot);
         let both = format!("{values}, {activity}")
             .trim_matches([',', ' '])
             .to_owned();

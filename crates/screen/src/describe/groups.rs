@@ -22,6 +22,9 @@ pub(crate) struct Group {
     short: String,
     /// The meaning of that number: `a majority`. `None` while the picture must not tell.
     verdict: Option<&'static str>,
+    /// True if it is a majority only with voters that are down.
+    #[serde(skip)]
+    needs_restarts: bool,
 }
 
 impl Group {
@@ -31,6 +34,18 @@ impl Group {
             share: String::new(),
             short: String::new(),
             ..self
+        }
+    }
+
+    /// Leaves out a count that includes servers which are down, if it looks like a majority.
+    pub(crate) fn plain(self) -> Self {
+        if self.needs_restarts {
+            Self {
+                verdict: None,
+                ..self.uncounted()
+            }
+        } else {
+            self
         }
     }
 
@@ -82,6 +97,7 @@ pub(crate) fn groups(
             share: count.shares(),
             short: count.short(),
             verdict: tells_majority.then_some(verdict),
+            needs_restarts: count.is_enough() && !running.is_enough(),
         })
     };
     sets.into_iter().filter_map(group).collect()

@@ -156,7 +156,11 @@ fn lines(panel: &Panel, columns: u16) -> Vec<Line> {
             }
         }
         if panel.lacks_rule {
-            add(ParagraphKind::Harm, &format!("Rule off: {}.", score.rule), None);
+            add(
+                ParagraphKind::Harm,
+                &format!("Missing rule: {}.", score.rule),
+                None,
+            );
         } else {
             add(ParagraphKind::Right, &format!("Rule on: {}.", score.rule), None);
         }

@@ -167,7 +167,7 @@ impl Tool {
             Self::CutOff => Command::Partition(vec![vec![id], others.collect()]),
             Self::Repair => Command::Heal,
             // Without one, the cluster refuses the command.
-            Self::Deliver => Command::Deliver(stuck(snapshot).unwrap_or(MessageId(u64::MAX))),
+            Self::Deliver => Command::Release(stuck(snapshot).unwrap_or(MessageId(u64::MAX))),
         }
     }
 
@@ -273,6 +273,9 @@ pub(crate) struct Score {
     /// The number of lines in the Story before the first move.
     #[serde(skip)]
     pub(crate) prepared: usize,
+    /// True if a write is one of the level's moves.
+    #[serde(skip)]
+    pub(crate) can_write: bool,
 }
 
 /// A paragraph of the panel.

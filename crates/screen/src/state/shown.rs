@@ -6,12 +6,14 @@ use super::view::{Scene, Selection};
 use crate::check::Property;
 use crate::cluster::harm;
 use crate::cluster::speed::is_routine;
+use crate::cluster::story::outcome::{Outcome, Winner};
+use crate::describe::beginner::Vocabulary;
 use crate::describe::face::Face;
 use crate::describe::groups::{Cut, Group, cut_links, groups};
 use crate::describe::request;
 use crate::describe::{content, message, server};
 use crate::playground::{BarEnd, ClientBar, Condition, MessageId, MessageView, NodeView, Whereabouts};
-use crate::types::LogIndex;
+use crate::types::{LogIndex, VirtualTime};
 
 impl<'a> Scene<'a> {
     /// Returns the groups of the partition, or of the one that the user is drafting.
@@ -36,7 +38,27 @@ impl<'a> Scene<'a> {
         if is_early || !(tells_majority || do_all_vote) {
             return groups.into_iter().map(Group::uncounted).collect();
         }
+        if self.is_level() {
+            return groups.into_iter().map(Group::plain).collect();
+        }
         groups
+    }
+
+    /// False before the course has introduced logs, and in the level that has no second log to compare.
+    pub(crate) fn has_logs(&self) -> bool {
+        let Some(panel) = &self.view.course else {
+            return true;
+        };
+        panel.knows.has("log") && (panel.level.is_none() || self.snapshot.nodes.len() > 1)
+    }
+
+    /// False before the course has introduced the client, and if it has nothing to do there.
+    pub(crate) fn has_client(&self) -> bool {
+        let Some(panel) = &self.view.course else {
+            return true;
+        };
+        let can_write = panel.level.as_ref().is_none_or(|level| level.can_write);
+        panel.knows.has("client") && (can_write || !self.view.requests.is_empty())
     }
 
     /// Returns the links that are cut within a group.
@@ -73,9 +95,34 @@ impl<'a> Scene<'a> {
     /// Returns the texts of a server in the picture.
     pub(crate) fn face(&self, node: &NodeView) -> Face {
         match self.view.vocabulary() {
-            Some(knows) => Face::for_learner(node, self.snapshot, knows),
+            Some(knows) => Face::for_learner(node, self.snapshot, knows, self.activity(node, knows)),
             None => Face::of(node, self.snapshot, self.details(node)),
         }
+    }
+
+    /// Returns what a server of the course is doing. If a term has two leaders, each names its voters,
+    /// because a voter remembers only its last vote.
+    pub(crate) fn activity(&self, node: &NodeView, knows: &Vocabulary) -> String {
+        let leaders = self.snapshot.leaders();
+        let is_shared = leaders.iter().filter(|leader| leader.term == node.term).count() > 1;
+        let winner = is_shared.then(|| self.win_of(node)).flatten();
+        let Some(winner) = winner else {
+            return knows.activity(node, self.snapshot);
+        };
+
+        let others = winner.votes.iter().filter(|id| **id != node.id);
+        let names: Vec<String> = others.map(ToString::to_string).collect();
+        format!("elected by {}", names.join(" "))
+    }
+
+    /// Returns the result of the election that a server has won in its current term.
+    fn win_of(&self, node: &NodeView) -> Option<&'a Winner> {
+        let rows = self.story.rows().all().iter().rev();
+        let mut winners = rows.filter_map(|row| match row.after(usize::MAX) {
+            Outcome::Election(election) => election.winner.as_ref(),
+            _ => None,
+        });
+        winners.find(|winner| winner.id == node.id && winner.term == node.term)
     }
 
     /// Returns why the answer to a request is wrong, or `None` if it is not known to be.
@@ -110,6 +157,25 @@ impl<'a> Scene<'a> {
         messages
             .sort_by_cached_key(|message| (Some(message.id) != chosen, is_routine(message, self.snapshot)));
         messages
+    }
+
+    /// Returns the time from which a message is drawn on its way. In a level, a message that was stuck
+    /// travels its whole way, instead of jumping to the end.
+    pub(crate) fn departure(&self, message: &MessageView) -> VirtualTime {
+        if !self.is_level() {
+            return message.sent;
+        }
+
+        let link = self.snapshot.link(message.envelope.from, message.envelope.to);
+        let stuck = message.due.since(message.sent).saturating_sub(link.latency.max());
+        message.sent.after(stuck)
+    }
+
+    fn is_level(&self) -> bool {
+        self.view
+            .course
+            .as_ref()
+            .is_some_and(|panel| panel.level.is_some())
     }
 
     fn chosen(&self) -> Option<MessageId> {

@@ -15,6 +15,8 @@ pub struct Level {
     pub parts: Vec<(String, Check)>,
     /// A turn ends early when one of these becomes true, so that the learner can act at that moment.
     pub stops: Vec<Condition>,
+    /// The time that still passes after a stop, so that the messages of that moment get on their way.
+    pub after_stop_ms: u32,
     /// The states that end a try, each with the reason.
     pub dead_ends: Vec<(Condition, String)>,
     /// Each hint tells more of the solution.

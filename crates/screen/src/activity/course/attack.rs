@@ -40,6 +40,8 @@ pub(super) struct Attack {
     /// The moves that follow by themselves.
     planned: VecDeque<Move>,
     pub(super) state: State,
+    /// True if the current turn has come to one of the level's stops.
+    has_stopped: bool,
     /// Why the last move has not had the effect that the learner may expect.
     pub(super) remark: Option<String>,
     /// The cluster before that move.
@@ -103,6 +105,7 @@ impl Attack {
             made: Vec::new(),
             planned: VecDeque::new(),
             state: State::Open,
+            has_stopped: false,
             remark: None,
             before: session.snapshot().clone(),
             prepared: session.story().len(),
@@ -143,6 +146,16 @@ impl Attack {
 
     /// Judges the cluster, and makes the next planned move. Must be called at the end of a turn.
     pub(super) fn end_turn<W: Playable>(&mut self, session: &mut Session<W>) {
+        let is_early = session.snapshot().now.since(self.before.now) < turn_of(&self.puzzle);
+        if self.state == State::Running && is_early && !self.has_stopped {
+            self.has_stopped = true;
+            if self.level.after_stop_ms > 0 {
+                session.go_on();
+                session.aim_at(None, Duration::from_millis(self.level.after_stop_ms.into()));
+                return;
+            }
+        }
+
         session.forget_goal();
         self.judge(session);
         if let Some(next) = self.planned.pop_front() {
@@ -164,6 +177,7 @@ impl Attack {
 
         self.made.push(made);
         self.state = State::Running;
+        self.has_stopped = false;
     }
 
     fn commands(&self, (tool, id): Move) -> Vec<Command> {
@@ -219,12 +233,11 @@ impl Attack {
             self.state = State::Lost;
             self.remark = Some(format!("{} moves are enough. Try a hint.", self.solution().len()));
         } else {
-            let is_early = snapshot.now.since(self.before.now) < turn_of(&self.puzzle);
             self.state = State::Open;
             self.remark = self
                 .made
                 .last()
-                .and_then(|made| remark::on(*made, &self.before, snapshot, is_early));
+                .and_then(|made| remark::on(*made, &self.before, snapshot, self.has_stopped));
         }
     }
 }

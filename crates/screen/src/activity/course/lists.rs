@@ -71,7 +71,7 @@ impl Learning {
             ListKind::Rules => {
                 let rows = self.rules();
                 let title = format!("Your rules: {} of {}", rows.len(), self.levels().count());
-                (title, "They are all from this paper:", rows)
+                (title, "With their names in the paper about Raft:", rows)
             }
         };
 

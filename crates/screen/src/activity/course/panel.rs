@@ -167,6 +167,7 @@ fn of_level(learning: &Learning, attack: &Attack, frame: Panel) -> Panel {
         best,
         won: is_won.then_some(won),
         prepared: attack.prepared,
+        can_write: attack.tools().any(|tool| tool == Tool::Write),
     };
 
     let may_move = !step.defends && matches!(attack.state, State::Open | State::Running);
@@ -190,13 +191,8 @@ fn paragraphs_of_level(learning: &Learning, attack: &Attack) -> Vec<Paragraph> {
             return vec![ParagraphKind::Text.with("Your attack again, now with the rule.")];
         }
         _ if step.defends => {
-            return vec![
-                ParagraphKind::Right.with(format!(
-                    "Your attack fails. {}",
-                    step.then.as_deref().unwrap_or_default()
-                )),
-                ParagraphKind::Hint.with(format!("In the Raft paper: {}.", attack.level.paper)),
-            ];
+            let reason = step.then.as_deref().unwrap_or_default();
+            return vec![ParagraphKind::Right.with(format!("Your attack fails. {reason}"))];
         }
         State::Won => return result(step, ParagraphKind::Text),
         _ if learning.shows_hint => {

@@ -125,11 +125,12 @@ pub(super) fn draw(scene: &Scene<'_>, island: &Island, faults: &[Fault], theme: 
     }
     wires.put_faults(faults, &mut lines, theme);
 
-    // A broadcast has one label, and the other copies are only arrows.
+    // A broadcast has one label, and the other copies are only arrows. A beginner can't know that.
     let mut labelled = BTreeSet::new();
     for message in messages {
         let is_first = labelled.insert((message.envelope.from, scene.carried(message)));
-        wires.put_message(scene, message, is_first || scene.is_chosen(message), theme);
+        let has_label = is_first || scene.is_chosen(message) || scene.view.course.is_some();
+        wires.put_message(scene, message, has_label, theme);
     }
     wires.draw_lines(&lines, is_plain);
 }
@@ -202,7 +203,11 @@ impl Wires<'_> {
         let envelope = &message.envelope;
         let way = self.way(envelope.from, envelope.to);
         let share = match theme.motion {
-            Motion::Smooth => message.travelled_permille(scene.snapshot.now),
+            Motion::Smooth => {
+                let mut drawn = message.clone();
+                drawn.sent = scene.departure(message);
+                drawn.travelled_permille(scene.snapshot.now)
+            }
             Motion::Reduced => STANDS_AT,
         };
         let is_chosen = scene.is_chosen(message);

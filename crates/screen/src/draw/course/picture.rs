@@ -31,14 +31,14 @@ pub(super) fn draw(scene: &Scene<'_>, knows: &Vocabulary, theme: &Theme, area: R
     if let Some(seating) = &seating {
         cluster::draw_seating(scene, seating, &[], theme, buffer);
     }
-    if knows.has("log") {
+    if scene.has_logs() {
         let rows = logs::table::rows(scene, 1) + 2;
         logs::draw_pane(scene, theme, take_top(&mut side, rows), buffer);
     } else {
         take_top(&mut side, 1);
     }
     let requests = take_top(&mut side, status::ROWS);
-    if knows.has("client") && scene.view.requests.is_empty() {
+    if scene.has_client() && scene.view.requests.is_empty() {
         Pen::new(buffer, requests, 0).skip(1).write("client", theme.faint);
     }
     status::draw(scene, theme, requests, buffer);
@@ -82,11 +82,7 @@ fn legend(scene: &Scene<'_>, knows: &Vocabulary, names_roles: bool, drawn: &Buff
         (has_heartbeats, glyph::HEARTBEAT_ANSWER, "its answer"),
         (has(glyph::SNAPSHOT), glyph::SNAPSHOT, "in the snapshot"),
         (has('×'), '×', "counts entries that lack room here"),
-        (
-            arrow.is_some(),
-            arrow.unwrap_or_default(),
-            "message (✓ agrees, ✗ refuses)",
-        ),
+        (arrow.is_some(), arrow.unwrap_or_default(), "message"),
     ];
     let shown = signs.into_iter().filter(|(is_shown, ..)| *is_shown);
     shown.map(|(_, sign, word)| format!("{sign} {word}")).collect()

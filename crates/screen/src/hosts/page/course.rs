@@ -24,6 +24,9 @@ pub(super) fn simplify(stage: &mut Stage, scene: &Scene<'_>) {
         return;
     };
     let knows = &panel.knows;
+    for (parcel, message) in stage.messages.iter_mut().zip(&snapshot.messages) {
+        parcel.sent = scene.departure(message).into();
+    }
     let mut is_shown = snapshot
         .messages
         .iter()
@@ -44,7 +47,7 @@ pub(super) fn simplify(stage: &mut Stage, scene: &Scene<'_>) {
     (stage.note, stage.violation, stage.why, stage.here) = (None, None, None, None);
     stage.story.clear();
     stage.broken_rules.clear();
-    let caption = |node| (knows.role(node, snapshot), knows.activity(node, snapshot));
+    let caption = |node| (knows.role(node, snapshot), scene.activity(node, knows));
     stage.course = Some(Course {
         panel: panel.clone(),
         captions: snapshot.nodes.iter().map(caption).collect(),

@@ -89,7 +89,6 @@ impl Picture {
     pub(super) fn of(scene: &Scene<'_>, faults: Vec<Fault>) -> Self {
         let snapshot = scene.snapshot;
         let knows = scene.view.vocabulary();
-        let has = |word| knows.is_none_or(|knows| knows.has(word));
         let is_quiz = knows.is_some_and(|knows| knows.has_only_terms);
 
         let islands = scene.groups().into_iter().map(|group| Island {
@@ -116,10 +115,10 @@ impl Picture {
                 .collect(),
             islands: islands.collect(),
             labels: labels.collect(),
-            client: (has("client") && !is_quiz).then(|| cards.collect()),
+            client: (scene.has_client() && !is_quiz).then(|| cards.collect()),
             // The course tells its faults in its own words.
             faults: if knows.is_some() { Vec::new() } else { faults },
-            has_logs: has("log"),
+            has_logs: scene.has_logs(),
             has_commits: knows.map_or(!scene.view.notes.hide_answer(), |knows| knows.has("committed")),
             is_safe: snapshot.broken.is_empty(),
             inspected: scene.inspected().map(|node| node.id),
@@ -203,7 +202,7 @@ fn count(node: &NodeView, scene: &Scene<'_>) -> Option<(Vec<String>, Option<Tall
             short,
             count.short(),
         ];
-        let tally = (!count.is_joint()).then(|| Tally {
+        let tally = (!count.is_joint() && view.course.is_none()).then(|| Tally {
             has: count.has(),
             of: count.voters(),
             needs: tells_majority.then(|| count.needs()),
@@ -234,6 +233,12 @@ fn count(node: &NodeView, scene: &Scene<'_>) -> Option<(Vec<String>, Option<Tall
             let entry = node.log.entry(counted.index)?;
             let name = knows.map_or_else(|| content::entry(entry), |knows| knows.entry(&entry.payload));
 
+            // A beginner counts the copies in the picture, not those that the leader has heard of.
+            let has_copy = |other: &&NodeView| other.log.entry(counted.index) == Some(entry);
+            if knows.is_some() && snapshot.nodes.iter().filter(has_copy).count() != counted.known.has() {
+                return None;
+            }
+
             // "0 copies" would contradict the entry in the leader's log.
             let copies = match counted.known.has() {
                 0 => "no saved copy".to_owned(),
@@ -257,7 +262,7 @@ fn count(node: &NodeView, scene: &Scene<'_>) -> Option<(Vec<String>, Option<Tall
 fn remark(node: &NodeView, scene: &Scene<'_>) -> Vec<String> {
     let snapshot = scene.snapshot;
     if let Some(knows) = scene.view.vocabulary() {
-        let activity = knows.activity(node, snapshot);
+        let activity = scene.activity(node, knows);
         return if activity.is_empty() {
             Vec::new()
         } else {

@@ -36,7 +36,8 @@ impl Game<'_> {
         let seen = session.snapshot().clone();
 
         // These levels are about entries that count as committed without a majority.
-        if !["majority", "log", "membership", "repair"].contains(&name) {
+        let has_lost_copy = name == "figure-8" && attack.state == State::Won;
+        if !has_lost_copy && !["majority", "log", "membership", "repair"].contains(&name) {
             assert!(commits_are_on_majorities(&seen), "{place}");
         }
         if attack.state == State::Won {
