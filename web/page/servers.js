@@ -187,7 +187,7 @@ function placesBeside(seat, home, width, height) {
 function breaksOf(text) {
     const comma = text.lastIndexOf(", ");
     const space = comma < 0 ? text.indexOf(" ", text.length / 2 - 1) : comma + 1;
-    return text.length > 14 && space > 0 ? [[text], [text.slice(0, space), text.slice(space + 1)]] : [[text]];
+    return text.length > 9 && space > 0 ? [[text], [text.slice(0, space), text.slice(space + 1)]] : [[text]];
 }
 
 /** @type {(frame: Frame, figure: Figure, server: Server, seat: Seat, fault: string[]) => void} */
