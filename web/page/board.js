@@ -113,7 +113,10 @@ export class Board {
             if (!isHeld) {
                 drawRemarks(frame, stage);
             }
-            drawLost(frame, stage, ways);
+            // In the course, an island or a server that is down says enough about lost messages.
+            if (stage.activity !== "course") {
+                drawLost(frame, stage, ways);
+            }
             drawMessages(frame, stage, ways);
             if (isHeld) {
                 drawRemarks(frame, stage);

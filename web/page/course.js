@@ -68,10 +68,7 @@ function signsOf({ knows }) {
     if (!knows.includes("follower")) {
         return "Dots on the lines are messages. Buttons act on the server with the halo.";
     }
-    if (!knows.includes("term")) {
-        return "A red ✕ shows where a message can't get through.";
-    }
-    return knows.includes("client") ? "" : "Each term has its own colour.";
+    return knows.includes("term") && !knows.includes("client") ? "Each term has its own colour." : "";
 }
 
 export class CoursePanel {

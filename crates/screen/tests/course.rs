@@ -1,6 +1,7 @@
 //! The core and the levels of the course, played with keys at 80×24.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use raft_play_files::__private::Level;
 use raft_play_files::course::{Chapter, Course, runs};
@@ -290,6 +291,24 @@ fn a_delivered_message_travels_before_it_does_its_harm() {
     learner.press("d").sees(&["x=2 ▾", "[ ] S2 lacks x=3"]);
     learner.watch().sees(&["[✓] S2 lacks x=3"]);
     assert!(learner.app.scene().snapshot.messages.is_empty());
+}
+
+#[test]
+fn a_replay_shows_what_its_result_speaks_of() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut learner = Learner::new(folder.path());
+    for (level, sign) in [
+        ("one-server", "saving x=2"),
+        ("snapshots", "◂ snapshot"),
+        ("repair", "I'm behind"),
+    ] {
+        learner.command(&format!("learn {level}.same-attack"));
+        while learner.app.runs() && !learner.words().contains(sign) {
+            // A message can come and go within an ordinary frame of these tests.
+            learner.app.tick(Duration::from_millis(5));
+        }
+        learner.sees(&[sign]);
+    }
 }
 
 #[test]

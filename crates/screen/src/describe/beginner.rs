@@ -9,7 +9,7 @@ use crate::cluster::speed::is_routine;
 use crate::consensus::Rule;
 use crate::machine::{Inspect, KeyValue};
 use crate::playground::{Condition, MessageView, NodeView, Place, RoleView, Snapshot};
-use crate::types::{Configuration, Message, NodeId, Payload};
+use crate::types::{Configuration, Envelope, Message, NodeId, Payload};
 
 /// The words of the glossary that the course has introduced.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -48,15 +48,17 @@ impl Vocabulary {
     pub(crate) fn activity(&self, node: &NodeView, snapshot: &Snapshot) -> String {
         // The level with one server is about what it has saved.
         if snapshot.nodes.len() == 1 && self.has("disk") {
-            let saved = node
+            let writes = node
                 .log
                 .iter()
-                .filter(|(index, entry)| *index <= node.durable && entry.payload.command().is_some());
-            let stored = saved
-                .last()
-                .map(|(_, entry)| self.entry(&entry.payload))
-                .unwrap_or_default();
-            return format!("disk: {stored}");
+                .filter(|(_, entry)| entry.payload.command().is_some());
+            return match writes.last() {
+                Some((index, entry)) if index > node.durable => {
+                    format!("saving {}…", self.entry(&entry.payload))
+                }
+                Some((_, entry)) => format!("disk: {}", self.entry(&entry.payload)),
+                None => String::new(),
+            };
         }
 
         let is_saving = self.has("disk") && node.is_up() && server::is_saving(node, snapshot);
@@ -123,7 +125,11 @@ impl Vocabulary {
     }
 
     /// Returns what a message carries, in a word.
-    pub(crate) fn carried(&self, message: &Message) -> String {
+    pub(crate) fn carried(&self, envelope: &Envelope, snapshot: &Snapshot) -> String {
+        let message = &envelope.message;
+        let is_newer = snapshot
+            .node(envelope.to)
+            .is_some_and(|to| to.term < envelope.term);
         match message {
             Message::RequestVote(_) | Message::RequestPreVote(_) if !self.has("vote") => "me?".to_owned(),
             Message::AppendEntries(request) => {
@@ -144,8 +150,12 @@ impl Vocabulary {
                 }
             }
             Message::InstallSnapshot(_) if !self.has("snapshot") => "copy".to_owned(),
+            Message::AppendEntriesResponse(_) => match message.result() {
+                Some(true) => "got it".to_owned(),
+                _ if is_newer => "newer term".to_owned(),
+                _ => "I'm behind".to_owned(),
+            },
             _ => match message.result() {
-                Some(true) if matches!(message, Message::AppendEntriesResponse(_)) => "got it".to_owned(),
                 Some(true) => "yes".to_owned(),
                 Some(false) => "no".to_owned(),
                 None => message::carried(message),

@@ -42,7 +42,7 @@ impl Face {
         let both = format!("{values}, {activity}")
             .trim_matches([',', ' '])
             .to_owned();
-        let brief = activity.replace("voted ", "");
+        let brief = activity.replace("voted ", "").replace("own vote", "1 vote");
         let mut details = vec![both, activity, brief];
         if knows.has("vote") && server::is_saving_vote(node, snapshot) {
             details.push("saving vote…".to_owned());

@@ -192,11 +192,13 @@ impl<'a> Scene<'a> {
 
     /// Returns what a message carries, in a word.
     pub(crate) fn carried(&self, message: &MessageView) -> String {
-        let content = &message.envelope.message;
+        let envelope = &message.envelope;
         match (self.view.vocabulary(), message.whereabouts) {
-            (Some(knows), Whereabouts::Held { .. }) => format!("{} stuck", knows.carried(content)),
-            (Some(knows), _) => knows.carried(content),
-            (None, _) => message::carried(content),
+            (Some(knows), Whereabouts::Held { .. }) => {
+                format!("{} stuck", knows.carried(envelope, self.snapshot))
+            }
+            (Some(knows), _) => knows.carried(envelope, self.snapshot),
+            (None, _) => message::carried(&envelope.message),
         }
     }
 }

@@ -33,6 +33,8 @@ struct Wires<'a> {
     routes: BTreeMap<Link, Vec<Stop>>,
     /// The cells of the signs that are drawn.
     signs: BTreeSet<Position>,
+    /// The rows by which a sign may stand above a link that is too short for it.
+    rise: u16,
     buffer: &'a mut Buffer,
 }
 
@@ -59,6 +61,8 @@ pub(super) fn draw(scene: &Scene<'_>, island: &Island, faults: &[Fault], theme: 
         island,
         routes: BTreeMap::new(),
         signs: BTreeSet::new(),
+        // The texts of the course speak of what messages carry.
+        rise: if scene.view.course.is_some() { 2 } else { 0 },
         buffer,
     };
     let mut lines: BTreeMap<Link, Style> = BTreeMap::new();
@@ -264,9 +268,15 @@ impl Wires<'_> {
         stops.sort_by_key(|(place, _)| place.abs_diff(at));
         for form in forms {
             let columns = width(form);
-            let areas = stops.iter().flat_map(|(_, stop)| {
+            let rise = if columns > 1 { self.rise } else { 0 };
+            let cells = (0..=rise).flat_map(|rows| {
+                stops
+                    .iter()
+                    .map(move |(_, stop)| (stop.cell.x, stop.cell.y.saturating_sub(rows)))
+            });
+            let areas = cells.flat_map(|(x, y)| {
                 [columns / 2, 0, columns.saturating_sub(1)]
-                    .map(|left| Rect::new(stop.cell.x.saturating_sub(left), stop.cell.y, columns, 1))
+                    .map(|left| Rect::new(x.saturating_sub(left), y, columns, 1))
             });
             let is_free =
                 |cell| self.island.inner.contains(cell) && !self.signs.contains(&cell) && !self.is_card(cell);

@@ -234,7 +234,7 @@ fn count(node: &NodeView, scene: &Scene<'_>) -> Option<(Vec<String>, Option<Tall
             let name = knows.map_or_else(|| content::entry(entry), |knows| knows.entry(&entry.payload));
 
             // A beginner counts the copies in the picture, not those that the leader has heard of.
-            let has_copy = |other: &&NodeView| other.log.entry(counted.index) == Some(entry);
+            let has_copy = |other: &&NodeView| other.log.iter().any(|(_, own)| own.payload == entry.payload);
             if knows.is_some() && snapshot.nodes.iter().filter(has_copy).count() != counted.known.has() {
                 return None;
             }
