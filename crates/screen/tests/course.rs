@@ -299,7 +299,7 @@ fn a_replay_shows_what_its_result_speaks_of() {
     let mut learner = Learner::new(folder.path());
     for (level, sign) in [
         ("one-server", "saving x=2"),
-        ("snapshots", "◂ snapshot"),
+        ("snapshots", "◂ snapshot x=3"),
         ("repair", "I'm behind"),
     ] {
         learner.command(&format!("learn {level}.same-attack"));

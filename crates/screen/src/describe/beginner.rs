@@ -150,6 +150,15 @@ impl Vocabulary {
                 }
             }
             Message::InstallSnapshot(_) if !self.has("snapshot") => "copy".to_owned(),
+            Message::InstallSnapshot(_) => {
+                // Without a later write, the values of the sender are those in its snapshot.
+                let has_no_write =
+                    |node: &&NodeView| node.log.iter().all(|(_, entry)| entry.payload == Payload::Noop);
+                match snapshot.node(envelope.from).filter(has_no_write) {
+                    Some(sender) => format!("snapshot {}", self.values(sender)),
+                    None => message::carried(message),
+                }
+            }
             Message::AppendEntriesResponse(_) => match message.result() {
                 Some(true) => "got it".to_owned(),
                 _ if is_newer => "newer term".to_owned(),
@@ -170,7 +179,7 @@ impl Vocabulary {
 }
 
 /// Returns the candidate to which a running server has refused its vote.
-fn refused_by(voter: &NodeView, snapshot: &Snapshot) -> Option<NodeId> {
+pub(super) fn refused_by(voter: &NodeView, snapshot: &Snapshot) -> Option<NodeId> {
     let is_refused = |node: &&NodeView| {
         node.is_up()
             && matches!(&node.role, RoleView::Candidate { refused, .. } if refused.contains(&voter.id))

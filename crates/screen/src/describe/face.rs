@@ -1,6 +1,6 @@
 //! The texts of a server in the picture. In the course, they use only words that were introduced.
 
-use super::beginner::Vocabulary;
+use super::beginner::{Vocabulary, refused_by};
 use super::server::{self, Standing};
 use crate::playground::{NodeView, Snapshot};
 
@@ -43,7 +43,9 @@ impl Face {
             .trim_matches([',', ' '])
             .to_owned();
         let brief = activity.replace("voted ", "").replace("own vote", "1 vote");
+        let refusal = refused_by(node, snapshot).map(|candidate| format!("not {candidate}"));
         let mut details = vec![both, activity, brief];
+        details.extend(refusal);
         if knows.has("vote") && server::is_saving_vote(node, snapshot) {
             details.push("saving vote…".to_owned());
         }
