@@ -146,6 +146,10 @@ fn check_claims(course: &Course, learner: &Learner) -> usize {
     for answer in ["answered “ok”", "you got “ok”", "said “ok”"] {
         claims.push((answer.to_owned(), picture.contains(": ok")));
     }
+    claims.push((
+        "says what is committed".to_owned(),
+        picture.contains("committed ▾"),
+    ));
     claims.push(("promised nothing".to_owned(), !picture.contains(": ok")));
     for node in &snapshot.nodes {
         let id = node.id;

@@ -13,7 +13,7 @@ use crate::describe::groups::{Cut, Group, cut_links, groups};
 use crate::describe::request;
 use crate::describe::{content, message, server};
 use crate::playground::{BarEnd, ClientBar, Condition, MessageId, MessageView, NodeView, Whereabouts};
-use crate::types::{LogIndex, VirtualTime};
+use crate::types::{LogIndex, Message, VirtualTime};
 
 impl<'a> Scene<'a> {
     /// Returns the groups of the partition, or of the one that the user is drafting.
@@ -190,6 +190,24 @@ impl<'a> Scene<'a> {
         self.chosen() == Some(message.id)
     }
 
+    /// True if a message is drawn as a dot, without words.
+    pub(crate) fn is_dot(&self, message: &MessageView) -> bool {
+        is_routine(message, self.snapshot) && !self.announces_commit(message)
+    }
+
+    /// True for a heartbeat from which a follower learns of a commit, in the part that teaches this.
+    fn announces_commit(&self, message: &MessageView) -> bool {
+        let Message::AppendEntries(request) = &message.envelope.message else {
+            return false;
+        };
+
+        let is_taught = |knows: &Vocabulary| knows.has("committed") && !knows.has("partition");
+        let learns = |to: &NodeView| to.is_up() && to.commit < request.commit.min(request.previous.index);
+        self.view.vocabulary().is_some_and(is_taught)
+            && is_routine(message, self.snapshot)
+            && self.snapshot.node(message.envelope.to).is_some_and(learns)
+    }
+
     /// Returns what a message carries, in a word.
     pub(crate) fn carried(&self, message: &MessageView) -> String {
         let envelope = &message.envelope;
@@ -197,6 +215,7 @@ impl<'a> Scene<'a> {
             (Some(knows), Whereabouts::Held { .. }) => {
                 format!("{} stuck", knows.carried(envelope, self.snapshot))
             }
+            _ if self.announces_commit(message) => "committed".to_owned(),
             (Some(knows), _) => knows.carried(envelope, self.snapshot),
             (None, _) => message::carried(&envelope.message),
         }

@@ -9,7 +9,6 @@ use ratatui::style::{Modifier, Style};
 
 use super::route::{self, Stop};
 use super::seating::Island;
-use crate::cluster::speed::is_routine;
 use crate::describe::faults::{Fault, Site};
 use crate::describe::server::Standing;
 use crate::draw::text::{Pen, width};
@@ -215,7 +214,7 @@ impl Wires<'_> {
             Motion::Reduced => STANDS_AT,
         };
         let is_chosen = scene.is_chosen(message);
-        if is_routine(message, scene.snapshot) {
+        if scene.is_dot(message) {
             let is_answer = envelope.message.result().is_some();
             let dot = if is_answer {
                 glyph::HEARTBEAT_ANSWER

@@ -3,7 +3,6 @@
 
 use serde::Serialize;
 
-use crate::cluster::speed::is_routine;
 use crate::cluster::story::outcome::{Fate, Outcome};
 use crate::describe::faults::Fault;
 use crate::describe::outcome::{Sentence, Tone, piece, plain};
@@ -98,7 +97,7 @@ impl Picture {
         let messages = snapshot.messages.iter();
         let shown = messages.filter(|message| knows.is_none_or(|knows| knows.shows(message, snapshot)));
         let labels = shown.map(|message| {
-            if is_routine(message, snapshot) {
+            if scene.is_dot(message) {
                 String::new()
             } else {
                 scene.carried(message)
