@@ -167,7 +167,8 @@ test("the level about a vote shows that vote, also after Undo", async () => {
 test("a phone names the message that a level is about", async () => {
     for (const [level, keys, label] of [["log", [], "x=2 stuck"], ["one-vote", ["g"], "no-op"], ["figure-8", ["2", "r"], "no-op"]]) {
         const person = await open(`#learn=${level}`, { ...PHONE, reducedMotion: "reduce" });
-        await (await person.press(...keys)).frame();
+        await (await person.press(...keys)).until(({ course }) => !course.next);
+        await person.frame();
         const labels = await person.page.locator(".board text[transform]").allTextContents();
         assert.ok(labels.includes(label), `${level}: ${labels}`);
         await person.leaves();
