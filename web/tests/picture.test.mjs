@@ -25,6 +25,11 @@ async function checksum(stage) {
 
 test("the picture in the manual shows today's page", async () => {
     const person = await open("#seed=42&note=0", { viewport: { width: 1366, height: 680 }, reducedMotion: "reduce" });
+    // On a busy machine, a frame would run out of time, and the commands would come at other moments.
+    await person.page.evaluate(() => {
+        const now = performance.now();
+        performance.now = () => now;
+    });
     await person.runs("home", 400, "propose x=1", 100, "crash 5", 500, "restart 5", 200, "isolate 4", "propose 4 x=2", 600);
     const stage = await person.stage();
     assert.match(await person.page.locator("h1").textContent(), /^Two leaders/);
