@@ -9,7 +9,7 @@ use crate::types::NodeId;
 /// Compares the cluster before a move and after its turn. `is_early` is true if the turn was cut short.
 pub(super) fn on((tool, id): Move, before: &Snapshot, after: &Snapshot, is_early: bool) -> Option<String> {
     if is_early && !after.messages.is_empty() {
-        return Some("The messages travel on after your next move.".to_owned());
+        return Some("Time stands still until your next move.".to_owned());
     }
 
     let node = after.node(id)?;
