@@ -36,9 +36,11 @@ impl Game<'_> {
         let seen = session.snapshot().clone();
 
         // These levels are about entries that count as committed without a majority.
-        let has_lost_copy = name == "figure-8" && attack.state == State::Won;
-        if !has_lost_copy && !["majority", "log", "membership", "repair"].contains(&name) {
-            assert!(commits_are_on_majorities(&seen), "{place}");
+        if !["majority", "log", "membership", "repair"].contains(&name) {
+            // The harm of Figure 8 is that S1 is left alone with an entry that it has committed.
+            let has_lost_copy = name == "figure-8" && attack.state == State::Won;
+            let expected: &[u64] = if has_lost_copy { &[1] } else { &[] };
+            assert_eq!(commits_without_majority(&seen), expected, "{place}");
         }
         if attack.state == State::Won {
             assert!(is_harmed(name, &mut session), "{place} wins without harm");
@@ -80,11 +82,13 @@ fn keys(moves: &[Move]) -> String {
     moves.iter().map(key).collect::<Vec<_>>().join(" ")
 }
 
-fn commits_are_on_majorities(seen: &Snapshot) -> bool {
-    seen.nodes.iter().all(|node| {
+/// Returns the numbers of the servers whose last committed entry is on no majority.
+fn commits_without_majority(seen: &Snapshot) -> Vec<u64> {
+    let servers = seen.nodes.iter().filter(|node| {
         let has_it = |other: &&NodeView| other.log.term_at(node.commit) == node.log.term_at(node.commit);
-        2 * seen.nodes.iter().filter(has_it).count() > seen.nodes.len()
-    })
+        2 * seen.nodes.iter().filter(has_it).count() <= seen.nodes.len()
+    });
+    servers.map(|node| node.id.number()).collect()
 }
 
 /// Judges the aim of a level by logs and answers, without its conditions.
