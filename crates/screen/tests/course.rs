@@ -304,7 +304,11 @@ fn a_replay_shows_what_its_result_speaks_of() {
     for (level, sign) in [
         ("one-server", "saving x=2"),
         ("snapshots", "◂ snapshot x=3"),
-        ("repair", "I'm behind"),
+        ("repair", "logs differ"),
+        ("partition", "S1 ━━━ term 1"),
+        ("log", "Your move again: “Deliver”."),
+        ("membership", "“Timer” on S1. S1 is removed"),
+        ("disk", "★ leader"),
     ] {
         learner.command(&format!("learn {level}.same-attack"));
         while learner.app.runs() && !learner.words().contains(sign) {
@@ -514,6 +518,7 @@ fn a_failed_try_says_what_has_happened() {
         ("disk", "g1 g2", "S3 has voted for S1"),
         ("who-may-win", "c3 n1 r3", "copied x=2 to every server"),
         ("log", "d", "The message came in order"),
+        ("retries", "n1 c1", "no timer runs out by itself"),
         ("retries", "n1 n1", "S1 has answered"),
         ("majority", &["p1 h"; 25].join(" "), "3 moves are enough"),
     ] {

@@ -140,7 +140,8 @@ pub struct CourseStep {
     /// Makes the step a puzzle. Its commands prepare the cluster, and `then` follows its solution.
     pub puzzle: Option<Puzzle>,
     /// True if the step plays the learner's solution of the puzzle before it. Its own commands come
-    /// first, and switch the rule on.
+    /// first, and switch the rule on. With a `text`, the learner watches their effect before the first
+    /// move. With `until`, time runs on after the last one.
     pub defends: bool,
     /// Makes the step a question about one server and one message, without a picture of the cluster.
     #[serde(skip)]

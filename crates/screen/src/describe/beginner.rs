@@ -162,6 +162,7 @@ impl Vocabulary {
             Message::AppendEntriesResponse(_) => match message.result() {
                 Some(true) => "got it".to_owned(),
                 _ if is_newer => "newer term".to_owned(),
+                _ if self.has("log") => "logs differ".to_owned(),
                 _ => "I'm behind".to_owned(),
             },
             _ => match message.result() {

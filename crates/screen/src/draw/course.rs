@@ -188,6 +188,7 @@ fn draw_text(panel: &Panel, theme: &Theme, area: Rect, buffer: &mut Buffer) {
             Some(key) => format!("Press {key}"),
             None => "A digit selects a server (▸), and a key below acts on it".to_owned(),
         },
+        None if panel.choices.len() == 2 => "Predict: press 1 or 2".to_owned(),
         None => format!("Predict: press 1 to {}", panel.choices.len()),
     };
     let inner = match &panel.level {
@@ -251,10 +252,16 @@ fn list_lines(list: &List, inner: Rect) -> Vec<(usize, &str, String)> {
 fn draw_list(list: &List, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let keys = match (&list.name, list.link) {
         (Some(name), _) => format!("{} · Enter, or: raft-play learn {name}", list.legend),
-        (None, Some(link)) => format!("{} {link}", list.legend),
+        (None, Some(link)) => link.to_owned(),
         (None, None) => "↑ ↓ scroll · Esc closes".to_owned(),
     };
-    let inner = pane::draw_box(&list.title, &keys, theme, area, buffer);
+    // The legend of the rules says what their second column is, so it must be read first.
+    let title = match list.link {
+        Some(_) => format!("{} · {}", list.title, list.legend),
+        None => list.title.clone(),
+    };
+
+    let inner = pane::draw_box(&title, &keys, theme, area, buffer);
     for (row, (place, name, text)) in (0..inner.height).zip(list_lines(list, inner)) {
         Pen::new(buffer, inner, row)
             .write(name, theme.strong)

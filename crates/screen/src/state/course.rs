@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use crate::cluster::story::Step;
 use crate::describe::beginner::Vocabulary;
-use crate::playground::{Command, MessageId, NodeView, Snapshot, Whereabouts};
+use crate::playground::{Command, MessageId, NodeView, Place, Snapshot, Whereabouts};
 use crate::teaching::drill::{self, Card, Shown};
 use crate::types::NodeId;
 
@@ -120,9 +120,26 @@ impl Tool {
         }
     }
 
-    /// Returns why the tool can do nothing at a server, or `None` if it can.
+    /// False for a tool that acts on the network.
+    pub(crate) fn needs_server(self) -> bool {
+        !matches!(self, Self::Repair | Self::Deliver)
+    }
+
+    /// Returns the [obstacle](Self::obstacle), with advice for the learner who has met it.
     pub(crate) fn refusal(self, id: NodeId, snapshot: &Snapshot) -> Option<String> {
+        let obstacle = self.obstacle(id, snapshot)?;
+        Some(match self {
+            Self::Crash | Self::CutPower | Self::Timer => format!("{obstacle} Select another server."),
+            _ => obstacle,
+        })
+    }
+
+    /// Returns why the tool can do nothing at a server, or `None` if it can.
+    pub(crate) fn obstacle(self, id: NodeId, snapshot: &Snapshot) -> Option<String> {
         let is_up = snapshot.node(id).is_some_and(NodeView::is_up);
+        let is_removed = snapshot
+            .node(id)
+            .is_some_and(|node| snapshot.place_in(id, node) == Place::Outsider);
         let leads = snapshot.leaders().iter().any(|leader| leader.id == id);
         let is_alone = snapshot
             .nodes
@@ -136,9 +153,10 @@ impl Tool {
             Self::Deliver if stuck(snapshot).is_none() => "No message is stuck.".to_owned(),
             Self::Write | Self::Read if !leads => format!("{id} is not a leader, so it would refuse."),
             Self::Crash | Self::CutPower | Self::Timer if !is_up => {
-                format!("{id} is down. Select another server.")
+                format!("{id} is down.")
             }
-            Self::Timer if leads => format!("{id} leads, so it has no timer. Select another server."),
+            Self::Timer if leads => format!("{id} leads, so it has no timer."),
+            Self::Timer if is_removed => format!("{id} is removed, so it has no timer."),
             _ => return None,
         })
     }

@@ -13,7 +13,7 @@ use super::super::context::highest_proposed;
 use super::remark;
 use crate::cluster::session::{Playable, Session};
 use crate::course::{Chapter, Puzzle};
-use crate::lesson::Watch;
+use crate::lesson::{Condition, Watch};
 use crate::playground::{BarEnd, Command, Snapshot};
 use crate::state::course::Tool;
 use crate::teaching::{Check, Level};
@@ -21,6 +21,8 @@ use crate::types::NodeId;
 
 /// Enough for an election and its first entry.
 const TURN_MS: u32 = 120;
+/// The longest time that a replay waits for its ending.
+const ENDING: Duration = Duration::from_millis(600);
 /// A try ends after this number of moves, because undo plays all of them again.
 const MOVES_MAX: usize = 50;
 /// Longer than any timer, so that a turn without events also reaches its end.
@@ -39,6 +41,8 @@ pub(super) struct Attack {
     pub(super) made: Vec<Move>,
     /// The moves that follow by themselves.
     planned: VecDeque<Move>,
+    /// After its last move, a replay runs until this holds.
+    ending: Option<Condition>,
     pub(super) state: State,
     /// True if the current turn has come to one of the level's stops.
     has_stopped: bool,
@@ -60,7 +64,7 @@ enum Part {
 pub(super) enum State {
     /// The learner must act.
     Open,
-    /// The turn after a move runs.
+    /// A turn runs.
     Running,
     /// The goal is reached.
     Won,
@@ -89,8 +93,14 @@ impl Attack {
         }
         // Leaders find their followers.
         session.aim_at(None, turn_of(&puzzle));
-        finish_turn(session);
-        session.forget_goal();
+        // A rule can act before the first move. The replay then has a text for that, and shows it.
+        let state = if has_rule && !defence.text.is_empty() {
+            State::Running
+        } else {
+            finish_turn(session);
+            session.forget_goal();
+            State::Open
+        };
 
         let parts = level.parts.iter().map(|(_, check)| match check {
             Check::Confirmed(write) => Part::Confirmed(write.clone()),
@@ -104,7 +114,8 @@ impl Attack {
             reached: Vec::new(),
             made: Vec::new(),
             planned: VecDeque::new(),
-            state: State::Open,
+            ending: defence.until.clone().filter(|_| has_rule),
+            state,
             has_stopped: false,
             remark: None,
             before: session.snapshot().clone(),
@@ -133,7 +144,17 @@ impl Attack {
     /// Begins to play these moves.
     pub(super) fn play<W: Playable>(&mut self, session: &mut Session<W>, moves: &[Move]) {
         self.planned = moves.iter().copied().collect();
-        self.end_turn(session);
+        if self.state == State::Running {
+            self.follow(session);
+        } else {
+            self.end_turn(session);
+        }
+    }
+
+    /// Returns why the last move was impossible. That happens only in a replay.
+    pub(super) fn obstacle(&self) -> Option<String> {
+        let &(tool, id) = self.made.last()?;
+        tool.obstacle(id, &self.before)
     }
 
     /// Goes to the end of all moves that are made or planned.
@@ -160,6 +181,12 @@ impl Attack {
         self.judge(session);
         if let Some(next) = self.planned.pop_front() {
             self.make(session, next);
+        } else if let Some(ending) = self.ending.take()
+            && !holds(&ending, session.snapshot())
+        {
+            session.go_on();
+            session.aim_within(ENDING, &[ending]);
+            self.state = State::Running;
         }
     }
 
@@ -208,13 +235,13 @@ impl Attack {
         let snapshot = session.snapshot();
         // A level can begin with one request.
         let requests = session.requests(self.made.len() + 1);
-        let holds = |part: &mut Part| match part {
+        let is_reached = |part: &mut Part| match part {
             Part::Confirmed(write) => requests
                 .iter()
                 .any(|bar| bar.words == *write && matches!(bar.end, BarEnd::Answered { .. })),
             Part::Holds(watch) => watch.is_met(snapshot, &[]),
         };
-        self.reached = self.parts.iter_mut().map(holds).collect();
+        self.reached = self.parts.iter_mut().map(is_reached).collect();
     }
 
     fn judge<W: Playable>(&mut self, session: &Session<W>) {
@@ -222,8 +249,8 @@ impl Attack {
 
         let snapshot = session.snapshot();
         let mut dead_ends = self.level.dead_ends.iter();
-        let dead_end = dead_ends.find(|(condition, _)| Watch::new(condition.clone()).is_met(snapshot, &[]));
-        if self.reached.iter().all(|holds| *holds) {
+        let dead_end = dead_ends.find(|(condition, _)| holds(condition, snapshot));
+        if self.reached.iter().all(|is_reached| *is_reached) {
             self.state = State::Won;
             self.remark = None;
         } else if let Some((_, reason)) = dead_end {
@@ -240,6 +267,10 @@ impl Attack {
                 .and_then(|made| remark::on(*made, &self.before, snapshot, self.has_stopped));
         }
     }
+}
+
+fn holds(condition: &Condition, snapshot: &Snapshot) -> bool {
+    Watch::new(condition.clone()).is_met(snapshot, &[])
 }
 
 fn turn_of(puzzle: &Puzzle) -> Duration {

@@ -133,8 +133,10 @@ impl Learning {
         let Some(attack) = &self.attack else { return };
         cx.view.requests = cx.session.requests(request::SHOWN);
         cx.view.requests.retain(request::is_of_learner);
-        if let (State::Running, Some(&(_, id))) = (attack.state, attack.made.last()) {
-            cx.view.selection = Selection::Node(id);
+        if attack.state == State::Running {
+            if let Some(&(_, id)) = attack.made.last() {
+                cx.view.selection = Selection::Node(id);
+            }
             cx.view.pace = Pace::Running;
             return;
         }

@@ -71,7 +71,11 @@ impl Learning {
             ListKind::Rules => {
                 let rows = self.rules();
                 let title = format!("Your rules: {} of {}", rows.len(), self.levels().count());
-                (title, "With their names in the paper about Raft:", rows)
+                (
+                    title,
+                    "With the names that the paper about Raft gives them:",
+                    rows,
+                )
             }
         };
 

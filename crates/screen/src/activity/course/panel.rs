@@ -187,13 +187,7 @@ fn paragraphs_of_level(learning: &Learning, attack: &Attack) -> Vec<Paragraph> {
     let step = learning.step();
     let hints = &attack.level.hints;
     let last = match attack.state {
-        State::Running if step.defends => {
-            return vec![ParagraphKind::Text.with("Your attack again, now with the rule.")];
-        }
-        _ if step.defends => {
-            let reason = step.then.as_deref().unwrap_or_default();
-            return vec![ParagraphKind::Right.with(format!("Your attack fails. {reason}"))];
-        }
+        _ if step.defends => return vec![paragraph_of_replay(step, attack)],
         State::Won => return result(step, ParagraphKind::Text),
         _ if learning.shows_hint => {
             let place = learning.hints.saturating_sub(1) % hints.len();
@@ -213,6 +207,30 @@ fn paragraphs_of_level(learning: &Learning, attack: &Attack) -> Vec<Paragraph> {
         .into_iter()
         .chain(last)
         .collect()
+}
+
+/// Names the move that plays, and at the end the reason why the attack has failed.
+fn paragraph_of_replay(step: &CourseStep, attack: &Attack) -> Paragraph {
+    let Some(&(tool, id)) = attack.made.last() else {
+        return ParagraphKind::Text.with(&step.text);
+    };
+
+    let obstacle = attack
+        .obstacle()
+        .map(|text| format!(" {text}"))
+        .unwrap_or_default();
+    if attack.state != State::Running {
+        let reason = step.then.as_deref().unwrap_or_default();
+        return ParagraphKind::Right.with(format!("Your attack fails. {reason}{obstacle}"));
+    }
+
+    let label = tool.button().label;
+    let place = if tool.needs_server() {
+        format!(" on {id}")
+    } else {
+        String::new()
+    };
+    ParagraphKind::Text.with(format!("Your move again: “{label}”{place}.{obstacle}"))
 }
 
 fn buttons(learning: &Learning, is_paused: bool) -> Vec<Button> {

@@ -1,6 +1,7 @@
 //! Remarks on the effects of a move that are easy to miss.
 
 use super::attack::Move;
+use super::tools::timers_stand_still;
 use crate::consensus::Rule;
 use crate::playground::{NodeView, RoleView, Snapshot};
 use crate::state::course::Tool;
@@ -38,8 +39,10 @@ pub(super) fn on((tool, id): Move, before: &Snapshot, after: &Snapshot, is_early
             Some(format!("{id} had already saved everything."))
         }
         (Tool::CutPower, _) => Some(format!("{id} has lost what it was still saving.")),
-        (Tool::Restart | Tool::Repair, _) if after.leaders().is_empty() && after.nodes.len() > 1 => {
-            Some("No server leads. It takes a new election.".to_owned())
+        (Tool::Crash | Tool::Restart | Tool::Repair, _)
+            if after.leaders().is_empty() && timers_stand_still(after) =>
+        {
+            Some("No server leads. In this level, no timer runs out by itself.".to_owned())
         }
         (Tool::Write, _) => return None,
         _ => None,

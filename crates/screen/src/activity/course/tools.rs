@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::super::context::Context;
 use crate::cluster::session::Playable;
-use crate::playground::{Command, Settings};
+use crate::playground::{Command, Settings, Snapshot};
 use crate::state::course::Tool;
 use crate::state::view::Pace;
 use crate::types::NodeId;
@@ -20,7 +20,7 @@ pub(super) fn try_tool<W: Playable>(cx: &mut Context<'_, W>, tool: Tool, id: Nod
     }
 
     let command = tool.command(id, cx.next_value(), snapshot);
-    if cx.session.snapshot().settings.election_timeout.max() > Settings::default().election_timeout.max() {
+    if timers_stand_still(cx.session.snapshot()) {
         restore_timers(cx);
     }
     cx.session.go_on();
@@ -41,7 +41,11 @@ pub(crate) fn make_ordinary<W: Playable>(cx: &mut Context<'_, W>) {
     }
 }
 
-/// A script has long timers, so that nothing happens but what it tells.
+/// A script can have long timers, so that nothing happens but what it tells.
+pub(super) fn timers_stand_still(snapshot: &Snapshot) -> bool {
+    snapshot.settings.election_timeout.max() > Settings::default().election_timeout.max()
+}
+
 fn restore_timers<W: Playable>(cx: &mut Context<'_, W>) {
     let (usual, snapshot) = (Settings::default(), cx.session.snapshot());
     let milliseconds = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);

@@ -50,6 +50,9 @@ impl Game<'_> {
                 defence.state != State::Won && !is_harmed(name, &mut session),
                 "{place} beats the rule"
             );
+            if let Some(ending) = &self.chapter.steps[1].until {
+                assert!(holds(ending, session.snapshot()), "{place} misses its ending");
+            }
             return vec![moves.to_vec()];
         }
         if attack.state == State::Lost || moves.len() == most {
@@ -58,7 +61,7 @@ impl Game<'_> {
 
         let mut wins = Vec::new();
         for tool in attack.tools() {
-            let servers = if needs_server(tool) { seen.nodes.len() } else { 1 };
+            let servers = if tool.needs_server() { seen.nodes.len() } else { 1 };
             for node in seen.nodes[..servers]
                 .iter()
                 .filter(|node| tool.refusal(node.id, &seen).is_none())
@@ -70,13 +73,9 @@ impl Game<'_> {
     }
 }
 
-fn needs_server(tool: Tool) -> bool {
-    !matches!(tool, Tool::Repair | Tool::Deliver)
-}
-
 fn keys(moves: &[Move]) -> String {
     let key = |&(tool, id): &Move| match tool.button().key {
-        key if needs_server(tool) => format!("{key}{}", id.number()),
+        key if tool.needs_server() => format!("{key}{}", id.number()),
         key => key.to_owned(),
     };
     moves.iter().map(key).collect::<Vec<_>>().join(" ")
