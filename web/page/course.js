@@ -161,7 +161,10 @@ export class CoursePanel {
                 make("nav", { "aria-label": "Lists" }, others),
             ),
         ]);
-        if (hasChanged || isNew) {
+        if (!hasChapters && (hasChanged || isNew)) {
+            // The element is reused, and would keep the place of the list before.
+            element.querySelector(".choices")?.scrollTo(0, 0);
+        } else if (hasChanged || isNew) {
             element.querySelector("[aria-current]")?.scrollIntoView({ block: "nearest" });
         }
         if (isNew) {

@@ -96,9 +96,11 @@ export class Logs {
         this.#drawHead(pen, heading, area);
 
         let y = top;
+        // The border between groups ends with the entries, or it would strike out the legend.
+        const end = this.#columns.start + this.#columns.count * this.#columns.width;
         groups.forEach((group, number) => {
             if (number > 0) {
-                const line = { x1: area.x, x2: area.x + area.width, y1: y + gap / 2, y2: y + gap / 2 };
+                const line = { x1: area.x, x2: end, y1: y + gap / 2, y2: y + gap / 2 };
                 layers.logs.put(`border${number}`, "line", { ...line, stroke: "var(--line)", "stroke-width": 1.5, "stroke-dasharray": "4 5" });
                 y += gap;
             }

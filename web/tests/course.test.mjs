@@ -175,6 +175,17 @@ test("a phone names the message that a level is about", async () => {
     }
 });
 
+test("the words begin at their top, also after the end of the map", async () => {
+    const person = await open("#learn=membership", PHONE);
+    const scrolled = () => person.page.locator(".lists .choices").evaluate((list) => list.scrollTop);
+    await (await person.press("o")).frame();
+    assert.ok((await scrolled()) > 0);
+
+    await (await person.press("w")).frame();
+    assert.equal(await scrolled(), 0);
+    await person.leaves();
+});
+
 test("a name that is typed at once goes into the field of a task", async () => {
     const person = await open("#task=two-down");
     await person.frame();
