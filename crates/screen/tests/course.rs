@@ -305,8 +305,9 @@ fn a_replay_shows_what_its_result_speaks_of() {
         ("one-server", "saving x=2"),
         ("snapshots", "◂ snapshot x=3"),
         ("repair", "logs differ"),
-        ("partition", "S1 ━━━ term 1"),
-        ("log", "Your move again: “Deliver”."),
+        ("partition", "newer term"),
+        ("figure-8", "I have x=2"),
+        ("log", "Replaying “Deliver”."),
         ("membership", "“Timer” on S1. S1 is removed"),
         ("disk", "★ leader"),
     ] {

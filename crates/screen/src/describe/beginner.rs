@@ -9,7 +9,7 @@ use crate::cluster::speed::is_routine;
 use crate::consensus::Rule;
 use crate::machine::{Inspect, KeyValue};
 use crate::playground::{Condition, MessageView, NodeView, Place, RoleView, Snapshot};
-use crate::types::{Configuration, Envelope, Message, NodeId, Payload};
+use crate::types::{AppendEntriesResponse, Configuration, Envelope, Message, NodeId, Payload};
 
 /// The words of the glossary that the course has introduced.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -32,16 +32,13 @@ impl Vocabulary {
         let role = match (node.condition, &node.role, snapshot.place_in(node.id, node)) {
             (Condition::Down | Condition::Frozen, ..) => return "down",
             (_, RoleView::Leader { .. }, _) => "leader",
-            (_, RoleView::Candidate { .. } | RoleView::PreCandidate { .. }, _) => "candidate",
-            (.., Place::Learner) if self.has("voter") => return "learner",
+            // The core explains this word as soon as it appears.
+            (_, RoleView::Candidate { .. } | RoleView::PreCandidate { .. }, _) => return "candidate",
+            (.., Place::Learner) if self.has("learner") => return "learner",
             (.., Place::Outsider) => return "removed",
             (.., Place::Voter | Place::Learner) => "follower",
         };
-        match role {
-            _ if self.has(role) => role,
-            "candidate" if self.has("leader") => "asks",
-            _ => "",
-        }
+        if self.has(role) { role } else { "" }
     }
 
     /// Returns what a server is doing: `2 votes`, `voted for S1`, `saving…`.
@@ -96,10 +93,8 @@ impl Vocabulary {
     pub(crate) fn entry(&self, payload: &Payload) -> String {
         match payload {
             _ if self.has_only_terms => String::new(),
-            // These change nothing that the learner knows of.
-            Payload::OpenSession { .. } | Payload::ClusterTime(_) if !self.has("session") => {
-                "no-op".to_owned()
-            }
+            // This changes nothing that the learner knows of.
+            Payload::OpenSession { .. } if !self.has("session") => "no-op".to_owned(),
             Payload::OpenSession { .. } => "session".to_owned(),
             Payload::ClusterTime(_) => "time".to_owned(),
             Payload::SessionCommand(command) => {
@@ -127,11 +122,7 @@ impl Vocabulary {
     /// Returns what a message carries, in a word.
     pub(crate) fn carried(&self, envelope: &Envelope, snapshot: &Snapshot) -> String {
         let message = &envelope.message;
-        let is_newer = snapshot
-            .node(envelope.to)
-            .is_some_and(|to| to.term < envelope.term);
         match message {
-            Message::RequestVote(_) | Message::RequestPreVote(_) if !self.has("vote") => "me?".to_owned(),
             Message::AppendEntries(request) => {
                 let payloads = request.entries.iter().map(|(_, entry)| &entry.payload);
                 let values: Vec<String> = payloads
@@ -159,17 +150,34 @@ impl Vocabulary {
                     None => message::carried(message),
                 }
             }
-            Message::AppendEntriesResponse(_) => match message.result() {
-                Some(true) => "got it".to_owned(),
-                _ if is_newer => "newer term".to_owned(),
-                _ if self.has("log") => "logs differ".to_owned(),
-                _ => "I'm behind".to_owned(),
-            },
+            Message::AppendEntriesResponse(response) => self.answer(response, envelope, snapshot),
             _ => match message.result() {
                 Some(true) => "yes".to_owned(),
                 Some(false) => "no".to_owned(),
                 None => message::carried(message),
             },
+        }
+    }
+
+    /// Returns what a follower answers to a leader.
+    fn answer(&self, response: &AppendEntriesResponse, envelope: &Envelope, snapshot: &Snapshot) -> String {
+        let log_of = |id| snapshot.node(id).map(|node| &node.log);
+        match *response {
+            AppendEntriesResponse::StaleTerm => "newer term".to_owned(),
+            AppendEntriesResponse::Diverged { rejected, .. } => {
+                let is_short = log_of(envelope.from).is_some_and(|log| log.last_index() < rejected);
+                if is_short { "I'm behind" } else { "logs differ" }.to_owned()
+            }
+            AppendEntriesResponse::Matched { through, .. } => {
+                // "Got it" would seem to mean the leader's newest entry.
+                let longer =
+                    log_of(envelope.to).filter(|log| log.last_index() > through && self.has("client"));
+                let earlier = longer.and_then(|log| log.entry(through));
+                match earlier.map(|entry| self.entry(&entry.payload)) {
+                    Some(value) if !value.is_empty() => format!("I have {value}"),
+                    _ => "got it".to_owned(),
+                }
+            }
         }
     }
 

@@ -171,7 +171,7 @@ impl<'a> Scene<'a> {
         message.sent.after(stuck)
     }
 
-    fn is_level(&self) -> bool {
+    pub(crate) fn is_level(&self) -> bool {
         self.view
             .course
             .as_ref()

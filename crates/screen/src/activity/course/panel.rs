@@ -230,7 +230,7 @@ fn paragraph_of_replay(step: &CourseStep, attack: &Attack) -> Paragraph {
     } else {
         String::new()
     };
-    ParagraphKind::Text.with(format!("Your move again: “{label}”{place}.{obstacle}"))
+    ParagraphKind::Text.with(format!("Replaying “{label}”{place}.{obstacle}"))
 }
 
 fn buttons(learning: &Learning, is_paused: bool) -> Vec<Button> {

@@ -66,6 +66,8 @@ impl Cell {
             .current_leader()
             .and_then(|leader| leader.log.term_at(last));
         let (value, short) = match knows {
+            // A beginner reads `×2` as a write.
+            _ if span.is_folded() && scene.is_level() => (glyph::ELLIPSIS.to_string(), None),
             _ if span.is_folded() => (
                 format!("×{}", last.number() - first.number() + 1),
                 Some(glyph::ELLIPSIS.to_string()),

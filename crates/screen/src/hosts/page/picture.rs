@@ -195,12 +195,10 @@ fn count(node: &NodeView, scene: &Scene<'_>) -> Option<(Vec<String>, Option<Tall
         let end = end.map(|end| format!(", {end}")).unwrap_or_default();
 
         let [long, short] = subjects;
-        let texts = vec![
-            format!("{long}{end}"),
-            format!("{short}{end}"),
-            short,
-            count.short(),
-        ];
+        let mut texts = vec![format!("{long}{end}"), format!("{short}{end}"), short];
+        // A bare `1/3` tells a beginner nothing.
+        texts.extend(view.course.is_none().then(|| count.short()));
+
         let tally = (!count.is_joint() && view.course.is_none()).then(|| Tally {
             has: count.has(),
             of: count.voters(),
