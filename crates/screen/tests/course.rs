@@ -321,6 +321,19 @@ fn a_replay_shows_what_its_result_speaks_of() {
 }
 
 #[test]
+fn a_replay_says_why_it_ends_without_a_leader() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut learner = Learner::new(folder.path());
+    make(learner.command("learn membership"), "r1 r2 g2");
+
+    learner
+        .press("Enter")
+        .watch()
+        .sees(&["S2 has lost, though its higher term made S3 give way"]);
+    assert!(learner.app.scene().snapshot.leaders().is_empty());
+}
+
+#[test]
 fn both_leaders_of_a_term_name_the_server_that_voted_twice() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
@@ -516,6 +529,7 @@ fn a_failed_try_says_what_has_happened() {
         ("repair", "h g1", "S2 has a more up-to-date log, and S3 has"),
         ("snapshots", "g2", "S1 is down, and S3 is down"),
         ("one-vote", "g1 g2", "no-op has reached a second server"),
+        ("disk", "g1 C3 r3", "knows no vote"),
         ("disk", "g1 g2", "S3 has voted for S1"),
         ("who-may-win", "c3 n1 r3", "copied x=2 to every server"),
         ("log", "d", "The message came in order"),

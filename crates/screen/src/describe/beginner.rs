@@ -77,6 +77,7 @@ impl Vocabulary {
             (_, Some(vote)) if is_saving => format!("voted for {vote}, saving…"),
             (_, Some(vote)) => format!("voted for {vote}"),
             (RoleView::Follower { .. }, _) if refused.is_some() => refused.unwrap_or_default(),
+            _ if is_saving && !holds_back && node.vote.is_none() => "knows no vote".to_owned(),
             _ if is_saving => "disk is busy".to_owned(),
             // The candidate's own vote counts here while it is still being saved.
             (RoleView::Candidate { granted, .. }, _) if node.is_up() && self.has("vote") => {

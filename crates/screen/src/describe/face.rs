@@ -43,7 +43,7 @@ impl Face {
             .trim_matches([',', ' '])
             .to_owned();
         let brief = activity.replace("voted ", "").replace("own vote", "1 vote");
-        let refusal = refused_by(node, snapshot).map(|_| "refused".to_owned());
+        let refusal = refused_by(node, snapshot).map(|_| "“no”".to_owned());
         let mut details = vec![both, activity, brief];
         details.extend(refusal);
         if knows.has("vote") && server::is_saving_vote(node, snapshot) {

@@ -48,6 +48,8 @@ pub(super) struct Attack {
     has_stopped: bool,
     /// Why the last move has not had the effect that the learner may expect.
     pub(super) remark: Option<String>,
+    /// For a replay: why that move was impossible, or what it has done instead of its harm.
+    pub(super) aside: Option<String>,
     /// The cluster before that move.
     before: Snapshot,
     /// The number of lines in the Story before the first move.
@@ -118,6 +120,7 @@ impl Attack {
             state,
             has_stopped: false,
             remark: None,
+            aside: None,
             before: session.snapshot().clone(),
             prepared: session.story().len(),
         })
@@ -149,12 +152,6 @@ impl Attack {
         } else {
             self.end_turn(session);
         }
-    }
-
-    /// Returns why the last move was impossible. That happens only in a replay.
-    pub(super) fn obstacle(&self) -> Option<String> {
-        let &(tool, id) = self.made.last()?;
-        tool.obstacle(id, &self.before)
     }
 
     /// Goes to the end of all moves that are made or planned.
@@ -191,8 +188,9 @@ impl Attack {
     }
 
     /// Makes a move, and begins its turn.
-    pub(super) fn make<W: Playable>(&mut self, session: &mut Session<W>, made: Move) {
+    pub(super) fn make<W: Playable>(&mut self, session: &mut Session<W>, made @ (tool, id): Move) {
         self.before = session.snapshot().clone();
+        self.aside = tool.obstacle(id, &self.before);
         session.aim_within(turn_of(&self.puzzle), &self.level.stops);
         for command in self.commands(made) {
             session.go_on();
@@ -248,6 +246,10 @@ impl Attack {
         self.check_parts(session);
 
         let snapshot = session.snapshot();
+        if let (None, Some(made)) = (&self.aside, self.made.last()) {
+            self.aside = remark::disturbance(*made, &self.before, snapshot);
+        }
+
         let mut dead_ends = self.level.dead_ends.iter();
         let dead_end = dead_ends.find(|(condition, _)| holds(condition, snapshot));
         if self.reached.iter().all(|is_reached| *is_reached) {

@@ -128,7 +128,7 @@ fn next(learning: &Learning) -> Option<&str> {
         Phase::Reading | Phase::Done => match (learning.subject, learning.ends_chapter()) {
             (Subject::Course | Subject::Story(_), false) => "Next",
             (Subject::Course, true) if is_last => "To the levels",
-            (Subject::Course, true) => "Next part",
+            (Subject::Course, true) => "Next part: a new run",
             (Subject::Story(_), true) => "Open it in the playground",
             (Subject::Quiz(_), false) if learning.is_story() => "Next",
             (Subject::Quiz(_), false) => "See the run",
@@ -215,13 +215,14 @@ fn paragraph_of_replay(step: &CourseStep, attack: &Attack) -> Paragraph {
         return ParagraphKind::Text.with(&step.text);
     };
 
-    let obstacle = attack
-        .obstacle()
+    let aside = attack
+        .aside
+        .as_ref()
         .map(|text| format!(" {text}"))
         .unwrap_or_default();
     if attack.state != State::Running {
         let reason = step.then.as_deref().unwrap_or_default();
-        return ParagraphKind::Right.with(format!("Your attack fails. {reason}{obstacle}"));
+        return ParagraphKind::Right.with(format!("Your attack fails. {reason}{aside}"));
     }
 
     let label = tool.button().label;
@@ -230,7 +231,7 @@ fn paragraph_of_replay(step: &CourseStep, attack: &Attack) -> Paragraph {
     } else {
         String::new()
     };
-    ParagraphKind::Text.with(format!("Replaying “{label}”{place}.{obstacle}"))
+    ParagraphKind::Text.with(format!("Replaying “{label}”{place}.{aside}"))
 }
 
 fn buttons(learning: &Learning, is_paused: bool) -> Vec<Button> {

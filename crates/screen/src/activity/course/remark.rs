@@ -51,6 +51,13 @@ pub(super) fn on((tool, id): Move, before: &Snapshot, after: &Snapshot, is_early
         .or_else(|| caught_up(before, after).map(|id| format!("{id} has received entries that it lacked.")))
 }
 
+/// Explains why a lost election has left the cluster without its leader.
+pub(super) fn disturbance((tool, id): Move, before: &Snapshot, after: &Snapshot) -> Option<String> {
+    let leader = before.leaders().first()?.id;
+    (tool == Tool::Timer && after.leaders().is_empty())
+        .then(|| format!("{id} has lost, though its higher term made {leader} give way."))
+}
+
 fn no_vote(voter: &NodeView, candidate: &NodeView, snapshot: &Snapshot) -> String {
     let id = voter.id;
     let rules = snapshot.settings.rules;
