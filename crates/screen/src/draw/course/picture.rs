@@ -31,12 +31,19 @@ pub(super) fn draw(scene: &Scene<'_>, knows: &Vocabulary, theme: &Theme, area: R
     if let Some(seating) = &seating {
         cluster::draw_seating(scene, seating, &[], theme, buffer);
     }
-    if scene.has_logs() {
-        let rows = logs::table::rows(scene, 1) + 2;
-        logs::draw_pane(scene, theme, take_top(&mut side, rows), buffer);
+
+    let rows = if scene.has_logs() {
+        logs::table::rows(scene, 1) + 2
     } else {
-        take_top(&mut side, 1);
+        1
+    };
+    let pane = take_top(&mut side, rows);
+    if scene.has_logs() {
+        logs::draw_pane(scene, theme, pane, buffer);
     }
+    let mut cells = pane.positions().filter_map(|place| buffer.cell(place));
+    let has_fold = cells.any(|cell| cell.symbol().starts_with(glyph::ELLIPSIS));
+
     let requests = take_top(&mut side, status::ROWS);
     if scene.has_client() && scene.view.requests.is_empty() {
         Pen::new(buffer, requests, 0).skip(1).write("client", theme.faint);
@@ -44,7 +51,7 @@ pub(super) fn draw(scene: &Scene<'_>, knows: &Vocabulary, theme: &Theme, area: R
     status::draw(scene, theme, requests, buffer);
     let names_roles = seating.is_none_or(|seating| seating.names_roles());
     let legend = fill(
-        &legend(scene, knows, names_roles, buffer),
+        &legend(scene, knows, names_roles, has_fold, buffer),
         " · ",
         side.width.saturating_sub(1),
     );
@@ -55,7 +62,13 @@ pub(super) fn draw(scene: &Scene<'_>, knows: &Vocabulary, theme: &Theme, area: R
 }
 
 /// Explains the signs in the picture.
-fn legend(scene: &Scene<'_>, knows: &Vocabulary, names_roles: bool, drawn: &Buffer) -> Vec<String> {
+fn legend(
+    scene: &Scene<'_>,
+    knows: &Vocabulary,
+    names_roles: bool,
+    has_fold: bool,
+    drawn: &Buffer,
+) -> Vec<String> {
     let has = |sign: char| drawn.content.iter().any(|cell| cell.symbol().starts_with(sign));
     let nodes = scene.snapshot.nodes.iter();
     let roles: Vec<&str> = nodes.map(|node| knows.role(node, scene.snapshot)).collect();
@@ -82,6 +95,11 @@ fn legend(scene: &Scene<'_>, knows: &Vocabulary, names_roles: bool, drawn: &Buff
         (has_heartbeats, glyph::HEARTBEAT_ANSWER, "its answer"),
         (has(glyph::SNAPSHOT), glyph::SNAPSHOT, "in the snapshot"),
         (has('×'), '×', "counts entries that lack room here"),
+        (
+            has_fold && scene.is_level(),
+            glyph::ELLIPSIS,
+            "entries that lack room here",
+        ),
         (arrow.is_some(), arrow.unwrap_or_default(), "message"),
     ];
     let shown = signs.into_iter().filter(|(is_shown, ..)| *is_shown);
