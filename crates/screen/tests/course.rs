@@ -334,6 +334,20 @@ fn a_replay_says_why_it_ends_without_a_leader() {
 }
 
 #[test]
+fn a_log_that_is_only_short_is_never_said_to_differ() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut learner = Learner::new(folder.path());
+    learner.command("learn partition.same-attack");
+
+    let mut seen = String::new();
+    while learner.app.runs() {
+        learner.app.tick(Duration::from_millis(20));
+        seen += &learner.words();
+    }
+    assert!(seen.contains("I'm behind") && !seen.contains("logs differ"));
+}
+
+#[test]
 fn both_leaders_of_a_term_name_the_server_that_voted_twice() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());

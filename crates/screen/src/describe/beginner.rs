@@ -162,17 +162,18 @@ impl Vocabulary {
 
     /// Returns what a follower answers to a leader.
     fn answer(&self, response: &AppendEntriesResponse, envelope: &Envelope, snapshot: &Snapshot) -> String {
-        let log_of = |id| snapshot.node(id).map(|node| &node.log);
+        let log = snapshot.node(envelope.to).map(|leader| &leader.log);
         match *response {
             AppendEntriesResponse::StaleTerm => "newer term".to_owned(),
-            AppendEntriesResponse::Diverged { rejected, .. } => {
-                let is_short = log_of(envelope.from).is_some_and(|log| log.last_index() < rejected);
-                if is_short { "I'm behind" } else { "logs differ" }.to_owned()
+            AppendEntriesResponse::Diverged { hint, .. } => {
+                // The follower's own log can't decide this, because it can change while its answer travels.
+                let expected = log.and_then(|log| log.term_at(hint.index));
+                let differs = expected.is_some_and(|term| term != hint.term);
+                if differs { "logs differ" } else { "I'm behind" }.to_owned()
             }
             AppendEntriesResponse::Matched { through, .. } => {
                 // "Got it" would seem to mean the leader's newest entry.
-                let longer =
-                    log_of(envelope.to).filter(|log| log.last_index() > through && self.has("client"));
+                let longer = log.filter(|log| log.last_index() > through && self.has("client"));
                 let earlier = longer.and_then(|log| log.entry(through));
                 match earlier.map(|entry| self.entry(&entry.payload)) {
                     Some(value) if !value.is_empty() => format!("I have {value}"),
