@@ -1,5 +1,6 @@
 //! What a release has stored opens and shows the same, and its options and words still exist.
 
+mod answers;
 mod interfaces;
 mod teaching;
 
@@ -81,6 +82,22 @@ fn each(list: &Value) -> impl Iterator<Item = &Value> {
     list.as_array().into_iter().flatten()
 }
 
+/// Writes the files that a stored case needs beside it.
+fn write_files(folder: &Path, expected: &Value) {
+    for (name, text) in expected["files"].as_object().into_iter().flatten() {
+        fs::write(folder.join(name), text.as_str().unwrap()).unwrap();
+    }
+}
+
+/// Checks that the same rules are still off.
+fn assert_broken(screen: &mut Screen, folder: &Path, expected: &Value) {
+    if let Some(rules) = expected.get("broken") {
+        shown(screen, folder);
+        let saved = fs::read_to_string(folder.join("shown.ron")).unwrap();
+        assert!(saved.contains(&format!("broken: [{}]", texts(rules).join(", "))));
+    }
+}
+
 /// Checks that a run has kept its branches, bookmarks and undo.
 fn assert_past(screen: &mut Screen, folder: &Path, expected: &Value) {
     for step in each(&expected["past"]) {
@@ -124,6 +141,7 @@ fn saves_and_scenes_open_with_their_messages() {
             screen.0.catch_up();
             assert_eq!(screen.0.runs(), is_running, "{file}");
         }
+        assert_broken(&mut screen, folder.path(), &expected);
         assert_past(&mut screen, folder.path(), &expected);
     }
 }
@@ -173,6 +191,7 @@ fn codes_show_the_same_or_say_so() {
         if !(is_first && (file.ends_with("tied-timers.txt") || file.ends_with("leader-removed.txt"))) {
             assert_shows(&shown(&mut screen, folder.path()), &expected["shows"], "");
         }
+        assert_broken(&mut screen, folder.path(), &expected);
         assert_past(&mut screen, folder.path(), &expected);
     }
 }
@@ -183,7 +202,8 @@ fn solutions_keep_their_grades() {
         // These solutions name their task by the file that the student had.
         let folder = tempfile::tempdir().unwrap();
         let mut task = expected["task"].as_str().unwrap().to_owned();
-        if task.ends_with(".task.ron") && file.contains("7a663fb6") {
+        if task.ends_with(".task.ron") && ["7a663fb6", "794a0aa5"].iter().any(|name| file.contains(name)) {
+            write_files(folder.path(), &expected);
             fs::copy(folder_of(&file).join(task), folder.path().join("task.ron")).unwrap();
             task = folder.path().join("task.ron").display().to_string();
         }
@@ -199,7 +219,7 @@ fn new_title_of_a_task_keeps_the_grades() {
     for (file, expected) in stored("solutions", "ron").filter(|(file, _)| file.contains("student")) {
         let name = expected["task"].as_str().unwrap();
         let included = format!("{}/assets/tasks/{name}.ron", env!("CARGO_MANIFEST_DIR"));
-        let revision = if file.contains("7a663fb6") {
+        let revision = if file.contains("7a663fb6") || file.contains("794a0aa5") {
             "@4.ron"
         } else if file.contains("e7408841") || file.contains("save-4") {
             "@3.ron"
@@ -374,6 +394,11 @@ fn data_folders_continue() {
 #[test]
 fn folders_of_the_library_continue_twice() {
     for (file, expected) in stored("library-dirs", "tar.gz") {
+        // This folder has a state machine of its own. See `answers`.
+        if expected.get("prints").is_some() {
+            continue;
+        }
+
         let folder = unpacked(file);
         let start =
             |servers| Cluster::in_directory(servers, &folder.path().join("cluster"), KeyValue::default);

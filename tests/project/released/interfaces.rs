@@ -5,7 +5,7 @@ use std::fs;
 
 use serde_json::Value;
 
-use super::{assert_shows, each, folder_of, raft_play, report, texts};
+use super::{assert_shows, each, folder_of, raft_play, report, texts, write_files};
 use crate::common::stored::{files, stored};
 use crate::common::tools::{lacks_python, python};
 
@@ -113,9 +113,7 @@ fn check_outputs(outputs: &Value) {
             }
             *word = python();
         }
-        for (name, text) in expected["files"].as_object().into_iter().flatten() {
-            fs::write(folder.path().join(name), text.as_str().unwrap()).unwrap();
-        }
+        write_files(folder.path(), expected);
         let (code, text) = raft_play(&folder, &arguments);
         assert_eq!(code, expected["exit_code"]);
         if let Some(json) = expected.get("json") {
@@ -194,19 +192,29 @@ fn grades_of_a_class_keep_each_format() {
 fn gradebooks_get_the_same_points() {
     for (file, expected) in stored("gradebooks", "zip") {
         let export = file.replace(".zip", ".export.csv");
-        let grade = [
-            "grade",
-            expected["task"].as_str().unwrap(),
-            &file,
-            "--gradebook",
-            &export,
-        ];
-        let (code, found) = raft_play(".", &[&grade[..], &texts(&expected["arguments"])].concat());
+        let folder = tempfile::tempdir().unwrap();
+        let mut task = expected["task"].as_str().unwrap();
+        let marks = fs::read_to_string(file.replace(".zip", ".answers.csv")).ok();
+        if let Some(marks) = &marks {
+            write_files(folder.path(), &expected);
+            fs::write(folder.path().join("answers.csv"), marks).unwrap();
+            fs::copy(folder_of(&file).join(task), folder.path().join("task.ron")).unwrap();
+            task = "task.ron";
+        }
+
+        let grade = ["grade", task, &file, "--gradebook", &export];
+        let (code, mut found) = raft_play(&folder, &[&grade[..], &texts(&expected["arguments"])].concat());
         assert_eq!(code, expected["exit_code"]);
+        assert_eq!(fs::read_to_string(folder.path().join("answers.csv")).ok(), marks);
+        for comment in each(&expected["comments"]) {
+            assert!(found.contains(comment.as_str().unwrap()), "{comment}");
+        }
 
         let imported = fs::read_to_string(file.replace(".zip", ".import.csv")).unwrap();
         // That release dropped the byte order mark of an export.
-        let found = found.replace('\u{feff}', "");
+        if file.contains("7a663fb6") {
+            found = found.replace('\u{feff}', "");
+        }
         assert_eq!(found.lines().next(), imported.lines().next());
         assert_shows(&rows(&found), &rows(&imported), "");
     }
@@ -278,6 +286,40 @@ fn questions_keep_their_answers() {
             );
             shows["elections"] = found["elections"].clone();
             assert_shows(&found, &shows, "");
+        }
+    }
+}
+
+#[test]
+fn drills_keep_their_answers() {
+    for (_, expected) in stored("drills", "json") {
+        for case in each(&expected["cases"]) {
+            let found = report(".", &[vec!["drill"], texts(&case["arguments"])].concat());
+            for field in ["reply", "restartsTimer", "state"] {
+                assert_shows(&found[field], &case["shows"][field], field);
+            }
+            for field in case["shows"]["steps"][0].as_object().unwrap().keys() {
+                assert!(found["steps"][0].get(field).is_some(), "{field}");
+            }
+        }
+    }
+}
+
+#[test]
+fn revisions_of_the_lab_keep_their_scales() {
+    // A server that fails at once has the same scale.
+    let server = "while True: input(); print(1, flush=True)";
+    for (_, expected) in stored("scales", "json").filter(|_| !lacks_python()) {
+        for case in each(&expected["cases"]) {
+            let folder = tempfile::tempdir().unwrap();
+            let rest = vec!["--format", "csv", "--", python(), "-c", server];
+            let (_, table) = raft_play(&folder, &[vec!["lab"], texts(&case["arguments"]), rest].concat());
+
+            let points = |row: &Value| row["points_possible"].as_str().unwrap().parse::<u64>().unwrap();
+            assert_eq!(
+                each(&rows(&table)).map(points).sum::<u64>(),
+                case["points_possible"]
+            );
         }
     }
 }

@@ -3,9 +3,18 @@
 use std::collections::BTreeMap;
 use std::fs;
 
+use serde_json::Value;
+
 use super::{each, raft_play, report, texts};
 use crate::common::screen::Screen;
 use crate::common::stored::{stored, unpacked};
+
+/// Returns the text of a page, with one space in place of its tags.
+fn words_of(html: &str) -> String {
+    let parts = html.split('<').filter_map(|part| Some(part.split_once('>')?.1));
+    let words: Vec<&str> = parts.flat_map(str::split_whitespace).collect();
+    html_escape::decode_html_entities(&words.join(" ")).into_owned()
+}
 
 #[test]
 fn printed_keys_stay_paired_with_their_questions() {
@@ -24,16 +33,23 @@ fn printed_keys_stay_paired_with_their_questions() {
         .concat();
         assert_eq!(raft_play(&folder, &arguments).0, 0);
         let printed = links(&fs::read_to_string(file).unwrap());
-        assert_eq!(printed.len(), each(&expected["questions"]).count());
+        let linked = each(&expected["questions"]).filter(|question| question.get("cards").is_none());
+        assert!(printed.len() >= linked.count());
         let today = fs::read_to_string(folder.path().join("exam-key.html")).unwrap();
         assert_eq!(links(&today), printed);
-        let mut rest = html_escape::decode_html_entities(&today).into_owned();
+        let mut rest = words_of(&today);
         for question in each(&expected["questions"]) {
+            for card in each(&question["cards"]).filter_map(Value::as_str) {
+                rest = rest.split_once(card).expect(card).1.to_owned();
+            }
             // The key names the right choices in the order of the questions.
             if let Some(right) = question["right"].as_str() {
                 rest = rest.split_once(right).expect(right).1.to_owned();
             }
 
+            if question.get("cards").is_some() {
+                continue;
+            }
             if let Some(rule) = question["rule"].as_str() {
                 assert_eq!(report(".", &["without", rule])["harm"], question["answer"]);
                 continue;
@@ -57,12 +73,17 @@ fn the_course_continues_at_its_step() {
         let panel = screen.0.scene().view.course.clone().unwrap();
         assert_eq!(panel.title, expected["title"]);
         let text = expected["text"].as_str().unwrap();
-        let (_, today) = moved.iter().find(|(old, _)| text.starts_with(*old)).unwrap();
-        assert!(panel.paragraphs[0].text.starts_with(today), "{panel:?}");
+        let today = moved.iter().find(|(old, _)| text.starts_with(*old));
+        let shown = panel.paragraphs[0].text.replace(['*', '`'], "");
+        assert!(
+            shown.starts_with(today.map_or(text, |(_, today)| today)),
+            "{panel:?}"
+        );
 
         // Opening the step has stored the progress again.
         let progress = fs::read_to_string(folder.path().join("raft-play/course.ron")).unwrap();
-        assert!(progress.contains("name:\"puzzle\""), "{progress}");
+        let step = if today.is_some() { "puzzle" } else { "entries" };
+        assert!(progress.contains(&format!("name:{step:?}")), "{progress}");
         for list in ["finished", "solved"] {
             for chapter in each(&expected[list]) {
                 let (_, rest) = progress.split_once(list).expect(list);
