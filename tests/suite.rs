@@ -66,6 +66,8 @@ mod project {
     mod reference;
     #[cfg(feature = "tui")]
     mod released;
+    #[cfg(feature = "tui")]
+    mod typed;
 }
 
 #[cfg(all(unix, feature = "serve"))]

@@ -601,12 +601,16 @@ impl<W: Playable> App<W> {
         }
     }
 
-    /// Executes commands at the same moment, and stops at the first one that is refused.
+    /// Executes commands at the same moment, and stops at the first one that is refused. One `u` undoes
+    /// them all.
     fn do_each(&mut self, commands: Vec<Command>) {
-        for command in commands {
+        for (place, command) in commands.into_iter().enumerate() {
             self.carry_out(Action::Do(command));
             if self.view.toast.as_ref().is_some_and(|toast| toast.is_error) {
                 break;
+            }
+            if place > 0 {
+                self.session.join_last_command();
             }
         }
     }

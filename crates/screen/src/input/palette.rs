@@ -185,13 +185,10 @@ fn resolve(line: &str, context: &Context<'_>) -> Typed {
     if rest.is_empty() {
         let mut for_selected = words::for_selected(context).into_iter();
         let row = for_selected.find(|row| split(&row.words).0 == word.name);
+        // A usage text is only shown.
+        let parsed = parse(row.as_ref().map_or(word.name, |row| &row.words), context);
         let row = row.unwrap_or_else(|| usage(word));
-        let words = if fixed_part(&row.words) == row.words {
-            &row.words
-        } else {
-            word.name
-        };
-        return match parse(words, context) {
+        return match parsed {
             Ok(action) => Typed::Runs(row, action),
             Err(_) => Typed::Incomplete(row),
         };
@@ -308,15 +305,12 @@ fn best(needle: &str, pool: &[PaletteRow], text: fn(&PaletteRow) -> &str) -> Vec
     scored.into_iter().map(|(_, row)| row.clone()).collect()
 }
 
-/// Returns the part of a completion before its first placeholder. Placeholders are written in
-/// capitals.
-fn fixed_part(words: &str) -> &str {
-    let placeholder = words.match_indices(char::is_whitespace).find(|(at, space)| {
-        let mut rest = words[at + space.len()..].chars();
-        rest.next().is_some_and(|letter| letter.is_ascii_uppercase())
-            && rest.next().is_none_or(|letter| !letter.is_ascii_digit())
-    });
-    placeholder.map_or(words, |(at, space)| &words[..at + space.len()])
+/// Returns the part of a row that can be typed as it is. Of a usage text, that is only the name.
+fn fixed_part(row: &str) -> &str {
+    match words().find(|word| word.usage == row && word.name != row) {
+        Some(word) => &row[..=word.name.len()],
+        None => row,
+    }
 }
 
 /// Splits a line into the name of its command and the arguments. `x=5` alone is a proposal.

@@ -1,6 +1,6 @@
 //! Moving through time within a session.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Playable, Session};
 use crate::cluster::position::{BranchRow, Journey, Past};
@@ -44,6 +44,8 @@ pub(super) struct Travels {
     pub(super) bookmarks: Vec<Bookmark>,
     /// The branch that the last command has left.
     left: Option<BranchId>,
+    /// The commands that were typed in one line with the one before: their branch, and their index.
+    joined: BTreeSet<(BranchId, usize)>,
 }
 
 /// The position and the redo history, saved while the session shows something else.
@@ -227,16 +229,39 @@ impl<W: Playable> Session<W> {
         self.look();
     }
 
-    /// Goes back to the moment before the last command.
+    /// Makes the last command and the one before it one step for [`undo`](Self::undo).
+    pub(crate) fn join_last_command(&mut self) {
+        if let Some(last) = self.timeline.commands().len().checked_sub(1) {
+            self.travels.joined.insert((self.timeline.branch().id(), last));
+        }
+    }
+
+    fn is_joined(&self, command: usize) -> bool {
+        // A branch shares its first commands with the one that it comes from.
+        let mut owner = self.timeline.branch();
+        while let Some((origin, _)) = owner.from().filter(|(_, fork)| command < fork.commands)
+            && let Some(origin) = self
+                .timeline
+                .branches()
+                .iter()
+                .find(|branch| branch.id() == origin)
+        {
+            owner = origin;
+        }
+        self.travels.joined.contains(&(owner.id(), command))
+    }
+
+    /// Goes back to the moment before the last command, and before those that were typed with it.
     pub fn undo(&mut self) -> Undone {
         let here = self.timeline.here(&self.world);
-        let Some(last) = self.timeline.commands().last() else {
+        let mut commands = self.timeline.commands().iter().enumerate();
+        let Some((index, first)) = commands.rfind(|(index, _)| !self.is_joined(*index)) else {
             return Undone::Nothing;
         };
         let goal = Moment {
-            at: last.at,
-            after: last.after,
-            commands: here.commands - 1,
+            at: first.at,
+            after: first.after,
+            commands: index,
         };
         if !self.go_to(goal) {
             return Undone::Lost;

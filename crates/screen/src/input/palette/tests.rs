@@ -356,7 +356,7 @@ fn a_few_letters_find_the_word() {
 #[test]
 fn what_can_be_run_as_typed_comes_first() {
     assert_eq!(listed("speed 1/50")[0], "speed 1/50");
-    assert_eq!(listed("heal")[0], "heal [all]");
+    assert_eq!(listed("heal")[0], "heal");
 }
 
 #[test]

@@ -60,13 +60,19 @@ pub(super) static WORDS: &[Word] = &[
     ),
     intent(
         "heal",
-        "heal [all]",
-        "restore all links; all: also end every other fault",
+        "heal",
+        "restore all links; heal all ends every fault",
         |text, _| match text.trim() {
             "all" => Ok(Intent::EndFaults),
             _ => bare(text, Action::Do(Command::Heal)).map(Intent::Released),
         },
-    ),
+    )
+    .with(|_| {
+        vec![(
+            "all".to_owned(),
+            "end every fault, and start all servers".to_owned(),
+        )]
+    }),
     word(
         "loss",
         "loss SHARE",

@@ -1,0 +1,175 @@
+//! Each command of the palette works when it is typed key by key.
+
+use std::fs;
+use std::path::Path;
+
+use raft_play_screen::input::key::{KeyCode, KeyPress};
+use raft_play_screen::input::palette;
+use raft_play_screen::state::view::{Overlay, View};
+
+use crate::common::screen::Screen;
+use crate::common::stored::files;
+
+/// S5 leads, and its messages with a write are on their way.
+const START: &str = "300; x=1; 5";
+
+/// Returns what must happen before a command can have an effect, and its arguments.
+fn example(name: &str, usage: &str, message: u64) -> (String, String) {
+    let (before, arguments) = match (name, usage.split_once(' ').map_or("", |(_, rest)| rest)) {
+        ("pause", _) => ("run", ""),
+        ("end" | "next-mark", _) => ("home", ""),
+        ("redo", _) => ("undo", ""),
+        ("branch" | "compare", _) => ("home; crash 1", "main"),
+        ("leader" | "follow", _) => ("node 2", ""),
+        ("restart", _) => ("crash 2", "2"),
+        ("thaw", _) => ("freeze 2", "2"),
+        ("propose-in", _) => ("open-session; 100", "3 x=2"),
+        ("close-session", _) => ("open-session; 100", "3"),
+        ("restore", _) => ("cut 1-2", "1-2"),
+        ("heal", _) => ("isolate 2", ""),
+        ("release", _) => ("hold ID", "ID"),
+        ("finish-write", _) => ("x=2", "5"),
+        ("finish-snapshot", _) => ("snapshot 5", "5"),
+        ("gossip-now", _) => ("gossip on", "2"),
+        ("lease", _) => ("checkquorum on", "on"),
+        ("keep", _) => ("break one-vote-per-term", "one-vote-per-term"),
+        ("scroll", _) => ("workload 200; 500", "back"),
+        ("notes", _) => ("open figure-8", "hide"),
+        ("grade" | "hand-in", _) => ("open task two-down", ""),
+        ("answer", _) => ("open task two-down", "1 3"),
+        ("student", _) => ("open task two-down", "student-2"),
+        ("possible", _) => ("logs 1 / 1 / 1", ""),
+        ("go", _) => ("", "0.1"),
+        ("drift", _) => ("", "2 30%"),
+        ("lose-route", _) => ("", "2 of 5"),
+        ("lecture", _) => ("", "45-minutes"),
+        ("theme", _) => ("", "light"),
+        ("open", _) => ("", "figure-8"),
+        ("record", _) => ("", "0.2..0.21 FOLDER/own"),
+        (_, "N" | "NODE" | "COUNT" | "SPEED" | "RATE") => ("", "2"),
+        (_, "TIME" | "BYTES" | "ENTRIES") => ("", "64"),
+        (_, "NAME" | "KEY") => ("", "own"),
+        (_, "FILE") => ("", "FOLDER/own"),
+        (_, "SPAN") => ("", "200..400"),
+        (_, "TEXT") => ("", "set Y Z"),
+        (_, "GROUPS" | "NODES") => ("", "1,2,5"),
+        (_, "LINK") => ("", "1-2"),
+        (_, "FORM") => ("", "ring"),
+        (_, "SHARE") => ("", "30%"),
+        (_, "SWITCH") => ("", "on"),
+        (_, "RULE") => ("", "one-vote-per-term"),
+        (_, "VIEW") => ("", "logs"),
+        (_, "HOW") => ("", "reduced"),
+        (_, "LOGS") => ("", "1 1 / 1 / 1"),
+        (_, same @ ("" | "ID")) => ("", same),
+        _ => panic!("`{usage}` needs an example"),
+    };
+    [before, arguments]
+        .map(|text| text.replace("ID", &message.to_string()))
+        .into()
+}
+
+fn types(screen: &mut Screen, line: &str) {
+    let keys = format!(":{line}");
+    for code in keys.chars().map(KeyCode::Char).chain([KeyCode::Enter]) {
+        screen.0.press_key(KeyPress::plain(code));
+    }
+}
+
+fn started(folder: &Path, before: &str) -> Screen {
+    let mut screen = Screen::new(folder, 42);
+    screen.does(format!("{START};{before}").trim_end_matches(';'));
+    screen
+}
+
+/// Describes everything that a command can change.
+fn state(screen: &Screen, folder: &Path) -> String {
+    let scene = screen.0.scene();
+    let view = View {
+        last_key: None,
+        ..scene.view.clone()
+    };
+    let state = (screen.hash(), scene.journey, view, screen.0.has_request());
+    let name = folder.file_name().unwrap().to_str().unwrap();
+    format!("{state:?}").replace(name, "")
+}
+
+#[test]
+fn each_name_and_alias_has_its_effect() {
+    let folder = tempfile::tempdir().unwrap();
+    let message = started(folder.path(), "").0.scene().snapshot.messages[0].id.0;
+
+    let mut wrong = Vec::new();
+    for [usage, _, _, aliases] in palette::reference().flat_map(|(_, rows)| rows) {
+        let name = usage.split(' ').next().unwrap();
+        let (before, arguments) = example(name, &usage, message);
+        let after = |word: &str, enter: fn(&mut Screen, &str)| {
+            let folder = tempfile::tempdir().unwrap();
+            let mut screen = started(folder.path(), &before);
+            let line = format!("{word} {arguments}").replace("FOLDER", folder.path().to_str().unwrap());
+            enter(&mut screen, line.trim());
+            (state(&screen, folder.path()), screen.error().to_owned())
+        };
+
+        let expected = after(name, |screen, line| _ = screen.does(line));
+        if !expected.1.is_empty() || expected == after(name, |_, _| {}) {
+            wrong.push(format!("`{name}` has no effect. {}", expected.1));
+        }
+        for word in aliases.split_whitespace().chain([name]) {
+            if after(word, types) != expected {
+                wrong.push(format!("`{word}` has another effect if it is typed"));
+            }
+        }
+    }
+    assert_eq!(wrong, [""; 0]);
+}
+
+#[test]
+fn the_new_commands_of_each_release_can_be_typed() {
+    // The lists of the first releases also have names without their arguments.
+    let is_whole = |path: &Path| {
+        ["7a663fb6", "794a0aa5"]
+            .iter()
+            .any(|name| path.ends_with(format!("{name}/help/palette.txt")))
+    };
+    for file in files("help").iter().filter(|path| is_whole(path)) {
+        for line in fs::read_to_string(file).unwrap().lines() {
+            let folder = tempfile::tempdir().unwrap();
+            let mut typed = started(folder.path(), "");
+            types(&mut typed, line);
+            let error = match &typed.0.scene().view.overlay {
+                Some(Overlay::Palette(palette)) => palette.error.clone().unwrap_or_default(),
+                _ => typed.error().to_owned(),
+            };
+
+            let folder = tempfile::tempdir().unwrap();
+            let mut called = started(folder.path(), "");
+            called.does(line);
+            assert_eq!((typed.hash(), &*error), (called.hash(), called.error()), "{line}");
+        }
+    }
+}
+
+#[test]
+fn one_undo_takes_back_one_line() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut screen = started(folder.path(), "");
+
+    // The second round begins a branch, whose commands have the same indices in other lines.
+    for lines in [
+        ["crash 1,2,3", "isolate 4", "heal all"],
+        ["crash 1", "crash 2", "restart all"],
+    ] {
+        let mut hashes = Vec::new();
+        for line in lines {
+            hashes.push(screen.hash());
+            types(&mut screen, line);
+        }
+
+        let end = screen.hash();
+        assert_eq!(screen.does("undo; redo").hash(), end);
+        for hash in hashes.into_iter().rev() {
+            assert_eq!(screen.does("undo").hash(), hash);
+        }
+    }
+}
