@@ -265,7 +265,12 @@ fn perform_released(cli: &Cli, added: &command_line::AddedOptions) -> Result<Exi
         Some(Task::MissingServe(_)) => Err(missing("serve", "")),
         #[cfg(not(feature = "web"))]
         Some(Task::MissingWeb(_)) => Err(missing("web", "    web/build\n")),
-        Some(Task::Run(args)) => run::run(args, &mut io::stdout().lock(), &mut io::stderr().lock()),
+        Some(Task::Run(args)) => run::run(
+            args,
+            added.story,
+            &mut io::stdout().lock(),
+            &mut io::stderr().lock(),
+        ),
         Some(Task::Bench(args)) => bench::bench(args, &mut io::stdout().lock()),
         Some(Task::Fuzz(args)) => fuzz::fuzz(args, &mut io::stdout().lock()),
         Some(Task::CheckHistory(args)) => {

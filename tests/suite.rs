@@ -6,6 +6,9 @@
 /// Helpers for several modules.
 #[cfg(feature = "cli")]
 mod common {
+    #[cfg(feature = "tui")]
+    #[path = "../../crates/screen/tests/common/actions.rs"]
+    pub mod actions;
     #[expect(dead_code, reason = "the tests of the simulator use the rest")]
     #[path = "../../crates/simulator/tests/common/lab.rs"]
     pub mod lab;
@@ -34,6 +37,8 @@ mod cli {
     mod run;
     #[cfg(feature = "tui")]
     mod saved_runs;
+    #[cfg(feature = "tui")]
+    mod story;
 }
 
 /// Programs of students as servers.

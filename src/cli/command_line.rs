@@ -11,6 +11,7 @@ use super::check_history::FirstValue;
 use super::grade::TeacherArgs;
 use super::help::GroupedHelp as _;
 use super::lab::Revision;
+use super::run::StoryArg;
 use super::{Cli, CliError, EXAMPLES, ScreenArgs, Task, drill, golab, perform_released, warn, without};
 use crate::save::place::UNSYNCED;
 use crate::system::shell::with_python;
@@ -36,6 +37,7 @@ pub(super) struct AddedOptions {
     pub(super) teacher: TeacherArgs,
     pub(super) revision: Revision,
     pub(super) first: FirstValue,
+    pub(super) story: StoryArg,
 }
 
 impl AddedOptions {
@@ -45,6 +47,7 @@ impl AddedOptions {
                 .mut_arg("submissions", |files| files.required_unless_present("check")),
             "lab" => Revision::augment_args(task),
             "check-history" => FirstValue::augment_args(task),
+            "run" => StoryArg::augment_args(task),
             _ => task,
         }
     }
@@ -73,6 +76,7 @@ impl FromArgMatches for AddedOptions {
             Some(("grade", own)) => self.teacher.update_from_arg_matches(own),
             Some(("lab", own)) => self.revision.update_from_arg_matches(own),
             Some(("check-history", own)) => self.first.update_from_arg_matches(own),
+            Some(("run", own)) => self.story.update_from_arg_matches(own),
             _ => Ok(()),
         }
     }

@@ -1,10 +1,14 @@
 //! `raft-play run`: runs a cluster without a screen.
 
+mod line;
 mod long_notes;
 mod past;
 #[cfg(feature = "tui")]
 mod recorded;
+mod story;
+mod teller;
 
+use std::collections::VecDeque;
 use std::io::{self, IsTerminal, Write};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -12,6 +16,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+pub(super) use self::line::{print_line, terminal_columns};
+pub(super) use self::story::StoryArg;
+use self::teller::Teller;
 use super::error::CliError;
 use super::progress::ProgressLine;
 use super::report::{Report, hash_text};
@@ -20,7 +27,7 @@ use super::values::{self, Expectation};
 use super::{Format, Host};
 use crate::linear::{History, json_text, ron_text};
 use crate::machine::KeyValue;
-use crate::playground::{Narrator, Record, Spacetime, StoryLine, TimedCommand, TraceEvent, Weight};
+use crate::playground::{Spacetime, TimedCommand};
 use crate::programs::{NamedProgram, Programs, TimeTravel, interrupt_on_signals};
 use crate::save::script::Script;
 use crate::save::{self, Overwrite};
@@ -30,7 +37,7 @@ use raft_play_files::possible;
 pub(super) const EXAMPLES: &str = "\
 Examples:
   raft-play run --for 5s
-  raft-play run minority-leader --for 2s
+  raft-play run minority-leader --for 2s --story
   raft-play run --nodes 3 --seed 7 --for 1m --commands homework.ron --format json
   raft-play run figure-8 --for 1s --lamport figure-8.svg --stretch 0..0.2
   raft-play run election --for 1s --record election.svg --stretch 0.1..0.3
@@ -113,14 +120,20 @@ const EVENTS_AT_ONCE: u32 = 1024;
 /// Runs a cluster and prints the output. The exit code depends on the expected result.
 pub(super) fn run(
     args: &RunArgs,
+    story: StoryArg,
     out: &mut impl Write,
     complaints: &mut impl Write,
 ) -> Result<ExitCode, CliError> {
+    if story.is_on && args.format == Format::Json {
+        return Err(CliError::Usage(
+            "--story prints text. Leave out --format json".to_owned(),
+        ));
+    }
     #[cfg(feature = "tui")]
     if let Some(path) = args.save_to_load.as_deref().map(Path::new)
         && crate::recording::is_recording(path)
     {
-        return recorded::run(path, args, out);
+        return recorded::run(path, args, story, out);
     }
     let script = script_of(args, complaints)?;
     let shelf = start::shelf(args.save_limit);
@@ -160,16 +173,8 @@ pub(super) fn run(
     });
     let mut run = Run {
         world,
-        narrator,
-        diagram,
-        printer: match args.format {
-            Format::Text => Printer::Lines {
-                out,
-                least: if args.all { Weight::Routine } else { Weight::Step },
-                columns: terminal_columns(),
-            },
-            Format::Json => Printer::Nothing,
-        },
+        teller: Teller::new(args, story, narrator, diagram, out),
+        scripted: then.clone().into(),
         early: 0,
         done: Vec::new(),
         interrupted,
@@ -178,7 +183,7 @@ pub(super) fn run(
     };
     // If the save contains commands for a later time, they are written to the new save. Commands of
     // the script are not.
-    run.tell_earlier_violations()?;
+    run.teller.tell_earlier_violations(&run.world)?;
     let still: Vec<TimedCommand> = then.iter().filter(|timed| timed.at > end).cloned().collect();
     let (commands, path) = match (script, &args.commands) {
         (Some(script), Some(path)) => (merged(then, script.commands), path.clone()),
@@ -191,11 +196,15 @@ pub(super) fn run(
     if let (Some(path), Some(source)) = (&args.record, to_record) {
         record(path, source, &commands, (args, end))?;
     }
-    let left = run.carry_out(&commands, &path, end)?.saturating_sub(still.len());
-    run.complain_of_commands((left, end), &path, complaints)?;
-    run.run_into(end, u32::MAX)?;
+    let ran = run.carry_out(&commands, &path, end).and_then(|left| {
+        run.complain_of_commands((left.saturating_sub(still.len()), end), &path, complaints)?;
+        run.run_into(end, u32::MAX)
+    });
+    // The last rows can explain why a command has failed.
+    run.teller.finish()?;
+    ran?;
     drop(run.line);
-    if let (Some(path), Some(diagram)) = (&args.lamport, run.diagram) {
+    if let (Some(path), Some(diagram)) = (&args.lamport, run.teller.diagram) {
         let title = scene.title.clone();
         let title = title.unwrap_or_else(|| format!("Seed {}", args.seed));
         write_diagram(path, diagram, &title, complaints)?;
@@ -362,9 +371,9 @@ fn merged(mut commands: Vec<TimedCommand>, others: Vec<TimedCommand>) -> Vec<Tim
 /// The state of the run.
 struct Run<'a, O> {
     world: Lab,
-    narrator: Narrator,
-    diagram: Option<Spacetime>,
-    printer: Printer<'a, O>,
+    teller: Teller<'a, O>,
+    /// The commands of the save that are still to come. The others are the user's own.
+    scripted: VecDeque<TimedCommand>,
     /// The number of commands that were executed early, because manual mode stopped time.
     early: usize,
     /// The executed commands, with the moments at which they were really executed.
@@ -374,18 +383,6 @@ struct Run<'a, O> {
     programs: Programs,
     /// Shows the progress if the run prints nothing.
     line: ProgressLine,
-}
-
-/// The output during the run.
-enum Printer<'a, O> {
-    Nothing,
-    Lines {
-        out: &'a mut O,
-        /// Minimum importance of printed lines.
-        least: Weight,
-        /// The width of the terminal. `None` if standard output is a file or a pipe.
-        columns: Option<u16>,
-    },
 }
 
 impl<O: Write> Run<'_, O> {
@@ -414,28 +411,6 @@ impl<O: Write> Run<'_, O> {
             commands_were(self.early),
             self.world.now()
         )
-    }
-
-    /// Prints the violations from before the run. Its events do not mention them.
-    fn tell_earlier_violations(&mut self) -> io::Result<()> {
-        let Printer::Lines { out, columns, .. } = &mut self.printer else {
-            return Ok(());
-        };
-        let now = self.world.now();
-        for (ordinal, violation) in (0..).zip(self.world.violations()) {
-            let record = Record {
-                at: now,
-                ordinal,
-                what: TraceEvent::Violated {
-                    property: violation.property.name().to_owned(),
-                    detail: violation.to_string(),
-                },
-            };
-            if let Some(line) = self.narrator.tell(&record) {
-                print_line(*out, &line, *columns)?;
-            }
-        }
-        Ok(())
     }
 
     /// Executes the commands up to `end`. Returns the number of later commands.
@@ -471,6 +446,10 @@ impl<O: Write> Run<'_, O> {
                 at: timed.at,
                 source,
             })?;
+            if self.scripted.front() == Some(timed) {
+                self.scripted.pop_front();
+                self.teller.tell(&mut self.world, true)?;
+            }
         }
         Ok(commands.len() - due)
     }
@@ -479,13 +458,13 @@ impl<O: Write> Run<'_, O> {
     fn run_into(&mut self, time: VirtualTime, events: u32) -> Result<(), CliError> {
         while self.world.next_event_at().is_some_and(|at| at < time) && self.steps_before(time) {
             self.check_programs()?;
-            self.tell()?;
+            self.teller.tell(&mut self.world, false)?;
             let now = self.world.now();
             self.line.show(|| format!("running: {now} s"));
         }
         self.world.run_into(time, events);
         self.check_programs()?;
-        Ok(self.tell()?)
+        Ok(self.teller.tell(&mut self.world, false)?)
     }
 
     fn check_programs(&self) -> Result<(), CliError> {
@@ -499,61 +478,6 @@ impl<O: Write> Run<'_, O> {
         let is_before = |world: &Lab| world.next_event_at().is_some_and(|at| at < time);
         (0..EVENTS_AT_ONCE).all(|_| !is_before(&self.world) || self.world.step())
     }
-
-    fn tell(&mut self) -> io::Result<()> {
-        for record in self.world.drain_records() {
-            if let Some(diagram) = &mut self.diagram {
-                diagram.note(&record);
-            }
-            let Printer::Lines { out, least, columns } = &mut self.printer else {
-                continue;
-            };
-            // The narrator needs all records, including those of hidden lines.
-            if let Some(line) = self.narrator.tell(&record)
-                && line.weight >= *least
-            {
-                print_line(*out, &line, *columns)?;
-            }
-        }
-        Ok(())
-    }
-}
-
-/// Width of the time and the gap after it.
-const INDENT: u16 = 11;
-
-/// Prints a line of the story. On a terminal, long lines are wrapped and indented.
-pub(super) fn print_line(out: &mut impl Write, line: &StoryLine, columns: Option<u16>) -> io::Result<()> {
-    let rows = match columns {
-        Some(columns) => wrapped(&line.long, columns.saturating_sub(INDENT)),
-        None => vec![line.long.clone()],
-    };
-    let mut rows = rows.iter();
-    writeln!(out, "{:>9}  {}", line.at, rows.next().map_or("", String::as_str))?;
-    rows.try_for_each(|row| writeln!(out, "{:width$}{row}", "", width = usize::from(INDENT)))
-}
-
-/// Wraps a text between words. If the terminal is too narrow, leaves the wrapping to the terminal.
-#[cfg(feature = "tui")]
-fn wrapped(text: &str, columns: u16) -> Vec<String> {
-    const LEAST: u16 = 20;
-    if columns < LEAST {
-        return vec![text.to_owned()];
-    }
-    raft_play_screen::draw::text::wrap(text, columns)
-}
-
-#[cfg(not(feature = "tui"))]
-fn wrapped(text: &str, _: u16) -> Vec<String> {
-    vec![text.to_owned()]
-}
-
-/// Returns the width of the terminal, or `None` if standard output is not a terminal.
-pub(super) fn terminal_columns() -> Option<u16> {
-    #[cfg(feature = "tui")]
-    return raft_play_screen::hosts::terminal::columns();
-    #[cfg(not(feature = "tui"))]
-    None
 }
 
 fn sum_up(world: &mut Lab, out: &mut impl Write) -> io::Result<()> {

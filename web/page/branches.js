@@ -1,11 +1,12 @@
 // Two branches of a run at the same time, side by side: their logs, and what happened in them.
 
 import { smallOf } from "board";
-import { make, say, show } from "dom";
+import { say } from "dom";
 import { huesOf } from "hues";
 import { Logs } from "logs";
 import { Motion } from "motion";
 import { Layer } from "sheet";
+import { Story } from "story";
 import { drawTable } from "table";
 
 const MARKUP = `<header><h2></h2>
@@ -35,14 +36,15 @@ export class Branches {
         this.#element = element;
         element.innerHTML = MARKUP;
         this.#sides = [...element.querySelectorAll("section")].map((side) => {
-            side.innerHTML = `<h3></h3><svg aria-hidden="true"></svg><div class="for-screen-readers"></div><ol></ol>`;
+            side.innerHTML = `<h3></h3><svg aria-hidden="true"></svg><div class="for-screen-readers"></div><div class="told"></div>`;
             const svg = side.querySelector("svg");
-            return { side, logs: new Logs(), layers: { logs: new Layer(svg), flying: new Layer(svg) } };
+            const story = new Story(side.querySelector(".told"));
+            return { side, story, logs: new Logs(), layers: { logs: new Layer(svg), flying: new Layer(svg) } };
         });
     }
 
     /** Shows the branches, `Branches` in src/ui/stage/branches.rs. Nothing hides them. */
-    draw(branches) {
+    draw(branches, rows) {
         this.#element.hidden = !branches;
         if (!branches) {
             return;
@@ -52,8 +54,8 @@ export class Branches {
         say(this.#element.querySelector("h2"), `Two branches at ${seconds(now)}: ${difference}`);
         const unit = Number.parseFloat(getComputedStyle(this.#element).fontSize);
         const hues = huesOf({ servers: sides.flatMap(({ servers }) => servers) });
-        for (const [number, { side, logs, layers }] of this.#sides.entries()) {
-            const { name, events, servers, first } = sides[number];
+        for (const [number, { side, story, logs, layers }] of this.#sides.entries()) {
+            const { name, servers, first } = sides[number];
             say(side.querySelector("h3"), name);
             const svg = side.querySelector("svg");
             const figures = servers.map(figureOf);
@@ -62,15 +64,9 @@ export class Branches {
             logs.draw(pen, moment, { x: 0, y: 0, width: svg.clientWidth, height: svg.clientHeight }, true);
             Object.values(layers).forEach((layer) => layer.end());
             drawTable(side.querySelector("div"), { servers, picture: { servers: figures, hasLogs: true, hasCommits: true } });
-            const list = side.querySelector("ol");
-            const isNew = show(list, events, () =>
-                events.map(([at, sentence, isShared]) =>
-                    make("li", { class: isShared && "shared" }, make("i", {}, (at / 1000).toFixed(3)), sentence.replace(/^you /, "You ")),
-                ),
-            );
-            if (isNew) {
-                list.scrollTop = list.scrollHeight;
-            }
+            story.draw({ outcomes: { rows: rows[number] }, servers }, hues);
+            // A row leads to a moment only in the branch that is shown.
+            side.querySelectorAll("[data-visit]").forEach((row) => (row.disabled = true));
         }
     }
 }

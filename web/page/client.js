@@ -11,19 +11,20 @@ import { shortened, widthOf } from "sheet";
 const TRAVEL = 450;
 
 /**
- * Returns what the client has got, and its colour.
+ * Returns the result of a request, and its colour.
  * @param {Request} request
  * @param {Card} card
+ * @param {(text: string) => boolean} fits
  */
-export function answerOf({ state, outcome }, { mistake, isLost }) {
+export function answerOf({ state, outcome }, { mistake, isLost, fate }, fits = () => true) {
     if (mistake) {
         return { text: `${outcome} ✗ ${mistake}`, fill: "var(--bad)" };
     }
-    if (state === "answered") {
-        return isLost ? { text: `${outcome} ✗ lost`, fill: "var(--bad)" } : { text: `${outcome} ✓`, fill: "var(--good)" };
+    if (fate.length > 0) {
+        return { text: fate.find(fits) ?? fate[fate.length - 1], fill: isLost ? "var(--bad)" : "var(--dim)" };
     }
-    if (state === "failed" && isLost) {
-        return { text: "lost ✗", fill: "var(--bad)" };
+    if (state === "answered") {
+        return { text: `${outcome} ✓`, fill: "var(--good)" };
     }
     return state === "waiting" ? { text: `${outcome} …`, fill: "var(--dim)" } : { text: outcome, fill: "var(--bad)" };
 }
@@ -97,10 +98,10 @@ function drawRequest(frame, stage, place, box) {
     const { layers, hues, small } = frame;
     const request = stage.requests[place];
     const card = (stage.picture.client ?? [])[place];
-    const answer = answerOf(request, card);
     const letters = { size: small, weight: 700 };
     const height = small * 1.6;
     const hasTwoLines = box.height > 1.8 * height;
+    const answer = answerOf(request, card, (text) => widthOf(text, letters) <= box.width * (hasTwoLines ? 1 : 0.62));
 
     // In one line, the answer matters more than the end of the request.
     const wanted = Math.min(widthOf(answer.text, letters), box.width * 0.62);

@@ -13,7 +13,7 @@ export type Button = { key: string; label: string };
 export type Verb = Button & { presses: string; refusal: string | null };
 export type Question = { text: string; expects: string; choices: string[]; is_number: boolean; answer: string };
 export type Piece = { text: string; tone: string; term?: number; isCommitted?: boolean };
-export type Card = { term: number | null; isCommitted: boolean; isLost: boolean; mistake: string | null };
+export type Card = { term: number | null; isCommitted: boolean; isLost: boolean; fate: string[]; mistake: string | null };
 export type Island = { servers: number[]; titles: string[] };
 export type Fault = { words: string[] } & (
     | { site: "allLinks" | "allDisks" }
@@ -80,6 +80,8 @@ export type Lost = Omit<Message, "sent" | "arrives" | "held"> & { at: number; ta
 
 export interface Row {
     id: number;
+    part: number;
+    isShared: boolean;
     decidedBy: number;
     sentence: Piece[];
     weight: "action" | "violation" | "turn" | "step";
@@ -156,7 +158,7 @@ export interface Stage {
     showsKeys: boolean;
     verdict: { headline: string; reason: string; isBad: boolean } | null;
     picture: Picture;
-    outcomes: { rows: Row[]; filter: string | null; wins: [at: number, term: number][] };
+    outcomes: { rows: Row[]; filter: string | null; wins: [at: number, term: number][]; compared: Row[][] | null };
     verbs: Verb[];
     now: number;
     end: number;

@@ -17,6 +17,12 @@ const MARKS = {
     commit: "M-3.8.3-2.6-.9-1 .7 2.7-3 3.9-1.8-1 3.1Z",
 };
 
+/**
+ * One event can begin several rows.
+ * @param {Row | undefined} row
+ */
+const keyOf = (row) => (row ? `${row.id}.${row.part}` : "");
+
 /** @param {number} count */
 const spacingOf = (count) => (count > 6 ? 0.85 : 1.15);
 
@@ -32,6 +38,8 @@ function signOf(sign, { full, on, text }) {
             return [shape("circle", { r: 8, fill: full }), shape("path", { d: MARKS[sign], fill: on })];
         case "vote":
             return [shape("circle", { r: 4, fill: "var(--pane)", stroke: text, "stroke-width": 2 })];
+        case "openCopy":
+            return [shape("rect", { x: -4, y: -4, width: 8, height: 8, rx: 1, fill: "var(--pane)", stroke: text, "stroke-width": 2 })];
         case "copy":
         case "snapshot":
             return [shape("rect", { x: -4.5, y: -4.5, width: 9, height: 9, rx: 2, fill: sign === "copy" ? full : "var(--dim)" })];
@@ -83,10 +91,10 @@ function lifelinesOf({ lifelines, signs }, before, ids, hues) {
 export class Story {
     #head;
     #list;
-    /** @type {Map<number, { item: HTMLElement, button: HTMLElement, lines: SVGElement, words: HTMLElement, drawn: string }>} */
+    /** @type {Map<string, { item: HTMLElement, button: HTMLElement, lines: SVGElement, words: HTMLElement, drawn: string }>} */
     #rows = new Map();
-    /** The row that was last brought into view. @type {number | undefined} */
-    #revealed;
+    /** The row that was last brought into view. */
+    #revealed = "";
 
     /**
      * The parent of the element handles clicks on `data-visit` buttons.
@@ -99,7 +107,7 @@ export class Story {
     }
 
     /**
-     * @param {Stage} stage
+     * @param {{ outcomes: { rows: Row[] }, servers: Stage["servers"] }} stage
      * @param {Hues} hues
      */
     draw({ outcomes: { rows }, servers }, hues) {
@@ -108,7 +116,7 @@ export class Story {
         show(this.#head, ids, () => ids.map((id) => make("i", { style: `width:${spacing}em` }, make("small", {}, `${id}`))));
 
         for (const [id, { item }] of this.#rows) {
-            if (!rows.some((row) => row.id === id)) {
+            if (!rows.some((row) => keyOf(row) === id)) {
                 item.remove();
                 this.#rows.delete(id);
             }
@@ -118,9 +126,9 @@ export class Story {
         // At the present, the list stays at its end by itself.
         const isPast = rows.some(({ isFuture }) => isFuture);
         const current = rows.find(({ isExplained }) => isExplained) ?? (isPast ? rows.findLast(({ isFuture }) => !isFuture) : undefined);
-        if (current?.id !== this.#revealed) {
-            this.#revealed = current?.id;
-            const { item } = this.#rows.get((current ?? rows.at(-1))?.id ?? -1) ?? {};
+        if (keyOf(current) !== this.#revealed) {
+            this.#revealed = keyOf(current);
+            const { item } = this.#rows.get(keyOf(current ?? rows.at(-1))) ?? {};
             // The details that open with this frame make the list lower.
             requestAnimationFrame(() => item?.scrollIntoView({ block: "nearest" }));
         }
@@ -128,13 +136,13 @@ export class Story {
 
     /** @type {(row: Row, place: number, before: Row["lifelines"], ids: number[], hues: Hues) => void} */
     #drawRow(row, place, before, ids, hues) {
-        let own = this.#rows.get(row.id);
+        let own = this.#rows.get(keyOf(row));
         if (!own) {
             const lines = shape("svg", { "aria-hidden": "true" });
             const words = make("span");
             const button = make("button", {}, lines, words);
             own = { item: make("li", {}, button), button, lines, words, drawn: "" };
-            this.#rows.set(row.id, own);
+            this.#rows.set(keyOf(row), own);
             this.#list.insertBefore(own.item, this.#list.children[place] ?? null);
         }
 
@@ -147,7 +155,7 @@ export class Story {
         own.drawn = drawn;
 
         const width = `${ids.length * spacingOf(ids.length)}em`;
-        const look = `${row.weight}${row.isFuture ? " later" : ""}`;
+        const look = `${row.weight}${row.isFuture ? " later" : ""}${row.isShared ? " shared" : ""}`;
         set(own.button, { class: look, style: `--lines:${width}`, "data-visit": row.decidedBy, "aria-current": row.isExplained && "true" });
         own.lines.replaceChildren(...lifelinesOf(row, before, ids, hues));
         show(own.words, [row.sentence, colours], () => sentenceOf(row.sentence, hues));

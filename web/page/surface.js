@@ -390,7 +390,7 @@ export class Surface {
         this.#timeline.draw(stage, hues);
         this.#more.draw(stage);
         this.#dialog.draw(stage, toast?.[1] && wordsOfPage(toast[0]));
-        this.#branches.draw(open?.compare);
+        this.#branches.draw(open?.compare, stage.outcomes.compared);
         this.#drawMessages(stage);
     }
 

@@ -41,6 +41,7 @@ use crate::activity::free::Free;
 use crate::activity::keeping::{Keeping, Leaving};
 use crate::activity::notes::with_steps;
 pub use crate::activity::playback::NextTurn;
+use crate::cluster::compare::Compared;
 use crate::cluster::filter::Filter;
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::Recording;
@@ -261,6 +262,11 @@ impl<W: Playable> App<W> {
             clients: (self.view.tab == Tab::Clients).then(|| self.session.clients()),
             disk: self.session.disk(),
         }
+    }
+
+    /// Returns both branches of the last comparison.
+    pub(crate) fn compared(&self) -> &[Compared; 2] {
+        self.session.compared()
     }
 
     /// Returns the most recently lost messages, oldest first.
@@ -677,7 +683,7 @@ impl<W: Playable> App<W> {
             search: self.search(),
             is_unsaved: self.unsaved().is_some(),
             disks: self.session.own_disks(),
-            compared: self.session.compared_requests(),
+            compared: Some(self.compared()),
         };
         crate::draw::draw_all(&self.scene(), &help, &bar, &extras, frame);
     }

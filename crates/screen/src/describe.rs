@@ -6,7 +6,6 @@ pub(crate) mod face;
 pub(crate) mod faults;
 pub(crate) mod groups;
 pub mod message;
-pub(crate) mod outcome;
 pub mod prediction;
 pub(crate) mod request;
 pub(crate) mod server;

@@ -47,9 +47,9 @@ use ratatui::layout::{Position, Rect};
 use self::layout::Layout;
 use self::logs::table::Table;
 use self::theme::{Theme, to_ascii};
+use crate::cluster::compare::Compared;
 use crate::describe::faults::{Disks, faults};
 use crate::input::keymap::KeyHint;
-use crate::playground::ClientBar;
 use crate::state::sliders::Slider;
 use crate::state::view::{LinkChoice, Pane, Scene};
 use crate::types::{LogIndex, NodeId, VirtualTime};
@@ -123,8 +123,8 @@ pub(crate) struct Extras<'a> {
     /// True if saving fails.
     pub(crate) is_unsaved: bool,
     pub(crate) disks: Disks,
-    /// The latest requests in both branches of a comparison.
-    pub(crate) compared: [&'a [ClientBar]; 2],
+    /// Both branches of a comparison.
+    pub(crate) compared: Option<&'a [Compared; 2]>,
 }
 
 /// Like [`draw`], with the extras.

@@ -174,7 +174,7 @@ impl Library<Played> for MemoryLibrary {
     }
 }
 
-fn fresh(nodes: u64, seed: u64) -> Played {
+pub(crate) fn fresh(nodes: u64, seed: u64) -> Played {
     let world = World::new(WorldOptions {
         nodes,
         seed,

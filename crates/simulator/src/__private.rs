@@ -1,8 +1,22 @@
 //! Items for the other crates of raft-play. This module is no API: it can change in any release.
 
 pub use crate::playground::narrate::meaning::{
-    Action, Answer, Ask, Cause, Fact, Lifeline, Meaning, NamedEntry, Standing, Stretch,
+    Answer, Ask, Cause, Fact, Lifeline, Meaning, NamedEntry, Standing, Stretch,
 };
-pub use crate::playground::narrate::{plain_meaning, tell_command_with_meaning, tell_with_meanings};
+pub use crate::playground::narrate::{
+    credit_to_script, plain_meaning, tell_command_with_meaning, tell_with_meanings,
+};
 pub use crate::playground::recording::Fault;
 pub use crate::playground::world::{earlier_and_latest_violations, narrator_for, own_disks, request_ids};
+
+/// The rows of the Story, and their words.
+pub mod story {
+    pub use crate::playground::spacetime::note_in_diagram;
+    pub use crate::playground::story::chronicle::{Chronicle, Told};
+    pub use crate::playground::story::outcome::{
+        Election, EventKind, Outcome, Request, Status, Winner, verb_and_server,
+    };
+    pub use crate::playground::story::row::Row;
+    pub use crate::playground::story::rows::Rows;
+    pub use crate::playground::story::sentence::{Piece, Sentence, Tone, of_event, piece, plain, text_of};
+}

@@ -2,7 +2,7 @@
 
 use std::io::{self, Write};
 
-use super::wrapped;
+use super::line::wrapped;
 use crate::lesson::Step;
 use crate::save::shipped_names;
 

@@ -4,6 +4,7 @@ use std::io::Write;
 use std::path::Path;
 use std::process::ExitCode;
 
+use super::story::{StoryArg, StoryPrinter};
 use super::{print_line, terminal_columns};
 use crate::cli::error::CliError;
 use crate::cli::shell_word;
@@ -14,7 +15,12 @@ use crate::recording;
 use raft_play_screen::cluster::observed::ObservedWorld;
 use raft_play_screen::cluster::session::Playable as _;
 
-pub(super) fn run(path: &Path, args: &RunArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
+pub(super) fn run(
+    path: &Path,
+    args: &RunArgs,
+    story: StoryArg,
+    out: &mut impl Write,
+) -> Result<ExitCode, CliError> {
     if args.format == Format::Json || args.lamport.is_some() || args.save.is_some() || args.commands.is_some()
     {
         return Err(CliError::Usage(format!(
@@ -29,12 +35,19 @@ pub(super) fn run(path: &Path, args: &RunArgs, out: &mut impl Write) -> Result<E
     };
     let mut world = ObservedWorld::recorded(recording::read(path).map_err(wrong)?);
     let columns = terminal_columns();
+    let mut story = story.is_on.then(StoryPrinter::new);
     while world.step() || world.is_halted() {
-        let lines = world.drain_story();
-        for line in lines.iter().filter(|line| line.weight > Weight::Routine) {
-            print_line(out, line, columns)?;
+        let told = world.__private_drain_told();
+        if let Some(story) = &mut story {
+            story.add(&told, out)?;
+        } else {
+            for (line, _) in told.iter().filter(|(line, _)| line.weight > Weight::Routine) {
+                print_line(out, line, columns)?;
+            }
         }
+
         if let Some(violation) = world.violation() {
+            story.iter_mut().try_for_each(|story| story.finish(out))?;
             writeln!(
                 out,
                 "{:>9}  {}: {}",
@@ -43,6 +56,8 @@ pub(super) fn run(path: &Path, args: &RunArgs, out: &mut impl Write) -> Result<E
             world.go_on();
         }
     }
+    story.iter_mut().try_for_each(|story| story.finish(out))?;
+
     let snapshot = world.snapshot();
     let leader = match snapshot.leaders().first() {
         Some(leader) => format!("{} leads term {}", leader.id, leader.term),

@@ -151,8 +151,10 @@ impl<W: Playable> App<W> {
         self.view.story_scroll = match step {
             Step::Back if story.row_at(seen.start) == 0 => return,
             Step::Back => story.line_at(last.saturating_sub(ROWS)),
-            Step::Forward if last + ROWS + 1 < story.row_count() => story.line_at(last + ROWS),
-            Step::Forward => None,
+            // One line can begin several rows.
+            Step::Forward => (last + ROWS..story.row_count().saturating_sub(1))
+                .filter_map(|row| story.line_at(row))
+                .find(|line| *line >= seen.end),
         };
     }
 

@@ -1,6 +1,8 @@
 //! Comparison of two branches at the same time.
 
-use crate::playground::{BranchId, Snapshot, StoryLine};
+use super::story::Story;
+use crate::playground::{BranchId, ClientBar, Snapshot, StoryLine};
+use crate::story::Row;
 use crate::types::VirtualTime;
 
 /// Two branches at the same time.
@@ -22,6 +24,52 @@ pub struct Side {
     /// All known lines, including those after the compared time. Starts shortly before the branches
     /// diverge.
     pub story: Vec<StoryLine>,
+}
+
+/// What a [`Side`] lacks, because it is released and can't grow.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Compared {
+    /// The Story up to the compared time, without a filter.
+    pub(crate) story: Story,
+    /// The latest requests.
+    pub(crate) requests: Vec<ClientBar>,
+}
+
+impl Compared {
+    /// Returns what a side itself knows. Each of its lines is a row.
+    pub(crate) fn of(side: &Side) -> Self {
+        let passed = side.story.partition_point(|line| line.at <= side.snapshot.now);
+        Self {
+            story: side.story[..passed].to_vec().into(),
+            requests: Vec::new(),
+        }
+    }
+
+    /// True if the other branch has the outcome of this row at the same time.
+    pub(crate) fn shares(&self, row: usize, other: &Self) -> bool {
+        let own = &self.story.rows().all()[row];
+        let others = other.story.rows().all();
+        let later = &others[others.partition_point(|row| row.head.at < own.head.at)..];
+
+        let is_same = |row: &Row| row.head.node == own.head.node && row.latest() == own.latest();
+        later
+            .iter()
+            .take_while(|row| row.head.at == own.head.at)
+            .any(is_same)
+    }
+
+    /// Returns up to `room` rows. The first one after the branches part stays, because it causes the others.
+    pub(crate) fn shown(&self, parted_at: Option<VirtualTime>, room: usize) -> Vec<usize> {
+        let rows = self.story.rows();
+        let count = rows.all().len();
+        let cause = parted_at.map_or(count, |at| rows.all().partition_point(|row| row.head.at < at));
+
+        let mut own = rows.most_important(cause..count, room);
+        if room > 2 && own.first().is_some_and(|first| *first != cause) {
+            own = [vec![cause], rows.most_important(cause + 1..count, room - 1)].concat();
+        }
+        [rows.most_important(0..cause, room - own.len()), own].concat()
+    }
 }
 
 /// The number of common lines that are kept before the branches diverge.
@@ -134,6 +182,18 @@ mod tests {
             .map(|(line, is_shared)| (line.long.as_str(), *is_shared))
             .collect();
         assert_eq!(told, [("a", true), ("b", false), ("d", true)]);
+    }
+
+    #[test]
+    fn the_first_own_row_is_always_shown() {
+        let lines: Vec<_> = (0..).zip(["a", "b", "c", "d", "e", "f"]).collect();
+        let compared = Compared::of(&side(BranchId::MAIN, 60, &lines));
+        let shown = |room| compared.shown(Some(VirtualTime::from_nanos(2)), room);
+        assert_eq!(shown(9), [0, 1, 2, 3, 4, 5]);
+        assert_eq!(shown(4), [2, 3, 4, 5]);
+        assert_eq!(shown(3), [2, 4, 5]);
+        assert_eq!(shown(2), [4, 5]);
+        assert!(shown(0).is_empty());
     }
 
     #[test]

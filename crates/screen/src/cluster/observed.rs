@@ -13,7 +13,6 @@ use std::sync::Arc;
 use super::progress::Work;
 use super::session::Banner;
 use super::session::Playable;
-use super::story::Told;
 use crate::check::Property;
 use crate::consensus::RoleName;
 use crate::playground::{
@@ -22,6 +21,7 @@ use crate::playground::{
 };
 use crate::recording::{Observation, Observed};
 use crate::server::{NodeState, Summary};
+use crate::story::Told;
 use crate::types::{LogIndex, NodeId, VirtualTime};
 
 /// After this many observations of a running cluster, everything before now is forgotten.

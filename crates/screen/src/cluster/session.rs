@@ -18,18 +18,20 @@ use self::goal::Goal;
 use self::run::{Search, WorkLimit};
 use self::travel::Travels;
 use super::clock::Clock;
+use super::compare::Compared;
 use super::filter::Filter;
 use super::position::{Journey, PRESENT};
 use super::progress::{Watcher, Work};
 use super::simulated::LostMessage;
-use super::story::{Story, Told};
-use crate::meaning::Meaning;
+use super::story::Story;
+use crate::meaning::{Meaning, credit_to_script};
 use crate::playground::{
     BranchId, ClientBar, ClientsView, Command, CommandError, DiskRecords, DiskSettings, HostKind, Moment,
     PORTION, Rewind, Snapshot, StoryLine, TimedCommand, Timeline,
 };
 use crate::possible;
 use crate::save::{Fingerprint, Past};
+use crate::story::Told;
 use crate::types::{NodeId, VirtualTime};
 
 /// A cluster that the user interface can run, inspect and rewind.
@@ -195,8 +197,10 @@ pub struct Session<W: Playable> {
     /// The number of the user's commands, bookmarks, edits and answers.
     work: u64,
     mirrored: Mirrored,
-    /// The latest requests in both branches of the last comparison.
-    compared: [Vec<ClientBar>; 2],
+    /// Both branches of the last comparison.
+    compared: [Compared; 2],
+    /// True while the commands are those of a script.
+    is_scripted: bool,
 }
 
 impl<W: Playable> Session<W> {
@@ -234,6 +238,7 @@ impl<W: Playable> Session<W> {
             watcher: Watcher::default(),
             is_stopped: false,
             compared: Default::default(),
+            is_scripted: false,
             begun,
             work: 0,
             mirrored: Mirrored::Branch(BranchId::MAIN),
@@ -512,7 +517,7 @@ impl<W: Playable> Session<W> {
     ///
     /// Returns the reason if the command is invalid. Nothing is recorded then.
     pub fn command(&mut self, command: Command) -> Result<(), CommandError> {
-        self.scripted_command(command)?;
+        self.unsaved_command(command)?;
         self.note_change();
         if self.is_mirrored() {
             self.world.resume_files();
@@ -520,8 +525,20 @@ impl<W: Playable> Session<W> {
         Ok(())
     }
 
-    /// Like [`command`](Self::command), for a command that is not the user's work.
+    /// Like [`command`](Self::command), for a command that is not the user's own.
     pub(crate) fn scripted_command(&mut self, command: Command) -> Result<(), CommandError> {
+        self.as_script(|session| session.unsaved_command(command))
+    }
+
+    fn as_script<T>(&mut self, commands: impl FnOnce(&mut Self) -> T) -> T {
+        self.is_scripted = true;
+        let done = commands(self);
+        self.is_scripted = false;
+        done
+    }
+
+    /// Like [`command`](Self::command), for a command that is no work to be saved, such as a move in a level.
+    pub(crate) fn unsaved_command(&mut self, command: Command) -> Result<(), CommandError> {
         if let Some(live) = self.live {
             if !live.follows {
                 let reason = "This is the past. End returns to the running cluster";
@@ -634,7 +651,11 @@ impl<W: Playable> Session<W> {
     /// Takes over new lines of the story, except those that are known from before. Returns true if
     /// there were any lines.
     fn harvest(&mut self) -> bool {
-        let lines = self.world.__private_drain_told();
+        let mut lines = self.world.__private_drain_told();
+        if self.is_scripted {
+            credit_to_script(&mut lines);
+        }
+
         let has_lines = !lines.is_empty();
         let first = self.world.told().saturating_sub(lines.len() as u64);
         let known = self.travels.forgotten + self.story.len() as u64;

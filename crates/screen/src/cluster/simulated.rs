@@ -7,16 +7,18 @@ use super::harm;
 use super::progress::Work;
 use super::session::Banner;
 use super::session::Playable;
-use super::story::Told;
 use crate::check::Property;
 use crate::machine::Inspect;
-use crate::meaning::{earlier_and_latest_violations, own_disks, request_ids, tell_with_meanings};
+use crate::meaning::{
+    credit_to_script, earlier_and_latest_violations, own_disks, request_ids, tell_with_meanings,
+};
 use crate::playground::{
     Calls, Checkpoint, ClientBar, ClientsView, Command, CommandError, DiskRecords, DiskSettings, HostKind,
     ImageError, Loss, MessageId, Narrator, Record, Rewind, Settings, Snapshot, Spacetime, StoryLine,
     TimedCommand, TraceEvent, World, WorldOptions,
 };
 use crate::save::Past;
+use crate::story::{Told, note_in_diagram};
 use crate::types::{Envelope, NodeId, VirtualTime};
 
 /// A message that was lost.
@@ -45,6 +47,8 @@ pub struct NarratedWorld<M> {
     narrator: Narrator,
     /// Scheduled commands from a save, in order of time.
     agenda: VecDeque<TimedCommand>,
+    /// Those of them that repeat commands of the user.
+    users: Vec<TimedCommand>,
     /// The time of the last executed command from `agenda`, and the number of such commands at that
     /// time.
     deeds: (VirtualTime, u32),
@@ -103,6 +107,7 @@ impl<M: Inspect + Default> NarratedWorld<M> {
             narrator: raft_simulator::__private::narrator_for(&world, narrator),
             world,
             agenda: VecDeque::new(),
+            users: Vec::new(),
             deeds: (VirtualTime::default(), 0),
             lines: Vec::new(),
             told: 0,
@@ -178,6 +183,18 @@ impl<M: Inspect + Default> NarratedWorld<M> {
         self
     }
 
+    /// Also schedules commands that the user has given.
+    #[must_use]
+    pub(crate) fn repeating(mut self, commands: &[TimedCommand]) -> Self {
+        self.users = commands.to_vec();
+        self.agenda.extend(commands.iter().cloned());
+        // The sort is stable, so commands of the same moment keep their order.
+        self.agenda
+            .make_contiguous()
+            .sort_by_key(|timed| (timed.at, timed.after));
+        self
+    }
+
     /// Returns the scheduled commands, in order of time.
     pub fn agenda(&self) -> impl Iterator<Item = &TimedCommand> {
         self.agenda.iter()
@@ -213,7 +230,12 @@ impl<M: Inspect + Default> NarratedWorld<M> {
         }
         let next = self.agenda.pop_front().expect("it was there just now");
         self.world.run_into(next.at, next.after);
+        self.tell();
+
+        let is_scripted = !self.users.contains(&next);
         drop(self.world.command(next.command));
+        self.tell_as(is_scripted);
+
         let (at, before) = self.deeds;
         let now = self.world.now();
         self.deeds = (now, if at == now { before + 1 } else { 1 });
@@ -229,15 +251,22 @@ impl<M: Inspect + Default> NarratedWorld<M> {
 impl<M: Inspect + Default> NarratedWorld<M> {
     /// Converts new trace records into lines of the story. Leaves out heartbeats.
     fn tell(&mut self) {
+        self.tell_as(false);
+    }
+
+    fn tell_as(&mut self, is_scripted: bool) {
         let requests = request_ids(&self.world);
         let records = self.world.drain_records();
-        if let Some(diagram) = &mut self.diagram {
-            for record in &records {
-                diagram.note(record);
-            }
-        }
         self.note_lost(&records);
-        let lines = tell_with_meanings(&mut self.narrator, &records, &requests);
+
+        let mut lines = tell_with_meanings(&mut self.narrator, &records, &requests);
+        if is_scripted {
+            credit_to_script(&mut lines);
+        }
+        if let Some(diagram) = &mut self.diagram {
+            note_in_diagram(diagram, &records, &lines);
+        }
+
         self.told += lines.len() as u64;
         self.lines.extend(lines);
     }

@@ -3,31 +3,22 @@
 //! The outcomes and the lines that match the filter are stored, so that a frame doesn't have to read the
 //! whole story.
 
-pub(crate) mod outcome;
-mod rows;
-
-use std::ops::{Deref, Range};
+use std::ops::{Deref, Range, RangeBounds};
 use std::sync::LazyLock;
 
-use self::rows::Rows;
 use super::filter::Filter;
-use crate::meaning::{Lifeline, Meaning};
-use crate::playground::{Mark, StoryLine};
+use crate::meaning::Meaning;
+use crate::playground::StoryLine;
+use crate::story::{Chronicle, Rows, Told};
 
 /// The lines of a story, oldest first. All lines are identified by their index, whether the filter
 /// shows them or not.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Story {
-    lines: Vec<StoryLine>,
-    /// One for each line.
-    meanings: Vec<Meaning>,
-    /// `None` until there is a line, because [`Self::new`] is `const`.
-    rows: Option<Box<Rows>>,
+    /// `None` while there is no line, because [`Self::new`] is `const`.
+    chronicle: Option<Box<Chronicle>>,
     only: Option<Only>,
 }
-
-/// A line with its meaning.
-pub(crate) type Told = (StoryLine, Meaning);
 
 /// The lines that match the filter.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -49,9 +40,7 @@ impl Story {
     /// Creates an empty story.
     pub const fn new() -> Self {
         Self {
-            lines: Vec::new(),
-            meanings: Vec::new(),
-            rows: None,
+            chronicle: None,
             only: None,
         }
     }
@@ -68,22 +57,20 @@ impl Story {
                 filter,
                 shown: Vec::new(),
             };
-            only.take_in(&self.lines, 0);
+            only.take_in(self, 0);
             only
         });
     }
 
     /// Returns the number of lines that the filter shows.
     pub fn shown_len(&self) -> usize {
-        self.only
-            .as_ref()
-            .map_or(self.lines.len(), |only| only.shown.len())
+        self.only.as_ref().map_or(self.len(), |only| only.shown.len())
     }
 
     /// Returns the number of shown lines before this one.
     pub fn shown_before(&self, line: usize) -> usize {
         match &self.only {
-            None => line.min(self.lines.len()),
+            None => line.min(self.len()),
             Some(only) => only.shown.partition_point(|shown| *shown < line),
         }
     }
@@ -91,7 +78,7 @@ impl Story {
     /// Returns the index of the shown line at this place among the shown lines.
     pub fn shown_at(&self, place: usize) -> Option<usize> {
         match &self.only {
-            None => (place < self.lines.len()).then_some(place),
+            None => (place < self.len()).then_some(place),
             Some(only) => only.shown.get(place).copied(),
         }
     }
@@ -116,22 +103,16 @@ impl Story {
     }
 
     pub(crate) fn meaning(&self, line: usize) -> &Meaning {
-        &self.meanings[line]
+        &self.chronicle().meanings()[line]
+    }
+
+    pub(crate) fn chronicle(&self) -> &Chronicle {
+        static EMPTY: LazyLock<Chronicle> = LazyLock::new(Chronicle::default);
+        self.chronicle.as_deref().unwrap_or(&EMPTY)
     }
 
     pub(crate) fn rows(&self) -> &Rows {
-        static NONE: LazyLock<Rows> = LazyLock::new(Rows::default);
-        self.rows.as_deref().unwrap_or(&NONE)
-    }
-
-    /// Returns the servers as they are when the next row begins. A row that has begun shows nothing
-    /// that happens after the first `passed` lines.
-    pub(crate) fn lifelines_of_row(&self, row: usize, passed: usize) -> &[Lifeline] {
-        let rows = self.rows().all();
-        let next = rows.get(row + 1).map_or(self.len(), |next| next.lines[0]);
-        let has_begun = rows[row].lines[0] < passed;
-        let end = if has_begun { next.min(passed) } else { next };
-        &self.meaning(end - 1).lifelines
+        self.chronicle().rows()
     }
 
     /// Returns the number of rows on the screen. With a filter, each line that matches is a row.
@@ -145,8 +126,8 @@ impl Story {
     pub(crate) fn row_at(&self, line: usize) -> usize {
         match self.only {
             None => self
-                .rows()
-                .of_line(line)
+                .chronicle()
+                .row_of_line(line)
                 .unwrap_or(self.row_count().saturating_sub(1)),
             Some(_) => self.shown_before(line.saturating_add(1)).saturating_sub(1),
         }
@@ -155,14 +136,14 @@ impl Story {
     /// Returns the first line of a row.
     pub(crate) fn line_at(&self, row: usize) -> Option<usize> {
         match self.only {
-            None => Some(self.rows().all().get(row)?.lines[0]),
+            None => Some(self.rows().all().get(row)?.first),
             Some(_) => self.shown_at(row),
         }
     }
 
     /// Returns the lines from this one on, with their meanings.
     pub(crate) fn told_from(&self, line: usize) -> Vec<Told> {
-        let told = self.lines.iter().zip(&self.meanings).skip(line);
+        let told = self.iter().zip(self.chronicle().meanings()).skip(line);
         told.map(|(line, meaning)| (line.clone(), meaning.clone()))
             .collect()
     }
@@ -173,34 +154,27 @@ impl Story {
     }
 
     pub(crate) fn extend_told(&mut self, told: impl IntoIterator<Item = Told>) {
-        let from = self.lines.len();
-        for (line, meaning) in told {
-            self.lines.push(for_screen(line));
-            self.meanings.push(meaning);
+        let from = self.len();
+        for told in told {
+            self.chronicle.get_or_insert_default().push(told);
         }
 
-        self.sort_into_rows(from);
-        if let Some(only) = &mut self.only {
-            only.take_in(&self.lines, from);
+        if let (Some(only), Some(chronicle)) = (&mut self.only, &self.chronicle) {
+            only.take_in(chronicle.lines(), from);
         }
     }
 
-    fn sort_into_rows(&mut self, from: usize) {
-        if from == 0 {
-            self.rows = None;
+    fn keep(&mut self, lines: impl RangeBounds<usize>) {
+        if let Some(chronicle) = &mut self.chronicle {
+            chronicle.keep(lines);
         }
-        for meaning in &self.meanings[from..] {
-            self.rows.get_or_insert_default().add(&self.lines, meaning);
-        }
+        self.chronicle.take_if(|chronicle| chronicle.lines().is_empty());
     }
 
     /// Keeps only the first `lines` lines.
     pub fn truncate(&mut self, lines: usize) {
         let shown = self.shown_before(lines);
-        self.lines.truncate(lines);
-        self.meanings.truncate(lines);
-
-        self.sort_into_rows(0);
+        self.keep(..lines);
         if let Some(only) = &mut self.only {
             only.shown.truncate(shown);
         }
@@ -209,10 +183,7 @@ impl Story {
     /// Removes the first `lines` lines.
     pub fn forget(&mut self, lines: usize) {
         let shown = self.shown_before(lines);
-        self.lines.drain(..lines);
-        self.meanings.drain(..lines);
-
-        self.sort_into_rows(0);
+        self.keep(lines..);
         if let Some(only) = &mut self.only {
             only.shown.drain(..shown);
             for line in &mut only.shown {
@@ -228,24 +199,11 @@ impl Story {
     }
 }
 
-/// Separates the groups of a partition as the user types them. Only the text of `run` has a `▒` there.
-fn for_screen(mut line: StoryLine) -> StoryLine {
-    if line.mark == Some(Mark::Cut) {
-        for text in [&mut line.short, &mut line.long]
-            .into_iter()
-            .chain(&mut line.why.values)
-        {
-            *text = text.replace('▒', "|");
-        }
-    }
-    line
-}
-
 impl Deref for Story {
     type Target = [StoryLine];
 
     fn deref(&self) -> &[StoryLine] {
-        &self.lines
+        self.chronicle().lines()
     }
 }
 

@@ -1,6 +1,8 @@
 //! The requests of clients in the picture.
 
+use crate::meaning::Ask;
 use crate::playground::{BarEnd, ClientBar};
+use crate::story::{Request, Status};
 use crate::types::NodeId;
 
 /// Number of requests in the picture. Two show a write with its retry, or with a later read.
@@ -41,6 +43,36 @@ pub(crate) fn outcome(request: &ClientBar) -> String {
         (BarEnd::Answered { answer, .. }, Some(key)) if answer.is_empty() => format!("{key} is empty"),
         (BarEnd::Answered { answer, .. }, Some(key)) => format!("{key} is {answer}"),
     }
+}
+
+/// Describes what has become of a request in the words of the Story, in several lengths. The longer one also
+/// says if the client knows less. Returns nothing if its [`outcome`] says it all.
+pub(crate) fn fate(request: &ClientBar, status: Option<Status>) -> Vec<String> {
+    let Some(status) = status else {
+        return Vec::new();
+    };
+    let word = status.word().text;
+    match (&request.end, status) {
+        (BarEnd::Answered { .. }, Status::Lost) => vec![format!("{}, but {word}", outcome(request)), word],
+        // Alone, this word would look like an answer.
+        (BarEnd::Waiting | BarEnd::Unknown(_), Status::Committed) => {
+            vec![format!("{word}, no answer"), "no answer".to_owned()]
+        }
+        (BarEnd::Waiting | BarEnd::Unknown(_), Status::Doomed | Status::Lost)
+        | (BarEnd::Unknown(_), Status::Waits) => vec![format!("{word}, no answer"), word],
+        (BarEnd::Refused(_), Status::Doomed | Status::Lost) => vec![word],
+        _ => Vec::new(),
+    }
+}
+
+/// True if a request of the Story is this one, given that both were sent at the same time.
+pub(crate) fn is_same_write(told: &Request, request: &ClientBar) -> bool {
+    let is_named = |name: &str| match name.strip_suffix('…') {
+        Some(beginning) => request.words.starts_with(beginning),
+        None => request.words == name,
+    };
+    let has_same_server = told.node.is_none() || told.node == receiver(request);
+    has_same_server && matches!(&told.ask, Ask::Write(name) | Ask::Other(name) if is_named(name))
 }
 
 /// Returns the key of a read, or `None` for a write.

@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-use crate::cluster::story::outcome::{Fate, Outcome};
-use crate::meaning::Action;
+use crate::meaning::Standing;
+use crate::playground::Command;
+use crate::story::{Chronicle, EventKind, Outcome, Request, Status, verb_and_server};
 use crate::types::{NodeId, Term};
 
 /// The part that a server had in a row.
@@ -14,6 +15,8 @@ use crate::types::{NodeId, Term};
 pub(crate) enum Sign {
     Vote,
     Copy,
+    /// It has a copy of an entry that is not committed.
+    OpenCopy,
     Stop,
     Commit,
     /// The user has acted on it.
@@ -34,20 +37,27 @@ pub(crate) struct Signs {
 }
 
 impl Signs {
-    /// `node` is the server of the row's first line.
-    pub(crate) fn of(outcome: &Outcome, node: Option<NodeId>) -> Self {
+    /// Returns the signs of a row after `passed` lines.
+    pub(crate) fn of(chronicle: &Chronicle, place: usize, passed: usize) -> Self {
+        let row = &chronicle.rows().all()[place];
+        let node = row.head.node;
+
         let mut signs = Self::default();
-        match outcome {
-            Outcome::Action(Action::Stop) => signs.mark(node, Sign::Stop),
-            Outcome::Action(Action::Other) => signs.mark(node, Sign::User),
-            Outcome::Request(request) => {
-                if let Some(entry) = &request.entry {
-                    signs.mark(request.holders.iter().copied(), Sign::Copy);
-                    signs.joined_by = Some(entry.position.term);
-                }
-                let is_committed = request.fate == Fate::Committed;
-                signs.mark(node, if is_committed { Sign::Commit } else { Sign::User });
+        match row.after(passed) {
+            Outcome::Actions(commands) => {
+                let stops = matches!(
+                    commands[0],
+                    Command::Crash(_) | Command::CutPower(_) | Command::Tear(_)
+                );
+                let servers = commands.iter().filter_map(verb_and_server).map(|(_, id)| id);
+                signs.mark(servers.chain(node), if stops { Sign::Stop } else { Sign::User });
             }
+            Outcome::Request(request) => {
+                signs.mark_copies(request);
+                signs.mark(node.filter(|_| node != request.committer), Sign::User);
+            }
+            // A server that has the last of these entries has the others, too.
+            Outcome::Results(requests) => signs.mark_copies(&requests[requests.len() - 1]),
             Outcome::Election(election) => match &election.winner {
                 Some(winner) => {
                     signs.mark(winner.votes.iter().copied(), Sign::Vote);
@@ -56,12 +66,35 @@ impl Signs {
                 }
                 None => signs.mark(election.candidates.keys().copied(), Sign::Campaign),
             },
-            Outcome::Repair(repair) => signs.mark([repair.follower], Sign::Copy),
+            Outcome::Repair(repair) => signs.mark([repair.follower], Sign::Event),
             Outcome::Snapshots(nodes) => signs.mark(nodes.iter().copied(), Sign::Snapshot),
-            Outcome::Event(_) | Outcome::Entries(_) => signs.mark(node, Sign::Event),
+            Outcome::Event(EventKind::Failure, _) => signs.mark(node, Sign::Stop),
+            Outcome::Event(EventKind::NewServer(id), _) => signs.mark([*id], Sign::Event),
+            Outcome::Event(..) | Outcome::Entries(_) => signs.mark(node, Sign::Event),
             Outcome::Workload(_) => {}
         }
+
+        // A server that is down takes no part, even if it has a vote or a copy on its disk.
+        let lifelines = chronicle.lifelines(place, passed);
+        let is_down = |id| {
+            lifelines
+                .iter()
+                .any(|own| own.id == id && own.standing == Standing::Down)
+        };
         signs
+            .of_server
+            .retain(|id, sign| matches!(sign, Sign::Stop | Sign::User) || !is_down(*id));
+        signs
+    }
+
+    fn mark_copies(&mut self, request: &Request) {
+        let is_committed = request.status() == Status::Committed;
+        self.mark(
+            request.holders.iter().copied(),
+            if is_committed { Sign::Copy } else { Sign::OpenCopy },
+        );
+        self.mark(request.committer.filter(|_| is_committed), Sign::Commit);
+        self.joined_by = request.entry.as_ref().map(|entry| entry.position.term);
     }
 
     /// Returns the sign for an event of one server.

@@ -3,22 +3,25 @@
 use std::collections::BTreeSet;
 
 use super::content;
-use super::outcome::{Piece, Sentence, Tone, piece, plain};
 use super::prediction::Count;
 use super::server::Standing;
 use crate::playground::{NodeView, Snapshot, node_names};
-use crate::types::NodeId;
+use crate::story::{Piece, Sentence, Status, Tone, piece, plain};
+use crate::types::{LogPosition, NodeId};
+
+/// Returns what the Story says about the write with this entry.
+type StatusOf<'a> = &'a dyn Fn(LogPosition) -> Option<Status>;
 
 /// Says who leads, whether that helps, and what waits because of it.
-pub(crate) fn situation(snapshot: &Snapshot) -> Sentence {
+pub(crate) fn situation(snapshot: &Snapshot, status_of: StatusOf<'_>) -> Sentence {
     if snapshot.nodes.iter().all(|node| node.unknown.role) {
         return Vec::new();
     }
 
     match snapshot.leaders()[..] {
         [] => vec![plain(without_leader(snapshot))],
-        [leader] => with_leader(leader, snapshot),
-        ref leaders => with_leaders(leaders, snapshot),
+        [leader] => with_leader(leader, snapshot, status_of),
+        ref leaders => with_leaders(leaders, snapshot, status_of),
     }
 }
 
@@ -48,12 +51,20 @@ pub(crate) fn servers(count: usize) -> String {
     format!("{} {noun}", number(count))
 }
 
+/// False if no message of one server can arrive at another.
+fn carries(from: &NodeView, to: &NodeView, snapshot: &Snapshot) -> bool {
+    const ALL_PPM: u32 = 1_000_000;
+
+    !snapshot.cut.contains(&(from.id, to.id)) && snapshot.link(from.id, to.id).loss_ppm < ALL_PPM
+}
+
 /// Counts the running voters with which a server can exchange messages, and the server itself.
 fn reach(node: &NodeView, snapshot: &Snapshot) -> Count {
     let is_running = |node: &NodeView| node.is_up() && node.unreachable.is_none();
     let is_linked = |other: &&NodeView| {
-        let ways = [(node.id, other.id), (other.id, node.id)];
-        is_running(node) && is_running(other) && !ways.iter().any(|way| snapshot.cut.contains(way))
+        let has_ways =
+            node.id == other.id || (carries(node, other, snapshot) && carries(other, node, snapshot));
+        is_running(node) && is_running(other) && has_ways
     };
     let linked: BTreeSet<NodeId> = snapshot
         .nodes
@@ -64,23 +75,28 @@ fn reach(node: &NodeView, snapshot: &Snapshot) -> Count {
     Count::of(&linked, node, snapshot)
 }
 
-/// Returns the last command of a leader's log, if the leader has not committed it.
-fn waiting(leader: &NodeView) -> Option<Piece> {
-    let last = leader.log.last_index();
-    let entry = leader.log.entry(last).filter(|_| last > leader.commit)?;
+/// Returns the last command of a leader's log with its status, unless it is committed.
+fn waiting(leader: &NodeView, status_of: StatusOf<'_>) -> Option<(Piece, Status)> {
+    let last = leader.log.last_position();
+    let entry = leader
+        .log
+        .entry(last.index)
+        .filter(|_| last.index > leader.commit)?;
+    entry.payload.command()?;
+
+    // A later leader can have committed it, or something else in its place.
+    let status = status_of(last).unwrap_or(Status::Waits);
     let tone = Tone::Entry {
         term: entry.term,
         is_committed: false,
     };
-    entry
-        .payload
-        .command()
-        .map(|_| piece(content::entry(entry), tone))
+    (status != Status::Committed).then(|| (piece(content::entry(entry), tone), status))
 }
 
-/// Ends a sentence with the entry that waits for this reason.
-fn so_it_waits(reason: &str, entry: Piece) -> Sentence {
-    vec![plain(format!("{reason}, so ")), entry, plain(" waits.")]
+/// Ends a sentence with the entry that is not committed for this reason.
+fn so_it_waits(reason: &str, (entry, status): (Piece, Status)) -> Sentence {
+    let end = format!(" {}.", status.predicate(1).text);
+    vec![plain(format!("{reason}, so ")), entry, plain(end)]
 }
 
 fn without_leader(snapshot: &Snapshot) -> String {
@@ -100,7 +116,7 @@ fn without_leader(snapshot: &Snapshot) -> String {
     format!("No leader. {reason}.")
 }
 
-fn with_leader(leader: &NodeView, snapshot: &Snapshot) -> Sentence {
+fn with_leader(leader: &NodeView, snapshot: &Snapshot, status_of: StatusOf<'_>) -> Sentence {
     let NodeView { id, term, .. } = leader;
     let reach = reach(leader, snapshot);
 
@@ -111,12 +127,12 @@ fn with_leader(leader: &NodeView, snapshot: &Snapshot) -> Sentence {
         }
         _ if !reach.is_enough() => {
             let reason = format!("{id} leads term {term}, but reaches only {}", reach.shares());
-            if let Some(entry) = waiting(leader) {
+            if let Some(entry) = waiting(leader, status_of) {
                 return so_it_waits(&reason, entry);
             }
             format!("{reason}, so it can't commit.")
         }
-        _ if reach.has() < reach.voters() && !reach.is_joint() => {
+        _ if !reach.is_all() => {
             format!(
                 "{id} leads term {term}. It reaches {}, which is a majority.",
                 reach.shares()
@@ -129,7 +145,7 @@ fn with_leader(leader: &NodeView, snapshot: &Snapshot) -> Sentence {
     vec![plain(text)]
 }
 
-fn with_leaders(leaders: &[&NodeView], snapshot: &Snapshot) -> Sentence {
+fn with_leaders(leaders: &[&NodeView], snapshot: &Snapshot, status_of: StatusOf<'_>) -> Sentence {
     let (strong, weak): (Vec<&NodeView>, Vec<&NodeView>) = leaders
         .iter()
         .partition(|leader| reach(leader, snapshot).is_enough());
@@ -145,7 +161,7 @@ fn with_leaders(leaders: &[&NodeView], snapshot: &Snapshot) -> Sentence {
     };
     let text = format!("{} leaders. {reason}", number(leaders.len()));
 
-    match weak.into_iter().find_map(waiting) {
+    match weak.into_iter().find_map(|leader| waiting(leader, status_of)) {
         Some(entry) if strong.len() < 2 => so_it_waits(&text, entry),
         Some(_) | None => vec![plain(format!("{text}."))],
     }

@@ -1,21 +1,21 @@
-//! The comparison of two branches: the picture of each one, and the events in which they differ.
+//! The comparison of two branches: the picture of each one, and the outcomes in which they differ.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Modifier;
 
 use super::cluster::{self, Seating};
-use super::layout::take_top;
+use super::layout::{take_left, take_top};
 use super::logs::table::{self, Table};
+use super::story::{Item, Lifelines, draw_item};
 use super::text::Pen;
 use super::{logs, pane, status};
-use crate::cluster::compare::Comparison;
+use crate::cluster::compare::{Compared, Comparison};
 use crate::cluster::position::PRESENT;
-use crate::cluster::story::Story;
 use crate::describe::server::Standing;
 use crate::draw::theme::{Theme, glyph};
-use crate::playground::{ClientBar, NodeView, Snapshot, StoryLine};
-use crate::state::view::{Scene, View};
+use crate::playground::{NodeView, Snapshot};
+use crate::state::view::{Pace, Scene, View};
 
 /// Width of the gap between the branches.
 const GUTTER: u16 = 3;
@@ -27,7 +27,7 @@ const CARD_ROWS: u16 = 13;
 pub fn draw(
     scene: &Scene<'_>,
     comparison: &Comparison,
-    requests: [&[ClientBar]; 2],
+    compared: &[Compared; 2],
     theme: &Theme,
     screen: Rect,
     buffer: &mut Buffer,
@@ -42,15 +42,16 @@ pub fn draw(
     };
     let mut rest = pane::draw_box(&name, "Esc closes", theme, area, buffer);
 
-    let story = Story::new();
-    let views = requests.map(|requests| View {
+    let views = compared.each_ref().map(|side| View {
+        // Neither Story has a cursor.
+        pace: Pace::Running,
         host: scene.view.host,
-        requests: requests.to_vec(),
+        requests: side.requests.clone(),
         ..View::default()
     });
     let scenes = [0, 1].map(|side| Scene {
         snapshot: &comparison.sides[side].snapshot,
-        story: &story,
+        story: &compared[side].story,
         journey: &PRESENT,
         view: &views[side],
         clients: None,
@@ -89,7 +90,7 @@ pub fn draw(
         status::draw_requests(scene, theme, area, buffer);
     }
     clients.divide(theme, buffer);
-    stories(comparison, theme, &Columns::of(rest), buffer);
+    stories(&scenes, comparison, compared, theme, &Columns::of(rest), buffer);
 }
 
 /// Draws the cards of both branches in rows that it takes from `rest`, if they fit.
@@ -198,74 +199,37 @@ fn titles(comparison: &Comparison, theme: &Theme, columns: &Columns, buffer: &mu
     columns.mark(false, theme, 0, buffer);
 }
 
-fn stories(comparison: &Comparison, theme: &Theme, columns: &Columns, buffer: &mut Buffer) {
-    let height = columns.gutter.height;
-    let room = usize::from(height.saturating_sub(1));
-    let told = [comparison.told(0), comparison.told(1)];
-    for (lines, area) in told.iter().zip(columns.sides) {
-        Pen::new(buffer, area, 0).write("Story", theme.faint);
-        for (row, line) in (1..height).zip(shown(lines, room)) {
-            let mut pen = Pen::new(buffer, area, row);
-            match line {
-                Some((line, is_shared)) => story_line(line, *is_shared, theme, &mut pen),
-                None => {
-                    pen.skip(7).put(glyph::ELLIPSIS, theme.faint);
-                }
+fn stories(
+    scenes: &[Scene<'_>; 2],
+    comparison: &Comparison,
+    compared: &[Compared; 2],
+    theme: &Theme,
+    columns: &Columns,
+    buffer: &mut Buffer,
+) {
+    for (side, scene) in scenes.iter().enumerate() {
+        let mut area = columns.sides[side];
+        let marks = take_left(&mut area, 1);
+        let lifelines = Lifelines::of(scene.snapshot, area);
+        let mut title = Pen::new(buffer, area, 0);
+        if let Some(lifelines) = &lifelines {
+            lifelines.draw_numbers(theme, &mut title);
+        }
+        title.skip(1).write("Story", theme.faint);
+
+        let room = usize::from(area.height.saturating_sub(1));
+        for (y, row) in (1..).zip(compared[side].shown(comparison.parted_at(), room)) {
+            if !compared[side].shares(row, &compared[1 - side]) {
+                Pen::new(buffer, marks, y).put(glyph::CONFLICT, theme.warn);
             }
+            draw_item(
+                scene,
+                Item::Row(row),
+                lifelines.as_ref(),
+                theme,
+                &mut Pen::new(buffer, area, y),
+            );
         }
     }
     columns.divide(theme, buffer);
-}
-
-/// Returns the lines that are shown if there is room for this number. They are the latest lines and
-/// the first line that only this branch has, because it is the cause of the differences. `None` stands
-/// for the lines between them.
-fn shown<'a>(
-    lines: &'a [(&'a StoryLine, bool)],
-    room: usize,
-) -> impl Iterator<Item = Option<&'a (&'a StoryLine, bool)>> {
-    let hidden = lines.len().saturating_sub(room);
-    let cause = lines.iter().position(|(_, is_shared)| !is_shared);
-    let cause = cause.filter(|cause| *cause < hidden && room > 2);
-    let latest = if cause.is_some() { hidden + 2 } else { hidden };
-    cause
-        .into_iter()
-        .flat_map(|cause| [Some(&lines[cause]), None])
-        .chain(lines[latest..].iter().map(Some))
-}
-
-fn story_line(line: &StoryLine, is_shared: bool, theme: &Theme, pen: &mut Pen<'_>) {
-    let (sign, style) = if is_shared {
-        (' ', theme.faint)
-    } else {
-        (glyph::CONFLICT, theme.base)
-    };
-    pen.write(&format!("{:>7}", line.at), theme.faint)
-        .put(sign, theme.warn)
-        .prose(&line.short, style, theme);
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::testing::fixture::story_line;
-    use crate::types::VirtualTime;
-
-    #[test]
-    fn the_first_own_line_is_always_shown() {
-        let lines: Vec<StoryLine> = (0..9).map(|at| story_line(at, &at.to_string())).collect();
-        let told: Vec<_> = lines
-            .iter()
-            .map(|line| (line, line.at < VirtualTime::from_nanos(2)))
-            .collect();
-        let text =
-            |line: Option<&(&StoryLine, _)>| line.map_or("…".to_owned(), |(line, _)| line.long.clone());
-        let texts = |room| -> Vec<String> { shown(&told, room).map(text).collect() };
-        assert_eq!(texts(9), ["0", "1", "2", "3", "4", "5", "6", "7", "8"]);
-        assert_eq!(texts(7), ["2", "3", "4", "5", "6", "7", "8"]);
-        assert_eq!(texts(6), ["2", "…", "5", "6", "7", "8"]);
-        assert_eq!(texts(2), ["7", "8"]);
-        assert_eq!(texts(1), ["8"]);
-        assert!(texts(0).is_empty());
-    }
 }

@@ -42,7 +42,7 @@ const LEGEND: [(&str, &[&str]); 3] = [
         &[
             "in the Story: ┃ leads",
             "○ votes",
-            "■ has a copy",
+            "□ ■ has a copy",
             "safe ✓: no guarantee is violated",
         ],
     ),

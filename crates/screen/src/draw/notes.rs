@@ -4,11 +4,10 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
 use super::text::{Pen, fit, width, wrap_rows};
-use crate::describe::outcome::text_of;
-use crate::describe::situation::situation;
 use crate::draw::theme::{Theme, glyph};
 use crate::lesson::Fact;
 use crate::state::view::{Notes, Scene};
+use crate::story::text_of;
 
 pub fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let notes = &scene.view.notes;
@@ -56,7 +55,7 @@ pub fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
 pub(super) fn draw_situation(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     Pen::new(buffer, area, 0)
         .skip(3)
-        .prose(&text_of(&situation(scene.snapshot)), theme.strong, theme);
+        .prose(&text_of(&scene.situation()), theme.strong, theme);
 }
 
 /// Returns the height of the notes. It is the same for all steps, so that the picture stays still.

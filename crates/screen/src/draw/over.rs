@@ -4,6 +4,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 
 use super::{Extras, Hit, compare, help, links, messages, open, palette, prompt, sliders, task, why};
+use crate::cluster::compare::Compared;
 use crate::draw::layout::Layout;
 use crate::draw::theme::Theme;
 use crate::input::keymap::KeyHint;
@@ -40,7 +41,11 @@ pub fn draw(
         }
         Overlay::Task(progress) => task::draw(progress, theme, layout, buffer),
         Overlay::Compare(comparison) => {
-            compare::draw(scene, comparison, extras.compared, theme, screen, buffer);
+            let compared = match extras.compared {
+                Some(compared) => compared,
+                None => &comparison.sides.each_ref().map(Compared::of),
+            };
+            compare::draw(scene, comparison, compared, theme, screen, buffer);
         }
         Overlay::Link { from, one_way } => prompt::link(*from, *one_way, theme, bottom, buffer),
         // The logs pane draws the cursor, and the key bar shows its keys.

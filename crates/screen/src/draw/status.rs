@@ -9,6 +9,7 @@ use crate::describe::{request, server};
 use crate::draw::theme::{Theme, glyph};
 use crate::playground::{BarEnd, ClientBar};
 use crate::state::view::Scene;
+use crate::story::Status;
 
 /// Height with a row for each part.
 pub(super) const ROWS: u16 = 2;
@@ -68,8 +69,15 @@ pub(super) fn progress(scene: &Scene<'_>) -> Option<String> {
     server::progress(leader, snapshot, view.notes.ask()).filter(|_| is_shown)
 }
 
-/// Describes what the client has got, in up to `room` columns before a mark for a wrong answer.
+/// Describes the result of a request, in up to `room` columns before a mark for a wrong answer.
 pub(super) fn outcome(bar: &ClientBar, scene: &Scene<'_>, theme: &Theme, room: u16) -> (String, Style) {
+    let status = scene.status_of(bar);
+    let forms = request::fate(bar, status);
+    if let Some(fate) = forms.iter().find(|form| width(form) <= room).or(forms.last()) {
+        let is_lost = matches!(status, Some(Status::Doomed | Status::Lost));
+        return (fate.clone(), if is_lost { theme.bad } else { theme.warn });
+    }
+
     let outcome = fit(&request::outcome(bar), room).into_owned();
     match (scene.mistake(bar), &bar.end) {
         (Some(wrong), _) => (format!("{outcome} {} {wrong}", glyph::DOWN), theme.bad),

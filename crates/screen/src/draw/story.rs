@@ -10,12 +10,12 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use ratatui::style::{Modifier, Style};
 
-use self::lifelines::Lifelines;
-use self::window::{Item, cursor, has_cursor, visible};
+pub(super) use self::lifelines::Lifelines;
+pub(super) use self::window::Item;
+use self::window::{cursor, has_cursor, visible};
 use super::layout::take_top;
 use super::text::{Pen, fit, width, wrap};
 use super::{Hit, pane};
-use crate::describe::outcome::{self, Piece, Sentence, Tone};
 use crate::describe::signs::Signs;
 use crate::draw::theme::{Theme, glyph};
 use crate::input::keymap;
@@ -23,9 +23,12 @@ use crate::meaning::Lifeline;
 use crate::playground::{Mark, Weight};
 use crate::state::first_steps::PURPOSE;
 use crate::state::view::{Pane, Scene};
+use crate::story::{Piece, Row, Sentence, Tone, of_event};
 
 /// Width of the sentences from which they leave room for their times.
 const TIME_FROM: u16 = 46;
+/// Height from which the Story can spare a row for the numbers of the servers.
+const LIFELINES_FROM: u16 = 12;
 
 /// Returns the text for an empty story.
 fn empty(scene: &Scene<'_>) -> &'static str {
@@ -100,7 +103,8 @@ fn parts(scene: &Scene<'_>, area: Rect) -> (Option<Lifelines>, Rect) {
         .filter(|_| scene.story.filter().is_none());
     let are_known = newest.is_some_and(|line| !scene.story.meaning(line).lifelines.is_empty());
 
-    let lifelines = Lifelines::of(scene.snapshot, inner).filter(|_| are_known);
+    let lifelines =
+        Lifelines::of(scene.snapshot, inner).filter(|_| are_known && inner.height >= LIFELINES_FROM);
     take_top(&mut inner, lifelines.is_some().into());
     (lifelines, inner)
 }
@@ -108,7 +112,7 @@ fn parts(scene: &Scene<'_>, area: Rect) -> (Option<Lifelines>, Rect) {
 /// Returns the line of an item. For a row, that is its first line.
 fn line_of(scene: &Scene<'_>, item: Item) -> usize {
     match item {
-        Item::Row(row) | Item::Gap(row) => scene.story.rows().all()[row].lines[0],
+        Item::Row(row) | Item::Gap(row) => scene.story.rows().all()[row].first,
         Item::Event(line) | Item::Match(line) => line,
     }
 }
@@ -117,28 +121,37 @@ fn line_of(scene: &Scene<'_>, item: Item) -> usize {
 fn servers_at<'a>(scene: &Scene<'a>, item: Item, passed: usize) -> &'a [Lifeline] {
     let story = scene.story;
     match item {
-        Item::Row(row) => story.lifelines_of_row(row, passed),
+        Item::Row(row) => story.chronicle().lifelines(row, passed),
         Item::Gap(_) => &story.meaning(line_of(scene, item) - 1).lifelines,
         Item::Event(line) | Item::Match(line) => &story.meaning(line).lifelines,
     }
 }
 
-fn draw_item(scene: &Scene<'_>, item: Item, lifelines: Option<&Lifelines>, theme: &Theme, pen: &mut Pen<'_>) {
+/// Draws a line of the pane.
+pub(super) fn draw_item(
+    scene: &Scene<'_>,
+    item: Item,
+    lifelines: Option<&Lifelines>,
+    theme: &Theme,
+    pen: &mut Pen<'_>,
+) {
     let story = scene.story;
     let passed = scene.journey.passed(story.len());
     let index = line_of(scene, item);
     let line = &story[index];
     let is_future = index >= passed;
+    let row = match item {
+        Item::Row(row) => Some(&story.rows().all()[row]),
+        Item::Event(_) | Item::Match(_) | Item::Gap(_) => None,
+    };
 
     let (signs, forms) = match item {
-        Item::Row(row) => {
-            let outcome = story.rows().all()[row].after(passed);
-            let now = story.meaning(if is_future { story.len() } else { passed } - 1);
-            let forms = outcome::of_outcome(outcome, line, &now.lifelines);
-            (Signs::of(outcome, line.node), forms)
-        }
+        Item::Row(row) => (
+            Signs::of(story.chronicle(), row, passed),
+            story.rows().all()[row].sentences(passed),
+        ),
         Item::Event(_) | Item::Match(_) => {
-            let forms = outcome::of_event(line, &story.meaning(index).fact);
+            let forms = of_event(line, &story.meaning(index).fact);
             (Signs::of_event(line.node), forms)
         }
         Item::Gap(_) => (Signs::default(), Vec::new()),
@@ -152,12 +165,12 @@ fn draw_item(scene: &Scene<'_>, item: Item, lifelines: Option<&Lifelines>, theme
     }
 
     // The first line of a row is the first of its events, unless it is the only one.
-    let is_alone = !matches!(item, Item::Row(row) if story.rows().all()[row].lines.len() > 1);
+    let is_alone = row.is_none_or(|row| row.lines == [index]);
     let is_here = is_alone && has_cursor(scene) && cursor(scene) == Some(index);
     pen.skip(matches!(item, Item::Event(_)).into());
     pen.put(if is_here { glyph::HERE } else { ' ' }, theme.accent);
 
-    let style = match (item, line.weight) {
+    let style = match (item, row.map_or(line.weight, Row::weight)) {
         _ if is_future => theme.faint,
         (Item::Event(_), _) if is_here => theme.strong,
         (Item::Event(_), _) => theme.faint,
@@ -167,7 +180,7 @@ fn draw_item(scene: &Scene<'_>, item: Item, lifelines: Option<&Lifelines>, theme
         (_, Weight::Step | Weight::Routine) => theme.base,
     };
     let time = if pen.left() >= TIME_FROM {
-        format!(" {} ", line.at)
+        format!(" {} ", row.map_or(line.at, |row| row.place(passed).0))
     } else {
         String::new()
     };

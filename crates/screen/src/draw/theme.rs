@@ -355,6 +355,8 @@ pub mod glyph {
     pub(crate) const VOTE: char = '○';
     /// A server that has an entry on its disk.
     pub(crate) const COPY: char = '■';
+    /// The same for an entry that is not committed.
+    pub(crate) const OPEN_COPY: char = '□';
     /// A candidate.
     pub const CANDIDATE: char = '◆';
     /// A pre-candidate.
@@ -419,6 +421,7 @@ pub const fn ascii(character: char) -> char {
         '●' | '◦' => 'o',
         '○' => 'O',
         '▣' => '@',
+        '□' => '~',
         '✗' | '╳' | '×' => 'x',
         '‖' | '━' | '■' => '=',
         '▒' | '☆' => '%',

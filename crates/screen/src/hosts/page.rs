@@ -267,7 +267,7 @@ impl<W: Playable> App<W> {
             groups: scene.groups(),
             doing: self.doing(),
             picture: Picture::of(&scene, self.faults()),
-            outcomes: Outcomes::of(&scene),
+            outcomes: Outcomes::of(&scene, self.compared()),
             verbs: verbs::of(&scene, self.may_undo()),
         }
     }

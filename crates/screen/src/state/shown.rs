@@ -6,13 +6,13 @@ use super::view::{Scene, Selection};
 use crate::check::Property;
 use crate::cluster::harm;
 use crate::cluster::speed::is_routine;
-use crate::cluster::story::outcome::{Outcome, Winner};
 use crate::describe::beginner::Vocabulary;
 use crate::describe::face::Face;
 use crate::describe::groups::{Cut, Group, cut_links, groups};
 use crate::describe::request;
-use crate::describe::{content, message, server};
+use crate::describe::{content, message, server, situation};
 use crate::playground::{BarEnd, ClientBar, Condition, MessageId, MessageView, NodeView, Whereabouts};
+use crate::story::{Request, Sentence, Status, Winner};
 use crate::types::{LogIndex, Message, VirtualTime};
 
 impl<'a> Scene<'a> {
@@ -118,11 +118,36 @@ impl<'a> Scene<'a> {
     /// Returns the result of the election that a server has won in its current term.
     fn win_of(&self, node: &NodeView) -> Option<&'a Winner> {
         let rows = self.story.rows().all().iter().rev();
-        let mut winners = rows.filter_map(|row| match row.after(usize::MAX) {
-            Outcome::Election(election) => election.winner.as_ref(),
-            _ => None,
-        });
+        let mut winners = rows.filter_map(|row| row.latest().winner());
         winners.find(|winner| winner.id == node.id && winner.term == node.term)
+    }
+
+    /// Returns the latest requests, as the Story knows them now.
+    fn told_requests(&self) -> impl Iterator<Item = &'a Request> + use<'a> {
+        self.story
+            .chronicle()
+            .requests(self.journey.passed(self.story.len()))
+    }
+
+    /// Returns the write of the Story that a client has sent.
+    pub(crate) fn write_of(&self, bar: &ClientBar) -> Option<&'a Request> {
+        let (at, _) = *bar.tries.last().filter(|_| bar.way.is_none())?;
+        self.told_requests()
+            .find(|own| own.at == at && request::is_same_write(own, bar))
+    }
+
+    /// Returns what has become of a write. In the course and during a question, only its answer may tell.
+    pub(crate) fn status_of(&self, bar: &ClientBar) -> Option<Status> {
+        let is_shown = self.view.course.is_none() && !self.view.notes.ask();
+        self.write_of(bar).filter(|_| is_shown).map(Request::status)
+    }
+
+    /// States the situation in one sentence.
+    pub(crate) fn situation(&self) -> Sentence {
+        situation::situation(self.snapshot, &|position| {
+            let has_it = |own: &&Request| own.entry.as_ref().is_some_and(|entry| entry.position == position);
+            self.told_requests().find(has_it).map(Request::status)
+        })
     }
 
     /// Returns why the answer to a request is wrong, or `None` if it is not known to be.

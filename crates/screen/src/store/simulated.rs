@@ -33,7 +33,7 @@ use crate::input::keymap;
 use crate::lecture::{Lecture, SpeakerNotes};
 use crate::lesson::{CommandKind, Step};
 use crate::machine::KeyValue;
-use crate::playground::{Command, HostKind, ProgramSource, TRACE_VERSION, TimedCommand};
+use crate::playground::{Command, HostKind, ProgramSource, TRACE_VERSION};
 use crate::save::script::{SCRIPT_BYTES_MAX, Script, check_student};
 use crate::save::share::{Begun, Shared};
 use crate::save::shelf::LAST;
@@ -496,11 +496,7 @@ impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
         let Opened { world, .. } = self
             .begin(&self.begun, HostKind::Inline)
             .map_err(Refusal::Failed)?;
-        let mut commands: Vec<TimedCommand> = world.agenda().cloned().collect();
-        commands.extend_from_slice(recording.commands);
-        // The sort is stable, so commands of the same moment keep their order.
-        commands.sort_by_key(|timed| (timed.at, timed.after));
-        let mut session = Session::new(world.followed_by(commands));
+        let mut session = Session::new(world.repeating(recording.commands));
         session.watch(self.watcher.clone());
         let film = animation::record(session, &shot, format).map_err(Refusal::Failed)?;
         self.store.write(&path, &film, Overwrite::No)

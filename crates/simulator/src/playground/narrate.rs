@@ -37,14 +37,16 @@ pub use words::node_names;
 use std::sync::Arc;
 
 use self::facts::Facts;
-use self::meaning::{Lifeline, Meaning};
+use self::meaning::{Fact, Lifeline, Meaning};
 use self::memory::Memory;
 use self::telling::Telling;
 use super::record::{Record, Timer, TraceEvent};
 use super::snapshot::Snapshot;
-use super::story::StoryLine;
 #[cfg(doc)]
 use super::story::Weight;
+use super::story::chronicle::Told;
+use super::story::{Mark, StoryLine};
+use crate::check::Property;
 use crate::machine::Inspect;
 use crate::types::{Entries, NodeId, ProposalId, Term, VirtualTime};
 
@@ -182,8 +184,8 @@ pub fn tell_with_meanings(
     narrator: &mut Narrator,
     records: &[Record],
     requests: &[(u64, ProposalId)],
-) -> Vec<(StoryLine, Meaning)> {
-    let mut told: Vec<(StoryLine, Meaning)> = Vec::new();
+) -> Vec<Told> {
+    let mut told: Vec<Told> = Vec::new();
     for record in records {
         let line = narrator
             .line(record.at, &record.what)
@@ -191,7 +193,10 @@ pub fn tell_with_meanings(
         let line = line.map(|line| {
             let request = requests.binary_search_by_key(&record.ordinal, |(ordinal, _)| *ordinal);
             let request = request.ok().map(|place| requests[place].1);
-            (line.of(record), narrator.facts().of(&record.what, request))
+            (
+                for_story(line.of(record), record),
+                narrator.facts().of(&record.what, request),
+            )
         });
         narrator.memory.note(record);
 
@@ -203,17 +208,62 @@ pub fn tell_with_meanings(
             told.push((line, meaning));
         }
 
+        // A server with an empty disk starts without a line.
+        if let TraceEvent::Started { .. } = record.what
+            && let Some((_, meaning)) = told.last_mut().filter(|(line, _)| line.at == record.at)
+        {
+            meaning.lifelines = narrator.lifelines();
+        }
         if let TraceEvent::Answered { proposal, answer, .. } = &record.what
             && let Some((_, meaning)) = told.last_mut()
         {
             meaning.answers.push((*proposal, facts::answer(answer)));
         }
     }
+
+    // The commands in the log of another implementation are those of its tester.
+    if narrator.memory.are_disks_unknown {
+        credit_to_script(&mut told);
+    }
     told
 }
 
+/// Corrects the words that the released output of `run`, and the hash of a trace, must keep.
+fn for_story(mut line: StoryLine, record: &Record) -> StoryLine {
+    let (old, new) = match &record.what {
+        // The groups of a partition are separated as the user types them.
+        _ if line.mark == Some(Mark::Cut) => ("▒", "|"),
+        // The check counts one vote of each voter in a term. The leader has counted all that it got.
+        TraceEvent::Violated { property, .. } if property == Property::ElectedByMajority.name() => {
+            (" votes", " votes, not counting second votes")
+        }
+        _ => return line,
+    };
+    for text in [&mut line.short, &mut line.long]
+        .into_iter()
+        .chain(&mut line.why.values)
+    {
+        *text = text.replace(old, new);
+    }
+    line
+}
+
+/// Marks the commands among these lines as those of a script. "You" are only the user's own actions.
+pub fn credit_to_script(told: &mut [Told]) {
+    let is_command =
+        |(_, meaning): &&mut Told| matches!(meaning.fact, Fact::Action(_) | Fact::Request { .. });
+    for (line, meaning) in told.iter_mut().filter(is_command) {
+        meaning.is_scripted = true;
+        for text in [&mut line.short, &mut line.long] {
+            if let Some(command) = text.strip_prefix("you ") {
+                *text = format!("script: {command}");
+            }
+        }
+    }
+}
+
 /// Like [`Narrator::tell_command`], with the meaning of the line.
-pub fn tell_command_with_meaning(narrator: &mut Narrator, record: &Record) -> Option<(StoryLine, Meaning)> {
+pub fn tell_command_with_meaning(narrator: &mut Narrator, record: &Record) -> Option<Told> {
     let meaning = Meaning {
         fact: narrator.facts().of(&record.what, None),
         ..plain_meaning(narrator)

@@ -1,5 +1,5 @@
 //! Space-time diagrams, as introduced by Lamport. Each node has a horizontal line, and time goes to
-//! the right. An arrow connects the sending of a message with its arrival. Important events are
+//! the right. An arrow connects the sending of a message with its arrival. The rows of the Story are
 //! numbered and described below. The diagram can be read without colors, so that it can be printed.
 
 mod draw;
@@ -8,12 +8,12 @@ mod label;
 use std::collections::BTreeMap;
 
 use self::label::{Label, label_of};
-use super::command::Command;
-use super::narrate::Narrator;
+use super::narrate::meaning::{Lifeline, Standing};
+use super::narrate::{Narrator, plain_meaning, tell_with_meanings};
 use super::record::{Record, TraceEvent};
-use super::snapshot::{Condition, MessageId, RoleView, Snapshot};
-use super::story::StoryLine;
-use crate::consensus::Event;
+use super::snapshot::{MessageId, Snapshot};
+use super::story::chronicle::Told;
+use super::story::rows::Rows;
 use crate::machine::Inspect;
 use crate::types::{Envelope, LogIndex, NodeId, VirtualTime};
 
@@ -22,25 +22,18 @@ use crate::types::{Envelope, LogIndex, NodeId, VirtualTime};
 pub struct Spacetime {
     from: VirtualTime,
     to: VirtualTime,
+    /// Tells the records of [`Self::note`].
     narrator: Narrator,
-    lanes: BTreeMap<NodeId, Lane>,
+    /// The parts of each node's line.
+    lanes: BTreeMap<NodeId, Vec<Span>>,
     messages: BTreeMap<MessageId, Flight>,
     arrows: Vec<Arrow>,
-    turns: Vec<StoryLine>,
+    rows: Rows,
     /// Highest index that each follower has acknowledged. An acknowledgement that does not exceed
     /// it answers a heartbeat.
     matched: BTreeMap<NodeId, LogIndex>,
     /// Time at which the maximum number of arrows was reached.
     full_at: Option<VirtualTime>,
-}
-
-/// A node's line.
-#[derive(Clone, Debug)]
-struct Lane {
-    standing: Standing,
-    is_frozen: bool,
-    since: VirtualTime,
-    spans: Vec<Span>,
 }
 
 /// A part of a node's line with one style.
@@ -50,15 +43,6 @@ struct Span {
     to: VirtualTime,
     standing: Standing,
     is_frozen: bool,
-}
-
-/// A node's role, or that it is stopped.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Standing {
-    Down,
-    Follows,
-    Stands,
-    Leads,
 }
 
 /// A message that was sent.
@@ -95,21 +79,6 @@ impl Spacetime {
     /// Creates an empty diagram for a time range. `snapshot` is the state of the world before the
     /// first record.
     pub fn new<M: Inspect>(snapshot: &Snapshot, from: VirtualTime, to: VirtualTime) -> Self {
-        let lanes = snapshot.nodes.iter().map(|node| {
-            let standing = match (node.condition, &node.role) {
-                (Condition::Down, _) => Standing::Down,
-                (Condition::Up | Condition::Frozen, RoleView::Leader { .. }) => Standing::Leads,
-                (
-                    Condition::Up | Condition::Frozen,
-                    RoleView::Candidate { .. } | RoleView::PreCandidate { .. },
-                ) => Standing::Stands,
-                (Condition::Up | Condition::Frozen, RoleView::Follower { .. }) => Standing::Follows,
-            };
-            (
-                node.id,
-                Lane::new(standing, node.condition == Condition::Frozen, snapshot.now),
-            )
-        });
         let messages = snapshot.messages.iter().map(|message| {
             let flight = Flight {
                 sent: message.sent,
@@ -120,17 +89,21 @@ impl Spacetime {
             };
             (message.id, flight)
         });
-        Self {
+        let mut diagram = Self {
             from,
             to,
             narrator: Narrator::from_here::<M>(snapshot),
-            lanes: lanes.collect(),
+            lanes: BTreeMap::new(),
             messages: messages.collect(),
             arrows: Vec::new(),
-            turns: Vec::new(),
+            rows: Rows::without_past(),
             matched: BTreeMap::new(),
             full_at: None,
-        }
+        };
+
+        let start = plain_meaning(&mut diagram.narrator);
+        diagram.extend_lanes(snapshot.now, &start.lifelines);
+        diagram
     }
 
     /// Returns the time at which the diagram ends early because it contains too many messages.
@@ -141,50 +114,31 @@ impl Spacetime {
 
     /// Adds the next record. Every record must be added, in order.
     pub fn note(&mut self, record: &Record) {
-        if record.at > self.to {
-            return;
-        }
-        let line = self.narrator.tell(record);
-        self.turns
-            .extend(line.filter(|line| line.mark.is_some() && record.at >= self.from));
-        self.note_standing(record);
-        self.note_message(record);
-        if self.arrows.len() >= ARROWS_MOST {
-            self.to = record.at;
-            self.full_at = Some(record.at);
-        }
+        let records = std::slice::from_ref(record);
+        let told = tell_with_meanings(&mut self.narrator, records, &[]);
+        note_in_diagram(self, records, &told);
     }
 
-    fn note_standing(&mut self, record: &Record) {
-        let at = record.at;
-        match &record.what {
-            TraceEvent::Started { node, .. } => {
-                let lane = self.lanes.entry(*node);
-                let lane = lane.or_insert_with(|| Lane::new(Standing::Down, false, at));
-                lane.turn(at, Standing::Follows, false);
+    fn extend_lanes(&mut self, at: VirtualTime, lifelines: &[Lifeline]) {
+        for &Lifeline {
+            id,
+            standing,
+            is_frozen,
+            ..
+        } in lifelines
+        {
+            let spans = self.lanes.entry(id).or_default();
+            match spans.last_mut() {
+                Some(last) if (last.standing, last.is_frozen) == (standing, is_frozen) => continue,
+                Some(last) => last.to = at,
+                None => {}
             }
-            TraceEvent::Stopped { node, .. } => self.turn(*node, at, Standing::Down),
-            TraceEvent::Commanded(Command::Freeze(node)) => self.freeze(*node, at, true),
-            TraceEvent::Commanded(Command::Thaw(node)) => self.freeze(*node, at, false),
-            TraceEvent::Node { node, event } => {
-                if let Some(standing) = standing_after(event) {
-                    self.turn(*node, at, standing);
-                }
-            }
-            _ => {}
-        }
-    }
-
-    fn turn(&mut self, node: NodeId, at: VirtualTime, standing: Standing) {
-        if let Some(lane) = self.lanes.get_mut(&node) {
-            let is_frozen = lane.is_frozen && standing != Standing::Down;
-            lane.turn(at, standing, is_frozen);
-        }
-    }
-
-    fn freeze(&mut self, node: NodeId, at: VirtualTime, is_frozen: bool) {
-        if let Some(lane) = self.lanes.get_mut(&node) {
-            lane.turn(at, lane.standing, is_frozen);
+            spans.push(Span {
+                from: at,
+                to: self.to,
+                standing,
+                is_frozen,
+            });
         }
     }
 
@@ -246,10 +200,12 @@ impl Spacetime {
     /// Returns the diagram as SVG.
     pub fn svg(mut self, title: &str) -> String {
         let (from, to) = (self.from, self.to);
-        for lane in self.lanes.values_mut() {
-            lane.turn(to, lane.standing, lane.is_frozen);
-            lane.spans
-                .retain(|span| span.to >= from && span.standing != Standing::Down);
+        for spans in self.lanes.values_mut() {
+            spans.retain(|span| span.to >= from);
+            // A full diagram ends earlier than planned.
+            if let Some(last) = spans.last_mut() {
+                last.to = to;
+            }
         }
         let under_way = self
             .messages
@@ -275,24 +231,29 @@ const ARROWS_MOST: usize = 50_000;
 /// Maximum number of messages that are kept. Beyond it, finished ones are removed.
 const FLIGHTS_MOST: usize = 10_000;
 
-impl Lane {
-    fn new(standing: Standing, is_frozen: bool, since: VirtualTime) -> Self {
-        Self {
-            standing,
-            is_frozen,
-            since,
-            spans: Vec::new(),
+/// Adds the next records to a diagram, with their lines in the Story. Unlike [`Spacetime::note`], the caller
+/// knows the IDs of requests, and who has given a command.
+pub fn note_in_diagram(diagram: &mut Spacetime, records: &[Record], told: &[Told]) {
+    for record in records {
+        if record.at > diagram.to {
+            break;
+        }
+        diagram.note_message(record);
+        if diagram.arrows.len() >= ARROWS_MOST {
+            diagram.to = record.at;
+            diagram.full_at = Some(record.at);
         }
     }
 
-    fn turn(&mut self, at: VirtualTime, standing: Standing, is_frozen: bool) {
-        self.spans.push(Span {
-            from: self.since,
-            to: at,
-            standing: self.standing,
-            is_frozen: self.is_frozen,
-        });
-        (self.since, self.standing, self.is_frozen) = (at, standing, is_frozen);
+    let end = diagram.to;
+    for (line, meaning) in told.iter().take_while(|(line, _)| line.at <= end) {
+        diagram.extend_lanes(line.at, &meaning.lifelines);
+        diagram.rows.add(line, meaning);
+        // What is still open at the left edge gets a row of its own.
+        if line.at < diagram.from {
+            diagram.rows.close();
+            diagram.rows.take_closed();
+        }
     }
 }
 
@@ -301,22 +262,5 @@ impl End {
         match self {
             Self::Arrived(at) | Self::Lost(at) | Self::UnderWay(at) => at,
         }
-    }
-}
-
-/// Returns the node's new role if the event changes it.
-fn standing_after(event: &Event) -> Option<Standing> {
-    if let Event::BecameLeader { .. } = event {
-        Some(Standing::Leads)
-    } else if let Event::ElectionStarted { .. } | Event::PreVoteStarted { .. } = event {
-        Some(Standing::Stands)
-    } else if let Event::AdoptedTerm { .. }
-    | Event::RecognisedLeader { .. }
-    | Event::LostQuorum { .. }
-    | Event::RemovedItself { .. } = event
-    {
-        Some(Standing::Follows)
-    } else {
-        None
     }
 }

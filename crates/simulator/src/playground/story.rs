@@ -1,4 +1,13 @@
 //! The Story: what happened, in words.
+//!
+//! The narrator turns each event into a line. The modules here sort the lines into rows of outcomes,
+//! which the screen, the comparison, the diagram and `run --story` all show.
+
+pub(crate) mod chronicle;
+pub(crate) mod outcome;
+pub(crate) mod row;
+pub(crate) mod rows;
+pub(crate) mod sentence;
 
 use crate::types::{LogIndex, NodeId, VirtualTime};
 

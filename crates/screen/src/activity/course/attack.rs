@@ -195,7 +195,7 @@ impl Attack {
         for command in self.commands(made) {
             session.go_on();
             // With the rule, a move of the attack can be impossible.
-            drop(session.scripted_command(command));
+            drop(session.unsaved_command(command));
         }
         session.go_on();
         session.take_left();

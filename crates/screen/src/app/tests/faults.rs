@@ -1,9 +1,8 @@
 //! Each fault can be seen, and one command ends them all.
 
 use super::screen;
-use crate::describe::outcome::text_of;
-use crate::describe::situation::situation;
 use crate::state::action::Action;
+use crate::story::text_of;
 use crate::testing::Keyboard;
 
 /// Commands, and the words that show them.
@@ -62,7 +61,7 @@ fn after_all_faults_at_once_the_cluster_works_again() {
         &["crash 1", "freeze 4", "isolate 5", "heal all", "speed 1", "run"],
     );
 
-    let sentence = text_of(&situation(keyboard.wait(1_000).app.scene().snapshot));
+    let sentence = text_of(&keyboard.wait(1_000).app.scene().situation());
     assert!(sentence.ends_with("and reaches all voters."), "{sentence}");
     assert!(!screen(&mut keyboard, 120, 36).contains(":heal all"));
 }
@@ -72,7 +71,7 @@ fn one_sentence_states_the_situation() {
     let mut keyboard = Keyboard::with_leader(5, 42);
     let mut after = |lines: &[&str], millis| {
         does(&mut keyboard, lines);
-        text_of(&situation(keyboard.wait(millis).app.scene().snapshot))
+        text_of(&keyboard.wait(millis).app.scene().situation())
     };
 
     assert_eq!(

@@ -1,4 +1,7 @@
-//! Each outcome is true: the simulator, which knows nothing about the Story, agrees with it.
+//! Each row is true at its place: the simulator, which knows nothing about the Story, agrees with it.
+
+#[path = "../../../tests/common/actions.rs"]
+mod actions;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -6,164 +9,303 @@ use std::time::Duration;
 
 use raft_simulator::fuzz::Random;
 
-use crate::cluster::story::Story;
-use crate::cluster::story::outcome::{Election, Fate, Outcome, Request};
-use crate::meaning::{Answer, Ask};
-use crate::playground::{BarEnd, ClientBar, NodeView, Snapshot};
+use crate::cluster::session::Playable as _;
+use crate::describe::signs::{Sign, Signs};
+use crate::meaning::{Answer, Ask, Lifeline, Standing};
+use crate::playground::{
+    BarEnd, Command, Condition, NodeView, Rewind as _, RoleView, Snapshot, TimedCommand,
+};
 use crate::state::action::Action;
-use crate::testing::Keyboard;
-use crate::types::LogPosition;
+use crate::story::{Chronicle, Outcome, Request, Status, text_of};
+use crate::testing::{Keyboard, Played, fresh};
+use crate::types::{LogPosition, NodeId, ProposalId};
 
-/// Returns a line for the palette. Each write has a key of its own.
-fn command(random: &mut Random, nodes: u64, turn: u32) -> String {
-    let [one, other] = [(); 2].map(|()| 1 + random.below(nodes));
-    match random.below(24) {
-        0 | 1 => "isolate leader".to_owned(),
-        2 => format!("partition {one},{other}"),
-        3 | 4 => "heal".to_owned(),
-        5 => format!("crash {one}"),
-        6 => format!("power-cut {one}"),
-        7 => "restart all".to_owned(),
-        8 => format!("loss {}%", random.one_of(&[0, 30, 60])),
-        9 | 10 => "snapshot leader".to_owned(),
-        11 => "join".to_owned(),
-        12 => format!("remove {one}"),
-        13 => format!("elect {one}"),
-        14 => random.one_of(&["prevote on", "heal all"]).to_owned(),
-        15..=18 => format!("propose {one} k{turn}=1"),
-        _ => format!("propose k{turn}=1"),
+/// Returns the commands of a user who types at random.
+fn random_commands(nodes: u64, seed: u64) -> Vec<TimedCommand> {
+    let mut random = Random::new(seed, 0);
+    let mut keyboard = Keyboard::new(nodes, seed);
+    keyboard.app.update(Action::Words("speed 1".to_owned()));
+    for turn in 0..60 {
+        for _ in 0..random.below(6) {
+            keyboard.app.update(Action::Run);
+            keyboard.app.tick(Duration::from_millis(random.below(100)));
+        }
+        let nodes = keyboard.app.scene().snapshot.nodes.len() as u64;
+        keyboard
+            .app
+            .update(Action::Words(actions::action(&mut random, nodes, turn)));
     }
+    keyboard.app.session.commands().to_vec()
 }
 
-fn outcomes(story: &Story, passed: usize) -> Vec<Outcome> {
-    let rows = story.rows().all().iter().filter(|row| row.lines[0] < passed);
-    rows.map(|row| row.after(passed).clone()).collect()
+/// All that a reader sees of a row.
+#[derive(Clone, Debug, PartialEq)]
+struct Seen {
+    text: String,
+    signs: BTreeMap<NodeId, Sign>,
+    lifelines: Vec<Lifeline>,
+}
+
+fn seen(chronicle: &Chronicle, passed: usize) -> Vec<Seen> {
+    let seen = |row: usize| Seen {
+        text: text_of(&chronicle.rows().all()[row].sentences(passed)[0]),
+        signs: Signs::of(chronicle, row, passed).of_server,
+        lifelines: chronicle.lifelines(row, passed).to_vec(),
+    };
+    (0..chronicle.begun(passed)).map(seen).collect()
 }
 
 fn is_committed(entry: LogPosition, snapshot: &Snapshot) -> bool {
     snapshot.committed.term_at(entry.index) == Some(entry.term)
 }
 
-fn has_on_disk(node: &NodeView, entry: LogPosition, snapshot: &Snapshot) -> bool {
+fn has_copy(node: &NodeView, entry: LogPosition, snapshot: &Snapshot) -> bool {
     if entry.index < node.log.base().index {
         return is_committed(entry, snapshot);
     }
     node.log.term_at(entry.index) == Some(entry.term)
 }
 
-fn check_write(request: &Request, bar: &ClientBar, snapshot: &Snapshot) {
-    let is_same = matches!(
-        (&request.answer, &bar.end),
-        (Some(Answer::Done(_)), BarEnd::Answered { .. })
-            | (Some(Answer::Refused), BarEnd::Refused(_))
-            | (Some(Answer::Unknown), BarEnd::Unknown(_))
-            | (None, BarEnd::Waiting)
-    );
-    assert!(is_same, "{request:?} {bar:?}");
-
-    let Some(entry) = &request.entry else { return };
-    assert_eq!(entry.name, bar.words);
-    assert_eq!(
-        request.fate == Fate::Committed,
-        is_committed(entry.position, snapshot),
-        "{request:?}"
-    );
-
-    // While a server writes, its log in memory differs from that on its disk.
-    for node in snapshot
+/// Returns each running server, and its members if it leads. A change of these closes the rows.
+fn offices(snapshot: &Snapshot) -> Vec<(NodeId, Option<String>)> {
+    let office = |node: &NodeView| {
+        let leads = matches!(node.role, RoleView::Leader { .. });
+        (node.id, leads.then(|| node.log.configuration().to_string()))
+    };
+    snapshot
         .nodes
         .iter()
-        .filter(|node| node.is_up() && node.writes.is_empty())
-    {
-        let has_copy = has_on_disk(node, entry.position, snapshot);
-        assert_eq!(
-            request.holders.contains(&node.id),
-            has_copy,
-            "{} {request:?}",
-            node.id
-        );
-    }
+        .filter(|node| node.condition != Condition::Down)
+        .map(office)
+        .collect()
 }
 
-/// Checks the rows of this moment. Returns the fate of each write that has an entry.
-fn check(keyboard: &mut Keyboard) -> BTreeMap<String, Fate> {
-    let bars = keyboard.app.session.requests(usize::MAX);
-    let scene = keyboard.app.scene();
-    let (mut winners, mut fates) = (BTreeSet::new(), BTreeMap::new());
+/// Reads the Story after each event of a run.
+struct Reader {
+    world: Played,
+    chronicle: Chronicle,
+    /// The rows after the last event.
+    rows: Vec<Outcome>,
+    /// The first rows, which must never change.
+    closed: Vec<Seen>,
+    offices: Vec<(NodeId, Option<String>)>,
+    lost: BTreeSet<ProposalId>,
+}
 
-    for outcome in outcomes(scene.story, scene.story.len()) {
-        match outcome {
-            Outcome::Election(Election {
-                winner: Some(won), ..
-            }) => {
-                let voters = won.votes.iter().filter_map(|id| scene.snapshot.node(*id));
-                for voter in voters.filter(|voter| voter.term == won.term) {
-                    assert_eq!(voter.vote, Some(won.id), "{won:?}");
+impl Reader {
+    /// `is_fault` is true after a command that is no request.
+    fn read(&mut self, is_fault: bool) {
+        let told = self.world.__private_drain_told();
+        if told.is_empty() {
+            return;
+        }
+        for line in told {
+            self.chronicle.push(line);
+        }
+
+        let snapshot = self.world.snapshot();
+        let rows = self.chronicle.rows().all();
+        let is_new = |row: &usize| self.rows.get(*row) != Some(rows[*row].latest());
+        let changed: Vec<usize> = (0..rows.len()).filter(is_new).collect();
+        for &row in &changed {
+            assert!(
+                row >= self.closed.len(),
+                "a closed row has changed: {}",
+                rows[row].text()
+            );
+            self.check_row(row, &snapshot);
+        }
+
+        let offices = offices(&snapshot);
+        if is_fault || offices != self.offices {
+            // The last row can be the one that tells the change.
+            let mut seen = seen(&self.chronicle, self.chronicle.lines().len());
+            assert_eq!(seen[..self.closed.len()], self.closed);
+            let is_continued =
+                changed.contains(&self.rows.len().wrapping_sub(1)) || rows.len() == self.rows.len();
+            seen.truncate(self.rows.len() - usize::from(is_continued));
+            self.closed = seen;
+        }
+        self.offices = offices;
+
+        self.rows.resize(rows.len(), Outcome::Results(Vec::new()));
+        for row in changed {
+            self.rows[row] = rows[row].latest().clone();
+        }
+        self.check_nothing_is_untold(&snapshot);
+    }
+
+    /// Checks a row that is new or has changed.
+    fn check_row(&self, row: usize, snapshot: &Snapshot) {
+        let passed = self.chronicle.lines().len();
+        let outcome = self.chronicle.rows().all()[row].latest();
+        let entry = outcome
+            .requests()
+            .last()
+            .and_then(|request| request.entry.as_ref());
+
+        let lifelines = self.chronicle.lifelines(row, passed);
+        for (id, sign) in Signs::of(&self.chronicle, row, passed).of_server {
+            if sign == Sign::User {
+                continue;
+            }
+            let node = snapshot.node(id).unwrap();
+            let has_line = lifelines
+                .iter()
+                .any(|own| own.id == id && own.standing != Standing::Down);
+            assert_eq!(has_line, sign != Sign::Stop, "{id} {outcome:?}");
+
+            let is_true = match (sign, outcome.winner()) {
+                (Sign::Stop, _) => node.condition == Condition::Down,
+                // The server has failed in this very step, which a later row tells.
+                _ if node.failure.is_some() => true,
+                (Sign::Win, Some(won)) => {
+                    node.term == won.term && matches!(node.role, RoleView::Leader { .. })
                 }
-                assert!(winners.insert((won.id, won.term)), "{won:?} has two rows");
-            }
-            Outcome::Request(
-                ref request @ Request {
-                    ask: Ask::Write(ref name),
-                    ..
-                },
-            ) => {
-                let bar = bars.iter().find(|bar| bar.words == *name).unwrap();
-                check_write(request, bar, scene.snapshot);
-                fates.extend(request.entry.as_ref().map(|_| (name.clone(), request.fate)));
-            }
-            _ => {}
+                (Sign::Vote, Some(won)) => node.term > won.term || node.vote == Some(won.id),
+                (Sign::Commit, _) => node.commit >= entry.unwrap().position.index,
+                (Sign::Copy | Sign::OpenCopy, _) => has_copy(node, entry.unwrap().position, snapshot),
+                (Sign::Snapshot, _) => node.snapshot.is_some(),
+                _ => node.condition != Condition::Down,
+            };
+            assert!(is_true, "{id} {sign:?} {outcome:?}");
+        }
+
+        for request in outcome.requests() {
+            self.check_request(request, snapshot);
         }
     }
 
-    for leader in scene.snapshot.leaders() {
-        assert!(winners.contains(&(leader.id, leader.term)), "{winners:?}");
+    fn check_request(&self, request: &Request, snapshot: &Snapshot) {
+        if let (Ask::Write(name), Some(answer)) = (&request.ask, &request.answer) {
+            let bars = self.world.requests(usize::MAX);
+            let bar = bars.iter().find(|bar| bar.words == *name).unwrap();
+            let is_same = matches!(
+                (answer, &bar.end),
+                (Answer::Done(_), BarEnd::Answered { .. })
+                    | (Answer::Refused, BarEnd::Refused(_))
+                    | (Answer::Unknown, BarEnd::Unknown(_))
+            );
+            assert!(is_same, "{request:?} {bar:?}");
+            assert!(
+                request.entry.as_ref().is_none_or(|entry| entry.name == *name),
+                "{request:?}"
+            );
+        }
+
+        // While a server writes, its log in memory differs from that on its disk.
+        let Some(entry) = &request.entry else { return };
+        for node in snapshot
+            .nodes
+            .iter()
+            .filter(|node| node.is_up() && node.writes.is_empty())
+        {
+            let has_copy = has_copy(node, entry.position, snapshot);
+            assert_eq!(
+                request.holders.contains(&node.id),
+                has_copy,
+                "{} {request:?}",
+                node.id
+            );
+        }
     }
-    fates
+
+    /// Checks that the last lifelines, and the last word about each leader and each write, hold now.
+    fn check_nothing_is_untold(&mut self, snapshot: &Snapshot) {
+        let last = &self.chronicle.rows().all().last().unwrap().lifelines;
+        let drawn = last.iter().filter(|own| own.standing != Standing::Down);
+        let drawn: Vec<_> = drawn
+            .map(|own| (own.id, own.standing == Standing::Leader))
+            .collect();
+        let real: Vec<_> = self
+            .offices
+            .iter()
+            .map(|(id, office)| (*id, office.is_some()))
+            .collect();
+        assert_eq!(drawn, real);
+
+        for leader in snapshot.leaders() {
+            let wins = self.rows.iter().filter_map(Outcome::winner);
+            assert_eq!(
+                wins.filter(|won| (won.id, won.term) == (leader.id, leader.term))
+                    .count(),
+                1
+            );
+        }
+
+        let requests = self.rows.iter().flat_map(Outcome::requests);
+        let latest: BTreeMap<_, _> = requests.map(|request| (request.id, request)).collect();
+        for (id, request) in latest {
+            let Some(entry) = &request.entry else { continue };
+            let status = request.status();
+            assert_eq!(
+                status == Status::Committed,
+                is_committed(entry.position, snapshot),
+                "{request:?}"
+            );
+
+            if matches!(status, Status::Doomed | Status::Lost) {
+                self.lost.insert(id);
+            } else {
+                assert!(!self.lost.contains(&id), "a loss is final: {request:?}");
+                let is_decided = snapshot.committed.term_at(entry.position.index).is_some();
+                assert_eq!(is_decided, status == Status::Committed, "{request:?}");
+            }
+        }
+    }
 }
 
 fn assert_runs_are_told_truly(seeds: Range<u64>) {
-    let (mut lost, mut installed) = (0, 0);
+    let mut all = Vec::new();
     for seed in seeds {
-        let mut random = Random::new(seed, 0);
-        let mut keyboard = Keyboard::with_leader(random.one_of(&[3, 5]), seed);
-        keyboard.app.update(Action::Words("speed 1".to_owned()));
+        println!("seed {seed}");
+        let nodes = 3 + 2 * (seed % 2);
+        let mut world = fresh(nodes, seed);
+        let mut reader = Reader {
+            offices: offices(&world.snapshot()),
+            world,
+            chronicle: Chronicle::default(),
+            rows: Vec::new(),
+            closed: Vec::new(),
+            lost: BTreeSet::new(),
+        };
 
-        let (mut past, mut decided) = (Vec::new(), BTreeMap::new());
-        for turn in 0..60 {
-            let nodes = keyboard.app.scene().snapshot.nodes.len() as u64;
-            let words = command(&mut random, nodes, turn);
-            println!("seed {seed}: {words}");
-            keyboard.app.update(Action::Words(words));
-
-            for _ in 0..random.below(6) {
-                keyboard.app.update(Action::Run);
-                keyboard.app.tick(Duration::from_millis(random.below(100)));
-                for (name, fate) in check(&mut keyboard)
-                    .into_iter()
-                    .filter(|(_, fate)| *fate != Fate::Open)
-                {
-                    assert_eq!(*decided.entry(name).or_insert(fate), fate, "a fate is final");
-                }
+        let mut past = Vec::new();
+        for TimedCommand { at, after, command } in random_commands(nodes, seed) {
+            while reader.world.is_due_before(at, after) && reader.world.step() {
+                reader.read(false);
             }
+            reader.world.run_into(at, after);
+            let passed = reader.chronicle.lines().len();
+            past.push((passed, seen(&reader.chronicle, passed)));
 
-            let story = keyboard.app.scene().story;
-            past.push((story.len(), outcomes(story, story.len())));
+            let is_request = matches!(
+                command,
+                Command::Propose { .. }
+                    | Command::Join
+                    | Command::Remove(_)
+                    | Command::Promote(_)
+                    | Command::Transfer(_)
+                    | Command::Reconfigure { .. }
+            );
+            reader.world.command(command).unwrap();
+            reader.read(!is_request);
         }
 
-        let story = keyboard.app.scene().story;
-        for (passed, shown) in &past {
-            assert_eq!(outcomes(story, *passed), *shown, "the past keeps its rows");
+        for (passed, shown) in past {
+            assert_eq!(seen(&reader.chronicle, passed), shown, "the past keeps its rows");
         }
-
-        let is_installed = |outcome: &&Outcome| matches!(outcome, Outcome::Repair(own) if own.has_snapshot);
-        installed += outcomes(story, story.len()).iter().filter(is_installed).count();
-        lost += decided.values().filter(|fate| **fate == Fate::Lost).count();
+        all.extend(reader.rows);
     }
+
     assert!(
-        lost > 0 && installed > 0,
-        "lost {lost}, installed {installed}: both must occur"
+        all.iter()
+            .any(|row| matches!(row, Outcome::Repair(own) if own.has_snapshot))
     );
+    for status in [Status::Committed, Status::Doomed, Status::Lost] {
+        let is_late = |row: &Outcome| matches!(row, Outcome::Results(own) if own[0].status() == status);
+        assert!(all.iter().any(is_late), "{status:?} must occur");
+    }
 }
 
 #[test]
@@ -174,5 +316,5 @@ fn random_runs_are_told_truly() {
 #[test]
 #[ignore = "a wider search; tools/long-tests runs it"]
 fn more_random_runs_are_told_truly() {
-    assert_runs_are_told_truly(16..200);
+    assert_runs_are_told_truly(16..400);
 }

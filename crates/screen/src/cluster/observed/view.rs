@@ -8,7 +8,6 @@ use bytes::Bytes;
 
 use crate::check::{Ballot, Base, Checker, Fact, Found, Kept, Property};
 use crate::cluster::session::Banner;
-use crate::cluster::story::Told;
 use crate::consensus::{Event, Log, ReplicationState, RoleName};
 use crate::machine::{Inspect, KeyValue, SessionTable};
 use crate::meaning::{plain_meaning, tell_command_with_meaning, tell_with_meanings};
@@ -19,6 +18,7 @@ use crate::playground::{
 };
 use crate::recording::{CONNECTION_REFUSED, CallEnd, ClientCall, Observation, Observed};
 use crate::server::{JournalWrite, NodeState, Step, Summary};
+use crate::story::Told;
 use crate::types::{self, Configuration, Entries, Incarnation, LogIndex, NodeId, SnapshotData, VirtualTime};
 
 /// Maximum number of log entries that are kept for each server.

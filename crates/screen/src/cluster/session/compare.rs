@@ -1,8 +1,8 @@
 //! Comparison of two branches of a session.
 
 use super::{Playable, Session};
-use crate::cluster::compare::{Comparison, Side};
-use crate::playground::{Branch, BranchId, ClientBar};
+use crate::cluster::compare::{Compared, Comparison, Side};
+use crate::playground::{Branch, BranchId};
 use crate::types::VirtualTime;
 
 /// Number of requests that are kept of each branch.
@@ -21,22 +21,32 @@ impl<W: Playable> Session<W> {
         let here = self.timeline.return_point(&mut self.world)?;
         let kept = self.travels.put_aside();
         let sides = self.work("comparing", at, |session| {
-            [(0, shown), (1, other)].map(|(place, branch)| {
-                let side = session.side(branch, at);
-                session.compared[place] = session.world.requests(REQUESTS);
-                side
-            })
+            [shown, other].map(|branch| Some((session.side(branch, at)?, session.so_far())))
         });
         let is_back = self.return_to(&here);
         self.travels.put_back(kept);
         self.look();
-        let [one, other] = sides;
-        Some(Comparison::new([one?, other?])).filter(|_| is_back)
+
+        let ([Some(one), Some(other)], true) = (sides, is_back) else {
+            return None;
+        };
+        self.compared = [one.1, other.1];
+        Some(Comparison::new([one.0, other.0]))
     }
 
-    /// Returns the latest requests in both branches of the last comparison.
-    pub(crate) fn compared_requests(&self) -> [&[ClientBar]; 2] {
-        self.compared.each_ref().map(Vec::as_slice)
+    /// Returns both branches of the last comparison.
+    pub(crate) fn compared(&self) -> &[Compared; 2] {
+        &self.compared
+    }
+
+    fn so_far(&self) -> Compared {
+        let mut story = self.story.clone();
+        story.show_only(None);
+        story.truncate(self.journey.passed(story.len()));
+        Compared {
+            story,
+            requests: self.world.requests(REQUESTS),
+        }
     }
 
     fn side(&mut self, branch: BranchId, at: VirtualTime) -> Option<Side> {

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Playable, Session};
 use crate::cluster::position::{BranchRow, Journey, Past};
-use crate::cluster::story::Told;
 use crate::playground::{BranchId, Moment, ReturnPoint, TimedCommand};
+use crate::story::Told;
 use crate::types::VirtualTime;
 use std::time::Duration;
 
@@ -369,7 +369,8 @@ impl<W: Playable> Session<W> {
         }
         self.take_left();
         let start = self.timeline.here(&self.world);
-        self.replay(rest, last.at, last.after).is_ok() && self.go_to(start)
+        let replayed = self.as_script(|session| session.replay(rest, last.at, last.after));
+        replayed.is_ok() && self.go_to(start)
     }
 
     /// Must be called after a command. If the command has started a branch, both branches share the

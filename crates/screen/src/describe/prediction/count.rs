@@ -74,6 +74,14 @@ impl Count {
         self.voters.is_enough() && self.outgoing.is_none_or(Share::is_enough)
     }
 
+    /// True if no voter is missing, also of the old ones.
+    pub(crate) fn is_all(&self) -> bool {
+        self.outgoing
+            .iter()
+            .chain([&self.voters])
+            .all(|share| share.has == share.of)
+    }
+
     /// Returns true during joint consensus.
     pub fn is_joint(&self) -> bool {
         self.outgoing.is_some()

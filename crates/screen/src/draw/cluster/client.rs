@@ -94,7 +94,8 @@ impl Corner {
         let inner = pane::inner(self.card);
         let shown = &requests[requests.len().saturating_sub(inner.height.into())..];
         for (row, bar) in (0..).zip(shown) {
-            let (outcome, style) = status::outcome(bar, scene, theme, inner.width / 2 + 4);
+            let left = inner.width.saturating_sub(width(&request::sent(bar)) + 3);
+            let (outcome, style) = status::outcome(bar, scene, theme, left.max(inner.width / 2 + 4));
             let room = inner.width.saturating_sub(width(&outcome) + 3);
             Pen::new(buffer, inner, row)
                 .skip(1)

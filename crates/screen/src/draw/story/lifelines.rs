@@ -14,8 +14,6 @@ use crate::types::{NodeId, Term};
 /// The least width of the sentences beside lifelines with gaps, and beside lifelines without.
 const TEXT_BESIDE_WIDE: u16 = 38;
 const TEXT_BESIDE_NARROW: u16 = 29;
-/// Height from which the Story can spare a row for the numbers of the servers.
-const HEIGHT_MIN: u16 = 12;
 
 /// Returns the glyph of a sign, and its style unless it has that of its lifeline.
 fn glyph_of(sign: Sign, joined_by: Option<Term>, theme: &Theme) -> (char, Option<Style>) {
@@ -23,6 +21,7 @@ fn glyph_of(sign: Sign, joined_by: Option<Term>, theme: &Theme) -> (char, Option
     match sign {
         Sign::Vote => (glyph::VOTE, joining),
         Sign::Copy => (glyph::COPY, joining),
+        Sign::OpenCopy => (glyph::OPEN_COPY, joining),
         Sign::Win => (glyph::LEADER, joining),
         Sign::Stop => (glyph::DOWN, Some(theme.bad)),
         Sign::Commit => (glyph::CHECK, Some(theme.good)),
@@ -34,22 +33,22 @@ fn glyph_of(sign: Sign, joined_by: Option<Term>, theme: &Theme) -> (char, Option
 }
 
 /// The columns of the lifelines.
-pub(super) struct Lifelines {
+pub(in crate::draw) struct Lifelines {
     servers: Vec<NodeId>,
     has_gaps: bool,
 }
 
 impl Lifelines {
     /// Returns `None` if an area of the Story has no room for them.
-    pub(super) fn of(snapshot: &Snapshot, area: Rect) -> Option<Self> {
+    pub(in crate::draw) fn of(snapshot: &Snapshot, area: Rect) -> Option<Self> {
         let servers: Vec<NodeId> = snapshot.nodes.iter().map(|node| node.id).collect();
         let count = u16::try_from(servers.len()).ok()?;
         let has_gaps = 1 + 2 * count + TEXT_BESIDE_WIDE <= area.width;
-        let fits = area.height >= HEIGHT_MIN && 2 + count + TEXT_BESIDE_NARROW <= area.width;
+        let fits = 2 + count + TEXT_BESIDE_NARROW <= area.width;
         fits.then_some(Self { servers, has_gaps })
     }
 
-    pub(super) fn draw_numbers(&self, theme: &Theme, pen: &mut Pen<'_>) {
+    pub(in crate::draw) fn draw_numbers(&self, theme: &Theme, pen: &mut Pen<'_>) {
         pen.skip(1);
         for id in &self.servers {
             pen.write(&(id.number() % 10).to_string(), theme.faint)
@@ -58,7 +57,7 @@ impl Lifelines {
     }
 
     /// Draws one row. With `only`, everything has that style.
-    pub(super) fn draw(
+    pub(in crate::draw) fn draw(
         &self,
         lines: &[Lifeline],
         signs: &Signs,

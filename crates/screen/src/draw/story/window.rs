@@ -2,20 +2,15 @@
 
 use std::collections::VecDeque;
 
-use crate::cluster::story::Story;
-use crate::cluster::story::outcome::Outcome;
-use crate::meaning::Fact;
 use crate::playground::Weight;
 use crate::state::view::{Pace, Scene};
 
 /// Number of events that a row unfolds while time is paused at the present.
 const LATEST_EVENTS: usize = 2;
-/// Number of rows before the newest one that never give way.
-const RECENT_ROWS: usize = 3;
 
 /// A line on the screen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Item {
+pub(in crate::draw) enum Item {
     /// An outcome, by the index of its row.
     Row(usize),
     /// A line of an unfolded row, by index.
@@ -51,6 +46,11 @@ pub(super) fn visible(scene: &Scene<'_>, height: u16) -> Vec<Item> {
         return Vec::new();
     }
 
+    let is_searching = is_browsing(scene) || scene.view.story_scroll.is_some() || story.filter().is_some();
+    if !is_searching {
+        return with_gaps(scene, present(scene, room), room);
+    }
+
     // The line that must be visible, and the number of items below it.
     let (line, below) = match (scene.view.explained(), scene.view.story_scroll) {
         (Some(line), _) => (Some(line), room / 2),
@@ -63,7 +63,7 @@ pub(super) fn visible(scene: &Scene<'_>, height: u16) -> Vec<Item> {
     let mut shown = VecDeque::from(items(scene, anchor, room));
     let mut later = (anchor + 1..count).flat_map(|row| items(scene, row, room));
     shown.extend(later.by_ref().take(below.min(room - shown.len())));
-    for row in earlier_rows(scene, anchor, room - shown.len()) {
+    for row in (0..anchor).rev() {
         let own = items(scene, row, room);
         if shown.len() + own.len() > room {
             break;
@@ -77,36 +77,28 @@ pub(super) fn visible(scene: &Scene<'_>, height: u16) -> Vec<Item> {
     with_gaps(scene, shown.into(), room)
 }
 
-/// Returns the rows before `anchor`, the latest first. If they are too many for `room`, older ones that
-/// decided nothing give way, unless the user looks for something.
-fn earlier_rows(scene: &Scene<'_>, anchor: usize, room: usize) -> Vec<usize> {
-    let mut rows: Vec<usize> = (anchor.saturating_sub(3 * room)..anchor).collect();
-    let is_searching =
-        is_browsing(scene) || scene.view.story_scroll.is_some() || scene.story.filter().is_some();
-    let mut surplus = if is_searching {
-        0
-    } else {
-        rows.len().saturating_sub(room)
-    };
+/// Returns the items while the user looks for nothing. If they are too many, the less important give way.
+fn present(scene: &Scene<'_>, room: usize) -> Vec<Item> {
+    let rows = scene.story.rows();
+    let count = rows.all().len();
 
-    rows.retain(|row| {
-        let gives_way = surplus > 0 && row + RECENT_ROWS < anchor && is_minor(scene.story, *row);
-        surplus -= usize::from(gives_way);
-        !gives_way
-    });
-    rows.reverse();
-    rows
-}
+    // The row of the latest event shows what goes on. While time stands, the user steps through its events.
+    let current = scene.story.row_at(scene.story.len() - 1);
+    let own = items(scene, current, room);
+    let left = room - own.len();
+    let mut chosen = rows.most_important(0..count, left + 1);
 
-/// True if the lifelines say enough about a row.
-fn is_minor(story: &Story, row: usize) -> bool {
-    let row = &story.rows().all()[row];
-    match row.after(story.len()) {
-        Outcome::Election(election) => election.winner.is_none(),
-        Outcome::Repair(repair) => repair.deleted.named.is_empty() && !repair.has_snapshot,
-        Outcome::Event(_) => story.meaning(row.lines[0]).fact == Fact::Deposed,
-        _ => false,
+    // While time runs, it never takes the place of an essential row.
+    let gives_way = !has_cursor(scene) && chosen.iter().all(|row| rows.is_essential(*row));
+    if !chosen.contains(&current) && !gives_way {
+        chosen = rows.most_important(0..count, left);
+        chosen.push(current);
+        chosen.sort_unstable();
     }
+    chosen
+        .into_iter()
+        .flat_map(|row| items(scene, row, room))
+        .collect()
 }
 
 /// Returns a row, and some of its events if it has the cursor. They are at most `room` items.
@@ -136,7 +128,7 @@ fn items(scene: &Scene<'_>, row: usize, room: usize) -> Vec<Item> {
 /// Lets each action of the user begin a paragraph, if that hides nothing.
 fn with_gaps(scene: &Scene<'_>, items: Vec<Item>, room: usize) -> Vec<Item> {
     let story = scene.story;
-    let is_action = |row: usize| story[story.rows().all()[row].lines[0]].weight == Weight::Act;
+    let is_action = |row: usize| story.rows().all()[row].weight() == Weight::Act;
 
     let mut spaced = Vec::new();
     for &item in &items {

@@ -3,18 +3,20 @@
 use serde::Serialize;
 
 use super::Millis;
+use crate::cluster::compare::Compared;
 use crate::cluster::story::Story;
-use crate::cluster::story::outcome::Outcome;
-use crate::describe::outcome::{self, Sentence};
 use crate::describe::signs::Signs;
 use crate::meaning::{Lifeline, Standing};
 use crate::playground::{Mark, StoryLine, Weight};
-use crate::state::view::Scene;
+use crate::state::view::{Overlay, Scene};
+use crate::story::{Outcome, Sentence, of_event, text_of};
 use crate::types::{NodeId, Term};
 
 /// Maximum number of rows that have begun, and of known later ones.
 const BEFORE: usize = 40;
 const AFTER: usize = 20;
+/// The number of rows that a usual panel shows without scrolling.
+const IN_VIEW: usize = 14;
 /// Maximum number of leaders on the time line.
 const LEADERS: usize = 60;
 
@@ -27,6 +29,8 @@ pub(super) struct Outcomes {
     filter: Option<String>,
     /// The time and the term of the latest elections that were won.
     wins: Vec<(Millis, Term)>,
+    /// The rows of both branches, while they are compared.
+    compared: Option<[Vec<Row>; 2]>,
 }
 
 #[derive(Serialize)]
@@ -34,6 +38,8 @@ pub(super) struct Outcomes {
 struct Row {
     /// The position of its first event in the trace.
     id: u64,
+    /// The number of rows before it that the same event has begun.
+    part: usize,
     /// The position of the event that explains it.
     decided_by: u64,
     sentence: Sentence,
@@ -41,13 +47,15 @@ struct Row {
     is_future: bool,
     /// True if the explained event belongs to it.
     is_explained: bool,
+    /// True if the other branch of a comparison has it, too.
+    is_shared: bool,
     /// Each running server with its term, and whether it leads.
     lifelines: Vec<(NodeId, Term, bool)>,
     signs: Signs,
 }
 
 impl Outcomes {
-    pub(super) fn of(scene: &Scene<'_>) -> Self {
+    pub(super) fn of(scene: &Scene<'_>, compared: &[Compared; 2]) -> Self {
         let story = scene.story;
         if let Some(panel) = &scene.view.course {
             return panel
@@ -62,16 +70,16 @@ impl Outcomes {
             let lines = story.shown(begun.saturating_sub(BEFORE)..begun + AFTER);
             lines.map(|line| Row::of_event(scene, line, passed)).collect()
         } else {
-            let all = story.rows().all();
-            let begun = all.partition_point(|row| row.lines[0] < passed);
-            let rows = begun.saturating_sub(BEFORE)..all.len().min(begun + AFTER);
-            rows.map(|row| Row::of_outcome(scene, row, passed)).collect()
+            let rows = shown(scene, passed).into_iter();
+            rows.map(|row| Row::of_outcome(story, row, passed, scene.view.explained()))
+                .collect()
         };
 
         Self {
             rows,
             filter: story.filter().map(|filter| filter.text().to_owned()),
             wins: wins(story),
+            compared: compared_rows(scene, compared),
         }
     }
 
@@ -80,38 +88,76 @@ impl Outcomes {
         let passed = scene.story.len();
         let rows = scene.story.rows().all().iter().enumerate();
         // Single events have words that the course does not explain.
-        let shown = rows
-            .filter(|(_, row)| row.lines[0] >= prepared && !matches!(row.after(passed), Outcome::Event(_)));
+        let shown =
+            rows.filter(|(_, row)| row.first >= prepared && !matches!(row.after(passed), Outcome::Event(..)));
         Self {
             rows: shown
-                .map(|(place, _)| Row::of_outcome(scene, place, passed))
+                .map(|(place, _)| Row::of_outcome(scene.story, place, passed, None))
                 .collect(),
             ..Self::default()
         }
     }
 }
 
-impl Row {
-    fn of_outcome(scene: &Scene<'_>, place: usize, passed: usize) -> Self {
-        let story = scene.story;
-        let row = &story.rows().all()[place];
-        let first = &story[row.lines[0]];
-        let is_future = row.lines[0] >= passed;
-        let known = if is_future { story.len() } else { passed };
+/// Returns the rows around the shown moment. At the present, the less important ones give way.
+fn shown(scene: &Scene<'_>, passed: usize) -> Vec<usize> {
+    let rows = scene.story.rows();
+    let count = rows.all().len();
+    if passed < scene.story.len() || scene.view.explained().is_some() {
+        let begun = scene.story.chronicle().begun(passed);
+        return (begun.saturating_sub(BEFORE)..count.min(begun + AFTER)).collect();
+    }
 
-        let outcome = row.after(known);
-        let deciding = row.deciding_line(known);
-        let forms = outcome::of_outcome(outcome, first, &story.meaning(known - 1).lifelines);
-        let is_its = |line: usize| line == deciding || story.rows().of_line(line) == Some(place);
+    // The panel scrolls, so it keeps more essential rows than it shows. The last row says what goes on.
+    let Some(last) = count.checked_sub(1) else {
+        return Vec::new();
+    };
+    let most = rows.most_important(0..last, BEFORE);
+    let essential = most.into_iter().filter(|row| rows.is_essential(*row)).count();
+    [
+        rows.most_important(0..last, essential.max(IN_VIEW - 1)),
+        vec![last],
+    ]
+    .concat()
+}
+
+fn compared_rows(scene: &Scene<'_>, compared: &[Compared; 2]) -> Option<[Vec<Row>; 2]> {
+    let Some(Overlay::Compare(comparison)) = &scene.view.overlay else {
+        return None;
+    };
+    Some([0, 1].map(|side| {
+        let own = &compared[side];
+        let row = |place| Row {
+            is_shared: own.shares(place, &compared[1 - side]),
+            ..Row::of_outcome(&own.story, place, own.story.len(), None)
+        };
+        own.shown(comparison.parted_at(), BEFORE)
+            .into_iter()
+            .map(row)
+            .collect()
+    }))
+}
+
+impl Row {
+    fn of_outcome(story: &Story, place: usize, passed: usize, explained: Option<usize>) -> Self {
+        let chronicle = story.chronicle();
+        let row = &story.rows().all()[place];
+        let is_future = row.first >= passed;
+
+        let deciding = row.deciding_line(if is_future { story.len() } else { passed });
+        let is_its = |line: usize| line == deciding || chronicle.row_of_line(line) == Some(place);
+        let is_single = matches!(row.latest(), Outcome::Actions(_) | Outcome::Event(..));
         Self {
-            id: first.ordinal,
+            id: row.head.ordinal,
+            part: place - chronicle.begun(row.first),
             decided_by: story[deciding].ordinal,
-            sentence: choose(forms, outcome),
-            weight: weight(first),
+            sentence: choose(row.sentences(passed), is_single),
+            weight: weight(row.weight(), &row.head),
             is_future,
-            is_explained: scene.view.explained().is_some_and(is_its),
-            lifelines: running(story.lifelines_of_row(place, passed)),
-            signs: Signs::of(outcome, first.node),
+            is_explained: explained.is_some_and(is_its),
+            is_shared: false,
+            lifelines: running(chronicle.lifelines(place, passed)),
+            signs: Signs::of(chronicle, place, passed),
         }
     }
 
@@ -121,8 +167,10 @@ impl Row {
         Self {
             id: line.ordinal,
             decided_by: line.ordinal,
-            sentence: choose(outcome::of_event(line, &meaning.fact), &Outcome::Event(1)),
-            weight: weight(line),
+            sentence: choose(of_event(line, &meaning.fact), true),
+            weight: weight(line.weight, line),
+            part: 0,
+            is_shared: false,
             is_future: index >= passed,
             is_explained: scene.view.explained() == Some(index),
             lifelines: running(&meaning.lifelines),
@@ -132,21 +180,20 @@ impl Row {
 }
 
 /// Returns the longest form that needs about one line of the panel.
-fn choose(mut forms: Vec<Sentence>, outcome: &Outcome) -> Sentence {
-    const LINE: usize = 38;
+fn choose(mut forms: Vec<Sentence>, is_single: bool) -> Sentence {
+    const LINE: usize = 40;
 
     // The short form of a single event can be cut off, so it gets two lines.
-    let is_single = matches!(outcome, Outcome::Action(_) | Outcome::Event(_));
     let letters = if is_single { 2 * LINE } else { LINE };
-    let fits = |form: &Sentence| outcome::text_of(form).chars().count() <= letters;
+    let fits = |form: &Sentence| text_of(form).chars().count() <= letters;
     match forms.iter().position(fits) {
         Some(place) => forms.swap_remove(place),
         None => forms.pop().unwrap_or_default(),
     }
 }
 
-fn weight(line: &StoryLine) -> &'static str {
-    match line.weight {
+fn weight(weight: Weight, line: &StoryLine) -> &'static str {
+    match weight {
         Weight::Act => "action",
         _ if line.mark == Some(Mark::Violation) => "violation",
         Weight::Turn => "turn",

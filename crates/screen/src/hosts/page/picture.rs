@@ -3,18 +3,14 @@
 
 use serde::Serialize;
 
-use crate::cluster::story::outcome::{Fate, Outcome};
 use crate::describe::faults::Fault;
-use crate::describe::outcome::{Sentence, Tone, piece, plain};
 use crate::describe::prediction::{self, Count};
 use crate::describe::server::{self, Standing};
 use crate::describe::{content, request, situation};
 use crate::playground::{BarEnd, ClientBar, NodeView, RoleView};
 use crate::state::view::Scene;
+use crate::story::{Sentence, Status, Tone, piece, plain};
 use crate::types::{LogIndex, NodeId, Term};
-
-/// The number of rows in which the entry of a request is searched.
-const RECENT_ROWS: usize = 100;
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -80,6 +76,8 @@ struct Card {
     term: Option<Term>,
     is_committed: bool,
     is_lost: bool,
+    /// What has become of it in several lengths, if its answer does not say that.
+    fate: Vec<String>,
     /// Why its answer is wrong.
     mistake: Option<String>,
 }
@@ -144,7 +142,7 @@ fn headline(scene: &Scene<'_>) -> Sentence {
         }
         Some(_) => format!("{}.", situation::servers(snapshot.nodes.len())),
         None if scene.view.notes.ask() => situation::leadership(snapshot, true),
-        None => return situation::situation(snapshot),
+        None => return scene.situation(),
     };
     vec![plain(text)]
 }
@@ -238,8 +236,11 @@ fn count(node: &NodeView, scene: &Scene<'_>) -> Option<(Vec<String>, Option<Tall
 
             // "0 copies" would contradict the entry in the leader's log.
             let copies = match counted.known.has() {
-                0 => "no saved copy".to_owned(),
-                _ => counted.known.counted("copy", "copies"),
+                0 if knows.is_some() => "no saved copy".to_owned(),
+                0 => "knows of no saved copy".to_owned(),
+                _ if knows.is_some() => counted.known.counted("copy", "copies"),
+                // More disks can have the entry than the leader has heard of.
+                _ => format!("knows of {}", counted.known.counted("copy", "copies")),
             };
             let long = if counted.known.is_joint() {
                 format!("{name}: {copies}")
@@ -285,28 +286,13 @@ fn remark(node: &NodeView, scene: &Scene<'_>) -> Vec<String> {
 
 impl Card {
     fn of(bar: &ClientBar, scene: &Scene<'_>) -> Self {
-        let story = scene.story;
-        let passed = scene.journey.passed(story.len());
-        let begun = story.rows().all().partition_point(|row| row.lines[0] < passed);
-
-        let mut recent = story.rows().all()[..begun].iter().rev().take(RECENT_ROWS);
-        let write = recent.find_map(|row| match row.after(passed) {
-            Outcome::Request(own) if story[row.lines[0]].at == bar.called => {
-                let entry = own.entry.as_ref().filter(|entry| entry.name == bar.words)?;
-                let is_its = story[row.lines[0]].node == request::receiver(bar);
-                is_its.then_some((entry.position.term, own.fate))
-            }
-            _ => None,
-        });
-        // In the course, only the answer says what has become of a write.
-        let fate = write
-            .map(|(_, fate)| fate)
-            .filter(|_| scene.view.course.is_none());
-
+        let entry = scene.write_of(bar).and_then(|write| write.entry.as_ref());
+        let status = scene.status_of(bar);
         Self {
-            term: write.map(|(term, _)| term),
-            is_committed: fate == Some(Fate::Committed),
-            is_lost: fate == Some(Fate::Lost),
+            term: entry.map(|entry| entry.position.term),
+            is_committed: status == Some(Status::Committed),
+            is_lost: matches!(status, Some(Status::Doomed | Status::Lost)),
+            fate: request::fate(bar, status),
             mistake: scene.mistake(bar).map(str::to_owned),
         }
     }

@@ -1,7 +1,7 @@
 //! Finds the fact of a record. Like the texts, it reads the memory before that has noted the record.
 
 use super::Describe;
-use super::meaning::{Action, Answer, Ask, Cause, Fact, NamedEntry, Stretch};
+use super::meaning::{Answer, Ask, Cause, Fact, NamedEntry, Stretch};
 use super::memory::Memory;
 use super::replication::{NAMED_MAX, payload};
 use super::words::{label, last_label};
@@ -9,7 +9,7 @@ use crate::consensus::{ChangeCause, Event, RoleName};
 use crate::machine::readable;
 use crate::node::ClientAnswer;
 use crate::playground::command::Command;
-use crate::playground::record::{Loss, Stop, TraceEvent};
+use crate::playground::record::{Handling, Loss, Stop, TraceEvent};
 use crate::types::{
     AppendEntriesResponse, Entry, Envelope, LogIndex, LogPosition, Message, MessageKind, NodeId, ProposalId,
 };
@@ -23,22 +23,39 @@ impl Facts<'_> {
     /// `request` is the ID that the world has given to a command.
     pub(super) fn of(&self, what: &TraceEvent, request: Option<ProposalId>) -> Fact {
         match what {
-            TraceEvent::Commanded(command) => self.of_command(command, request, true),
-            TraceEvent::ClientAsked(command) => self.of_command(command, request, false),
+            TraceEvent::Commanded(command) => match request {
+                Some(id) => Fact::Request {
+                    id,
+                    ask: self.ask(command),
+                },
+                None => Fact::Action(command.clone()),
+            },
+            // A foreign log says that a client has asked, but not what it was told.
+            TraceEvent::ClientAsked(_) => request.map_or(Fact::Detail, Fact::OfWorkload),
             TraceEvent::Node { node, event } => self.of_event(*node, event),
             TraceEvent::Started { node, last, .. } => {
                 let unsynced = self.memory.node(*node).durable.next();
-                Fact::Started(self.stretch(*node, unsynced, last.index))
+                Fact::Started {
+                    unsynced: self.stretch(*node, unsynced, last.index),
+                    last: *last,
+                }
             }
             TraceEvent::Stopped { how, .. } => match how {
                 Stop::Crash { .. } => Fact::Detail,
-                Stop::PowerCut { .. } | Stop::Failed { .. } => Fact::Other,
+                Stop::PowerCut { .. } => Fact::Other,
+                Stop::Failed { .. } => Fact::Failed,
             },
             TraceEvent::Sent { envelope, .. } | TraceEvent::Delivered { envelope, .. } => {
                 self.of_message(envelope)
             }
             TraceEvent::Lost { envelope, reason, .. } if *reason != Loss::ByHand => self.of_message(envelope),
-            TraceEvent::Lost { .. } | TraceEvent::Handled { .. } => Fact::Action(Action::Other),
+            TraceEvent::Lost { message, .. } => Fact::Action(Command::Drop(*message)),
+            TraceEvent::Handled { message, how, .. } => Fact::Action(match how {
+                Handling::Held => Command::Hold(*message),
+                Handling::Released { .. } => Command::Release(*message),
+                Handling::Delivered => Command::Deliver(*message),
+                Handling::Duplicated { .. } => Command::Duplicate(*message),
+            }),
             TraceEvent::Applied { node, position, .. } => {
                 Fact::OfEntries(self.stretch(*node, position.index, position.index))
             }
@@ -55,34 +72,26 @@ impl Facts<'_> {
         }
     }
 
-    fn of_command(&self, command: &Command, request: Option<ProposalId>, is_users: bool) -> Fact {
-        match (request, command) {
-            (Some(id), _) => Fact::Request {
-                id,
-                ask: self.ask(command),
-                is_users,
-            },
-            // A foreign log says that a client has asked, but not what it was told.
-            (None, _) if !is_users => Fact::Detail,
-            (None, Command::Crash(_) | Command::CutPower(_) | Command::Tear(_)) => Fact::Action(Action::Stop),
-            (None, _) => Fact::Action(Action::Other),
-        }
-    }
-
     fn ask(&self, command: &Command) -> Ask {
         match command {
             Command::Propose { command, .. } => Ask::Write(label(&(self.describe)(command.as_bytes()))),
             Command::Read { query, .. } => Ask::Read(label(&readable(query.as_bytes()))),
             Command::Via { command, .. } => self.ask(command),
-            Command::Join
-            | Command::JoinVia(_)
-            | Command::Promote(_)
-            | Command::ForcePromote(_)
-            | Command::Demote(_)
-            | Command::Remove(_)
-            | Command::Reconfigure { .. }
-            | Command::ForceReconfigure { .. } => Ask::Members,
-            _ => Ask::Other,
+            Command::Join | Command::JoinVia(_) => Ask::Members("The new member".to_owned()),
+            Command::Promote(id) | Command::ForcePromote(id) => {
+                Ask::Members(format!("The promotion of {id}"))
+            }
+            Command::Demote(id) => Ask::Members(format!("The demotion of {id}")),
+            Command::Remove(id) => Ask::Members(format!("The removal of {id}")),
+            Command::Reconfigure { .. } | Command::ForceReconfigure { .. } => {
+                Ask::Members("The change of voters".to_owned())
+            }
+            Command::Transfer(id) => Ask::Other(format!("The transfer to {id}")),
+            Command::OpenSession { .. } => Ask::Other("The new session".to_owned()),
+            Command::CloseSession { session, .. } => Ask::Other(format!("The end of {session}")),
+            Command::ProposeIn { command, .. } => Ask::Other(label(&(self.describe)(command.as_bytes()))),
+            Command::Retry { .. } => Ask::Other("The retry".to_owned()),
+            _ => Ask::Other("The request".to_owned()),
         }
     }
 
@@ -112,7 +121,11 @@ impl Facts<'_> {
                 index,
             };
             let name = name.unwrap_or_else(|| format!("entry {index}"));
-            Fact::Appended(NamedEntry { position, name }, cause)
+            Fact::Appended {
+                entry: NamedEntry { position, name },
+                cause,
+                needs: node.needs,
+            }
         };
         let noop = || Some(payload(self.describe, &Entry::noop(node.term)));
 
@@ -142,8 +155,11 @@ impl Facts<'_> {
             Event::AdoptedTerm {
                 role: RoleName::Leader,
                 ..
-            } => Fact::Deposed,
-            Event::LostQuorum { .. } | Event::TransferAborted { .. } | Event::DataLost { .. } => Fact::Other,
+            }
+            | Event::RemovedItself { .. }
+            | Event::LostQuorum { .. }
+            | Event::TransferAborted { .. }
+            | Event::DataLost { .. } => Fact::Other,
             Event::AdoptedTerm { .. }
             | Event::RecognisedLeader { .. }
             | Event::OwnVoteCounted { .. }
@@ -169,9 +185,8 @@ impl Facts<'_> {
                 index, after, cause, ..
             } => {
                 let cause = match cause {
-                    ChangeCause::Proposal(id) => Cause::Request(*id),
-                    ChangeCause::LeaveJoint => Cause::LeaveJoint,
-                    ChangeCause::CaughtUp(_) => Cause::Promotion,
+                    ChangeCause::Proposal(id) => Cause::Members(Some(*id)),
+                    ChangeCause::LeaveJoint | ChangeCause::CaughtUp(_) => Cause::Members(None),
                 };
                 appended(*index, Some(after.to_string()), cause)
             }
@@ -183,10 +198,9 @@ impl Facts<'_> {
             Event::CommittedByCounting { through, .. } | Event::CommitLearned { through, .. } => {
                 Fact::Committed(self.stretch(own, node.commit.next(), *through))
             }
-            Event::CommitWithheld {
-                position: LogPosition { index, .. },
+            Event::CommitWithheld { position } => {
+                Fact::Withheld(self.stretch(own, node.commit.next(), position.index))
             }
-            | Event::RemovedItself { index } => Fact::OfEntries(self.stretch(own, *index, *index)),
 
             Event::CheckFailed { .. } | Event::PieceReceived { .. } => Fact::Behind(own),
             Event::SnapshotNeeded { follower, .. } => Fact::Behind(*follower),

@@ -1,8 +1,9 @@
-//! The meaning of a line of the story, as data. The screen finds outcomes from these, never from texts.
+//! The meaning of a line of the story, as data. Outcomes are found from these, never from texts.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use crate::playground::Command;
 use crate::types::{LogIndex, LogPosition, NodeId, ProposalId, Term};
 
 /// The content of a line of the story.
@@ -14,6 +15,8 @@ pub struct Meaning {
     pub answers: Vec<(ProposalId, Answer)>,
     /// All servers after it, by ID.
     pub lifelines: Arc<[Lifeline]>,
+    /// True for a command that is not the user's own.
+    pub is_scripted: bool,
 }
 
 /// An event. Its server is the `node` of its line.
@@ -22,21 +25,21 @@ pub enum Fact {
     /// It is no part of anything larger.
     #[default]
     Other,
-    /// A leader hears of a later term, and steps down.
-    Deposed,
+    /// The server stops by itself, or can't start.
+    Failed,
     /// It matters only as a part of whatever happened last.
     Detail,
-    /// The user gave a command that gets no answer.
-    Action(Action),
-    /// A client sent a request.
+    /// A command that gets no answer.
+    Action(Command),
+    /// A command that sends a request.
     Request {
         /// Its identity.
         id: ProposalId,
         /// Its content.
         ask: Ask,
-        /// False for a client of the workload.
-        is_users: bool,
     },
+    /// A client of the workload sends a request.
+    OfWorkload(ProposalId),
     /// A step of a request. Without an ID, it is the one that got an answer, or else the latest.
     OfRequest(Option<ProposalId>),
     /// The server asks for votes.
@@ -63,7 +66,16 @@ pub enum Fact {
         votes: BTreeSet<NodeId>,
     },
     /// The leader appends an entry.
-    Appended(NamedEntry, Cause),
+    Appended {
+        /// The entry.
+        entry: NamedEntry,
+        /// Its reason.
+        cause: Cause,
+        /// The number of copies that are a majority. `None` if it is unknown, or if not all copies count alike.
+        needs: Option<usize>,
+    },
+    /// A majority has these entries, but they are of an earlier term than the leader's.
+    Withheld(Stretch),
     /// Another step of the replication of these entries.
     OfEntries(Stretch),
     /// The entries are on the server's disk.
@@ -73,8 +85,13 @@ pub enum Fact {
         /// True if the server now has an entry of its leader's term, and all committed ones.
         is_caught_up: bool,
     },
-    /// The server starts. These entries were not synced before it stopped, and are on its disk now.
-    Started(Stretch),
+    /// The server starts.
+    Started {
+        /// The entries that were not synced before it stopped, and are on its disk now.
+        unsynced: Stretch,
+        /// The last entry on its disk.
+        last: LogPosition,
+    },
     /// The server deletes these entries.
     Deleted(Stretch),
     /// The server decides or learns that these entries are committed.
@@ -94,15 +111,6 @@ pub enum Fact {
     Snapshot,
 }
 
-/// The kind of a command.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Action {
-    /// It stops its server.
-    Stop,
-    /// Any other.
-    Other,
-}
-
 /// The content of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Ask {
@@ -110,10 +118,10 @@ pub enum Ask {
     Write(String),
     /// A question for the state machine.
     Read(String),
-    /// A change of the members.
-    Members,
-    /// A transfer of the leadership, or a step of a session.
-    Other,
+    /// A change of the members, by its name: `The removal of S3`.
+    Members(String),
+    /// A transfer of the leadership, or a step of a session, by its name.
+    Other(String),
 }
 
 /// The answer to a client.
@@ -136,10 +144,8 @@ pub enum Cause {
     Request(ProposalId),
     /// It is the entry of a read through the log.
     Read,
-    /// It ends a joint configuration.
-    LeaveJoint,
-    /// A learner has caught up.
-    Promotion,
+    /// It changes the members. Without a request, it ends a joint configuration or promotes a learner.
+    Members(Option<ProposalId>),
 }
 
 /// An entry, with its command in a few characters.
@@ -189,6 +195,8 @@ pub struct Lifeline {
     pub term: Term,
     /// Its role.
     pub standing: Standing,
+    /// True while it does nothing, but keeps its role.
+    pub is_frozen: bool,
 }
 
 /// The role of a server, if it runs.

@@ -19,7 +19,7 @@ use crate::playground::record::{Loss, Record, Stop, TraceEvent};
 use crate::playground::snapshot::{NodeView, Snapshot};
 use crate::types::{
     AppendEntriesResponse, Entries, Entry, Envelope, LogIndex, Message, MessageKind, NodeId, Payload,
-    SessionCommand, Term,
+    ProposalId, SessionCommand, Term,
 };
 
 /// Maximum number of remembered proposals.
@@ -39,6 +39,9 @@ pub(super) struct Memory {
     /// Proposals that no server has accepted or refused yet, with the server that they were sent
     /// to.
     proposals: VecDeque<(Option<NodeId>, Payload)>,
+    /// The latest proposals that servers have forwarded. If such a server wins an election, it appends
+    /// them itself.
+    forwarded: BTreeMap<(ProposalId, NodeId), Payload>,
     /// The last proposal of a client.
     last_proposed: Option<Payload>,
 }
@@ -93,6 +96,7 @@ impl Memory {
         self.nodes.iter().map(|(&id, node)| Lifeline {
             id,
             term: node.term,
+            is_frozen: node.is_frozen && !node.is_down,
             standing: match node.standing {
                 _ if node.is_down => meaning::Standing::Down,
                 Standing::Follower => meaning::Standing::Follower,
@@ -288,6 +292,8 @@ impl Memory {
             Command::Crash(node) | Command::CutPower(node) | Command::Tear(node) => {
                 self.node_mut(*node).is_down = true;
             }
+            Command::Freeze(node) => self.node_mut(*node).is_frozen = true,
+            Command::Thaw(node) => self.node_mut(*node).is_frozen = false,
             Command::FireTimer(node) => self.node_mut(*node).is_forced = true,
             Command::Partition(groups) => self.network.part(groups),
             Command::CutOnly(links) => {
@@ -398,7 +404,7 @@ impl Memory {
     fn note_event(&mut self, id: NodeId, event: &Event) {
         match event {
             Event::Proposed { index, proposal } => {
-                let request = proposal.and_then(|_| self.take_proposal(id));
+                let request = proposal.and_then(|proposal| self.take_request(id, proposal));
                 let node = self.node_mut(id);
                 // If the request is unknown, the entry stays unknown. A wrong description would be
                 // worse than none.
@@ -411,10 +417,18 @@ impl Memory {
                     node.keep(*index, Entry { term, payload });
                 }
             }
-            Event::ProposalRefused { .. } => drop(self.take_proposal(id)),
-            Event::PassedOn { request, .. } => {
-                if request.payload().is_some() {
-                    self.take_proposal(id);
+            Event::ProposalRefused { proposal, .. } => drop(self.take_request(id, *proposal)),
+            Event::PassedOn {
+                id: proposal,
+                request,
+                ..
+            } => {
+                if let Some(payload) = request.payload() {
+                    self.take_request(id, *proposal);
+                    self.forwarded.insert((*proposal, id), payload);
+                }
+                if self.forwarded.len() > PROPOSALS_KEPT {
+                    self.forwarded.pop_first();
                 }
             }
             Event::Ignored { what, .. } if *what == IgnoredInput::Message(MessageKind::Forward) => {
@@ -429,6 +443,11 @@ impl Memory {
                 self.node_mut(id).note(other);
             }
         }
+    }
+
+    fn take_request(&mut self, id: NodeId, proposal: ProposalId) -> Option<Payload> {
+        let forwarded = self.forwarded.remove(&(proposal, id));
+        forwarded.or_else(|| self.take_proposal(id))
     }
 
     fn take_proposal(&mut self, id: NodeId) -> Option<Payload> {

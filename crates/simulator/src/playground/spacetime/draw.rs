@@ -7,7 +7,9 @@ use html_escape::encode_text;
 
 use super::label::Kind;
 use super::{Arrow, End, Spacetime, Span, Standing};
-use crate::playground::story::{Mark, StoryLine};
+use crate::playground::story::Mark;
+use crate::playground::story::outcome::{Outcome, Request, Status};
+use crate::playground::story::row::Row;
 use crate::types::{NodeId, VirtualTime};
 
 /// Horizontal position at which the lines start.
@@ -26,12 +28,42 @@ const WIDTH_MAX: f64 = 2_600.0;
 const LOST_MILLIS: f64 = 5.0;
 /// Maximum number of arrows. If there are more, heartbeats are left out, then the last messages.
 const ARROWS_MOST: usize = 3_000;
-/// Maximum number of events that are described.
-const TURNS_MOST: usize = 80;
+/// Maximum number of rows of the Story.
+const CAPTIONS_MOST: usize = 80;
 /// Height of a line of text.
 const ROW: f64 = 17.0;
 /// Maximum width of a character in the text below the diagram.
 const LETTER: f64 = 6.6;
+
+/// A row of the Story, with its number in the diagram.
+struct Caption {
+    at: VirtualTime,
+    node: Option<NodeId>,
+    text: String,
+    /// The colour of its circle. `None` leaves it white.
+    fill: Option<&'static str>,
+}
+
+impl Caption {
+    fn of(row: &Row) -> Self {
+        let outcome = row.latest();
+        let fill = match (outcome.requests().first().map(Request::status), outcome) {
+            (Some(Status::Committed), _) => Some("#00684c"),
+            (Some(Status::Doomed | Status::Lost), _) => Some(LOST),
+            (_, Outcome::Actions(_) | Outcome::Event(..)) => {
+                matches!(row.head.mark, Some(Mark::Crash | Mark::Violation)).then_some(LOST)
+            }
+            _ => outcome.winner().map(|_| "#000000"),
+        };
+        let (at, node) = row.place(usize::MAX);
+        Self {
+            at,
+            node,
+            text: row.text(),
+            fill,
+        }
+    }
+}
 
 pub(super) struct Sheet<'a> {
     diagram: &'a Spacetime,
@@ -63,15 +95,13 @@ impl<'a> Sheet<'a> {
 
     pub(super) fn draw(mut self) -> String {
         let bottom = self.rows.values().copied().fold(TOP, f64::max);
-        let turns = self.diagram.turns.len().min(TURNS_MOST);
+        let story = &self.diagram.rows;
+        let shown = story.most_important(0..story.all().len(), CAPTIONS_MOST);
+        let captions: Vec<Caption> = shown.iter().map(|row| Caption::of(&story.all()[*row])).collect();
+
         let words = bottom + 78.0;
-        let height = words + ROW * (as_f64(turns as u64) + 3.0) + 12.0;
-        let longest = self
-            .diagram
-            .turns
-            .iter()
-            .map(|line| line.long.chars().count())
-            .max();
+        let height = words + ROW * (as_f64(captions.len() as u64) + 3.0) + 12.0;
+        let longest = captions.iter().map(|caption| caption.text.chars().count()).max();
         let needed = LETTER * as_f64(longest.unwrap_or(0) as u64) + 150.0;
         let total = (LEFT + self.width + RIGHT).max(needed);
         let _ = write!(
@@ -90,11 +120,11 @@ impl<'a> Sheet<'a> {
             "font-size=\"15\" font-weight=\"bold\"",
         );
         self.axis(bottom + 34.0);
-        self.cuts(bottom);
+        self.cuts(&captions, bottom);
         self.lanes();
         let left_out = self.arrows();
-        self.marks();
-        self.words(words, left_out);
+        self.marks(&captions);
+        self.words(&captions, words, left_out);
         self.out.push_str("</svg>\n");
         self.out
     }
@@ -154,14 +184,14 @@ impl<'a> Sheet<'a> {
 
     fn lanes(&mut self) {
         let diagram = self.diagram;
-        for (id, lane) in &diagram.lanes {
+        for (id, spans) in &diagram.lanes {
             let Some(y) = self.y(*id) else { continue };
             self.text(
                 (LEFT - 40.0, y + 5.0),
                 &id.to_string(),
                 "font-size=\"15\" font-weight=\"bold\"",
             );
-            for span in &lane.spans {
+            for span in spans {
                 self.span(*span, y);
             }
         }
@@ -176,10 +206,12 @@ impl<'a> Sheet<'a> {
         };
         let style = match span.standing {
             Standing::Down => return,
-            Standing::Follows => format!("{dashes}stroke=\"#000000\" stroke-width=\"1.2\""),
-            Standing::Stands if span.is_frozen => format!("{dashes}stroke=\"#000000\" stroke-width=\"3\""),
-            Standing::Stands => "stroke-dasharray=\"7 4\" stroke=\"#000000\" stroke-width=\"3\"".to_owned(),
-            Standing::Leads => format!("{dashes}stroke=\"#000000\" stroke-width=\"5.5\""),
+            Standing::Follower => format!("{dashes}stroke=\"#000000\" stroke-width=\"1.2\""),
+            Standing::Candidate if span.is_frozen => format!("{dashes}stroke=\"#000000\" stroke-width=\"3\""),
+            Standing::Candidate => {
+                "stroke-dasharray=\"7 4\" stroke=\"#000000\" stroke-width=\"3\"".to_owned()
+            }
+            Standing::Leader => format!("{dashes}stroke=\"#000000\" stroke-width=\"5.5\""),
         };
         self.line((from, y), (to, y), &style);
     }
@@ -312,14 +344,10 @@ impl<'a> Sheet<'a> {
         self.text((x, y), &arrow.label.text, &style);
     }
 
-    fn told(&self) -> impl Iterator<Item = (usize, &'a StoryLine)> + use<'a> {
-        (1..).zip(self.diagram.turns.iter().take(TURNS_MOST))
-    }
-
     /// Draws a vertical line for each event that concerns no single node.
-    fn cuts(&mut self, bottom: f64) {
-        for (_, line) in self.told().filter(|(_, line)| line.node.is_none()) {
-            let x = self.x(line.at);
+    fn cuts(&mut self, captions: &[Caption], bottom: f64) {
+        for caption in captions.iter().filter(|caption| caption.node.is_none()) {
+            let x = self.x(caption.at);
             self.line(
                 (x, TOP - 40.0),
                 (x, bottom + 20.0),
@@ -329,28 +357,25 @@ impl<'a> Sheet<'a> {
     }
 
     /// Draws the numbers of the described events. If two are very close, one is above the other.
-    fn marks(&mut self) {
+    fn marks(&mut self, captions: &[Caption]) {
         let mut last: BTreeMap<Option<NodeId>, (f64, f64)> = BTreeMap::new();
-        for (number, line) in self.told() {
-            let base = match line.node {
+        for (number, caption) in (1..).zip(captions) {
+            let base = match caption.node {
                 Some(id) => match self.y(id) {
                     Some(y) => y - 15.0,
                     None => continue,
                 },
                 None => TOP - 46.0,
             };
-            let x = self.x(line.at);
-            let y = match last.get(&line.node) {
+            let x = self.x(caption.at);
+            let y = match last.get(&caption.node) {
                 Some((before, y)) if x - before < 17.0 => y - 16.0,
                 Some(_) | None => base,
             };
-            last.insert(line.node, (x, y));
-            let (fill, ink) = match line.mark {
-                Some(Mark::Leader) => ("#000000", "#ffffff"),
-                Some(Mark::Commit) => ("#00684c", "#ffffff"),
-                Some(Mark::Crash | Mark::Violation) => (LOST, "#ffffff"),
-                Some(Mark::Election | Mark::Cut) | None => ("#ffffff", "#000000"),
-            };
+            last.insert(caption.node, (x, y));
+            let (fill, ink) = caption
+                .fill
+                .map_or(("#ffffff", "#000000"), |fill| (fill, "#ffffff"));
             let _ = writeln!(
                 self.out,
                 "<circle cx=\"{x:.1}\" cy=\"{y:.1}\" r=\"8\" fill=\"{fill}\" stroke=\"#000000\" stroke-width=\"1\"/>"
@@ -362,25 +387,27 @@ impl<'a> Sheet<'a> {
     }
 
     /// Writes the descriptions of the numbered events, and the legend.
-    fn words(&mut self, top: f64, left_out: usize) {
+    fn words(&mut self, captions: &[Caption], top: f64, left_out: usize) {
         let mut y = top;
-        for (number, line) in self.told() {
+        for (number, caption) in (1..).zip(captions) {
             self.text(
                 (LEFT - 24.0, y),
                 &number.to_string(),
                 "text-anchor=\"end\" font-weight=\"bold\"",
             );
-            self.text((LEFT - 16.0, y), &format!("{} s", line.at), "fill=\"#333333\"");
-            self.text((LEFT + 54.0, y), &line.long, "");
+            self.text((LEFT - 16.0, y), &format!("{} s", caption.at), "fill=\"#333333\"");
+            self.text((LEFT + 54.0, y), &caption.text, "");
             y += ROW;
         }
-        let more = self.diagram.turns.len().saturating_sub(TURNS_MOST);
+        let more = self.diagram.rows.all().len() - captions.len();
         let mut legend = vec![
             "thick: leader · dashed: candidate · dotted: frozen · no line: down · ✗ lost · thin grey: heartbeats and their responses".to_owned(),
             "V vote request · P pre-vote request · A entries · S snapshot · T transfer · F forwarded request · small letter: response, + yes, − no".to_owned(),
         ];
         if more + left_out > 0 {
-            legend.push(format!("not shown: {left_out} messages, {more} events"));
+            legend.push(format!(
+                "not shown: {left_out} messages, {more} rows of the Story"
+            ));
         }
         for text in legend {
             y += ROW;

@@ -4,10 +4,10 @@ use std::fmt::Write as _;
 
 use super::*;
 use crate::cluster::simulated::NarratedWorld;
-use crate::cluster::story::outcome::Outcome;
 use crate::course::Course;
 use crate::machine::KeyValue;
 use crate::playground::{ClientBar, HostKind, NodeView, World, WorldImage};
+use crate::story::Outcome;
 
 type Played = Session<NarratedWorld<KeyValue>>;
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 use crate::consensus::{Event, RoleName};
 use crate::playground::record::Timer;
 use crate::playground::snapshot::{Condition, NodeView, RoleView};
-use crate::types::{Entry, Envelope, LogIndex, LogPosition, Message, NodeId, Payload, Term};
+use crate::types::{Configuration, Entry, Envelope, LogIndex, LogPosition, Message, NodeId, Payload, Term};
 
 /// Maximum number of remembered entries per server.
 const ENTRIES_KEPT: usize = 1024;
@@ -18,6 +18,9 @@ pub(in crate::playground::narrate) struct NodeMemory {
     pub(in crate::playground::narrate) term: Term,
     pub(in crate::playground::narrate) standing: Standing,
     pub(in crate::playground::narrate) is_down: bool,
+    pub(super) is_frozen: bool,
+    /// The number of copies that it needs as the leader, see [`needs`].
+    pub(in crate::playground::narrate) needs: Option<usize>,
     pub(in crate::playground::narrate) commit: LogIndex,
     pub(in crate::playground::narrate) durable: LogIndex,
     /// The last index of a snapshot that the server is writing to its disk.
@@ -57,6 +60,11 @@ pub(in crate::playground::narrate) enum Standing {
     },
 }
 
+/// Returns the number of copies that are a majority, or `None` if not all copies count alike.
+fn needs(configuration: &Configuration) -> Option<usize> {
+    (configuration.learners.is_empty() && !configuration.is_joint()).then(|| configuration.majority())
+}
+
 impl NodeMemory {
     pub(super) fn of(view: &NodeView) -> Self {
         let standing = match &view.role {
@@ -72,6 +80,8 @@ impl NodeMemory {
             term: view.term,
             standing,
             is_down: view.condition == Condition::Down,
+            is_frozen: view.condition == Condition::Frozen,
+            needs: needs(view.log.configuration()),
             commit: view.commit,
             durable: view.durable,
             has_no_vote: !view.log.configuration().is_voter(view.id),
@@ -147,7 +157,8 @@ impl NodeMemory {
                 };
                 (self.waited, self.is_forced) = (None, false);
             }
-            Event::BecameLeader { .. } => {
+            Event::BecameLeader { tally, .. } => {
+                self.needs = needs(&tally.configuration);
                 self.standing = Standing::Leader {
                     matched: BTreeMap::new(),
                     withheld: None,
@@ -168,6 +179,7 @@ impl NodeMemory {
                 self.keep(*index, Entry { term, payload });
             }
             Event::ConfigurationAppended { index, after, .. } => {
+                self.needs = needs(after);
                 let entry = Entry::configuration(self.term, after.clone());
                 self.keep(*index, entry);
             }

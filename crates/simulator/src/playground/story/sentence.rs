@@ -1,49 +1,65 @@
 //! The words for a row of the Story.
 
+mod request;
+
 use serde::Serialize;
 
-use crate::cluster::story::outcome::{Election, Entries, Fate, Outcome, Repair, Request, Workload};
-use crate::meaning::{Answer, Ask, Fact, Lifeline, NamedEntry, Standing};
-use crate::playground::{StoryLine, node_names};
+use self::request::{of_request, of_results};
+use super::outcome::{Election, Entries, EventKind, Outcome, Repair, Status, Workload, verb_and_server};
+use super::row::Row;
+use crate::playground::narrate::meaning::{Fact, NamedEntry};
+use crate::playground::{Command, StoryLine, node_names};
 use crate::types::{NodeId, Term};
 
 /// A part of a sentence.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub(crate) struct Piece {
-    pub(crate) text: String,
+pub struct Piece {
+    /// Its words.
+    pub text: String,
+    /// Its look.
     #[serde(flatten)]
-    pub(crate) tone: Tone,
+    pub tone: Tone,
 }
 
+/// The look of a part of a sentence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(tag = "tone", rename_all = "camelCase", rename_all_fields = "camelCase")]
-pub(crate) enum Tone {
+pub enum Tone {
+    /// Like its row.
     Plain,
+    /// A success.
     Good,
+    /// An open result.
     Waiting,
+    /// A failure.
     Bad,
     /// The name of an entry, which looks as it does in the logs.
     Entry {
+        /// Its term.
         term: Term,
+        /// True if it is filled.
         is_committed: bool,
     },
 }
 
-pub(crate) type Sentence = Vec<Piece>;
+/// The parts of a sentence, with their spaces.
+pub type Sentence = Vec<Piece>;
 
 /// Returns the words of a sentence.
-pub(crate) fn text_of(sentence: &[Piece]) -> String {
+pub fn text_of(sentence: &[Piece]) -> String {
     sentence.iter().map(|piece| piece.text.as_str()).collect()
 }
 
-pub(crate) fn piece(text: impl Into<String>, tone: Tone) -> Piece {
+/// Creates a part of a sentence.
+pub fn piece(text: impl Into<String>, tone: Tone) -> Piece {
     Piece {
         text: text.into(),
         tone,
     }
 }
 
-pub(crate) fn plain(text: impl Into<String>) -> Piece {
+/// Creates a part without a look of its own.
+pub fn plain(text: impl Into<String>) -> Piece {
     piece(text, Tone::Plain)
 }
 
@@ -52,30 +68,69 @@ fn entry(entry: &NamedEntry, is_committed: bool) -> Piece {
     piece(&entry.name, Tone::Entry { term, is_committed })
 }
 
-/// Describes an outcome in several lengths, longest first. `first` is the first line of its row, and
-/// `now` are the servers at the shown moment.
-pub(crate) fn of_outcome(outcome: &Outcome, first: &StoryLine, now: &[Lifeline]) -> Vec<Sentence> {
-    let texts = match outcome {
-        Outcome::Event(1) | Outcome::Action(_) => forms(first).to_vec(),
-        Outcome::Event(count) => forms(first)
-            .map(|text| format!("{text} ({count} times)"))
-            .to_vec(),
-        Outcome::Election(election) => of_election(election, now),
-        Outcome::Workload(workload) => of_workload(*workload),
-        Outcome::Snapshots(nodes) => vec![subject(nodes, "takes a snapshot", "take snapshots")],
-        Outcome::Request(request) => return of_request(request, first),
-        Outcome::Entries(entries) => return of_entries(entries, first.node),
-        Outcome::Repair(repair) => return of_repair(repair),
+impl Row {
+    /// Describes its state after `passed` lines in several lengths, longest first.
+    pub fn sentences(&self, passed: usize) -> Vec<Sentence> {
+        let texts = match self.after(passed) {
+            Outcome::Event(EventKind::NewServer(id), _) => vec![format!("{id} is new")],
+            Outcome::Event(_, 1) => forms(&self.head).to_vec(),
+            Outcome::Event(_, count) => forms(&self.head)
+                .map(|text| format!("{text} ({count} times)"))
+                .to_vec(),
+            Outcome::Actions(commands) => of_actions(commands, self),
+            Outcome::Election(election) => of_election(election),
+            Outcome::Workload(workload) => of_workload(*workload),
+            Outcome::Snapshots(nodes) => vec![subject(nodes, "takes a snapshot", "take snapshots")],
+            Outcome::Request(request) => return of_request(request, self),
+            Outcome::Results(requests) => return of_results(requests, self),
+            Outcome::Entries(entries) => return of_entries(entries),
+            Outcome::Repair(repair) => return of_repair(repair),
+        };
+        texts.into_iter().map(|text| vec![plain(text)]).collect()
+    }
+
+    /// Describes its last state in full.
+    pub fn text(&self) -> String {
+        text_of(&self.sentences(usize::MAX)[0])
+    }
+}
+
+/// Joins names: `a`, `a and b`, `a, b and c`.
+fn listed(names: Vec<Piece>) -> Sentence {
+    let count = names.len();
+    let mut sentence = Vec::new();
+    for (place, name) in names.into_iter().enumerate() {
+        if place > 0 {
+            sentence.push(plain(if place + 1 == count { " and " } else { ", " }));
+        }
+        sentence.push(name);
+    }
+    sentence
+}
+
+fn of_actions(commands: &[Command], row: &Row) -> Vec<String> {
+    let (verbs, servers): (Vec<&str>, Vec<NodeId>) = commands.iter().filter_map(verb_and_server).unzip();
+    let [verb, _, ..] = verbs[..] else {
+        return forms(&row.head).to_vec();
     };
-    texts.into_iter().map(|text| vec![plain(text)]).collect()
+
+    let who = if row.is_scripted { "Script:" } else { "You" };
+    let names = servers.iter().map(|id| plain(id.to_string())).collect();
+    let objects = [
+        text_of(&listed(names)),
+        node_names(&servers),
+        format!("{} servers", servers.len()),
+    ];
+    objects.map(|object| format!("{who} {verb} {object}")).to_vec()
 }
 
 /// Describes a single event in several lengths, and marks the entries that it names.
-pub(crate) fn of_event(line: &StoryLine, fact: &Fact) -> Vec<Sentence> {
+pub fn of_event(line: &StoryLine, fact: &Fact) -> Vec<Sentence> {
     let named = match fact {
-        Fact::Appended(entry, _) => std::slice::from_ref(entry),
+        Fact::Appended { entry, .. } => std::slice::from_ref(entry),
         Fact::OfEntries(entries)
         | Fact::Saved { entries, .. }
+        | Fact::Withheld(entries)
         | Fact::Deleted(entries)
         | Fact::Committed(entries) => &entries.named[..],
         _ => &[],
@@ -125,34 +180,22 @@ fn counted(count: usize, singular: &str, plural: &str) -> String {
     format!("{count} {}", if count == 1 { singular } else { plural })
 }
 
-fn of_election(election: &Election, now: &[Lifeline]) -> Vec<String> {
+fn of_election(election: &Election) -> Vec<String> {
     let Election { first, last, .. } = *election;
     if let Some(winner) = &election.winner {
         let wins = format!("{} wins term {}", winner.id, winner.term);
-        let with_votes = match winner.votes.len() {
-            0 => wins.clone(),
-            count => format!("{wins} with {}", counted(count, "vote", "votes")),
+        return match winner.failed_terms {
+            0 => vec![wins],
+            1 => vec![format!("{wins}, after 1 failed term"), wins],
+            failed => vec![format!("{wins}, after {failed} failed terms"), wins],
         };
-        let failed = usize::try_from(winner.term.number().saturating_sub(first.number())).unwrap_or(0);
-        let after =
-            (failed > 0).then(|| format!("{wins}, after {}", counted(failed, "failed term", "failed terms")));
-        return after.into_iter().chain([with_votes, wins]).collect();
     }
 
-    let still_asks = |line: &Lifeline| {
-        let asked = election.candidates.get(&line.id).map(|(term, _)| *term);
-        let own = if election.is_real {
-            line.term
-        } else {
-            line.term.next()
-        };
-        line.standing == Standing::Candidate && asked == Some(own)
-    };
     let who = |singular, plural| subject(election.candidates.keys(), singular, plural);
     let many = counted(election.candidates.len(), "candidate loses", "candidates lose");
     let fail = who("fails", "fail");
 
-    match (election.is_real, now.iter().any(still_asks)) {
+    match (election.is_real, election.is_pending) {
         (false, true) => vec![format!("{} for pre-votes", who("asks", "ask"))],
         (false, false) => vec![format!("{} too few pre-votes", who("gets", "get"))],
         (true, _) if first < last => vec![
@@ -170,75 +213,6 @@ fn of_election(election: &Election, now: &[Lifeline]) -> Vec<String> {
     }
 }
 
-fn of_request(request: &Request, first: &StoryLine) -> Vec<Sentence> {
-    let at = first.node.map(|node| format!(" at {node}")).unwrap_or_default();
-    let heads = match &request.ask {
-        Ask::Write(command) => {
-            let name = match &request.entry {
-                Some(own) => entry(own, request.fate == Fate::Committed),
-                None => plain(command),
-            };
-            [
-                vec![plain("You write "), name.clone(), plain(&at)],
-                vec![name, plain(&at)],
-            ]
-        }
-        Ask::Read(key) => {
-            [format!("You read {key}{at}"), format!("Read {key}{at}")].map(|text| vec![plain(text)])
-        }
-        Ask::Members | Ask::Other => forms(first).map(|text| vec![plain(text)]),
-    };
-
-    // The result matters most, so the head gets shorter before it does.
-    let (result, detail) = result(request);
-    let [long, short] = heads;
-    let form = |head: &Sentence, detail: &str| {
-        let result = piece(format!("{}{detail}", result.text), result.tone);
-        [&head[..], &[plain(": "), result]].concat()
-    };
-    vec![
-        form(&long, &detail),
-        form(&long, ""),
-        form(&short, &detail),
-        form(&short, ""),
-    ]
-}
-
-/// Returns how a request has ended, and words that may follow.
-fn result(request: &Request) -> (Piece, String) {
-    let copies = match (&request.ask, &request.entry) {
-        (Ask::Write(_), Some(_)) => format!(", {}", counted(request.holders.len(), "copy", "copies")),
-        _ => String::new(),
-    };
-    let is_gone = request.holders.is_empty();
-    let is_lost = request.fate == Fate::Lost;
-    let without_detail = |text, tone| (piece(text, tone), String::new());
-
-    match (&request.answer, &request.ask) {
-        (Some(Answer::Done(value)), Ask::Read(key)) => {
-            let value = if value.is_empty() { "empty" } else { value };
-            without_detail(format!("{key} is {value}"), Tone::Good)
-        }
-        (Some(Answer::Done(_)), _) if is_lost => without_detail("ok, but lost".to_owned(), Tone::Bad),
-        (Some(Answer::Done(_)), Ask::Members) => without_detail("ok".to_owned(), Tone::Good),
-        (Some(Answer::Done(value)), _) => (
-            piece(if value.is_empty() { "ok" } else { value }, Tone::Good),
-            copies,
-        ),
-        // A client that still waits has written to a stale leader, which is saving the entry.
-        (None, _) if is_lost && is_gone => without_detail("will be lost".to_owned(), Tone::Bad),
-        _ if is_lost && is_gone => without_detail("lost".to_owned(), Tone::Bad),
-        _ if is_lost => (piece("will be lost", Tone::Bad), copies),
-        (Some(Answer::Refused), _) => without_detail("refused".to_owned(), Tone::Bad),
-        (Some(Answer::Unknown), _) if request.fate == Fate::Committed => {
-            (piece("committed", Tone::Good), ", but no answer".to_owned())
-        }
-        (None, _) if request.fate == Fate::Committed => (piece("committed", Tone::Good), copies),
-        (Some(Answer::Unknown), _) => (piece("no answer", Tone::Waiting), copies),
-        (None, _) => (piece("waits", Tone::Waiting), copies),
-    }
-}
-
 /// Lists the counts that are not zero: `3 ok, 1 refused`.
 fn tally(counts: &[(usize, &str)]) -> String {
     let counts = counts.iter().filter(|(count, _)| *count > 0);
@@ -248,13 +222,12 @@ fn tally(counts: &[(usize, &str)]) -> String {
 
 fn of_workload(workload: Workload) -> Vec<String> {
     let Workload {
-        asked,
         done,
         refused,
         unknown,
+        waiting,
     } = workload;
-    let requests = counted(asked, "request", "requests");
-    let waiting = asked - done - refused - unknown;
+    let asked = done + refused + unknown + waiting;
     let results = tally(&[
         (done, "ok"),
         (refused, "refused"),
@@ -262,28 +235,32 @@ fn of_workload(workload: Workload) -> Vec<String> {
         (waiting, "waiting"),
     ]);
     vec![
-        format!("Clients send {requests}: {results}"),
+        format!("Requests of clients: {results}"),
         format!("Clients: {results}"),
         format!("Clients: {done} of {asked} ok"),
     ]
 }
 
-fn of_entries(entries: &Entries, leader: Option<NodeId>) -> Vec<Sentence> {
+fn of_entries(entries: &Entries) -> Vec<Sentence> {
     let Entries {
         count,
         committed,
         lost,
         ..
     } = *entries;
-    let appends = plain(leader.map_or_else(|| "New: ".to_owned(), |id| format!("{id} appends ")));
+    let appends = plain(
+        entries
+            .leader
+            .map_or_else(String::new, |id| format!("{id} appends ")),
+    );
     let first = entry(&entries.first, committed > 0);
     if count == 1 {
         let result = match (committed, lost) {
-            (1, _) => piece("committed", Tone::Good),
-            (_, 1) => piece("lost", Tone::Bad),
-            _ => piece("waits", Tone::Waiting),
+            (1, _) => Status::Committed,
+            (_, 1) => Status::Lost,
+            _ => Status::Waits,
         };
-        let short = vec![first, plain(": "), result];
+        let short = vec![first, plain(": "), result.word()];
         return vec![[&[appends], &short[..]].concat(), short];
     }
 

@@ -1,0 +1,29 @@
+//! What a user might type in a run of their own.
+
+use raft_simulator::fuzz::Random;
+
+/// Returns a line for the palette. Each write has a key of its own.
+pub fn action(random: &mut Random, nodes: u64, turn: u32) -> String {
+    let [one, other] = [(); 2].map(|()| 1 + random.below(nodes));
+    match random.below(32) {
+        0 | 1 => "isolate leader".to_owned(),
+        2 => format!("partition {one},{other}"),
+        3 | 4 => "heal".to_owned(),
+        5 => format!("crash {one},{other}"),
+        6 => format!("{} {one}", random.one_of(&["power-cut", "tear", "freeze"])),
+        7 => "restart all".to_owned(),
+        8 => format!("loss {}%", random.one_of(&[0, 30, 60, 100])),
+        9 | 10 => "snapshot leader".to_owned(),
+        11 => "join".to_owned(),
+        12 => format!("{} {one}", random.one_of(&["remove", "promote", "transfer"])),
+        13 => format!("elect {one}"),
+        14 => random
+            .one_of(&["prevote on", "reroute on", "compact 3", "voters 1,2,3"])
+            .to_owned(),
+        15 => format!("disk {one} {}", random.one_of(&["fails", "full", "50..200"])),
+        16 => "crash leader".to_owned(),
+        17..=19 => "heal all".to_owned(),
+        20..=23 => format!("propose {one} k{turn}=1"),
+        _ => format!("propose k{turn}=1"),
+    }
+}

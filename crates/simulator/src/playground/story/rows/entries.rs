@@ -1,0 +1,194 @@
+//! The rows of requests and entries.
+
+use std::collections::BTreeSet;
+
+use super::requests::fate_after;
+use super::{Now, Rows, key};
+use crate::playground::Mark;
+use crate::playground::narrate::meaning::{Answer, Ask, Cause, NamedEntry, Stretch};
+use crate::playground::story::outcome::{Entries, Fate, Outcome, Request, Workload};
+use crate::types::{NodeId, ProposalId};
+
+/// Maximum number of entries whose later lines find their row. It is more than the narrator remembers.
+const ENTRIES_MAX: usize = 4096;
+
+impl Rows {
+    pub(super) fn request(&mut self, now: Now<'_>, id: ProposalId, ask: &Ask) -> usize {
+        let request = Request {
+            id,
+            at: now.line.at,
+            node: now.line.node,
+            ask: ask.clone(),
+            answer: None,
+            entry: None,
+            holders: BTreeSet::new(),
+            needs: None,
+            committer: None,
+            fate: Fate::Open,
+            saving: None,
+        };
+        let row = self.begin(now, Outcome::Request(request.clone()));
+        self.requests.insert(request, row);
+        *self.latest_request.insert(row)
+    }
+
+    pub(super) fn request_of_workload(&mut self, now: Now<'_>, id: ProposalId) -> usize {
+        let row = self.change_workload(now, |workload| workload.waiting += 1);
+        self.of_workload.insert(id, row);
+        *self.latest_request.insert(row)
+    }
+
+    fn change_workload(&mut self, now: Now<'_>, change: impl FnOnce(&mut Workload)) -> usize {
+        let row = self.if_open(self.joinable.workload);
+        let row = row.unwrap_or_else(|| self.begin(now, Outcome::Workload(Workload::default())));
+
+        let waiting = self.of_workload.len();
+        self.change(row, |outcome| {
+            if let Outcome::Workload(workload) = outcome {
+                workload.waiting = waiting;
+                change(workload);
+            }
+        });
+        *self.joinable.workload.insert(row)
+    }
+
+    pub(super) fn row_of_request(&self, id: ProposalId) -> Option<usize> {
+        let own = self.requests.get(id).map(|(_, row)| row);
+        own.or(self.of_workload.get(&id)).copied()
+    }
+
+    pub(super) fn note_answers(&mut self, now: Now<'_>) {
+        for (id, answer) in &now.meaning.answers {
+            if self.of_workload.remove(id).is_none() {
+                self.requests.answer(*id, answer);
+                continue;
+            }
+            self.change_workload(now, |workload| match answer {
+                Answer::Done(_) => workload.done += 1,
+                Answer::Refused => workload.refused += 1,
+                Answer::Unknown => workload.unknown += 1,
+            });
+        }
+    }
+
+    /// Tells what this line has done to requests: in their own rows, or else in new ones.
+    pub(super) fn tell_requests(&mut self, now: Now<'_>) {
+        if self.has_changed_servers(now) {
+            self.requests.note_stops(&now.meaning.lifelines);
+        }
+
+        let mut results = Vec::new();
+        for before in self.requests.take_touched() {
+            let (request, row) = self
+                .requests
+                .get(before.id)
+                .cloned()
+                .expect("no request is removed");
+            let is_withheld = request.fate == Fate::Withheld && before.fate != Fate::Withheld;
+            if row >= self.closed {
+                self.change(row, |outcome| *outcome = Outcome::Request(request));
+            } else if request.status() != before.status() || is_withheld {
+                results.push(request);
+            }
+        }
+
+        let are_alike = |one: &Request, other: &Request| {
+            matches!((&one.ask, &other.ask), (Ask::Write(_), Ask::Write(_))) && one.status() == other.status()
+        };
+        for alike in results.chunk_by(are_alike) {
+            self.begin(now, Outcome::Results(alike.to_vec()));
+        }
+    }
+
+    pub(super) fn append(
+        &mut self,
+        now: Now<'_>,
+        leader: NodeId,
+        entry: &NamedEntry,
+        cause: Cause,
+        needs: Option<usize>,
+    ) -> usize {
+        let row = match cause {
+            Cause::Election => self.of_candidate.get(&leader).copied(),
+            Cause::Request(id) | Cause::Members(Some(id)) => {
+                self.requests.append(id, leader, entry, needs);
+                self.row_of_request(id)
+            }
+            Cause::Read => self.latest_request,
+            Cause::Members(None) => None,
+        };
+
+        // A forwarded change of the members can have closed its own row, and all others.
+        let is_untold = matches!(cause, Cause::Members(_)) && self.last_open().is_none();
+        let row = match row {
+            Some(_) if is_untold => self.event(now),
+            Some(row) => row,
+            None => {
+                let row = self.list_entry(now, Some(leader), entry);
+                self.unasked.insert(key(entry.position), (row, entry.clone()));
+                row
+            }
+        };
+
+        self.of_entry.insert(key(entry.position), row);
+        if self.of_entry.len() > ENTRIES_MAX {
+            self.of_entry.pop_first();
+        }
+        row
+    }
+
+    /// Adds an entry without a request to a row.
+    fn list_entry(&mut self, now: Now<'_>, leader: Option<NodeId>, entry: &NamedEntry) -> usize {
+        let row = self.if_open(self.joinable.entries.get(&leader).copied());
+        let row = row.unwrap_or_else(|| {
+            let entries = Entries {
+                leader,
+                first: entry.clone(),
+                last: entry.clone(),
+                count: 0,
+                committed: 0,
+                lost: 0,
+            };
+            self.begin(now, Outcome::Entries(entries))
+        });
+
+        self.joinable.entries.insert(leader, row);
+        self.change(row, |outcome| {
+            if let Outcome::Entries(entries) = outcome {
+                entries.count += 1;
+                entries.last = entry.clone();
+            }
+        });
+        row
+    }
+
+    pub(super) fn commit(&mut self, now: Now<'_>, committed: &Stretch) -> Option<usize> {
+        let leader = now.line.node.filter(|_| now.line.mark == Some(Mark::Commit));
+        self.requests.commit(committed, leader);
+
+        let decided = self
+            .unasked
+            .keys()
+            .filter_map(|own| Some((*own, fate_after(committed, *own)?)));
+        for (own, fate) in decided.collect::<Vec<_>>() {
+            let (row, entry) = self.unasked.remove(&own)?;
+            let row = self.if_open(Some(row));
+            let row = row.unwrap_or_else(|| self.list_entry(now, None, &entry));
+            self.change(row, |outcome| match (outcome, fate) {
+                (Outcome::Entries(entries), Fate::Committed) => entries.committed += 1,
+                (Outcome::Entries(entries), _) => entries.lost += 1,
+                _ => {}
+            });
+        }
+
+        // A follower that catches up learns about old entries.
+        self.row_of_copy(now.line.node.filter(|_| leader.is_none()), committed)
+    }
+
+    /// Returns the row of the last entry, or the follower's restart or repair if that is later.
+    pub(super) fn row_of_copy(&self, follower: Option<NodeId>, entries: &Stretch) -> Option<usize> {
+        let of_entry = entries.last().and_then(|last| self.of_entry.get(&key(last)));
+        let of_follower = follower.and_then(|id| self.of_follower.get(&id));
+        of_entry.max(of_follower).copied()
+    }
+}

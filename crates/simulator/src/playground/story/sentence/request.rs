@@ -1,0 +1,156 @@
+//! The words for a request, and for what has become of it.
+
+use super::{Piece, Sentence, Tone, counted, entry, forms, listed, piece, plain};
+use crate::playground::narrate::meaning::{Answer, Ask, Standing};
+use crate::playground::story::outcome::{Fate, Request, Status};
+use crate::playground::story::row::Row;
+
+/// Maximum number of writes that one row names.
+const NAMED_MAX: usize = 12;
+
+impl Status {
+    /// Returns the word that each view has for it.
+    pub fn word(self) -> Piece {
+        match self {
+            Self::Waits => piece("waits", Tone::Waiting),
+            Self::Unanswered => piece("no answer", Tone::Waiting),
+            Self::Refused => piece("refused", Tone::Bad),
+            Self::Done => piece("ok", Tone::Good),
+            Self::Committed => piece("committed", Tone::Good),
+            Self::Doomed => piece("will be lost", Tone::Bad),
+            Self::Lost => piece("lost", Tone::Bad),
+        }
+    }
+
+    /// Returns the same as the end of a sentence about this number of requests: `are lost`.
+    pub fn predicate(self, count: usize) -> Piece {
+        let Piece { text, tone } = self.word();
+        let text = match (self, count) {
+            (Self::Doomed, _) | (Self::Waits, 1) => text,
+            (Self::Waits, _) => "wait".to_owned(),
+            (Self::Unanswered, 1) => format!("gets {text}"),
+            (Self::Unanswered, _) => format!("get {text}"),
+            (_, 1) => format!("is {text}"),
+            (_, _) => format!("are {text}"),
+        };
+        Piece { text, tone }
+    }
+}
+
+/// Names a request at the beginning of a sentence.
+fn name(request: &Request) -> Piece {
+    match (&request.ask, &request.entry) {
+        (Ask::Write(_), Some(own)) => entry(own, request.status() == Status::Committed),
+        (Ask::Write(name) | Ask::Members(name) | Ask::Other(name), _) => plain(name),
+        (Ask::Read(key), _) => plain(format!("The read of {key}")),
+    }
+}
+
+/// Returns what a read has found.
+fn found(request: &Request) -> Option<Piece> {
+    let (Ask::Read(key), Some(Answer::Done(value))) = (&request.ask, &request.answer) else {
+        return None;
+    };
+    let value = if value.is_empty() { "empty" } else { value };
+    Some(piece(format!("{key} is {value}"), Tone::Good))
+}
+
+/// Returns the words that can follow the status, longest first. The last ones are empty.
+fn details(request: &Request, row: &Row) -> Vec<String> {
+    // A lifeline that is down has no sign for its copy.
+    let down = row.lifelines.iter().filter(|own| own.standing == Standing::Down);
+    let count = request.holders.len();
+    let copies = match down.filter(|own| request.holders.contains(&own.id)).count() {
+        _ if count == 0 || !matches!(request.ask, Ask::Write(_)) => String::new(),
+        0 => format!(", {}", counted(count, "copy", "copies")),
+        down => format!(", {} ({down} down)", counted(count, "copy", "copies")),
+    };
+
+    let mut details = match (request.status(), &request.answer) {
+        (Status::Waits, _) if request.fate == Fate::Withheld => {
+            vec![format!("{copies}, but of an old term"), copies]
+        }
+        (Status::Waits, _) => match request.needs.filter(|needs| count < *needs && !copies.is_empty()) {
+            Some(needs) => vec![format!("{copies}, needs {needs}"), copies],
+            None => vec![copies],
+        },
+        (Status::Committed, Some(Answer::Unknown)) => {
+            vec![format!("{copies}. The client has no answer"), copies]
+        }
+        // The usual answer to a write adds nothing.
+        (Status::Committed | Status::Done, Some(Answer::Done(value)))
+            if !matches!(&**value, "" | "ok") && matches!(request.ask, Ask::Write(_) | Ask::Other(_)) =>
+        {
+            vec![format!("{copies}. Answer: {value}"), format!(": {value}")]
+        }
+        (Status::Committed, _) => vec![copies],
+        (Status::Lost, Some(Answer::Done(_))) => {
+            vec![", although the client got ok".to_owned(), " after ok".to_owned()]
+        }
+        _ => Vec::new(),
+    };
+    details.push(String::new());
+    details
+}
+
+/// Returns each head with each detail. The result matters most, so it is in all of them.
+fn combined(heads: &[Sentence], joint: &str, result: &Piece, details: &[String]) -> Vec<Sentence> {
+    let mut sentences = Vec::new();
+    for head in heads {
+        for detail in details {
+            let end = piece(format!("{}{detail}", result.text), result.tone);
+            sentences.push([&head[..], &[plain(joint), end]].concat());
+        }
+    }
+    sentences
+}
+
+pub(super) fn of_request(request: &Request, row: &Row) -> Vec<Sentence> {
+    let at = request.node.map(|node| format!(" at {node}")).unwrap_or_default();
+    let [writes, reads] = if row.is_scripted {
+        ["A client writes ", "A client reads "]
+    } else {
+        ["You write ", "You read "]
+    };
+    let heads = match &request.ask {
+        Ask::Write(_) => vec![
+            vec![plain(writes), name(request), plain(&at)],
+            vec![name(request), plain(&at)],
+        ],
+        Ask::Read(key) => vec![
+            vec![plain(format!("{reads}{key}{at}"))],
+            vec![plain(format!("Read {key}{at}"))],
+        ],
+        Ask::Members(_) | Ask::Other(_) => {
+            let [long, short] = forms(&row.head).map(plain);
+            vec![vec![long], vec![short], vec![name(request)]]
+        }
+    };
+
+    let result = found(request).unwrap_or_else(|| request.status().word());
+    combined(&heads, ": ", &result, &details(request, row))
+}
+
+pub(super) fn of_results(requests: &[Request], row: &Row) -> Vec<Sentence> {
+    let count = requests.len();
+    let last = &requests[count - 1];
+    if let Some(found) = found(last) {
+        return vec![vec![plain("The read returns: "), found]];
+    }
+
+    let mut heads = Vec::new();
+    if count <= NAMED_MAX {
+        heads.push(listed(requests.iter().map(name).collect()));
+    }
+    if count > 2 {
+        heads.push(vec![name(&requests[0]), plain(" … "), name(last)]);
+    }
+
+    // A detail must be true of each one.
+    let mut common = details(last, row);
+    for other in &requests[..count - 1] {
+        let own = details(other, row);
+        common.retain(|detail| own.contains(detail));
+    }
+    combined(&heads, " ", &last.status().predicate(count), &common)
+}

@@ -1,0 +1,110 @@
+//! Turns the records of a run into its output: the events or the Story, and the diagram.
+
+use std::io::{self, Write};
+
+use raft_simulator::__private::story::note_in_diagram;
+use raft_simulator::__private::{credit_to_script, request_ids, tell_with_meanings};
+
+use super::line::{print_line, terminal_columns};
+use super::story::{StoryArg, StoryPrinter};
+use crate::cli::start::Lab;
+use crate::cli::{Format, RunArgs};
+use crate::playground::{Narrator, Record, Spacetime, TraceEvent, Weight};
+
+pub(super) struct Teller<'a, O> {
+    out: &'a mut O,
+    printer: Printer,
+    /// Tells the Story and the diagram.
+    narrator: Narrator,
+    pub(super) diagram: Option<Spacetime>,
+    /// The width of the terminal. `None` if standard output is a file or a pipe.
+    columns: Option<u16>,
+}
+
+enum Printer {
+    Nothing,
+    /// Prints the events of at least this importance.
+    Lines(Box<Narrator>, Weight),
+    Story(StoryPrinter),
+}
+
+impl<'a, O: Write> Teller<'a, O> {
+    pub(super) fn new(
+        args: &RunArgs,
+        story: StoryArg,
+        narrator: Narrator,
+        diagram: Option<Spacetime>,
+        out: &'a mut O,
+    ) -> Self {
+        let least = if args.all { Weight::Routine } else { Weight::Step };
+        let printer = match args.format {
+            Format::Text if story.is_on => Printer::Story(StoryPrinter::new()),
+            Format::Text => Printer::Lines(Box::new(narrator.clone()), least),
+            Format::Json => Printer::Nothing,
+        };
+        Self {
+            out,
+            printer,
+            narrator,
+            diagram,
+            columns: terminal_columns(),
+        }
+    }
+
+    /// Prints the violations from before the run. Its events do not mention them.
+    pub(super) fn tell_earlier_violations(&mut self, world: &Lab) -> io::Result<()> {
+        if matches!(self.printer, Printer::Nothing) {
+            return Ok(());
+        }
+        for (ordinal, violation) in (0..).zip(world.violations()) {
+            let record = Record {
+                at: world.now(),
+                ordinal,
+                what: TraceEvent::Violated {
+                    property: violation.property.name().to_owned(),
+                    detail: violation.to_string(),
+                },
+            };
+            if let Some(line) = self.narrator.tell(&record) {
+                print_line(self.out, &line, self.columns)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Tells what has happened since the last call. `is_scripted` is true after a command of a scene.
+    pub(super) fn tell(&mut self, world: &mut Lab, is_scripted: bool) -> io::Result<()> {
+        let requests = request_ids(world);
+        let records = world.drain_records();
+
+        let mut told = Vec::new();
+        if self.diagram.is_some() || matches!(self.printer, Printer::Story(_)) {
+            told = tell_with_meanings(&mut self.narrator, &records, &requests);
+        }
+        if is_scripted {
+            credit_to_script(&mut told);
+        }
+        if let Some(diagram) = &mut self.diagram {
+            note_in_diagram(diagram, &records, &told);
+        }
+
+        match &mut self.printer {
+            Printer::Nothing => Ok(()),
+            Printer::Story(story) => story.add(&told, self.out),
+            Printer::Lines(narrator, least) => {
+                // The narrator needs all records, including those of hidden lines.
+                let lines = records.iter().filter_map(|record| narrator.tell(record));
+                let mut shown = lines.filter(|line| line.weight >= *least);
+                shown.try_for_each(|line| print_line(self.out, &line, self.columns))
+            }
+        }
+    }
+
+    /// Prints what is left.
+    pub(super) fn finish(&mut self) -> io::Result<()> {
+        match &mut self.printer {
+            Printer::Story(story) => story.finish(self.out),
+            Printer::Nothing | Printer::Lines(..) => Ok(()),
+        }
+    }
+}

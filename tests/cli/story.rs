@@ -1,0 +1,181 @@
+//! There is one Story: on the screen, in the page, in a comparison, in a diagram and in `run --story`.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::ops::Range;
+use std::path::Path;
+use std::process::Command;
+
+use raft_simulator::fuzz::Random;
+use ratatui::Terminal;
+use ratatui::backend::TestBackend;
+use serde_json::Value;
+
+use crate::common::actions::action;
+use crate::common::program::program;
+use crate::common::screen::Screen;
+
+fn run(folder: &Path, arguments: &str) -> String {
+    let mut command = Command::new(program());
+    command.args(["run", "--story"]).args(arguments.split(' '));
+    let output = command.current_dir(folder).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    String::from_utf8(output.stdout).unwrap()
+}
+
+/// Returns the printed rows without their times and the summary.
+fn rows(arguments: &str) -> Vec<String> {
+    let text = run(
+        Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cases")),
+        arguments,
+    );
+    let rows = text.lines().map(|line| line[11..].to_owned());
+    rows.filter(|row| !row.starts_with("end:")).collect()
+}
+
+#[test]
+fn a_write_is_committed_below_the_restarts_that_allow_it() {
+    let mut rows = rows("--for 1s --commands minority-commits.ron");
+    rows.retain(|row| !row.ends_with("catches up"));
+    assert_eq!(
+        rows,
+        [
+            "You fire S5's timer",
+            "S5 wins term 1",
+            "You crash S1, S2 and S3",
+            "You write x=1 at S5: waits, 2 copies, needs 3",
+            "You restart S1, S2 and S3",
+            "x=1 is committed, 5 copies",
+        ]
+    );
+}
+
+#[test]
+fn only_the_users_own_commands_are_told_as_you() {
+    let folder = tempfile::tempdir().unwrap();
+    let scene = r#"(nodes: 3, then: [(at: 0.1, do: Crash(1)), (at: 0.8, do: Propose(command: "x=1"))])"#;
+    fs::write(folder.path().join("own.ron"), scene).unwrap();
+    fs::write(
+        folder.path().join("script.ron"),
+        "(commands: [(at: 1, do: Restart(1))])",
+    )
+    .unwrap();
+    let printed = run(
+        folder.path(),
+        "own.ron --for 1s --commands script.ron --lamport a.svg",
+    );
+    let diagram = fs::read_to_string(folder.path().join("a.svg")).unwrap();
+
+    let mut screen = Screen::load(folder.path(), "own");
+    screen.does("1000; restart 1; home; end");
+    for text in [printed, diagram, drawn(&screen)] {
+        for row in ["Script: crash S1", "A client writes x=1", "You restart S1"] {
+            assert!(text.contains(row), "{row}: {text}");
+        }
+    }
+}
+
+fn drawn(screen: &Screen) -> String {
+    let mut terminal = Terminal::new(TestBackend::new(240, 120)).unwrap();
+    terminal.draw(|frame| screen.0.draw(&[], frame)).unwrap();
+    terminal.backend().to_string()
+}
+
+fn sentences(rows: &Value) -> String {
+    let pieces = |row: &Value| {
+        let pieces = row["sentence"].as_array().unwrap().iter();
+        pieces
+            .map(|piece| piece["text"].as_str().unwrap())
+            .chain(["\n"])
+            .collect::<String>()
+    };
+    rows.as_array().unwrap().iter().map(pieces).collect()
+}
+
+/// Returns the last word about each write, as a reader finds it.
+fn fates(text: &str) -> BTreeMap<u32, String> {
+    let row = regex::Regex::new(
+        r"(k\d+=1(?:(?:,| and| …) k\d+=1)*)(?: at S\d+:| is| are| gets?)? (wait|committed|will be lost|lost|refused|no answer)",
+    );
+    let mut fates: BTreeMap<u32, String> = BTreeMap::new();
+    for found in row.unwrap().captures_iter(text) {
+        let names = found[1].split('k').skip(1);
+        let mut writes: Vec<u32> = names
+            .map(|name| name.split('=').next().unwrap().parse().unwrap())
+            .collect();
+        if found[1].contains('…') {
+            let is_open = |(_, fate): &(&u32, &String)| matches!(fate.as_str(), "wait" | "will be lost");
+            let between = fates.range(writes[0]..writes[1]).filter(is_open);
+            writes.extend(between.map(|(write, _)| *write));
+        }
+        fates.extend(writes.into_iter().map(|write| (write, found[2].to_owned())));
+    }
+    fates
+}
+
+fn assert_views_agree(seeds: Range<u64>) {
+    for seed in seeds {
+        let folder = tempfile::tempdir().unwrap();
+        let path = |name: &str| folder.path().join(name).display().to_string();
+        let mut random = Random::new(seed, 0);
+        let mut screen = Screen::new(folder.path(), seed);
+
+        // The run is a second branch, so that it can be compared.
+        screen.does("10; home; elect 1; 300");
+        for turn in 0..16 {
+            screen.does(&format!(
+                "{}; {}",
+                action(&mut random, 5, turn),
+                random.below(400)
+            ));
+        }
+        let end = screen.does("1").0.scene().snapshot.now;
+        screen.does(&format!(
+            "script {}; lamport {} 0..{end}",
+            path("own.ron"),
+            path("screen.svg")
+        ));
+
+        let printed = run(
+            folder.path(),
+            &format!("--seed {seed} --for {end}s --commands own.ron --lamport run.svg"),
+        );
+        let expected = fates(&printed);
+        assert_eq!(
+            expected.len(),
+            screen
+                .0
+                .scene()
+                .story
+                .iter()
+                .filter(|line| line.long.starts_with("you propose"))
+                .count()
+        );
+
+        let story = drawn(screen.does("zoom story; run"));
+        let comparison = drawn(screen.does("compare main"));
+        let page = serde_json::to_value(screen.0.facts(None)).unwrap();
+        let below_title = |text: &str| text.split_once("Story").unwrap().1.to_owned();
+        for view in [
+            below_title(&story),
+            below_title(&comparison),
+            sentences(&page["outcomes"]["rows"]),
+            sentences(&page["outcomes"]["compared"][0]),
+            fs::read_to_string(path("screen.svg")).unwrap(),
+            fs::read_to_string(path("run.svg")).unwrap(),
+        ] {
+            assert_eq!(fates(&view), expected, "seed {seed}:\n{printed}");
+        }
+    }
+}
+
+#[test]
+fn all_views_give_each_write_the_same_fate() {
+    assert_views_agree(0..8);
+}
+
+#[test]
+#[ignore = "a wider search; tools/long-tests runs it"]
+fn all_views_agree_in_more_runs() {
+    assert_views_agree(8..200);
+}
