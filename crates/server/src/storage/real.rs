@@ -53,9 +53,12 @@ impl Place {
     }
 
     /// Fails if the next start would not find this file. Then no write to it is durable.
-    fn check(&self) -> io::Result<()> {
+    ///
+    /// On exFAT, macOS gives an empty file another number at its first write. So a file that is `open` is
+    /// asked for its current one.
+    fn check(&self, open: Option<&File>) -> io::Result<()> {
         let fate = match inode_at(&self.path) {
-            Ok(inode) if inode == self.inode => return Ok(()),
+            Ok(inode) if inode == open.map_or(Ok(self.inode), inode_of)? => return Ok(()),
             Ok(_) => "replaced",
             Err(error) if error.kind() == ErrorKind::NotFound => "moved or deleted",
             Err(error) => return Err(error),
@@ -173,7 +176,7 @@ impl RealDisk {
     /// Returns the handle of a file, and opens the file for writing if needed.
     fn handle(&mut self, name: &str) -> io::Result<&mut Handle> {
         if !self.handles.contains_key(name) {
-            self.lock.directory.check()?;
+            self.lock.directory.check(None)?;
             let file = OpenOptions::new()
                 .read(true)
                 .write(true)
@@ -262,7 +265,7 @@ impl Disk for RealDisk {
     fn create(&mut self, name: &str) -> io::Result<()> {
         name::check(name)?;
         let path = self.directory.join(name);
-        self.lock.directory.check()?;
+        self.lock.directory.check(None)?;
         let mut options = OpenOptions::new();
         #[cfg(unix)]
         std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
@@ -301,7 +304,7 @@ impl Disk for RealDisk {
     }
 
     fn remove(&mut self, name: &str) -> io::Result<()> {
-        self.lock.directory.check()?;
+        self.lock.directory.check(None)?;
         self.release(name);
         fs::remove_file(self.existing(name)?)?;
         self.handles.remove(name);
@@ -315,7 +318,7 @@ impl Disk for RealDisk {
 
     fn begin_sync(&mut self, name: &str) -> io::Result<RealSync> {
         let handle = self.handle(name)?;
-        handle.place.check()?;
+        handle.place.check(Some(&handle.file))?;
         Ok(RealSync {
             name: name.to_owned(),
             file: Arc::clone(&handle.file),
@@ -393,18 +396,36 @@ impl ReadAt for OpenFile {
 #[cfg(unix)]
 fn inode_at(path: &Path) -> io::Result<u64> {
     use std::os::unix::fs::MetadataExt as _;
-    // If anybody has asked for the times of a file, Linux records exact ones at its next write. That
-    // makes the sync slower, so this asks for the number alone.
     #[cfg(target_os = "linux")]
-    {
-        use rustix::fs::{AtFlags, CWD, StatxFlags, statx};
-        if let Ok(found) = statx(CWD, path, AtFlags::empty(), StatxFlags::INO)
-            && found.stx_mask & StatxFlags::INO.bits() != 0
-        {
-            return Ok(found.stx_ino);
-        }
+    if let Some(inode) = inode_alone(rustix::fs::CWD, path) {
+        return Ok(inode);
     }
     Ok(fs::metadata(path)?.ino())
+}
+
+/// Like [`inode_at`], for an open file.
+#[cfg(unix)]
+fn inode_of(file: &File) -> io::Result<u64> {
+    use std::os::unix::fs::MetadataExt as _;
+    #[cfg(target_os = "linux")]
+    if let Some(inode) = inode_alone(file, Path::new("")) {
+        return Ok(inode);
+    }
+    Ok(file.metadata()?.ino())
+}
+
+/// If anybody has asked for the times of a file, Linux records exact ones at its next write. That
+/// makes the sync slower, so this asks for the number alone. An empty path means `base` itself.
+#[cfg(target_os = "linux")]
+fn inode_alone(base: impl std::os::fd::AsFd, path: &Path) -> Option<u64> {
+    use rustix::fs::{AtFlags, StatxFlags, statx};
+    let found = statx(base, path, AtFlags::EMPTY_PATH, StatxFlags::INO).ok()?;
+    (found.stx_mask & StatxFlags::INO.bits() != 0).then_some(found.stx_ino)
+}
+
+#[cfg(not(unix))]
+fn inode_of(_: &File) -> io::Result<u64> {
+    inode_at(Path::new(""))
 }
 
 /// On Windows, [`forbid_deletion`] keeps each file at its path.
@@ -476,5 +497,24 @@ mod tests {
 
         drop(disk);
         assert!(RealDisk::open(folder.path()).is_ok());
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn a_file_whose_number_has_changed_is_not_replaced() {
+        let folder = tempfile::tempdir().unwrap();
+        let mut disk = RealDisk::open(folder.path()).unwrap();
+        disk.create("log").unwrap();
+        disk.handle("log").unwrap().place.inode += 1;
+        disk.begin_sync("log").unwrap();
+
+        fs::write(folder.path().join("other"), "").unwrap();
+        fs::rename(folder.path().join("other"), folder.path().join("log")).unwrap();
+        assert!(
+            disk.begin_sync("log")
+                .unwrap_err()
+                .to_string()
+                .contains("replaced")
+        );
     }
 }
