@@ -69,30 +69,42 @@ pub fn listen(
 }
 
 /// Replaces the default reaction to these signals with `handler`, which runs on another thread.
+///
+/// When its window is closed, Windows ends a process as soon as the system's own handler returns. That of
+/// Tokio never returns, which leaves about five seconds to save and to clean up.
 #[cfg(windows)]
-pub fn listen(signals: &'static [Signal], handler: impl FnMut(Signal) + Send + 'static) -> io::Result<()> {
-    use crossbeam_channel::{Sender, unbounded};
-    use std::sync::LazyLock;
-    type Handler = Box<dyn FnMut(Signal) + Send>;
-    // `ctrlc` accepts only one handler, so that one calls all others.
-    static HANDLERS: LazyLock<Result<Sender<Handler>, ctrlc::Error>> = LazyLock::new(|| {
-        let (sender, added) = unbounded();
-        let mut handlers: Vec<Handler> = Vec::new();
-        ctrlc::set_handler(move || {
-            handlers.extend(added.try_iter());
-            for handler in &mut handlers {
-                handler(Signal::Interrupt);
-            }
-        })?;
-        Ok(sender)
-    });
+pub fn listen(
+    signals: &'static [Signal],
+    mut handler: impl FnMut(Signal) + Send + 'static,
+) -> io::Result<()> {
+    use std::task::Poll;
+    use tokio::signal::windows::{ctrl_break, ctrl_c, ctrl_close};
+
     if !signals.contains(&Signal::Interrupt) {
         return Ok(());
     }
-    let handlers = HANDLERS.as_ref().map_err(io::Error::other)?;
-    handlers
-        .send(Box::new(handler))
-        .map_err(|_| io::ErrorKind::BrokenPipe.into())
+
+    let runtime = tokio::runtime::Builder::new_current_thread().build()?;
+    let entered = runtime.enter();
+    let mut interrupts = ctrl_c()?;
+    let mut breaks = ctrl_break()?;
+    let mut closes = ctrl_close()?;
+    drop(entered);
+
+    let forever = std::future::poll_fn(move |context| {
+        while interrupts.poll_recv(context).is_ready()
+            || breaks.poll_recv(context).is_ready()
+            || closes.poll_recv(context).is_ready()
+        {
+            handler(Signal::Interrupt);
+        }
+        Poll::<()>::Pending
+    });
+
+    std::thread::Builder::new()
+        .name("signals".to_owned())
+        .spawn(move || runtime.block_on(forever))
+        .map(drop)
 }
 
 /// True under `nohup`. Only Linux tells. Elsewhere, this goes by whether the output is a terminal, which
