@@ -77,6 +77,8 @@ fn every_step_of_the_tour_does_what_the_readme_says() {
     reader.step("Ask why");
     reader.press("Enter").sees("Why?").sees_any(&["§", "Figure"]);
     reader.press("Esc").sees_not("Why?");
+    reader.press(":tab disk").types("\r").sees("synced");
+    reader.press("Esc").sees("Story");
 
     reader.step("Crash the leader");
     reader.press("c").sees("S5 ✗ down");
@@ -90,7 +92,7 @@ fn every_step_of_the_tour_does_what_the_readme_says() {
     reader
         .press("h")
         .sees_not("stale")
-        .sees(": refused")
+        .sees("x=2 is lost")
         .sees_not("1 x=2");
 
     reader.step("Break a rule");

@@ -396,6 +396,7 @@ impl<W: Playable> App<W> {
                 }
                 self.follow_servers();
                 self.follow(None);
+                self.show_complaint();
             }
         }
         self.read_disk();

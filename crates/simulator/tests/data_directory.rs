@@ -148,3 +148,51 @@ fn a_cluster_that_was_being_founded_is_founded_again() {
     std::fs::remove_dir_all(folder.path().join("S1")).unwrap();
     assert!(in_folder(folder.path(), 3).is_err(), "founding is complete");
 }
+
+/// Windows forbids deleting these files.
+#[cfg(unix)]
+#[test]
+fn deleted_or_changed_files_are_noticed_and_written_again() {
+    use std::fs;
+
+    fn each_file(folder: &Path, harm: fn(&Path) -> std::io::Result<()>) {
+        for entry in fs::read_dir(folder.join("S2")).unwrap().map(Result::unwrap) {
+            if entry.file_name() != "lock" {
+                harm(&entry.path()).unwrap();
+            }
+        }
+    }
+    let harms: [fn(&Path); 4] = [
+        |folder| fs::remove_dir_all(folder.join("S2")).unwrap(),
+        |folder| fs::remove_dir_all(folder).unwrap(),
+        |folder| each_file(folder, |file| fs::remove_file(file)),
+        |folder| each_file(folder, |file| fs::write(file, "garbage")),
+    ];
+
+    for (harm, is_down) in harms.into_iter().flat_map(|harm| [(harm, true), (harm, false)]) {
+        let folder = tempfile::tempdir().unwrap();
+        let mut world = in_folder(folder.path(), 3).unwrap();
+        run(&mut world, 1_000);
+        if is_down {
+            act(&mut world, Command::Crash(id(2)));
+            harm(folder.path());
+            act(&mut world, Command::Restart(id(2)));
+        } else {
+            harm(folder.path());
+            propose(&mut world, "x=1");
+            run(&mut world, 100);
+            world.sync_mirrors();
+        }
+        assert!(world.drain_complaints().pop().unwrap().contains("written again"));
+
+        run(&mut world, 1_000);
+        propose(&mut world, "x=2");
+        run(&mut world, 1_000);
+        world.sync_mirrors();
+        assert_eq!(world.drain_complaints(), [""; 0]);
+
+        let log = world.snapshot().nodes[1].log.clone();
+        drop(world);
+        assert_eq!(in_folder(folder.path(), 3).unwrap().snapshot().nodes[1].log, log);
+    }
+}

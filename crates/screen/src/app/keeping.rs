@@ -65,9 +65,15 @@ impl<W: Playable> App<W> {
     /// Saves the cluster as `last`, unless the user has only looked at it and `last` has work. Returns the
     /// sentence for the user who leaves.
     pub fn leave(&mut self) -> Result<String, String> {
+        self.session.sync_files();
+        let mut lines = self.session.drain_complaints();
+        lines.push(self.save_for_leaving()?);
+        Ok(lines.join("\n"))
+    }
+
+    fn save_for_leaving(&mut self) -> Result<String, String> {
         const UNCHANGED: &str =
             "You changed nothing in this cluster. To continue your earlier work: raft-play --load last";
-        self.session.sync_files();
         let has_work = self.cx().has_work();
         if self.activity.is_scripted() && !has_work {
             return Ok(self.farewell());

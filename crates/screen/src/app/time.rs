@@ -86,11 +86,7 @@ impl<W: Playable> App<W> {
         }
         self.recover_for_a_frame();
         self.session.receive();
-        if self.session.is_live()
-            && let Some(answer) = self.session.drain_complaints().pop()
-        {
-            self.complain(answer);
-        }
+        self.show_complaint();
         if !self.runs() {
             return;
         }
@@ -111,14 +107,20 @@ impl<W: Playable> App<W> {
         self.follow_servers();
         self.after(ticked);
         self.tell_of_branch();
-        if let Some(complaint) = self.session.drain_complaints().pop() {
-            self.complain(complaint);
-        }
+        self.show_complaint();
         if self.view.pace != Pace::Paused && self.is_at_end_of_recording() {
             self.pause();
             self.tell(END_OF_RECORDING);
         }
         self.read_disk();
+    }
+
+    /// Shows the latest problem outside of the run, such as one with the servers' files.
+    pub(super) fn show_complaint(&mut self) {
+        if let Some(complaint) = self.session.drain_complaints().pop() {
+            self.complain(complaint);
+            self.cx().prolong();
+        }
     }
 
     pub(super) fn after(&mut self, ticked: Ticked) {

@@ -30,6 +30,15 @@ impl DataDir {
             syncing: Syncing::IfPossible,
         }
     }
+
+    pub(super) fn is_lasting(&self) -> bool {
+        !matches!(self.syncing, Syncing::Never)
+    }
+
+    /// True if it has the description of its cluster.
+    pub(super) fn is_marked(&self) -> bool {
+        self.path.join(NOTE).exists()
+    }
 }
 
 /// Description of the cluster in a data directory.

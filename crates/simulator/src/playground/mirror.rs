@@ -1,10 +1,11 @@
-//! Real files that mirror a node's simulated disk. They are never read during a run.
+//! Real files that mirror a node's simulated disk. A run never depends on them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
-use crate::storage::real::RealDisk;
-use crate::storage::{self, DiskOp};
+use crate::storage::real::{DirectoryError, RealDisk};
+use crate::storage::simulated::SimulatedDisk;
+use crate::storage::{self, DiskOp, Syncing};
 use crate::types::disk::Disk;
 
 /// The files of one node.
@@ -12,7 +13,8 @@ pub(super) struct Mirror {
     disk: RealDisk,
     /// Files that changed since the last sync.
     unsynced: BTreeSet<String>,
-    has_failed: bool,
+    /// Why the files no longer follow the disk.
+    failure: Option<io::ErrorKind>,
 }
 
 impl Mirror {
@@ -27,7 +29,7 @@ impl Mirror {
         Self {
             disk,
             unsynced: BTreeSet::new(),
-            has_failed: false,
+            failure: None,
         }
     }
 
@@ -38,14 +40,57 @@ impl Mirror {
             let mut changes = storage::difference(&before, contents).into_iter();
             changes.try_for_each(|change| self.apply(&change))
         });
-        self.has_failed = false;
+        self.failure = None;
         self.error_text(result)
+    }
+
+    /// Writes those files of a disk again that another program has deleted or changed, and then returns a
+    /// message. Other files stay.
+    pub(super) fn mend(&mut self, disk: &mut SimulatedDisk) -> Option<String> {
+        let failure = self.apply_changes(disk.drain_journal());
+
+        let contents = disk.contents();
+        let differs = |(name, bytes): (&String, &Vec<u8>)| self.disk.read(name).ok().as_ref() != Some(bytes);
+        let is_touched = match self.failure {
+            // After any other failure, such as a full disk, the files differ by themselves.
+            Some(kind) => kind == io::ErrorKind::NotFound,
+            None => contents.iter().any(differs),
+        };
+        if !is_touched {
+            return failure;
+        }
+
+        self.failure = None;
+        let written = self.write_again(&contents);
+        self.error_text(written).or_else(|| {
+            Some(format!(
+                "Files in {} were deleted or changed. They are only copies of a simulated disk, so nothing \
+                 is lost, and they are written again",
+                self.disk.directory().display()
+            ))
+        })
+    }
+
+    fn write_again(&mut self, contents: &BTreeMap<String, Vec<u8>>) -> io::Result<()> {
+        // The open files may be the deleted ones. If the folder still has its lock, that is our own.
+        self.disk = match RealDisk::open_with(self.disk.directory(), Syncing::IfPossible) {
+            Ok(disk) => disk,
+            Err(DirectoryError::InUse { .. }) => self.disk.share().ok_or(io::ErrorKind::Unsupported)?,
+            Err(error) => return Err(io::Error::other(error)),
+        };
+        self.unsynced.retain(|name| contents.contains_key(name));
+
+        let mut found = storage::contents(&self.disk)?;
+        found.retain(|name, _| contents.contains_key(name));
+        storage::difference(&found, contents)
+            .iter()
+            .try_for_each(|change| self.apply(change))
     }
 
     /// Applies changes of the disk to the files. Returns a message at the first failure, and does
     /// nothing after that.
     pub(super) fn apply_changes(&mut self, changes: Vec<DiskOp>) -> Option<String> {
-        if self.has_failed {
+        if self.failure.is_some() {
             return None;
         }
         let result = changes.into_iter().try_for_each(|change| self.apply(&change));
@@ -54,7 +99,7 @@ impl Mirror {
 
     /// Makes all changes durable.
     pub(super) fn sync(&mut self) -> Option<String> {
-        if self.has_failed {
+        if self.failure.is_some() {
             return None;
         }
         let names = std::mem::take(&mut self.unsynced);
@@ -82,9 +127,15 @@ impl Mirror {
 
     fn error_text(&mut self, result: io::Result<()>) -> Option<String> {
         let error = result.err()?;
-        self.has_failed = true;
+        self.failure = Some(error.kind());
+
+        // Unlike a real server, the node has lost nothing.
+        let reason = match error.kind() {
+            io::ErrorKind::NotFound => "they were moved or deleted".to_owned(),
+            _ => error.to_string(),
+        };
         Some(format!(
-            "the files in the data directory no longer follow: {error}"
+            "the files in the data directory no longer follow: {reason}"
         ))
     }
 }

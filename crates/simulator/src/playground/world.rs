@@ -320,6 +320,9 @@ impl<M: Inspect + Default> World<M> {
     /// Returns the new problems with the files that mirror the nodes' disks. They are not part of
     /// the trace.
     pub fn drain_complaints(&mut self) -> Vec<String> {
+        if !self.mirror_errors.is_empty() {
+            self.mend_files();
+        }
         std::mem::take(&mut self.mirror_errors)
     }
 
@@ -341,6 +344,8 @@ impl<M: Inspect + Default> World<M> {
     /// Makes the files that mirror the nodes' disks durable.
     #[inline(never)]
     pub fn sync_mirrors(&mut self) {
+        self.mend_files();
+
         let running: Vec<NodeId> = self.running().collect();
         for id in running {
             if let Response::Done(Some(mirror_error)) = self.host.call(id, Request::SyncMirror) {

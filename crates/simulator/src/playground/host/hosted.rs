@@ -44,6 +44,8 @@ pub(in crate::playground) enum Request {
     BeginMirror(Mirror),
     /// Makes the mirror of its disk durable.
     SyncMirror,
+    /// Writes the files again if they were deleted or changed.
+    MendMirror,
     /// Makes its disk fail, or repairs it.
     DiskFault(DiskFault),
 }
@@ -251,6 +253,11 @@ impl<M: Inspect + Default> Hosted<M> {
                 Response::Done(None)
             }
             Request::BeginMirror(mirror) => Response::Done(self.begin_mirroring(mirror)),
+            Request::MendMirror => Response::Done(
+                self.mirror
+                    .as_mut()
+                    .and_then(|mirror| mirror.mend(self.node.disk_mut())),
+            ),
             Request::SyncMirror => Response::Done(self.mirror.as_mut().and_then(Mirror::sync)),
             Request::DiskFault(fault) => {
                 fault.apply_to(self.node.disk_mut());

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use super::super::clock::Clock;
 use super::super::data_dir::{self, DataDir, DataDirError, Stored};
 use super::super::draw::Draws;
-use super::super::host::{HostKind, Hosted, Hosts, StoppedNode};
+use super::super::host::{HostKind, Hosted, Hosts, Request, Response, StoppedNode};
 use super::super::mirror::Mirror;
 use super::super::network::{CLUSTER, Network};
 use super::super::program::Program;
@@ -201,6 +201,34 @@ impl<M: Inspect + Default> World<M> {
         self.sync_mirrors();
         let founders = self.configuration.voters.len() as u64;
         if let Err(error) = data_dir::mark(&folder, id.number(), founders) {
+            self.mirror_errors.push(error.to_string());
+        }
+    }
+
+    /// Writes again what another program has deleted or changed in the user's data directory, and says so.
+    /// The run itself must not depend on the files, or it could not be repeated.
+    pub(super) fn mend_files(&mut self) {
+        let Some(folder) = self.data_dir.clone().filter(DataDir::is_lasting) else {
+            return;
+        };
+
+        for id in first_nodes(self.nodes.len() as u64) {
+            let message = match &mut self.server(id).stopped {
+                Some(StoppedNode { mirror, disk, .. }) => {
+                    mirror.as_mut().and_then(|mirror| mirror.mend(disk))
+                }
+                None => match self.host.call(id, Request::MendMirror) {
+                    Response::Done(message) => message,
+                    _ => None,
+                },
+            };
+            self.mirror_errors.extend(message);
+        }
+
+        let founders = self.configuration.voters.len() as u64;
+        if !folder.is_marked()
+            && let Err(error) = data_dir::mark(&folder, self.nodes.len() as u64, founders)
+        {
             self.mirror_errors.push(error.to_string());
         }
     }

@@ -79,6 +79,7 @@ impl<M: Inspect + Default> World<M> {
 
     /// Restarts a node. If it fails to start, it stays stopped, and the trace contains the reason.
     pub(super) fn restart(&mut self, id: NodeId) {
+        self.mend_files();
         if let Err(error) = self.start_node(id) {
             let reason = error.to_string();
             self.record(TraceEvent::Stopped {
