@@ -670,3 +670,17 @@ fn a_key_right_after_esc_is_a_key_of_its_own() {
     person.types("\x1bc").sees_not("searches").sees("You crash S1");
     person.types("q").leaves(0);
 }
+
+/// Option-→ on a Mac sends `Esc f`.
+#[test]
+fn a_key_with_alt_does_not_act_on_the_cluster() {
+    let mut person = Person::starts(&["--seed", "42", "--paused"]);
+    person.sees("PAUSED").types("\x1bf").sees("Alt-f has no function");
+    person.types("\x1bc").sees("Alt-c has no function");
+    person
+        .types("?")
+        .sees("searches")
+        .types("\x1bf\x1b:undo\r")
+        .sees("nothing to undo");
+    person.types("q").leaves(0);
+}

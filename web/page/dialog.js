@@ -2,6 +2,7 @@
 
 import { make, perform, say, set, show } from "dom";
 import { usesKeyboard } from "focus";
+import { keepLineEnds } from "keyboard";
 import { lectureNames } from "lab";
 
 // This is no `form`, because a sandbox can forbid forms.
@@ -99,6 +100,7 @@ export class Dialog {
         element.innerHTML = MARKUP;
         this.#find(".ok").addEventListener("click", () => this.#host.act((lab) => perform(lab, "Enter")));
         const field = this.#find("input");
+        keepLineEnds(field);
         field.addEventListener("input", () => this.#type(field.value));
         field.addEventListener("keydown", (event) => {
             // While a letter is composed, these keys belong to the input method.

@@ -63,3 +63,20 @@ function byPosition({ key, code, shiftKey }, isCharacter) {
     }
     return letter ? (shiftKey ? letter : letter.toLowerCase()) : SIGNS[code]?.[Number(shiftKey)];
 }
+
+/**
+ * Lets a field keep the ends of pasted lines, as the sign that the program has for them. A browser would
+ * turn them into spaces.
+ * @param {HTMLInputElement} field
+ */
+export function keepLineEnds(field) {
+    field.addEventListener("paste", (event) => {
+        const text = event.clipboardData?.getData("text/plain") ?? "";
+        const lines = text.split(/[\r\n]/).filter((line) => line !== "");
+        if (lines.length > 1) {
+            event.preventDefault();
+            field.setRangeText(lines.join("↵"), field.selectionStart ?? 0, field.selectionEnd ?? 0, "end");
+            field.dispatchEvent(new InputEvent("input"));
+        }
+    });
+}

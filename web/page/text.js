@@ -2,7 +2,7 @@
 
 import { say } from "dom";
 import { host } from "host";
-import { pressOf } from "keyboard";
+import { keepLineEnds, pressOf } from "keyboard";
 
 const element = document.getElementById("text");
 const screen = element.querySelector(".screen");
@@ -159,6 +159,7 @@ screen.addEventListener(
     { passive: false },
 );
 
+keepLineEnds(typing);
 typing.addEventListener("keydown", (event) => {
     // Phones say only "Unidentified" here, and what was typed in `input`.
     if (!event.isComposing && event.key !== "Unidentified" && !event.metaKey && key(pressOf(event, true), typing)) {

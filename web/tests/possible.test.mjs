@@ -193,3 +193,26 @@ test("a link opens the story of a rule, and the menu gives all answers", async (
     await person.page.getByRole("region", { name: "Answer" }).getByText("S2 can't lead next").waitFor();
     await person.leaves();
 });
+
+test("typed commands run, and pasted logs keep their lines", async () => {
+    const person = await open("#seed=42");
+    const { page } = person;
+    const begins = async (text) => {
+        await page.keyboard.press(":");
+        await page.locator(".dialog input").waitFor();
+        await page.keyboard.type(text);
+    };
+
+    await person.runs("isolate 1", 10);
+    await begins("heal");
+    await page.keyboard.press("Enter");
+    await person.until(({ cut }) => cut.length === 0);
+
+    await page.evaluate(() => navigator.clipboard.writeText("5 6 7\r\n5\t8\r\n5 8\r\n"));
+    await begins("logs ");
+    await page.keyboard.press("ControlOrMeta+v");
+    await page.keyboard.press("Enter");
+    await person.until(({ servers }) => servers.length < 5);
+    assert.deepEqual((await person.stage()).servers.map(({ lastIndex }) => lastIndex), [3, 2, 2]);
+    await person.leaves();
+});

@@ -52,6 +52,23 @@ impl Typed<'_> {
     }
 }
 
+/// Says why pasted text can't be inserted or used.
+fn refusal(overlay: &Overlay, touch: &Touch<'_>) -> Option<String> {
+    let input = overlay.input()?;
+    match (touch, overlay) {
+        (Touch::Type(Typed::Text(text)), _) if !prompt::has_room(input, text) => Some(format!(
+            "Nothing is pasted, because a line has up to {} characters.",
+            prompt::PASTE_LIMIT
+        )),
+        // Some commands take several lines.
+        (_, Overlay::Palette(_)) => None,
+        (Touch::Confirm, _) if input.value().contains(prompt::LINE_END) => {
+            Some(prompt::SEVERAL_LINES.to_owned())
+        }
+        _ => None,
+    }
+}
+
 impl<W: Playable> App<W> {
     pub(super) fn ask(&mut self, question: Question) {
         let needs_links = matches!(
@@ -208,6 +225,15 @@ impl<W: Playable> App<W> {
         if let (Some(line), Touch::Choose(step)) = (self.view.explained(), &touch) {
             return self.explain_next(line, *step);
         }
+        if let Some(refusal) = self
+            .view
+            .overlay
+            .as_ref()
+            .and_then(|overlay| refusal(overlay, &touch))
+        {
+            return self.complain(refusal);
+        }
+
         let keys = self.found_keys(&self.keys());
         let typed_before = self.typed.entry(self.mode()).or_default();
         let snapshot = self.session.snapshot();

@@ -239,10 +239,23 @@ impl Desk {
 }
 
 /// A terminal sends the same bytes for `Alt` with a key, and for `Esc` and a key that follows at once,
-/// as over ssh. They are two keys, unless `Alt` has a meaning here.
+/// as over ssh. They are two keys only if `Alt` has no meaning here, and if `Esc` has a window to close or
+/// the second key can't change the cluster.
 fn apart(key: KeyPress, mode: Mode) -> Vec<KeyPress> {
-    if cfg!(unix) && key.modifiers == Modifiers::ALT && keymap::action(mode, key).is_none() {
-        return vec![KeyPress::plain(KeyCode::Esc), KeyPress::plain(key.code)];
+    // A Mac sends these for Option with an arrow, or with Delete.
+    let is_word_key = matches!(key.code, KeyCode::Char('b' | 'f' | 'd'));
+    if !cfg!(unix) || key.modifiers != Modifiers::ALT || is_word_key || keymap::action(mode, key).is_some() {
+        return vec![key];
+    }
+
+    // If a prompt did not open, the text that follows would act as keys.
+    let second = KeyPress::plain(key.code);
+    let is_harmless = matches!(
+        keymap::action(mode, second),
+        Some(Action::Ask(_) | Action::Help | Action::Pick(_) | Action::ToggleRun | Action::Leave(_))
+    );
+    if is_harmless || !matches!(mode, Mode::Main | Mode::Course) {
+        return vec![KeyPress::plain(KeyCode::Esc), second];
     }
     vec![key]
 }

@@ -19,6 +19,7 @@ use crate::cluster::story::Step;
 use crate::nearest::nearest;
 use crate::state::action::{Action, Question};
 use crate::state::intent::Intent;
+use crate::state::prompt::{LINE_END, SEVERAL_LINES};
 use crate::state::servers::Servers;
 use crate::state::view::{Host, Palette, PaletteRow};
 use words::{Word, words};
@@ -44,7 +45,14 @@ pub(crate) fn intent(line: &str, context: &Context<'_>) -> Result<Intent, String
 }
 
 fn read(word: &Word, rest: &str, context: &Context<'_>) -> Result<Intent, String> {
-    let intent = word.parse(rest, context);
+    let lines = match word.name {
+        "logs" => rest.replace(LINE_END, "\n"),
+        "answer" => rest.replace(LINE_END, " "),
+        _ if rest.contains(LINE_END) => return Err(SEVERAL_LINES.to_owned()),
+        _ => rest.to_owned(),
+    };
+
+    let intent = word.parse(&lines, context);
     // A key may do what the bare name alone does not say: `c` crashes the selected server.
     intent.or_else(|error| match keymap::action_for(&joined(word.name, rest)) {
         Some(action) => Ok(Intent::Released(action)),

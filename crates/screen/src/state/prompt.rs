@@ -192,17 +192,44 @@ pub fn choose(chosen: &mut usize, count: usize, step: Step) {
     };
 }
 
-/// Pastes the first line of a text, without control characters.
+/// Inserts pasted text at the cursor, with `↵` between its lines. Inserts nothing if it is too long.
 pub fn paste(input: &mut Input, text: &str) {
-    let line = text.lines().next().unwrap_or_default();
-    for letter in line
-        .chars()
-        .filter(|letter| !letter.is_control())
-        .take(PASTE_LIMIT)
-    {
-        input.handle(tui_input::InputRequest::InsertChar(letter));
+    if !has_room(input, text) {
+        return;
     }
+
+    let lines = text.trim_matches(['\r', '\n']).replace("\r\n", "\n");
+    let letters = lines.chars().filter_map(|letter| match letter {
+        '\r' | '\n' | '\u{b}' | '\u{2028}' | '\u{2029}' => Some(LINE_END),
+        '\t' => Some(' '),
+        _ => (!letter.is_control()).then_some(letter),
+    });
+
+    let mut value: String = input
+        .value()
+        .chars()
+        .take(input.cursor())
+        .chain(letters)
+        .collect();
+    let cursor = value.chars().count();
+    value.extend(input.value().chars().skip(input.cursor()));
+    *input = Input::new(value).with_cursor(cursor);
 }
 
-/// The maximum number of pasted characters.
-const PASTE_LIMIT: usize = 1000;
+/// True if a line has room for this text.
+pub(crate) fn has_room(input: &Input, text: &str) -> bool {
+    input
+        .value()
+        .chars()
+        .chain(text.chars())
+        .nth(PASTE_LIMIT)
+        .is_none()
+}
+
+/// Stands for the end of a pasted line, because a prompt has only one.
+pub(crate) const LINE_END: char = '↵';
+/// The error for such a line in a place that takes only one.
+pub(crate) const SEVERAL_LINES: &str = "This takes one line, but the pasted text has several. Delete each ↵.";
+
+/// The maximum length of a line after a paste, in characters. It is enough for the longest typed logs.
+pub(crate) const PASTE_LIMIT: usize = 25_000;

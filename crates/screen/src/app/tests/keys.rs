@@ -10,7 +10,10 @@ fn pasted_text_is_typed_into_prompts_and_never_taken_for_keys() {
     assert!(commands(&keyboard).is_empty());
     keyboard.press("N");
     keyboard.app.update(Action::Paste("x=\u{1b}9\nq".to_owned()));
-    keyboard.press("Enter");
+    assert!(keyboard.press("Enter").toast().contains("takes one line"));
+    keyboard.app.update(Action::Paste("9".repeat(25_000)));
+    assert!(keyboard.toast().starts_with("Nothing is pasted"));
+    keyboard.press("Backspace Backspace Enter");
     assert!(matches!(&commands(&keyboard)[..], [Command::Propose { command, .. }] if command == "x=9"));
 }
 

@@ -12,11 +12,16 @@ use crossterm::event::{Event, KeyCode};
 
 const ESCAPE: u8 = 0x1b;
 const PASTE_START: &[u8] = b"\x1b[200~";
+const PASTE_END: &[u8] = b"\x1b[201~";
+const CTRL_C: u8 = 0x03;
+const BELL: u8 = 0x07;
 
 /// How long a byte that can be a whole key waits for the rest of a sequence.
 const KEY_WAIT: Duration = Duration::from_millis(100);
 /// How long the rest of a sequence can take on a bad connection.
 const SEQUENCE_WAIT: Duration = Duration::from_secs(1);
+/// How long a burst of text after a paste without an end counts as its rest.
+const PASTE_WAIT: Duration = Duration::from_secs(30);
 /// The time between two reads if another program has left the terminal non-blocking.
 const RETRY: Duration = Duration::from_millis(10);
 
@@ -65,6 +70,26 @@ fn read() -> io::Result<Vec<u8>> {
     }
 }
 
+/// True if one read has more text than a key sends.
+fn is_burst(bytes: &[u8]) -> bool {
+    match bytes {
+        [ESCAPE, ..] => bytes.starts_with(PASTE_END),
+        [CTRL_C, ..] => false,
+        _ => String::from_utf8_lossy(bytes).chars().count() > 1,
+    }
+}
+
+/// Returns the bytes after a report of the terminal, such as the colour that an earlier program has asked for.
+fn after_report(bytes: &[u8]) -> Option<&[u8]> {
+    let [ESCAPE, b']' | b'P' | b'_', text @ ..] = bytes else {
+        return None;
+    };
+    match &text[text.iter().position(u8::is_ascii_control)?..] {
+        [BELL, after @ ..] | [ESCAPE, b'\\', after @ ..] => Some(after),
+        _ => None,
+    }
+}
+
 #[derive(Default)]
 struct Decoder {
     /// The beginning of an event.
@@ -73,18 +98,36 @@ struct Decoder {
     escaped_at: Option<Instant>,
     /// True if `pending` begins with that byte.
     is_late: bool,
+    /// The time at which a paste was cut off, unless a key has come since.
+    cut_at: Option<Instant>,
 }
 
 impl Decoder {
     fn feed(&mut self, bytes: &[u8], now: Instant) -> Vec<Event> {
+        let mut events = Vec::new();
+        if self.is_pasting() && bytes.iter().all(|byte| *byte == CTRL_C) {
+            events.extend(self.give_up(now));
+        }
+
+        // On a bad connection, the rest of a paste can still come. It must not act as keys.
+        if self.cut_at.take().is_some_and(|at| now - at < PASTE_WAIT) && is_burst(bytes) {
+            self.pending.extend(PASTE_START);
+        }
+
         let has_escaped = self.escaped_at.take().is_some_and(|at| now - at < SEQUENCE_WAIT);
         if has_escaped && matches!(bytes.first(), Some(b'[' | b'O')) {
             self.pending.push(ESCAPE);
             self.is_late = true;
         }
 
-        let mut events = Vec::new();
-        for &byte in bytes {
+        let mut rest = bytes;
+        while let [byte, ref after @ ..] = *rest {
+            if let Some(after) = after_report(rest).filter(|_| !self.is_pasting()) {
+                rest = after;
+                continue;
+            }
+            rest = after;
+
             // No sequence contains a control character, so this one is a key of its own.
             if byte < b' ' && !self.is_pasting() {
                 events.extend(self.take_as_keys());
@@ -98,7 +141,7 @@ impl Decoder {
 
     /// Returns how long the pending bytes wait for more. `None` means for ever.
     fn patience(&self) -> Option<Duration> {
-        if self.pending.is_empty() || self.is_pasting() {
+        if self.pending.is_empty() {
             return None;
         }
 
@@ -107,6 +150,15 @@ impl Decoder {
     }
 
     fn give_up(&mut self, now: Instant) -> Vec<Event> {
+        if let Some(text) = self.pending.strip_prefix(PASTE_START) {
+            let paste = Event::Paste(String::from_utf8_lossy(text).into_owned());
+            *self = Self {
+                cut_at: Some(now),
+                ..Self::default()
+            };
+            return vec![paste];
+        }
+
         self.escaped_at = (self.pending == [ESCAPE]).then_some(now);
         self.take_as_keys()
     }
@@ -249,6 +301,31 @@ mod tests {
             if read != "\x1bя" {
                 assert_eq!(decoded([read.as_bytes()], SOON), [one, other], "{read:?}");
             }
+        }
+    }
+
+    #[test]
+    fn a_paste_without_its_end_neither_swallows_keys_nor_becomes_them() {
+        let paste = |text: &str| Event::Paste(text.to_owned());
+        let after = |rest: &str, gap| decoded([b"\x1b[200~ab", rest.as_bytes(), b"n"], gap);
+        let silence = 2 * SEQUENCE_WAIT;
+
+        let interrupt = Event::Key(KeyEvent::new(KeyCode::Char('c'), KeyModifiers::CONTROL));
+        for (rest, gap, event) in [
+            ("\x03", SOON, interrupt),
+            ("q", silence, key(KeyCode::Char('q'))),
+            ("\x1b[A", silence, key(KeyCode::Up)),
+            ("c\x1b[201~", silence, paste("c")),
+            ("crash", silence, paste("crash")),
+        ] {
+            assert_eq!(after(rest, gap), [paste("ab"), event, key(KeyCode::Char('n'))]);
+        }
+    }
+
+    #[test]
+    fn a_report_of_the_terminal_is_no_key() {
+        for report in ["\x1b]11;rgb:ff/cc/00\x07n", "\x1bP>|foot\x1b\\n"] {
+            assert_eq!(decoded([report.as_bytes()], SOON), [key(KeyCode::Char('n'))]);
         }
     }
 
