@@ -28,6 +28,8 @@ mod common {
 mod cli {
     mod check_history;
     mod drill;
+    #[cfg(feature = "tui")]
+    mod edits;
     mod experiment;
     mod grade;
     mod gradebook;

@@ -6,6 +6,7 @@ pub use crate::homework::answer::is_exact;
 pub use crate::homework::question::asks_for_number;
 pub use crate::homework::score::{Scale, Score, ScoreError};
 pub use crate::quiz::plan::{drill_plan, latest_plan, usual_count};
+pub use crate::save::edit::{EditedServer, edited};
 pub use crate::without::any::{all_stories, any_rule_named, rule_of, story_of};
 pub use crate::without::steps::story_as_course;
 

@@ -43,6 +43,7 @@
 
 #[doc(hidden)]
 pub mod document;
+pub(crate) mod edit;
 mod error;
 mod fingerprint;
 mod format;

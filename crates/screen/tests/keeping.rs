@@ -141,7 +141,7 @@ fn a_series_of_edits_is_one_piece_of_work() {
     assert_eq!(
         user.history(),
         [
-            "last Your logs: 5 servers",
+            "last Your logs: 5 servers, partitioned",
             "previous 5 servers, 1 action, partitioned"
         ]
     );

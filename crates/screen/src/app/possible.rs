@@ -13,7 +13,9 @@ use crate::state::action::{LogEdit, Outcome};
 use crate::state::explanation::{Because, Cause};
 use crate::state::opening::Opening;
 use crate::state::view::{Host, Overlay, Pace, Selection};
-use crate::types::LogIndex;
+use crate::store::open::Found;
+use crate::teaching::{EditedServer, edited};
+use crate::types::{LogIndex, Term};
 
 /// Wall time for a search on a page, which hears no `Esc` meanwhile.
 const PAGE_LIMIT: Duration = Duration::from_secs(3);
@@ -103,26 +105,52 @@ impl<W: Playable> App<W> {
                 .find(|server| Some(server.id) == selection)
                 .ok_or("There is no server.")?;
             let cursor = apply(edit, cursor.map(LogIndex::number), server)?;
-            let state = if self.is_editing_logs() {
-                state
-            } else {
-                state.without_roles()
+            possible::wrong_alone(server).map_or(Ok(()), Err)?;
+            let server = EditedServer {
+                id: server.id,
+                term: Term::new(server.term),
+                log: server.log.terms().map(Term::new).collect(),
+                commit: LogIndex::new(server.commit),
             };
+
             // As text, the state has no votes, and its limits are checked.
-            Ok((state.to_string().parse::<State>()?, cursor))
+            let state: State = state.to_string().parse()?;
+            self.open_edited(&server, state)?;
+            Ok(cursor)
         });
-        let (state, cursor) = match edited {
-            Ok(edited) => edited,
+        let cursor = match edited {
+            Ok(cursor) => cursor,
             Err(sentence) => return self.complain(sentence),
         };
-        // A series of edits is one piece of work, and one entry in the browser's history.
-        let relation = self.is_editing_logs().then_some(Relation::NextEdit);
-        if let Err(sentence) = self.replace(|library| library.find(Opening::Logs(state, None)), relation) {
-            return self.complain(sentence);
-        }
+
         self.session.note_work();
         self.view.selection = selection.map_or(Selection::Leader, Selection::Node);
         self.view.overlay = Some(Overlay::Point(cursor.map(LogIndex::new)));
+    }
+
+    /// Opens the cluster again with one server changed. `state` describes the result.
+    fn open_edited(&mut self, server: &EditedServer, state: State) -> Result<(), String> {
+        let before = self.library.current(self.session.world_mut());
+        let before = before.ok_or("The logs of your own programs can't be edited")?;
+        let mut save = edited(&before, server).map_err(|error| error.to_string())?;
+        save.title.get_or_insert_with(|| possible::TITLE.to_owned());
+
+        // A series of edits is one piece of work, and one entry in the browser's history.
+        let relation = self.is_editing_logs().then_some(Relation::NextEdit);
+        let notes = self.view.notes.clone();
+        self.replace(
+            |library| {
+                Ok(Found::plain(
+                    library.open_state(save)?,
+                    Opening::Logs(state, None),
+                ))
+            },
+            relation,
+        )?;
+        if self.view.notes.steps == notes.steps {
+            self.view.notes = notes;
+        }
+        Ok(())
     }
 
     pub(super) fn ask_here(&mut self, outcome: Outcome) {
