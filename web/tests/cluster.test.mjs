@@ -269,6 +269,8 @@ test("links, messages, keys and branches are shown beside the picture", async ()
     await person.lab((lab) => ["undo", "propose x=1"].forEach((words) => lab.command(words)));
     await choose("Compare runs");
     await page.getByRole("heading", { name: /^Two branches at/ }).waitFor();
+    await page.locator(".branches section").first().locator("button:not(.shared)", { hasText: "You write x=1" }).waitFor();
+    assert.equal(await page.locator(".branches [data-sign$=win]").count(), 2);
     await page.getByRole("button", { name: "Close" }).click();
     assert.ok(await page.locator("#cluster").isVisible());
     await person.leaves();

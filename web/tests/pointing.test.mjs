@@ -40,11 +40,11 @@ for (const [device, options] of [["laptop", LAPTOP], ["phone", PHONE]]) {
         await press("Cut off");
         await press("Write");
         await person.runs(600);
-        assert.match(await page.locator("h1").textContent(), /^Two leaders\. Only S\d reaches a majority, so x=1 waits\.$/);
+        assert.match(await page.locator("h1").textContent(), /^Two leaders\. Only S\d reaches a majority, so x=1 will be lost\.$/);
         await press("Heal");
         const { now } = await (await person.runs(200)).stage();
 
-        await page.getByRole("region", { name: "Story" }).getByRole("button", { name: /x=1 at S5: lost/ }).click();
+        await page.getByRole("region", { name: "Story" }).getByRole("button", { name: /x=1 is lost/ }).click();
         await page.getByRole("region", { name: "Details" }).getByText(/^S5 deletes .*x=1/).waitFor();
         assert.ok((await person.stage()).now < now);
         await page.getByRole("button", { name: "Close" }).click();

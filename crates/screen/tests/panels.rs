@@ -174,10 +174,13 @@ fn a_confirmed_write_is_lost_only_when_another_entry_has_its_place() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
     learner.command("open lost-entry").command("propose 1 x=1").run(6);
-    learner.sees(&["x=1 at S1: ok, 0 copies"]);
+    learner.sees(&["x=1 at S1: committed, 0 copies"]);
 
     learner.command("power-cut 1,2,3").command("restart 2,3").run(200);
     let cells = learner.draw(120, 50).content;
     let screen: String = cells.iter().map(ratatui::buffer::Cell::symbol).collect();
-    assert!(screen.contains("x=1 at S1: ok, but lost"), "{screen}");
+    assert!(
+        screen.contains("x=1 is lost, although the client got ok"),
+        "{screen}"
+    );
 }

@@ -132,7 +132,7 @@ fn the_scene_of_a_story_stops_once_and_its_second_branch_is_safe() {
         learner
             .sees(&[":compare b1"])
             .command("compare b1")
-            .sees(&["equal until", "you restore"]);
+            .sees(&["equal until", "You restore"]);
         let seen = learner
             .press("Esc")
             .command("branch b1")

@@ -79,8 +79,8 @@ fn every_message_that_arrived_has_its_arrow_and_every_lost_one_its_cross() {
     for word in [
         ">S1<",
         ">S5<",
-        "leads term 1",
-        "you crash",
+        "wins term 1",
+        "You crash",
         "An election &lt;1&gt;",
     ] {
         assert!(svg.contains(word), "{word}");
@@ -120,7 +120,7 @@ fn a_stretch_is_cut_out_of_the_run() {
     }
     assert_eq!(svg.matches("<polygon").count(), whole);
     assert!(
-        svg.contains(" commits ") && !svg.contains("leads term") && !svg.contains("you crash"),
+        svg.contains("committed") && !svg.contains("wins term") && !svg.contains("You crash"),
         "what stands before and after is not told"
     );
 }

@@ -21,6 +21,8 @@ use crate::state::view::{Pace, Scene, View};
 const GUTTER: u16 = 3;
 /// Minimum height of the stories.
 const STORY_ROWS: u16 = 4;
+/// Width of a branch from which its Story has lifelines.
+const LIFELINES_FROM: u16 = 46;
 /// Maximum height of the cards.
 const CARD_ROWS: u16 = 13;
 
@@ -210,7 +212,8 @@ fn stories(
     for (side, scene) in scenes.iter().enumerate() {
         let mut area = columns.sides[side];
         let marks = take_left(&mut area, 1);
-        let lifelines = Lifelines::of(scene.snapshot, area);
+        let lifelines =
+            Lifelines::of(scene.snapshot, area).filter(|_| columns.sides[0].width >= LIFELINES_FROM);
         let mut title = Pen::new(buffer, area, 0);
         if let Some(lifelines) = &lifelines {
             lifelines.draw_numbers(theme, &mut title);

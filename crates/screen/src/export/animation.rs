@@ -349,7 +349,7 @@ mod tests {
             command: Command::Crash(NodeId::new(1)),
         };
         let world = NarratedWorld::from_the_start(world.unwrap());
-        Session::new(world.followed_by(vec![crash]))
+        Session::new(world.repeating(&[crash]))
     }
 
     fn shot(from: u64, to: u64, steps: bool) -> Shot {

@@ -75,12 +75,16 @@ fn one_sentence_states_the_situation() {
     };
 
     assert_eq!(
-        after(&["isolate 5", "x=2"], 0),
+        after(&["loss 100%"], 0),
+        "S5 leads term 1, but reaches only 1 of 5, so it can't commit."
+    );
+    assert_eq!(
+        after(&["loss 0%", "isolate 5", "x=2"], 0),
         "S5 leads term 1, but reaches only 1 of 5, so x=2 waits."
     );
     let two = after(&["speed 1", "run"], 1_000);
     assert!(
-        two.starts_with("Two leaders. Only S") && two.ends_with(" reaches a majority, so x=2 waits."),
+        two.starts_with("Two leaders. Only S") && two.ends_with(" reaches a majority, so x=2 will be lost."),
         "{two}"
     );
     assert_eq!(

@@ -39,14 +39,15 @@ fn a_lost_write_is_told_by_its_outcomes() {
     assert_eq!(
         rows(&mut keyboard),
         [
-            "S5 wins term 1 with 5 votes",
-            "You write x=1 at S5: ok, 5 copies",
+            "S5 wins term 1",
+            "You write x=1 at S5: committed, 5 copies",
             "You cut S5 off",
-            "S4 wins term 2 with 4 votes",
-            "You write x=2 at S5: lost",
+            "S4 wins term 2",
+            "You write x=2 at S5: will be lost",
             "You heal the network",
             "S5 sees term 2, and steps down",
-            "S5 deletes x=2, and catches up"
+            "S5 deletes x=2, and catches up",
+            "x=2 is lost"
         ]
     );
 }
@@ -55,7 +56,9 @@ fn a_lost_write_is_told_by_its_outcomes() {
 fn a_command_is_told_as_it_was_typed() {
     let rows = rows(&mut after(&["x=itself"]));
     assert!(
-        rows.last().unwrap().starts_with("You write x=itself at S5: ok"),
+        rows.last()
+            .unwrap()
+            .starts_with("You write x=itself at S5: committed"),
         "{rows:?}"
     );
 }
@@ -93,4 +96,27 @@ fn a_write_at_a_stale_leader_is_doomed_at_once() {
         rows.last().unwrap().contains("x=2 at S5: will be lost"),
         "{rows:?}"
     );
+}
+
+#[test]
+fn snapshots_and_repairs_give_way_to_actions_and_writes() {
+    let round = ["crash 1,2", "x=1", "x=2", "restart all"];
+    let rows = rows(&mut after(&[&["compact 1"][..], &[round; 4].concat()].concat()));
+
+    assert_eq!(rows[0], "S5 wins term 1", "{rows:#?}");
+    assert_eq!(rows.iter().filter(|row| row.starts_with("You ")).count(), 17);
+}
+
+#[test]
+fn writes_that_are_decided_together_share_a_row() {
+    let rows = rows(&mut after(&["crash 1,2,3", "x=1", "x=2", "restart 1"]));
+    assert_eq!(rows.last().unwrap(), "x=1 and x=2 are committed, 3 copies");
+}
+
+#[test]
+fn headline_card_and_story_have_one_word_for_a_write() {
+    let mut keyboard = after(&["notes hide", "isolate 5", "propose 5 x=2"]);
+    let screen = screen(&mut keyboard, 120, 36);
+    assert_eq!(screen.matches("will be lost").count(), 3, "{screen}");
+    assert!(!screen.contains("waits"), "{screen}");
 }

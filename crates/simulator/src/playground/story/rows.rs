@@ -144,9 +144,7 @@ impl Rows {
         if !self.forgets {
             self.kept[row - self.taken].lines.push(self.passed);
         }
-        if last >= self.closed {
-            self.kept[last - self.taken].lifelines = Arc::clone(&meaning.lifelines);
-        }
+        self.show_servers_in_last_row(now);
 
         self.lifelines = Arc::clone(&meaning.lifelines);
         self.passed += 1;
@@ -166,6 +164,12 @@ impl Rows {
         self.if_open(self.count().checked_sub(1)).zip(self.kept.last())
     }
 
+    fn show_servers_in_last_row(&mut self, now: Now<'_>) {
+        if let Some((row, _)) = self.last_open() {
+            self.kept[row - self.taken].lifelines = Arc::clone(&now.meaning.lifelines);
+        }
+    }
+
     /// Closes the rows above a line that changes what can happen.
     fn close_above(&mut self, now: Now<'_>) {
         let is_turning_point = match &now.meaning.fact {
@@ -175,6 +179,7 @@ impl Rows {
         };
         if is_turning_point || self.has_changed_servers(now) {
             self.closed = self.count() - usize::from(self.continues_last_row(now));
+            self.show_servers_in_last_row(now);
         }
         self.closed = self.closed.max(self.count().saturating_sub(OPEN_MAX));
     }

@@ -55,7 +55,7 @@ fn found(request: &Request) -> Option<Piece> {
     Some(piece(format!("{key} is {value}"), Tone::Good))
 }
 
-/// Returns the words that can follow the status, longest first. The last ones are empty.
+/// Returns the words that can follow the status, longest first.
 fn details(request: &Request, row: &Row) -> Vec<String> {
     // A lifeline that is down has no sign for its copy.
     let down = row.lifelines.iter().filter(|own| own.standing == Standing::Down);
@@ -65,6 +65,11 @@ fn details(request: &Request, row: &Row) -> Vec<String> {
         0 => format!(", {}", counted(count, "copy", "copies")),
         down => format!(", {} ({down} down)", counted(count, "copy", "copies")),
     };
+
+    // Only a broken rule allows this, so it is never left out.
+    if count == 0 && request.status() == Status::Committed && matches!(request.ask, Ask::Write(_)) {
+        return vec![", 0 copies".to_owned()];
+    }
 
     let mut details = match (request.status(), &request.answer) {
         (Status::Waits, _) if request.fate == Fate::Withheld => {
@@ -152,5 +157,6 @@ pub(super) fn of_results(requests: &[Request], row: &Row) -> Vec<Sentence> {
         let own = details(other, row);
         common.retain(|detail| own.contains(detail));
     }
+    common.push(String::new());
     combined(&heads, " ", &last.status().predicate(count), &common)
 }
