@@ -40,6 +40,7 @@ use self::facts::Facts;
 use self::meaning::{Fact, Lifeline, Meaning};
 use self::memory::Memory;
 use self::telling::Telling;
+use super::command::Command;
 use super::record::{Record, Timer, TraceEvent};
 use super::snapshot::Snapshot;
 #[cfg(doc)]
@@ -233,6 +234,8 @@ fn for_story(mut line: StoryLine, record: &Record) -> StoryLine {
     let (old, new) = match &record.what {
         // The groups of a partition are separated as the user types them.
         _ if line.mark == Some(Mark::Cut) => ("▒", "|"),
+        // Its row adds the result to this sentence.
+        TraceEvent::Commanded(Command::Join) => (". It joins", ""),
         // The check counts one vote of each voter in a term. The leader has counted all that it got.
         TraceEvent::Violated { property, .. } if property == Property::ElectedByMajority.name() => {
             (" votes", " votes, not counting second votes")

@@ -101,7 +101,7 @@ fn a_write_at_a_stale_leader_is_doomed_at_once() {
 #[test]
 fn snapshots_and_repairs_give_way_to_actions_and_writes() {
     let round = ["crash 1,2", "x=1", "x=2", "restart all"];
-    let rows = rows(&mut after(&[&["compact 1"][..], &[round; 4].concat()].concat()));
+    let rows = rows(after(&[&["compact 1"][..], &[round; 4].concat()].concat()).press("Space"));
 
     assert_eq!(rows[0], "S5 wins term 1", "{rows:#?}");
     assert_eq!(rows.iter().filter(|row| row.starts_with("You ")).count(), 17);
@@ -119,4 +119,10 @@ fn headline_card_and_story_have_one_word_for_a_write() {
     let screen = screen(&mut keyboard, 120, 36);
     assert_eq!(screen.matches("will be lost").count(), 3, "{screen}");
     assert!(!screen.contains("waits"), "{screen}");
+}
+
+#[test]
+fn ending_all_faults_is_one_row() {
+    let rows = rows(&mut after(&["crash 1,2", "disk 2 full", "loss 1%", "heal all"]));
+    assert_eq!(rows[4..], ["You heal disks, links and servers"]);
 }

@@ -82,18 +82,26 @@ fn present(scene: &Scene<'_>, room: usize) -> Vec<Item> {
     let rows = scene.story.rows();
     let count = rows.all().len();
 
-    // The row of the latest event shows what goes on. While time stands, the user steps through its events.
-    let current = scene.story.row_at(scene.story.len() - 1);
-    let own = items(scene, current, room);
-    let left = room - own.len();
+    // The row of the latest event shows what goes on.
+    let latest = scene.story.len() - 1;
+    let current = scene.story.row_at(latest);
+    let left = room - items(scene, current, room).len();
     let mut chosen = rows.most_important(0..count, left + 1);
-
-    // While time runs, it never takes the place of an essential row.
-    let gives_way = !has_cursor(scene) && chosen.iter().all(|row| rows.is_essential(*row));
-    if !chosen.contains(&current) && !gives_way {
+    if !chosen.contains(&current) {
         chosen = rows.most_important(0..count, left);
         chosen.push(current);
         chosen.sort_unstable();
+    }
+
+    // It and its events take the places of essential rows only if the user has stepped to that event.
+    let is_stepping = has_cursor(scene) && scene.story[latest].at == scene.snapshot.now;
+    let plain = rows.most_important(0..count, room);
+    if !is_stepping
+        && plain
+            .iter()
+            .any(|row| rows.is_essential(*row) && !chosen.contains(row))
+    {
+        return plain.into_iter().map(Item::Row).collect();
     }
     chosen
         .into_iter()

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::playground::Command;
 use crate::playground::narrate::meaning::{Answer, Ask, NamedEntry, Stretch};
+use crate::playground::{Command, DiskFault, DiskSettings, LinkSettings};
 use crate::types::{NodeId, ProposalId, Term, VirtualTime};
 
 /// The state of a row of the Story at one moment.
@@ -11,7 +11,7 @@ use crate::types::{NodeId, ProposalId, Term, VirtualTime};
 pub enum Outcome {
     /// An event that is no part of anything larger, and how often it has happened in a row.
     Event(EventKind, usize),
-    /// A command that gets no answer, or the same one for several servers at one moment.
+    /// A command that gets no answer, or several at one moment that are alike or all end faults.
     Actions(Vec<Command>),
     /// An election.
     Election(Election),
@@ -72,7 +72,7 @@ pub struct Winner {
     pub at: VirtualTime,
     /// Includes the votes that it has not counted. Empty if a foreign log names none.
     pub votes: BTreeSet<NodeId>,
-    /// The number of terms of this row that have ended without a leader.
+    /// The number of terms since the last leader, if candidates have failed in this row.
     pub failed_terms: u64,
 }
 
@@ -212,6 +212,22 @@ pub fn verb_and_server(command: &Command) -> Option<(&'static str, NodeId)> {
         Command::Restart(id) => Some(("restart", id)),
         Command::Freeze(id) => Some(("freeze", id)),
         Command::Thaw(id) => Some(("thaw", id)),
+        _ => None,
+    }
+}
+
+/// Names the kind of thing whose fault a command ends. Such commands share a row, as after `:heal all`.
+pub(super) fn repaired_by(command: &Command) -> Option<&'static str> {
+    match command {
+        Command::Heal => Some("links"),
+        Command::Link { settings, .. } if *settings == LinkSettings::default() => Some("links"),
+        Command::Disk { settings, .. } if *settings == DiskSettings::default() => Some("disks"),
+        Command::DiskFault {
+            fault: DiskFault::Mended,
+            ..
+        } => Some("disks"),
+        Command::Drift { ppm: 0, .. } => Some("clocks"),
+        Command::Restart(_) | Command::Thaw(_) => Some("servers"),
         _ => None,
     }
 }

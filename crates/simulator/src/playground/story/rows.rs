@@ -17,7 +17,7 @@ use std::mem::discriminant;
 use std::sync::Arc;
 
 use self::requests::Requests;
-use super::outcome::{EventKind, Outcome, verb_and_server};
+use super::outcome::{EventKind, Outcome, repaired_by, verb_and_server};
 use super::row::Row;
 use super::{Mark, StoryLine, Weight};
 use crate::playground::Command;
@@ -212,9 +212,10 @@ impl Rows {
         match (row.latest(), &now.meaning.fact) {
             (Outcome::Actions(_), Fact::Started { .. }) => is_same_moment,
             (Outcome::Actions(earlier), Fact::Action(command)) => {
-                let is_alike = discriminant(&earlier[0]) == discriminant(command)
-                    && row.is_scripted == now.meaning.is_scripted;
-                is_same_moment && is_alike && verb_and_server(command).is_some()
+                let is_alike =
+                    discriminant(&earlier[0]) == discriminant(command) && verb_and_server(command).is_some();
+                let are_repairs = repaired_by(&earlier[0]).and(repaired_by(command)).is_some();
+                is_same_moment && row.is_scripted == now.meaning.is_scripted && (is_alike || are_repairs)
             }
             (Outcome::Election(election), Fact::Won { .. }) => {
                 let is_candidate = now

@@ -2,10 +2,14 @@
 
 mod request;
 
+use std::collections::BTreeSet;
+
 use serde::Serialize;
 
 use self::request::{of_request, of_results};
-use super::outcome::{Election, Entries, EventKind, Outcome, Repair, Status, Workload, verb_and_server};
+use super::outcome::{
+    Election, Entries, EventKind, Outcome, Repair, Status, Workload, repaired_by, verb_and_server,
+};
 use super::row::Row;
 use crate::playground::narrate::meaning::{Fact, NamedEntry};
 use crate::playground::{Command, StoryLine, node_names};
@@ -109,12 +113,24 @@ fn listed(names: Vec<Piece>) -> Sentence {
 }
 
 fn of_actions(commands: &[Command], row: &Row) -> Vec<String> {
-    let (verbs, servers): (Vec<&str>, Vec<NodeId>) = commands.iter().filter_map(verb_and_server).unzip();
-    let [verb, _, ..] = verbs[..] else {
+    if commands.len() == 1 {
         return forms(&row.head).to_vec();
-    };
+    }
 
     let who = if row.is_scripted { "Script:" } else { "You" };
+    let (verbs, servers): (BTreeSet<&str>, Vec<NodeId>) = commands.iter().filter_map(verb_and_server).unzip();
+    let Some(verb) = verbs
+        .first()
+        .filter(|_| verbs.len() == 1 && servers.len() == commands.len())
+    else {
+        let things: BTreeSet<&str> = commands.iter().filter_map(repaired_by).collect();
+        let things = text_of(&listed(things.into_iter().map(plain).collect()));
+        return vec![
+            format!("{who} heal {things}"),
+            format!("{who} heal {} faults", commands.len()),
+        ];
+    };
+
     let names = servers.iter().map(|id| plain(id.to_string())).collect();
     let objects = [
         text_of(&listed(names)),

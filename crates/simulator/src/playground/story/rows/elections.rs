@@ -101,18 +101,18 @@ impl Rows {
             .filter(|(asked, _)| *asked == term && !counted.is_empty());
         let votes = cast.map_or_else(|| counted.clone(), |(_, cast)| &cast | counted);
 
-        // A candidate that was cut off can have asked for terms that others have won.
-        let first_unled = self.won_term.number().saturating_add(1);
+        // Terms can have failed in earlier rows. And a candidate that was cut off asks for terms that others have won.
+        let first_unled = (self.won_term > Term::default()).then(|| self.won_term.number().saturating_add(1));
         self.won_term = self.won_term.max(term);
         self.change_election(row, |election| {
+            let first = election.first.number();
+            let first = first_unled.filter(|_| election.first < term).unwrap_or(first);
             election.winner = Some(Winner {
                 id,
                 term,
                 at: now.line.at,
                 votes,
-                failed_terms: term
-                    .number()
-                    .saturating_sub(election.first.number().max(first_unled)),
+                failed_terms: term.number().saturating_sub(first),
             });
         });
         row
