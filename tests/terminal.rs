@@ -291,7 +291,8 @@ fn homework() {
     person.sees_any(&["★ S2", "★ S4", "★ S5"]);
     person.types("N").types("x=kept\r").sees("x=kept");
     person.sees_any(&["x=kept → S2: ok", "x=kept → S4: ok", "x=kept → S5: ok"]);
-    person.types(":crash 1\r").sees("does not allow").types("\x1b");
+    person.types(":crash 1\r").sees("does not allow");
+    person.types("\x1b").sees_not("Commands");
     person.types("h").sees_not("stale");
     person.types(":grade\r").sees_any(&["4 of 4 goals", "Not yet"]);
     // The last goal is met when S3 has received the entry.
@@ -677,6 +678,7 @@ fn a_key_with_alt_does_not_act_on_the_cluster() {
     let mut person = Person::starts(&["--seed", "42", "--paused"]);
     person.sees("PAUSED").types("\x1bf").sees("Alt-f has no function");
     person.types("\x1bc").sees("Alt-c has no function");
+    person.types(":re\x1bcdo\r").sees("nothing to redo");
     person
         .types("?")
         .sees("searches")

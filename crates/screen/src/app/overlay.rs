@@ -225,15 +225,15 @@ impl<W: Playable> App<W> {
         if let (Some(line), Touch::Choose(step)) = (self.view.explained(), &touch) {
             return self.explain_next(line, *step);
         }
-        if let Some(refusal) = self
-            .view
-            .overlay
-            .as_ref()
-            .and_then(|overlay| refusal(overlay, &touch))
-        {
-            return self.complain(refusal);
-        }
 
+        let overlay = self.view.overlay.as_ref();
+        match overlay.and_then(|overlay| refusal(overlay, &touch)) {
+            Some(refusal) => self.complain(refusal),
+            None => self.pass_to_overlay(touch),
+        }
+    }
+
+    fn pass_to_overlay(&mut self, touch: Touch<'_>) {
         let keys = self.found_keys(&self.keys());
         let typed_before = self.typed.entry(self.mode()).or_default();
         let snapshot = self.session.snapshot();
