@@ -4,7 +4,7 @@ pub use crate::playground::narrate::meaning::{
     Answer, Ask, Cause, Fact, Lifeline, Meaning, NamedEntry, Standing, Stretch,
 };
 pub use crate::playground::narrate::{
-    credit_to_script, plain_meaning, tell_command_with_meaning, tell_with_meanings,
+    credit_to_script, plain_meaning, tell_command_with_meaning, tell_with_meanings, without_log_file,
 };
 pub use crate::playground::recording::Fault;
 pub use crate::playground::world::{earlier_and_latest_violations, narrator_for, own_disks, request_ids};

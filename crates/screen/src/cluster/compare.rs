@@ -26,7 +26,7 @@ pub struct Side {
     pub story: Vec<StoryLine>,
 }
 
-/// What a [`Side`] lacks, because it is released and can't grow.
+/// The rest of a [`Side`], which is released and can't grow.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Compared {
     /// The Story up to the compared time, without a filter.

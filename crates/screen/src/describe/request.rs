@@ -72,7 +72,7 @@ pub(crate) fn is_same_write(told: &Request, request: &ClientBar) -> bool {
         None => request.words == name,
     };
     let has_same_server = told.node.is_none() || told.node == receiver(request);
-    has_same_server && matches!(&told.ask, Ask::Write(name) | Ask::Other(name) if is_named(name))
+    has_same_server && matches!(&told.ask, Ask::Write(name) | Ask::InSession(name) if is_named(name))
 }
 
 /// Returns the key of a read, or `None` for a write.

@@ -6,6 +6,8 @@ use serde::Serialize;
 
 use super::content;
 use super::prediction::{Count, Counted, counted};
+use raft_simulator::__private::without_log_file;
+
 use crate::playground::{Condition, NodeView, Place, RoleView, Snapshot};
 use crate::types::NodeId;
 
@@ -83,7 +85,7 @@ pub(crate) fn is_stale(leader: &NodeView, snapshot: &Snapshot) -> bool {
 /// Describes what matters more than a server's values, in several lengths, longest first.
 pub(crate) fn activity(node: &NodeView, snapshot: &Snapshot) -> Vec<String> {
     if let Some(reason) = node.unreachable.as_ref().or(node.failure.as_ref()) {
-        return vec![reason.clone()];
+        return vec![reason.clone(), without_log_file(reason).to_owned()];
     }
     match (node.condition, &node.role) {
         (Condition::Down, _) => vec![format!("{} on disk", node.durable), "down".to_owned()],

@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use crate::meaning::Standing;
 use crate::playground::Command;
-use crate::story::{Chronicle, EventKind, Outcome, Request, Status, verb_and_server};
+use crate::story::{Chronicle, EventKind, Outcome, Request, verb_and_server};
 use crate::types::{NodeId, Term};
 
 /// The part that a server had in a row.
@@ -88,7 +88,7 @@ impl Signs {
     }
 
     fn mark_copies(&mut self, request: &Request) {
-        let is_committed = request.status() == Status::Committed;
+        let is_committed = request.is_committed();
         self.mark(
             request.holders.iter().copied(),
             if is_committed { Sign::Copy } else { Sign::OpenCopy },

@@ -13,6 +13,7 @@ use super::{logs, pane, status};
 use crate::cluster::compare::{Compared, Comparison};
 use crate::cluster::position::PRESENT;
 use crate::describe::server::Standing;
+use crate::describe::server::is_stale;
 use crate::draw::theme::{Theme, glyph};
 use crate::playground::{NodeView, Snapshot};
 use crate::state::view::{Pace, Scene, View};
@@ -184,7 +185,14 @@ fn titles(comparison: &Comparison, theme: &Theme, columns: &Columns, buffer: &mu
         let leaders = side.snapshot.leaders();
         let leads: Vec<String> = leaders
             .iter()
-            .map(|leader| format!("{} {} t{}", glyph::LEADER, leader.id, leader.term))
+            .map(|leader| {
+                let sign = if is_stale(leader, &side.snapshot) {
+                    glyph::STALE_LEADER
+                } else {
+                    glyph::LEADER
+                };
+                format!("{sign} {} t{}", leader.id, leader.term)
+            })
             .collect();
         let leads = if leads.is_empty() {
             "no leader".to_owned()

@@ -1,11 +1,11 @@
-//! What a user might type in a run of their own.
+//! Random commands, as in a run that nobody has prepared.
 
 use raft_simulator::fuzz::Random;
 
 /// Returns a line for the palette. Each write has a key of its own.
 pub fn action(random: &mut Random, nodes: u64, turn: u32) -> String {
     let [one, other] = [(); 2].map(|()| 1 + random.below(nodes));
-    match random.below(32) {
+    match random.below(35) {
         0 | 1 => "isolate leader".to_owned(),
         2 => format!("partition {one},{other}"),
         3 | 4 => "heal".to_owned(),
@@ -24,6 +24,8 @@ pub fn action(random: &mut Random, nodes: u64, turn: u32) -> String {
         16 => "crash leader".to_owned(),
         17..=19 => "heal all".to_owned(),
         20..=23 => format!("propose {one} k{turn}=1"),
+        24 => format!("read {one} k1"),
+        25 | 26 => "read leader k1".to_owned(),
         _ => format!("propose k{turn}=1"),
     }
 }

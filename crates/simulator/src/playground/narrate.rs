@@ -41,14 +41,14 @@ use self::meaning::{Fact, Lifeline, Meaning};
 use self::memory::Memory;
 use self::telling::Telling;
 use super::command::Command;
-use super::record::{Record, Timer, TraceEvent};
+use super::record::{Record, Stop, Timer, TraceEvent};
 use super::snapshot::Snapshot;
 #[cfg(doc)]
 use super::story::Weight;
 use super::story::chronicle::Told;
 use super::story::{Mark, StoryLine};
 use crate::check::Property;
-use crate::machine::Inspect;
+use crate::machine::{Inspect, readable};
 use crate::types::{Entries, NodeId, ProposalId, Term, VirtualTime};
 
 /// Describes a command in a few characters.
@@ -179,8 +179,7 @@ impl Narrator {
 
 /// Converts records into lines with their meanings, and leaves out routine ones.
 ///
-/// `requests` has the ID of each request, by the ordinal of its record. The records must end with a
-/// whole step of a server, because a refusal is told before its answer is recorded.
+/// `requests` has the ID of each request, by the ordinal of its record.
 pub fn tell_with_meanings(
     narrator: &mut Narrator,
     records: &[Record],
@@ -188,9 +187,20 @@ pub fn tell_with_meanings(
 ) -> Vec<Told> {
     let mut told: Vec<Told> = Vec::new();
     for record in records {
-        let line = narrator
+        let mut line = narrator
             .line(record.at, &record.what)
             .filter(|line| !line.is_routine());
+        let mut told_answer = None;
+        if let TraceEvent::Answered {
+            node,
+            proposal,
+            answer,
+        } = &record.what
+        {
+            line = line.or_else(|| Some(client::decision_sent(*node, answer)));
+            told_answer = Some((*proposal, facts::answer(answer)));
+        }
+
         let line = line.map(|line| {
             let request = requests.binary_search_by_key(&record.ordinal, |(ordinal, _)| *ordinal);
             let request = request.ok().map(|place| requests[place].1);
@@ -204,6 +214,7 @@ pub fn tell_with_meanings(
         if let Some((line, fact)) = line {
             let meaning = Meaning {
                 fact,
+                answer: told_answer,
                 ..plain_meaning(narrator)
             };
             told.push((line, meaning));
@@ -214,11 +225,6 @@ pub fn tell_with_meanings(
             && let Some((_, meaning)) = told.last_mut().filter(|(line, _)| line.at == record.at)
         {
             meaning.lifelines = narrator.lifelines();
-        }
-        if let TraceEvent::Answered { proposal, answer, .. } = &record.what
-            && let Some((_, meaning)) = told.last_mut()
-        {
-            meaning.answers.push((*proposal, facts::answer(answer)));
         }
     }
 
@@ -240,6 +246,13 @@ fn for_story(mut line: StoryLine, record: &Record) -> StoryLine {
         TraceEvent::Violated { property, .. } if property == Property::ElectedByMajority.name() => {
             (" votes", " votes, not counting second votes")
         }
+        TraceEvent::Stopped {
+            node,
+            how: Stop::Failed { reason },
+        } => {
+            line.short = format!("{node} fails: {}", readable(without_log_file(reason).as_bytes()));
+            return line;
+        }
         _ => return line,
     };
     for text in [&mut line.short, &mut line.long]
@@ -249,6 +262,11 @@ fn for_story(mut line: StoryLine, record: &Record) -> StoryLine {
         *text = text.replace(old, new);
     }
     line
+}
+
+/// Shortens the error of a disk for a narrow place, where the name of the file would hide the cause.
+pub fn without_log_file(error: &str) -> &str {
+    error.split_once(".log: ").map_or(error, |(_, cause)| cause)
 }
 
 /// Marks the commands among these lines as those of a script. "You" are only the user's own actions.

@@ -103,8 +103,15 @@ impl Snapshot {
     /// learners.
     pub fn holders(&self, node: &NodeView, index: LogIndex) -> BTreeSet<NodeId> {
         let term = node.log.term_at(index);
-        // Entries covered by a snapshot are committed, so they are equal on all nodes.
-        let has = |other: &NodeView| other.log.base().index >= index || other.log.term_at(index) == term;
+        // A snapshot covers the committed entries. A stale log can have others at their indices.
+        let is_replaced = self
+            .committed
+            .term_at(index)
+            .is_some_and(|committed| Some(committed) != term);
+        let has = |other: &NodeView| match other.log.term_at(index) {
+            None => other.log.base().index > index && !is_replaced,
+            own => own == term,
+        };
         let holds = |other: &&NodeView| term.is_some() && other.durable >= index && has(other);
         self.nodes.iter().filter(holds).map(|node| node.id).collect()
     }

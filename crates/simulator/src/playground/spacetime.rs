@@ -249,7 +249,7 @@ pub fn note_in_diagram(diagram: &mut Spacetime, records: &[Record], told: &[Told
     for (line, meaning) in told.iter().take_while(|(line, _)| line.at <= end) {
         diagram.extend_lanes(line.at, &meaning.lifelines);
         diagram.rows.add(line, meaning);
-        // What is still open at the left edge gets a row of its own.
+        // An outcome that is still open at the left edge gets a row of its own.
         if line.at < diagram.from {
             diagram.rows.close();
             diagram.rows.take_closed();

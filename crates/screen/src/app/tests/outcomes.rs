@@ -171,6 +171,18 @@ impl Reader {
             assert!(is_true, "{id} {sign:?} {outcome:?}");
         }
 
+        if let Outcome::Repair(repair) = outcome
+            && repair.is_done
+        {
+            let follower = snapshot.node(repair.follower).unwrap();
+            assert!(
+                snapshot
+                    .leaders()
+                    .iter()
+                    .all(|leader| leader.id != follower.id && leader.term <= follower.term),
+                "{repair:?}"
+            );
+        }
         for request in outcome.requests() {
             self.check_request(request, snapshot);
         }
@@ -195,12 +207,25 @@ impl Reader {
 
         // While a server writes, its log in memory differs from that on its disk.
         let Some(entry) = &request.entry else { return };
+        let LogPosition { index, term } = entry.position;
+        let owner = snapshot
+            .nodes
+            .iter()
+            .find(|node| node.log.term_at(index) == Some(term));
+        let below_logs = owner.map(|owner| snapshot.holders(owner, index));
         for node in snapshot
             .nodes
             .iter()
             .filter(|node| node.is_up() && node.writes.is_empty())
         {
             let has_copy = has_copy(node, entry.position, snapshot);
+            assert!(
+                below_logs
+                    .as_ref()
+                    .is_none_or(|holders| holders.contains(&node.id) == has_copy),
+                "{} {request:?}",
+                node.id
+            );
             assert_eq!(
                 request.holders.contains(&node.id),
                 has_copy,
@@ -235,6 +260,14 @@ impl Reader {
 
         let requests = self.rows.iter().flat_map(Outcome::requests);
         let latest: BTreeMap<_, _> = requests.map(|request| (request.id, request)).collect();
+
+        let is_waiting = |own: &&&Request| matches!(own.ask, Ask::Read(_)) && own.status() == Status::Waits;
+        let bars = self.world.requests(usize::MAX);
+        let waiting = bars
+            .iter()
+            .filter(|bar| bar.way.is_some() && bar.end == BarEnd::Waiting);
+        assert_eq!(latest.values().filter(is_waiting).count(), waiting.count());
+
         for (id, request) in latest {
             let Some(entry) = &request.entry else { continue };
             let status = request.status();
@@ -282,6 +315,7 @@ fn assert_runs_are_told_truly(seeds: Range<u64>) {
             let is_request = matches!(
                 command,
                 Command::Propose { .. }
+                    | Command::Read { .. }
                     | Command::Join
                     | Command::Remove(_)
                     | Command::Promote(_)

@@ -126,3 +126,33 @@ fn ending_all_faults_is_one_row() {
     let rows = rows(&mut after(&["crash 1,2", "disk 2 full", "loss 1%", "heal all"]));
     assert_eq!(rows[4..], ["You heal disks, links and servers"]);
 }
+
+#[test]
+fn a_read_is_refused_when_its_stale_leader_gives_up() {
+    let rows = rows(&mut after(&["isolate 5", "read 5 x"]));
+    assert_eq!(rows.last().unwrap(), "You read x at S5: refused");
+}
+
+#[test]
+fn after_a_retry_only_the_first_try_is_lost() {
+    for write in ["propose 5 x=2", "propose-in 2 5 x=2"] {
+        let rows = rows(&mut after(&["open-session", "isolate 5", write, "retry", "heal"]));
+        assert_eq!(rows.last().unwrap(), "The first try of x=2 is lost");
+    }
+}
+
+#[test]
+fn a_full_story_shows_that_its_last_leader_has_stepped_down() {
+    let lines = [&["check-quorum on"][..], &["x=1"; 25], &["loss 100%", "speed 1"]].concat();
+    let rows = rows(&mut after(&lines));
+    assert!(rows.last().unwrap().contains("steps down"), "{rows:#?}");
+}
+
+#[test]
+fn a_failed_disk_is_told_with_its_cause() {
+    let rows = rows(&mut after(&["disk 1 fails", "x=1"]));
+    assert!(
+        rows.contains(&"S1 fails: the device failed to sync".to_owned()),
+        "{rows:#?}"
+    );
+}

@@ -76,7 +76,7 @@ struct Card {
     term: Option<Term>,
     is_committed: bool,
     is_lost: bool,
-    /// What has become of it in several lengths, if its answer does not say that.
+    /// Its fate in several lengths, if its answer does not say that.
     fate: Vec<String>,
     /// Why its answer is wrong.
     mistake: Option<String>,

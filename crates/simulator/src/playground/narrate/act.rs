@@ -83,7 +83,9 @@ pub(super) fn commanded(memory: &Memory, describe: Describe, command: &Command) 
         Command::Promote(id) => member(*id, format!("you make {id} a voter")),
         Command::ForcePromote(id) => member(*id, format!("you force {id} to be a voter")),
         Command::Demote(id) => member(*id, format!("you make {id} a learner")),
-        Command::Remove(id) => member(*id, format!("you remove {id}")).long(format!("you remove {id} from the cluster")),
+        Command::Remove(id) => {
+            member(*id, format!("you remove {id}")).long(format!("you remove {id} from the cluster"))
+        }
         Command::Reconfigure { voters, learners } | Command::ForceReconfigure { voters, learners } => {
             let is_forced = matches!(command, Command::ForceReconfigure { .. });
             let verb = if is_forced { "force" } else { "set" };

@@ -4,6 +4,7 @@ use super::Describe;
 use super::memory::Memory;
 use super::reading;
 use super::replication::briefly;
+use super::rerouting::refusal;
 use super::session;
 use super::telling::Telling;
 use super::words::{label, last_label};
@@ -70,6 +71,26 @@ fn unknown(own: NodeId, is_down: bool) -> Telling {
             "§8",
         )
         .otherwise("The client can retry. Only a session makes that safe.")
+}
+
+/// Describes an answer for which [`answered`] has no line. The Story needs one, because the answer can
+/// leave long after the server's decision, or when a time limit ends without any other event.
+pub(super) fn decision_sent(own: NodeId, answer: &ClientAnswer) -> Telling {
+    if matches!(answer, ClientAnswer::TransferStarted) {
+        return Telling::step(own, format!("{own} answers: the transfer has begun"))
+            .because("The new leader must still win an election", "thesis §3.10");
+    }
+
+    let telling = Telling::step(own, format!("{own} answers: refused"))
+        .long(format!("{own} answers its client: refused"))
+        .because(
+            "A server refuses what it can't serve, or can't confirm in time. Then the client asks another one",
+            "§8",
+        );
+    match answer {
+        ClientAnswer::Refused(reason) => telling.value(refusal(*reason)),
+        _ => telling,
+    }
 }
 
 pub(super) fn answered(

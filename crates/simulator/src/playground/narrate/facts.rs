@@ -89,8 +89,14 @@ impl Facts<'_> {
             Command::Transfer(id) => Ask::Other(format!("The transfer to {id}")),
             Command::OpenSession { .. } => Ask::Other("The new session".to_owned()),
             Command::CloseSession { session, .. } => Ask::Other(format!("The end of {session}")),
-            Command::ProposeIn { command, .. } => Ask::Other(label(&(self.describe)(command.as_bytes()))),
-            Command::Retry { .. } => Ask::Other("The retry".to_owned()),
+            Command::ProposeIn { command, .. } => Ask::InSession(label(&(self.describe)(command.as_bytes()))),
+            Command::Retry { .. } => {
+                let name = self
+                    .memory
+                    .last_proposed()
+                    .map(|last| label(&last.brief(self.describe)));
+                Ask::Retry(name.unwrap_or_else(|| "the last command".to_owned()))
+            }
             _ => Ask::Other("The request".to_owned()),
         }
     }
@@ -246,7 +252,13 @@ impl Facts<'_> {
         let memory = self.memory;
         let term = memory.node(own).term;
         let is_of_this_term = memory.entry(own, last).is_none_or(|entry| entry.term == term);
-        is_of_this_term && memory.leader().is_none_or(|id| memory.node(id).commit <= last)
+
+        // A stale leader, too, saves entries of its own term.
+        let has_reached = |leader: NodeId| {
+            let known = memory.node(leader);
+            leader != own && known.term == term && known.commit <= last
+        };
+        is_of_this_term && memory.leader().is_none_or(has_reached)
     }
 
     fn stretch(&self, own: NodeId, first: LogIndex, last: LogIndex) -> Stretch {

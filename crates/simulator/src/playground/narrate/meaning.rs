@@ -11,8 +11,8 @@ use crate::types::{LogIndex, LogPosition, NodeId, ProposalId, Term};
 pub struct Meaning {
     /// The event.
     pub fact: Fact,
-    /// The answers that clients got with it.
-    pub answers: Vec<(ProposalId, Answer)>,
+    /// The answer that a client got with it.
+    pub answer: Option<(ProposalId, Answer)>,
     /// All servers after it, by ID.
     pub lifelines: Arc<[Lifeline]>,
     /// True for a command that is not the user's own.
@@ -40,7 +40,7 @@ pub enum Fact {
     },
     /// A client of the workload sends a request.
     OfWorkload(ProposalId),
-    /// A step of a request. Without an ID, it is the one that got an answer, or else the latest.
+    /// A step of a request. Without an ID, it is the latest one.
     OfRequest(Option<ProposalId>),
     /// The server asks for votes.
     Campaign {
@@ -71,7 +71,7 @@ pub enum Fact {
         entry: NamedEntry,
         /// Its reason.
         cause: Cause,
-        /// The number of copies that are a majority. `None` if it is unknown, or if not all copies count alike.
+        /// The size of a majority. `None` if it is unknown, or if not all copies count alike.
         needs: Option<usize>,
     },
     /// A majority has these entries, but they are of an earlier term than the leader's.
@@ -116,11 +116,15 @@ pub enum Fact {
 pub enum Ask {
     /// A command for the state machine, in a few characters.
     Write(String),
+    /// Such a command with a session and a serial number.
+    InSession(String),
+    /// The latest command once more.
+    Retry(String),
     /// A question for the state machine.
     Read(String),
     /// A change of the members, by its name: `The removal of S3`.
     Members(String),
-    /// A transfer of the leadership, or a step of a session, by its name.
+    /// A transfer of the leadership, or the beginning or the end of a session, by its name.
     Other(String),
 }
 

@@ -87,7 +87,7 @@ pub struct Request {
     pub node: Option<NodeId>,
     /// Its content.
     pub ask: Ask,
-    /// What its client knows.
+    /// The answer that its client has got.
     pub answer: Option<Answer>,
     /// Its entry. A read has none.
     pub entry: Option<NamedEntry>,
@@ -98,6 +98,8 @@ pub struct Request {
     /// The leader that has committed its entry.
     pub committer: Option<NodeId>,
     pub(super) fate: Fate,
+    /// True after a retry. Then its fate is no longer that of its command.
+    pub(super) is_repeated: bool,
     /// The leader that has appended its entry, until that copy is on disk or gone.
     pub(super) saving: Option<NodeId>,
 }
@@ -115,7 +117,7 @@ pub(super) enum Fate {
     Lost,
 }
 
-/// What has become of a request. Its client can know less.
+/// The result of a request so far. Its client can know less.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Status {
     /// Nothing is decided.
@@ -135,6 +137,11 @@ pub enum Status {
 }
 
 impl Request {
+    /// True if its entry is committed. A session can refuse the command all the same.
+    pub fn is_committed(&self) -> bool {
+        self.fate == Fate::Committed
+    }
+
     /// Returns what has become of it.
     pub fn status(&self) -> Status {
         match (self.fate, &self.answer) {

@@ -61,9 +61,17 @@ impl Row {
         };
         let line = match self.after(passed) {
             outcome if outcome.winner().is_some() => first_with(&|state| state.winner().is_some()),
-            Outcome::Request(request) if request.status() != Status::Waits => first_with(
-                &|state| matches!(state, Outcome::Request(own) if own.status() == request.status()),
-            ),
+            Outcome::Request(request) if request.status() != Status::Waits => {
+                let decided = first_with(
+                    &|state| matches!(state, Outcome::Request(own) if own.status() == request.status()),
+                );
+                if request.status() == Status::Refused && request.entry.is_none() {
+                    // The server gives its reason before its answer leaves.
+                    self.lines.iter().copied().rfind(|line| Some(*line) < decided)
+                } else {
+                    decided
+                }
+            }
             Outcome::Repair(repair) if !repair.deleted.named.is_empty() => {
                 first_with(&|state| matches!(state, Outcome::Repair(own) if !own.deleted.named.is_empty()))
             }

@@ -130,7 +130,7 @@ impl Rows {
             None if line.weight >= Weight::Act || count == 0 => Some(self.event(now)),
             found => found,
         };
-        self.note_answers(now);
+        self.note_answer(now);
         self.tell_requests(now);
         if self.count() == self.closed && self.has_changed_servers(now) {
             self.event(now);
@@ -248,10 +248,7 @@ impl Rows {
             Fact::Action(command) => Some(self.action(now, command)),
             Fact::Request { id, ask } => Some(self.request(now, *id, ask)),
             Fact::OfWorkload(id) => Some(self.request_of_workload(now, *id)),
-            Fact::OfRequest(id) => {
-                let id = id.or(now.meaning.answers.first().map(|(id, _)| *id));
-                id.map_or(self.latest_request, |id| self.row_of_request(id))
-            }
+            Fact::OfRequest(id) => id.map_or(self.latest_request, |id| self.row_of_request(id)),
 
             Fact::Campaign { term, is_pre_vote } => Some(self.campaign(now, node?, *term, *is_pre_vote)),
             Fact::OfElection(candidate) => self.of_candidate.get(candidate).copied(),

@@ -214,7 +214,12 @@ fn of_election(election: &Election) -> Vec<String> {
     match (election.is_real, election.is_pending) {
         (false, true) => vec![format!("{} for pre-votes", who("asks", "ask"))],
         (false, false) => vec![format!("{} too few pre-votes", who("gets", "get"))],
-        (true, _) if first < last => vec![
+        // The last term can still be won.
+        (true, true) if first < last => vec![
+            format!("{} to win, terms {first} to {last}", who("tries", "try")),
+            format!("No winner yet, terms {first} to {last}"),
+        ],
+        (true, false) if first < last => vec![
             format!("{fail} to win, terms {first} to {last}"),
             format!("{many} terms {first} to {last}"),
         ],

@@ -101,7 +101,8 @@ impl Rows {
             .filter(|(asked, _)| *asked == term && !counted.is_empty());
         let votes = cast.map_or_else(|| counted.clone(), |(_, cast)| &cast | counted);
 
-        // Terms can have failed in earlier rows. And a candidate that was cut off asks for terms that others have won.
+        // Terms can have failed in earlier rows. And a candidate that was cut off asks for terms that others
+        // have won.
         let first_unled = (self.won_term > Term::default()).then(|| self.won_term.number().saturating_add(1));
         self.won_term = self.won_term.max(term);
         self.change_election(row, |election| {

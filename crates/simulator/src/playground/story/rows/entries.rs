@@ -25,6 +25,7 @@ impl Rows {
             needs: None,
             committer: None,
             fate: Fate::Open,
+            is_repeated: false,
             saving: None,
         };
         let row = self.begin(now, Outcome::Request(request.clone()));
@@ -57,18 +58,19 @@ impl Rows {
         own.or(self.of_workload.get(&id)).copied()
     }
 
-    pub(super) fn note_answers(&mut self, now: Now<'_>) {
-        for (id, answer) in &now.meaning.answers {
-            if self.of_workload.remove(id).is_none() {
-                self.requests.answer(*id, answer);
-                continue;
-            }
-            self.change_workload(now, |workload| match answer {
-                Answer::Done(_) => workload.done += 1,
-                Answer::Refused => workload.refused += 1,
-                Answer::Unknown => workload.unknown += 1,
-            });
+    pub(super) fn note_answer(&mut self, now: Now<'_>) {
+        let Some((id, answer)) = &now.meaning.answer else {
+            return;
+        };
+        if self.of_workload.remove(id).is_none() {
+            return self.requests.answer(*id, answer);
         }
+
+        self.change_workload(now, |workload| match answer {
+            Answer::Done(_) => workload.done += 1,
+            Answer::Refused => workload.refused += 1,
+            Answer::Unknown => workload.unknown += 1,
+        });
     }
 
     /// Tells what this line has done to requests: in their own rows, or else in new ones.
@@ -92,8 +94,9 @@ impl Rows {
             }
         }
 
+        let is_plain = |request: &Request| matches!(request.ask, Ask::Write(_)) && !request.is_repeated;
         let are_alike = |one: &Request, other: &Request| {
-            matches!((&one.ask, &other.ask), (Ask::Write(_), Ask::Write(_))) && one.status() == other.status()
+            is_plain(one) && is_plain(other) && one.status() == other.status()
         };
         for alike in results.chunk_by(are_alike) {
             self.begin(now, Outcome::Results(alike.to_vec()));

@@ -18,6 +18,8 @@ pub(super) struct Requests {
     before: BTreeMap<ProposalId, Request>,
     /// The last committed entry. A new entry of an earlier term can't be committed.
     committed: Option<LogPosition>,
+    /// The request that a retry would repeat.
+    last_write: Option<ProposalId>,
 }
 
 /// Returns what the commit of some entries decides about this one.
@@ -42,8 +44,8 @@ impl Request {
         }
 
         // If a rule is broken, even a committed entry can lose its last copy.
-        let had_copy = self.holders.remove(&node);
-        if had_copy && self.holders.is_empty() && self.fate == Fate::Committed {
+        let was_holder = self.holders.remove(&node);
+        if was_holder && self.holders.is_empty() && self.fate == Fate::Committed {
             self.fate = Fate::Lost;
         }
     }
@@ -55,6 +57,13 @@ impl Requests {
     }
 
     pub(super) fn insert(&mut self, request: Request, row: usize) {
+        if let (Ask::Retry(_), Some(earlier)) = (&request.ask, self.last_write) {
+            self.change(earlier, |earlier| earlier.is_repeated = true);
+        }
+        if matches!(request.ask, Ask::Write(_) | Ask::InSession(_) | Ask::Retry(_)) {
+            self.last_write = Some(request.id);
+        }
+
         self.all.insert(request.id, (request, row));
     }
 

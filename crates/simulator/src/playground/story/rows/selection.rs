@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use super::Rows;
+use crate::playground::narrate::meaning::Standing;
 use crate::playground::story::outcome::{EventKind, Outcome, Request, Status};
 
 /// For each row that is shown, this number of rows is looked at. So a frame costs the same in a long run.
@@ -25,6 +26,12 @@ impl Rows {
     pub fn most_important(&self, rows: Range<usize>, room: usize) -> Vec<usize> {
         let searched = rows.rev().take(SEARCHED * room);
         let mut ranked: Vec<(Rank, usize)> = searched.map(|row| (self.rank(row), row)).collect();
+
+        // No later row would show that this leader's lifeline has ended.
+        let mut latest = ranked.iter_mut().take_while(|(rank, _)| *rank != Rank::Essential);
+        if let Some((rank, _)) = latest.find(|(_, row)| self.changes_leaders(*row)) {
+            *rank = Rank::Essential;
+        }
         ranked.sort_unstable();
 
         let mut chosen: Vec<usize> = ranked.iter().rev().take(room).map(|(_, row)| *row).collect();
@@ -35,6 +42,16 @@ impl Rows {
     /// True if a row is among the last to give way.
     pub fn is_essential(&self, row: usize) -> bool {
         self.rank(row) == Rank::Essential
+    }
+
+    fn changes_leaders(&self, row: usize) -> bool {
+        let leaders = |row: usize| {
+            let lifelines = self.kept[row].lifelines.iter();
+            lifelines
+                .filter(|own| own.standing == Standing::Leader)
+                .map(|own| own.id)
+        };
+        row > 0 && !leaders(row).eq(leaders(row - 1))
     }
 
     fn rank(&self, row: usize) -> Rank {

@@ -41,7 +41,9 @@ impl Status {
 fn name(request: &Request) -> Piece {
     match (&request.ask, &request.entry) {
         (Ask::Write(_), Some(own)) => entry(own, request.status() == Status::Committed),
-        (Ask::Write(name) | Ask::Members(name) | Ask::Other(name), _) => plain(name),
+        (Ask::Write(name) | Ask::InSession(name) | Ask::Members(name) | Ask::Other(name), _) => plain(name),
+        (Ask::Retry(name), _) if request.is_repeated => plain(format!("An earlier retry of {name}")),
+        (Ask::Retry(name), _) => plain(format!("The retry of {name}")),
         (Ask::Read(key), _) => plain(format!("The read of {key}")),
     }
 }
@@ -84,11 +86,12 @@ fn details(request: &Request, row: &Row) -> Vec<String> {
         }
         // The usual answer to a write adds nothing.
         (Status::Committed | Status::Done, Some(Answer::Done(value)))
-            if !matches!(&**value, "" | "ok") && matches!(request.ask, Ask::Write(_) | Ask::Other(_)) =>
+            if !matches!(&**value, "" | "ok") && !matches!(request.ask, Ask::Read(_) | Ask::Members(_)) =>
         {
             vec![format!("{copies}. Answer: {value}"), format!(": {value}")]
         }
         (Status::Committed, _) => vec![copies],
+        (Status::Refused, _) if request.is_committed() => vec![" by its session".to_owned()],
         (Status::Lost, Some(Answer::Done(_))) => {
             vec![", although the client got ok".to_owned(), " after ok".to_owned()]
         }
@@ -126,7 +129,7 @@ pub(super) fn of_request(request: &Request, row: &Row) -> Vec<Sentence> {
             vec![plain(format!("{reads}{key}{at}"))],
             vec![plain(format!("Read {key}{at}"))],
         ],
-        Ask::Members(_) | Ask::Other(_) => {
+        Ask::InSession(_) | Ask::Retry(_) | Ask::Members(_) | Ask::Other(_) => {
             let [long, short] = forms(&row.head).map(plain);
             vec![vec![long], vec![short], vec![name(request)]]
         }
@@ -144,7 +147,9 @@ pub(super) fn of_results(requests: &[Request], row: &Row) -> Vec<Sentence> {
     }
 
     let mut heads = Vec::new();
-    if count <= NAMED_MAX {
+    if last.is_repeated && !matches!(last.ask, Ask::Retry(_)) {
+        heads.push(vec![plain("The first try of "), name(last)]);
+    } else if count <= NAMED_MAX {
         heads.push(listed(requests.iter().map(name).collect()));
     }
     if count > 2 {

@@ -25,7 +25,7 @@ pub(super) static WORDS: &[Word] = &[
     word(
         "open-session",
         "open-session",
-        "open a session that expires after 10s without use",
+        "open a session that expires after 60s without use",
         session,
     )
     .or(&["session"]),
