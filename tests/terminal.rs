@@ -343,6 +343,7 @@ fn a_guided_scene() {
         .sees("own copy still says x=1")
         .sees("PAUSED")
         .sees("PgDn answer");
+    person.types("p\x1bc\x1b:undo\r").sees("nothing to undo");
     person.types(":read 1 x by index\r").sees("You read x at S1");
     assert!(!person.screen().contains("asks a majority"));
     person.types("\x1b[6~").sees("asks a majority");
@@ -668,7 +669,10 @@ fn without_a_terminal() {
 fn a_key_right_after_esc_is_a_key_of_its_own() {
     let mut person = Person::starts(&["--seed", "42", "--paused"]);
     person.sees("PAUSED").types("?").sees("searches");
-    person.types("\x1bc").sees_not("searches").sees("You crash S1");
+    person
+        .types("\x1b:crash 1\r")
+        .sees_not("searches")
+        .sees("You crash S1");
     person.types("q").leaves(0);
 }
 

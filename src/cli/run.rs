@@ -37,7 +37,7 @@ use raft_play_files::possible;
 pub(super) const EXAMPLES: &str = "\
 Examples:
   raft-play run --for 5s
-  raft-play run minority-leader --for 2s --story
+  raft-play run figure-7 --for 2s --story
   raft-play run --nodes 3 --seed 7 --for 1m --commands homework.ron --format json
   raft-play run figure-8 --for 1s --lamport figure-8.svg --stretch 0..0.2
   raft-play run election --for 1s --record election.svg --stretch 0.1..0.3

@@ -78,7 +78,7 @@ fn every_step_of_the_tour_does_what_the_readme_says() {
     reader.press("Enter").sees("Why?").sees_any(&["§", "Figure"]);
     reader.press("Esc").sees_not("Why?");
     reader.press(":tab disk").types("\r").sees("synced");
-    reader.press("Esc").sees("Story");
+    reader.press("Esc").sees_not("synced").sees("Story");
 
     reader.step("Crash the leader");
     reader.press("c").sees("S5 ✗ down");

@@ -65,7 +65,8 @@ impl<W: Playable> App<W> {
         if self.view.zoom.take().is_some() {
             return;
         }
-        if !self.view.notes.hidden && !self.view.notes.steps.is_empty() {
+        // A tab that the user has opened goes before the notes.
+        if self.view.tab == Tab::Node && !self.view.notes.hidden && !self.view.notes.steps.is_empty() {
             self.view.notes.hidden = true;
         } else {
             self.select_leader();

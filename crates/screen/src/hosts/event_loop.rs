@@ -240,8 +240,7 @@ impl Desk {
 
 /// A terminal sends the same bytes for `Alt` with a key, and for `Esc` and a key that follows at once,
 /// as over ssh. They are two keys only if `Alt` has no meaning here, and if the second key can't change the
-/// cluster or `Esc` has a window to close. A prompt is no such window: there users try the keys of their
-/// shell.
+/// cluster.
 fn apart(key: KeyPress, mode: Mode) -> Vec<KeyPress> {
     // A Mac sends these for Option with an arrow, or with Delete.
     let is_word_key = matches!(key.code, KeyCode::Char('b' | 'f' | 'd'));
@@ -251,12 +250,12 @@ fn apart(key: KeyPress, mode: Mode) -> Vec<KeyPress> {
 
     // If a prompt did not open, the text that follows would act as keys.
     let second = KeyPress::plain(key.code);
-    let behind = if mode.types() { Mode::Main } else { mode };
+    let behind = if mode == Mode::Course { mode } else { Mode::Main };
     let is_harmless = matches!(
         keymap::action(behind, second),
         Some(Action::Ask(_) | Action::Help | Action::Pick(_) | Action::ToggleRun | Action::Leave(_))
     );
-    if is_harmless || !matches!(behind, Mode::Main | Mode::Course) {
+    if is_harmless {
         return vec![KeyPress::plain(KeyCode::Esc), second];
     }
     vec![key]
