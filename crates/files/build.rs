@@ -7,12 +7,13 @@ use std::path::PathBuf;
 
 fn main() {
     let own = PathBuf::from(std::env::var_os("CARGO_MANIFEST_DIR").expect("Cargo sets it"));
-    let linked = own.join("included");
-    let folder = if linked.join("saves").is_dir() {
-        linked
+
+    // The path is relative, because Cargo keeps this output when the checkout is moved.
+    let folder = if own.join("included/saves").is_dir() {
+        "included"
     } else {
-        own.join("../..")
+        "../.."
     };
-    println!("cargo::rustc-env=RAFT_PLAY_INCLUDED={}", folder.display());
+    println!("cargo::rustc-env=RAFT_PLAY_INCLUDED={folder}");
     println!("cargo::rerun-if-changed=build.rs");
 }

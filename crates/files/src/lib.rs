@@ -30,7 +30,7 @@ use raft_simulator::{check, playground};
 /// Includes a text file from `saves` or `assets`. The build script finds these folders.
 macro_rules! included {
     ($($part:expr),+) => {
-        include_str!(concat!(env!("RAFT_PLAY_INCLUDED"), "/", $($part),+))
+        include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/", env!("RAFT_PLAY_INCLUDED"), "/", $($part),+))
     };
 }
 use included;
