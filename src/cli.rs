@@ -8,20 +8,14 @@ mod command_line;
 #[cfg(feature = "tui")]
 mod config;
 mod drill;
-mod error;
 mod experiment;
 mod fuzz;
 mod golab;
 mod grade;
 mod help;
-#[cfg(feature = "serve")]
-mod http;
 mod lab;
 #[cfg(feature = "tui")]
 mod learn;
-mod marks;
-#[cfg(any(feature = "serve", feature = "web"))]
-mod network;
 #[cfg(feature = "tui")]
 mod notes;
 mod outputs;
@@ -46,17 +40,16 @@ mod web;
 mod without;
 
 use std::io::{self, Write as _};
-use std::path::Path;
 use std::process::ExitCode;
 
 use clap::{Args, Parser, Subcommand, ValueEnum};
 
+pub use crate::error::CliError;
 pub use bench::{BenchArgs, ClientKind, Mode, StorageKind, WireKind};
 pub use check_history::{CheckHistoryArgs, HistoryFormat};
 pub use command_line::CommandLine;
 #[cfg(feature = "tui")]
 pub use config::ConfigArgs;
-pub use error::CliError;
 pub use experiment::ExperimentArgs;
 pub use fuzz::FuzzArgs;
 pub use grade::GradeArgs;
@@ -74,7 +67,8 @@ pub use web::WebArgs;
 use self::screen::{screen, show};
 
 use crate::playground::HostKind;
-use crate::system::shell::{SHELL, with_python};
+use crate::system::shell::with_python;
+use crate::words::shell_word;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -237,11 +231,6 @@ pub enum Format {
 /// Says in one sentence what went wrong; [`CliError::code`] is the exit code.
 pub fn perform(cli: &Cli) -> Result<ExitCode, CliError> {
     CommandLine::from(cli.clone()).perform()
-}
-
-/// Returns a name or path as one word of a command that the user may copy.
-fn shell_word(path: impl AsRef<Path>) -> String {
-    SHELL.quote(&path.as_ref().to_string_lossy())
 }
 
 /// Prints a warning. It is lost if standard error is closed.

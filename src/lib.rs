@@ -8,13 +8,21 @@ pub mod bench;
 #[cfg(feature = "cli")]
 pub mod cli;
 #[cfg(feature = "cli")]
+mod error;
+#[cfg(feature = "cli")]
 pub mod experiment;
 #[cfg(feature = "cli")]
 mod golab;
+#[cfg(feature = "cli")]
+mod grade;
+#[cfg(feature = "serve")]
+mod http_client;
 #[cfg(any(feature = "serve", feature = "web"))]
 mod http_server;
 #[cfg(feature = "cli")]
 mod lab;
+#[cfg(any(feature = "serve", feature = "web"))]
+mod network;
 #[cfg(feature = "cli")]
 mod output;
 #[cfg(feature = "cli")]
@@ -23,12 +31,18 @@ mod renamed;
 #[cfg(feature = "cli")]
 pub mod replay;
 #[cfg(feature = "serve")]
+mod serve;
+#[cfg(feature = "serve")]
 pub mod service;
 #[cfg(all(test, feature = "cli"))]
 #[path = "../tests/common/tools.rs"]
 mod tools;
 #[cfg(feature = "screen")]
 pub mod ui;
+#[cfg(all(feature = "serve", feature = "tui"))]
+mod watch;
+#[cfg(feature = "cli")]
+mod words;
 
 pub use linearizability as linear;
 pub use linearizability::{nearest, syntax};

@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use clap::{Args, ValueEnum};
 
-use super::error::CliError;
 use super::values;
 use crate::bench::{self, Client, SnapshotWork, Storage, Wire, Workload};
+use crate::error::CliError;
 
 pub(super) const EXAMPLES: &str = "\
 Examples:

@@ -4,8 +4,8 @@ use std::io::{self, Write};
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use super::error::CliError;
 use super::progress::timed;
+use crate::error::CliError;
 use crate::linear::{
     self, Action, Answer, Failure, Form, History, Limits, Outcome, Report, Stretch, Verdict, judge, shorten,
 };

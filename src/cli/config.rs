@@ -18,8 +18,8 @@ use etcetera::BaseStrategy;
 use serde::de::{Error as _, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 
-use super::error::CliError;
 use super::{Motion, Theme, values};
+use crate::error::CliError;
 use crate::save;
 use crate::save::scalar::brief;
 use crate::save::text::read_text;

@@ -7,7 +7,7 @@ use raft_play_files::__private::drill::Case;
 use serde_json::json;
 
 use super::Format;
-use super::error::CliError;
+use crate::error::CliError;
 
 pub(super) const EXAMPLES: &str = "\
 Examples:

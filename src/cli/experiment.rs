@@ -13,9 +13,9 @@ use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 
 use super::Format;
-use super::error::CliError;
 use super::progress::ProgressLine;
 use super::values;
+use crate::error::CliError;
 use crate::experiment::scale::short;
 use crate::experiment::{self, Case, CaseResult, Experiment, Options, Results, RunError};
 use crate::experiment::{plot, svg};

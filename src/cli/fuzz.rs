@@ -13,10 +13,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use super::error::CliError;
 use super::progress::ProgressLine;
 use super::values::{self, Seeds};
 use crate::consensus::{Rule, RuleSet};
+use crate::error::CliError;
 use crate::fuzz::{Campaign, Counter, Coverage, Options, Run};
 use crate::machine::KeyValue;
 use crate::playground::ProgramSource;

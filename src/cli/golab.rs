@@ -12,10 +12,10 @@ use clap::{Args, Subcommand};
 use raft_simulator::__private::Fault;
 
 use super::Format;
-use super::error::CliError;
 use super::progress::timed;
 use super::replay::{ReplayArgs, present};
 use crate::check::Property;
+use crate::error::CliError;
 use crate::golab::output::Note;
 use crate::golab::run::{End, Ran};
 use crate::golab::{Hints, Lab, failure};

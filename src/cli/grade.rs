@@ -1,21 +1,12 @@
 //! `raft-play grade`: grades homework.
 
-mod answers;
 mod check;
-mod copies;
-mod gradebook;
-mod graded;
 mod json;
-mod roster;
-mod spreadsheet;
-mod students;
-mod submissions;
 mod table;
 mod text;
 
-use std::fmt::Display;
 use std::io::Write;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::PoisonError;
 use std::time::Duration;
@@ -23,16 +14,16 @@ use std::time::Duration;
 use raft_play_files::__private::Scale;
 use rayon::iter::{IntoParallelIterator, ParallelIterator};
 
-use self::answers::Answers;
-use self::gradebook::Gradebook;
-use self::graded::{Graded, Row, grade_one};
-use self::roster::Roster;
-use self::submissions::Submission;
-use super::error::CliError;
 use super::progress::ProgressLine;
-use super::{GradeFormat, marks, values};
+use super::{GradeFormat, values};
+use crate::error::CliError;
+use crate::grade::answers::Answers;
+use crate::grade::gradebook::Gradebook;
+use crate::grade::graded::{Graded, Row, grade_one};
+use crate::grade::roster::Roster;
+use crate::grade::submissions::Submission;
+use crate::grade::{copies, line_of, marks, problem_in, students, submissions};
 use crate::homework::{self, Grade, Task, TaskText, plain_name};
-use crate::save::scalar::neutralised;
 
 pub(super) const EXAMPLES: &str = "\
 Examples:
@@ -156,10 +147,6 @@ pub(super) fn grade(
     Ok(verdict?.exit_code())
 }
 
-fn problem_in(path: &Path, problem: impl Display) -> CliError {
-    CliError::Usage(format!("{}: {problem}", path.display()))
-}
-
 /// Prints the gradebook with the grades in it.
 fn import(
     mut gradebook: Gradebook,
@@ -217,7 +204,9 @@ fn report(
     match format {
         GradeFormat::Text => text::print(rows, out)?,
         GradeFormat::Json => json::print(rows, out)?,
-        GradeFormat::Csv | GradeFormat::Excel => marks::write_table(table::of(rows, task), format, out)?,
+        GradeFormat::Csv | GradeFormat::Excel => {
+            marks::write_table(table::of(rows, task), format == GradeFormat::Excel, out)?
+        }
         GradeFormat::Gradescope => {
             // Students can hand in again, so they must not learn which answer is right.
             let graded = rows.first().and_then(|row| row.result.as_ref().ok());
@@ -275,8 +264,10 @@ fn grade_all(args: &GradeArgs, task: &TaskText, submissions: Vec<Submission>) ->
             signature,
             doubts,
         } = submission;
-        let mut result = script
-            .and_then(|script| grade_one(args, task, &script).map_err(|error| format!("{file}: {error}")));
+        let mut result = script.and_then(|script| {
+            grade_one(task, &script, args.student.as_deref(), args.time)
+                .map_err(|error| format!("{file}: {error}"))
+        });
         if let Ok(graded) = &mut result {
             graded.alike.clone_from(&doubts);
         }
@@ -302,9 +293,4 @@ fn unanswered(grade: &Grade) -> usize {
         .iter()
         .filter(|question| !question.is_answered())
         .count()
-}
-
-/// Returns a text of a student in one line, so that it can't look like a line of the output.
-fn line_of(text: &str) -> String {
-    neutralised(text).replace('\n', " ")
 }

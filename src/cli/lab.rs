@@ -13,10 +13,10 @@ use raft_play_files::__private::Score;
 use serde_json::json;
 
 pub use self::starters::Language;
-use super::error::CliError;
 use super::fuzz::failure::explanation;
-use super::marks::{self, Mark, Outcome, Points, Sheet};
 use super::{Format, GradeFormat};
+use crate::error::CliError;
+use crate::grade::marks::{self, Mark, Outcome, Points, Sheet};
 use crate::lab::situation::{Mistake, StartError};
 use crate::lab::stages::{REVISION, STAGES, Situation, Stage, stage_of};
 use crate::lab::{SEEDS, random};
@@ -239,7 +239,7 @@ fn report(stages: Vec<Tested>, format: GradeFormat, out: &mut impl Write) -> io:
                     ]
                 }));
             }
-            marks::write_table(rows, format, out)
+            marks::write_table(rows, format == GradeFormat::Excel, out)
         }
     }
 }

@@ -5,8 +5,8 @@ use std::process::ExitCode;
 use clap::Args;
 use raft_play_screen::state::opening::Opening;
 
-use super::error::CliError;
 use super::screen::{Look, show_opening};
+use crate::error::CliError;
 
 pub(super) const EXAMPLES: &str = "\
 Examples:

@@ -13,8 +13,8 @@ use crossterm::event::{self, Event, KeyCode, KeyEventKind, KeyModifiers};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 
-use super::error::CliError;
 use super::screen::theme;
+use crate::error::CliError;
 use crate::system::signals::{self, Signal};
 use raft_play_screen::draw::text::{Pen, width, wrap};
 use raft_play_screen::draw::theme::Theme;

@@ -2,8 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use super::error::CliError;
 use super::{Cli, Task};
+use crate::error::CliError;
 use crate::save::Shelf;
 use crate::save::document::path_named;
 

@@ -6,8 +6,8 @@ use clap::{Command, CommandFactory};
 use clap_complete::Shell;
 use clap_mangen::Man;
 
-use super::error::CliError;
 use super::{CommandLine, values};
+use crate::error::CliError;
 
 pub(super) const COMPLETIONS_EXAMPLES: &str = "\
 Examples:

@@ -7,9 +7,9 @@ use std::process::ExitCode;
 use clap::Args;
 use raft_play_files::possible::{Answer, Question, State, ask, ask_of_logs};
 
-use super::error::CliError;
 use super::progress::ProgressLine;
 use super::{Format, start};
+use crate::error::CliError;
 use crate::save::{BYTES_MAX, Overwrite};
 
 pub(super) const EXAMPLES: &str = "\
@@ -114,7 +114,7 @@ pub(super) fn possible(args: &PossibleArgs, out: &mut impl Write) -> Result<Exit
             writeln!(
                 out,
                 "This is for a cluster of {}.{more}",
-                super::replay::counted(cluster_size, "server")
+                crate::words::counted(cluster_size, "server")
             )?;
         }
     }

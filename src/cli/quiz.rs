@@ -10,7 +10,7 @@ use clap::Args;
 use raft_play_files::__private::{latest_plan, usual_count};
 use raft_play_files::quiz::Plan;
 
-use super::error::CliError;
+use crate::error::CliError;
 use crate::save::{self, Overwrite, SaveError};
 
 pub(super) const EXAMPLES: &str = "\

@@ -10,12 +10,11 @@ use regex::{Captures, Regex};
 use serde::Serialize;
 
 use super::Format;
-use super::error::CliError;
 use super::report::Report;
 use super::run::{print_line, terminal_columns};
 use super::start::{self, Begun, Source};
 use crate::check::Property;
-use crate::cli::shell_word;
+use crate::error::CliError;
 use crate::machine::KeyValue;
 use crate::output;
 use crate::playground::{
@@ -24,6 +23,8 @@ use crate::playground::{
 use crate::replay::suspicion::{Evidence, Suspicion};
 use crate::replay::{self, Logs, Mapping, Run};
 use crate::types::VirtualTime;
+use crate::words::counted;
+use crate::words::shell_word;
 
 /// Options for showing a log.
 #[derive(Clone, Debug, clap::Args)]
@@ -476,12 +477,6 @@ fn print(
         }
     }
     Ok(world.violations().is_empty())
-}
-
-/// Returns a number with a noun: `2 wrong steps`.
-pub(super) fn counted(count: impl std::fmt::Display, noun: &str) -> String {
-    let plural = if count.to_string() == "1" { "" } else { "s" };
-    format!("{count} {noun}{plural}")
 }
 
 #[cfg(feature = "tui")]

@@ -7,10 +7,10 @@ use std::sync::Arc;
 use clap::Args;
 
 use super::config::{self, Config};
-use super::error::CliError;
 use super::replay::Replayed;
 use super::start;
 use super::{Motion, ScreenArgs, Theme, shell_word};
+use crate::error::CliError;
 use crate::homework::TaskText;
 use crate::lecture::Lecture;
 use crate::playground::{HostKind, ProgramSource as _};

@@ -1,32 +1,25 @@
 //! `raft-play serve`: runs a server of the key-value service, or several servers for a
 //! demonstration.
 
-mod demo;
-mod folder;
-mod join;
-mod output;
-mod recovery;
-mod running;
-mod stored;
-
 use std::io::{self, Read as _, Write};
-use std::net::{SocketAddr, TcpListener, ToSocketAddrs};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
-use std::time::{Duration, Instant};
 
 use clap::Args;
 
-use self::join::Cluster;
-use self::stored::{ELECTION_TIMEOUTS_MS, Stored};
-use super::error::CliError;
-use super::http::server_address;
-use crate::server::MutualTls;
+use crate::error::CliError;
+use crate::http_client::server_address;
+use crate::serve::join::Cluster;
+use crate::serve::stored::{ELECTION_TIMEOUTS_MS, Stored};
+use crate::serve::{
+    HTTP_PORT, LISTEN_PORT, check, checked_address, demo, join, output, read_token, recovery, running,
+    with_free_port,
+};
 use crate::system::signals::{self, Signal};
-use crate::types::{Address, NodeId};
+use crate::types::NodeId;
 
 pub(super) const EXAMPLES: &str = "\
 Examples:
@@ -42,17 +35,6 @@ A class: the first computer starts the cluster, and the others join it.
   raft-play serve --join 192.168.1.5:7101 --temporary    with the address that the first one prints
 
 `curl http://127.0.0.1:8101/` lists all requests.";
-
-/// Base port for links between servers. The port of S1 is one higher.
-const LISTEN_PORT: u16 = 7100;
-/// Base port for HTTP. The port of S1 is one higher.
-const HTTP_PORT: u16 = 8100;
-
-/// Folder with the log, in the folder of the service.
-const DATA: &str = "raft";
-
-/// Maximum time to leave the cluster.
-pub(super) const LEAVE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Options of a server.
 #[derive(Clone, Debug, Args)]
@@ -159,22 +141,6 @@ fn election_timeout(text: &str) -> Result<u64, String> {
         .ok_or_else(|| "write a time from 250ms to 60s".to_owned())
 }
 
-/// Parses an address. Other servers must be able to use it.
-fn checked_address(text: &str) -> Result<Address, String> {
-    let (host, port) = text
-        .rsplit_once(':')
-        .ok_or_else(|| format!("`{text}` has no port; write HOST:PORT"))?;
-    if host.is_empty() || port.parse::<u16>().is_err() {
-        return Err(format!("`{text}` is not an address; write HOST:PORT"));
-    }
-    Address::new(text).ok_or_else(|| {
-        format!(
-            "an address has at most {} visible ASCII characters",
-            Address::LONGEST
-        )
-    })
-}
-
 /// Runs the server until it fails or a signal arrives.
 pub(super) fn serve(args: &ServeArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
     let is_over = Arc::new(AtomicBool::new(false));
@@ -223,7 +189,12 @@ pub(super) fn serve(args: &ServeArgs, out: &mut impl Write) -> Result<ExitCode, 
     let directory = &folder;
     let _log = output::Log::start(args.log)?;
     if args.recover {
-        return recovery::run(directory, args, out);
+        let updated = |stored| {
+            let mut stored = with_options(args, stored)?;
+            stored.may_be_copy = args.address.is_none();
+            Ok(stored)
+        };
+        return recovery::run(directory, args.accept_data_loss, updated, out);
     }
     let is_alone = cluster.is_err();
     let stored = options(args, directory, cluster, &is_over)?;
@@ -234,7 +205,12 @@ pub(super) fn serve(args: &ServeArgs, out: &mut impl Write) -> Result<ExitCode, 
             stored.id
         )?;
     }
-    running::run(&stored, args, directory, &is_over, out)
+
+    let once = running::Once {
+        restore: args.restore.as_deref(),
+        temporary: args.temporary,
+    };
+    running::run(&stored, once, directory, &is_over, out)
 }
 
 /// Returns the stored options of the server, updated with those of the command line. `cluster` is the one
@@ -349,124 +325,4 @@ fn with_options(args: &ServeArgs, mut stored: Stored) -> Result<Stored, CliError
         stored.http = stored.http.map(with_free_port);
     }
     Ok(stored)
-}
-
-/// Returns the address, or the same host with another port if a program uses this one.
-fn with_free_port(address: String) -> String {
-    let is_used = |error: io::Error| error.kind() == io::ErrorKind::AddrInUse;
-    if !TcpListener::bind(&address).is_err_and(is_used) {
-        return address;
-    }
-    let Ok(mut free) = address.parse::<SocketAddr>() else {
-        return address;
-    };
-    free.set_port(0);
-    let free = TcpListener::bind(free).and_then(|free| free.local_addr());
-    free.map_or(address, |free| free.to_string())
-}
-
-/// The secret and the certificates of a server.
-struct Checked {
-    token: Option<String>,
-    tls: Option<MutualTls>,
-}
-
-/// Checks everything about the options that does not depend on other servers.
-fn check(stored: &Stored) -> Result<Checked, CliError> {
-    let (listen, http) = (
-        stored.listen.as_deref().unwrap_or_default(),
-        stored.http.as_deref().unwrap_or_default(),
-    );
-    let token = stored.token_file.as_deref().map(read_token).transpose()?;
-    if stored.private_reads && token.is_none() {
-        return Err(CliError::Usage("--private-reads needs --token-file".to_owned()));
-    }
-    let everywhere = listen
-        .parse::<SocketAddr>()
-        .is_ok_and(|listen| listen.ip().is_unspecified());
-    if !is_loopback(listen)? && !stored.trust_network && stored.tls.is_none() {
-        return Err(CliError::Usage(format!(
-            "--listen {listen} accepts links from other computers; add --tls to encrypt them, \
-             or --trust-network if you trust everybody in this network"
-        )));
-    }
-    if everywhere && stored.address.is_none() {
-        return Err(CliError::Usage(format!(
-            "--listen {listen} means every address of this computer; add --address with the one that \
-             other servers can reach"
-        )));
-    }
-    if !is_loopback(http)? && token.is_none() {
-        return Err(CliError::Usage(format!(
-            "--http {http} accepts requests from other computers; add --token-file, so that not everybody can change data"
-        )));
-    }
-    let tls = stored.tls.as_deref().map(read_tls).transpose()?;
-    if let (Some(tls), Some(folder)) = (&tls, &stored.tls) {
-        let own = checked_address(stored.address.as_deref().unwrap_or(listen)).map_err(CliError::Usage)?;
-        tls.check(&own).map_err(|error| {
-            CliError::Usage(format!(
-                "{}: other servers would refuse this certificate: {error}",
-                folder.display()
-            ))
-        })?;
-    }
-    Ok(Checked { token, tls })
-}
-
-/// The error about an address on which the server can't listen.
-fn unusable(option: &str, address: &str, error: &io::Error) -> CliError {
-    let advice = if error.kind() == io::ErrorKind::AddrInUse {
-        format!(". Stop the program that uses it, or choose another port with {option}")
-    } else {
-        String::new()
-    };
-    CliError::Serve(format!("can't listen on {address}: {error}{advice}"))
-}
-
-/// Returns true if only programs on this computer can reach the address.
-fn is_loopback(address: &str) -> Result<bool, CliError> {
-    let unknown = |error: io::Error| CliError::Usage(format!("`{address}` is not an address: {error}"));
-    let mut hosts = address.to_socket_addrs().map_err(unknown)?;
-    Ok(hosts.all(|host: SocketAddr| host.ip().is_loopback()))
-}
-
-fn read_tls(folder: &Path) -> Result<MutualTls, CliError> {
-    let wrong = |path: &Path, error: io::Error| CliError::Usage(format!("{}: {error}", path.display()));
-    let read = |name: &str| {
-        let path = folder.join(name);
-        std::fs::read(&path).map_err(|error| wrong(&path, error))
-    };
-    let (authority, certificate, key) = (read("authority.pem")?, read("server.pem")?, read("server.key")?);
-    MutualTls::new(&authority, &certificate, &key).map_err(|error| wrong(folder, error))
-}
-
-pub(super) fn read_token(path: &Path) -> Result<String, CliError> {
-    let text = std::fs::read_to_string(path)
-        .map_err(|error| CliError::Usage(format!("{}: {error}", path.display())))?;
-    let token = text.trim_start_matches('\u{feff}').trim();
-    if token.len() < 16 {
-        return Err(CliError::Usage(format!(
-            "{}: the secret must have at least 16 characters",
-            path.display()
-        )));
-    }
-    Ok(token.to_owned())
-}
-
-/// Repeats a request until it succeeds, the time is up, or the program has to stop.
-fn retry<T>(
-    patience: Duration,
-    is_over: &AtomicBool,
-    mut attempt: impl FnMut() -> Result<T, String>,
-) -> Result<T, String> {
-    let begun = Instant::now();
-    loop {
-        match attempt() {
-            Err(_) if begun.elapsed() < patience && !is_over.load(Ordering::Acquire) => {
-                thread::sleep(Duration::from_millis(100));
-            }
-            result => return result,
-        }
-    }
 }

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use super::error::CliError;
+use crate::error::CliError;
 use crate::lesson::Step;
 use crate::machine::{Inspect, KeyValue};
 use crate::playground::{

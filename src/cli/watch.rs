@@ -1,10 +1,5 @@
 //! `raft-play watch`: shows a running cluster of real servers.
 
-mod added;
-mod collector;
-mod requests;
-
-use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{self, ErrorKind, Write as _};
 use std::path::PathBuf;
@@ -14,13 +9,13 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 
-use self::collector::Collector;
-use super::error::CliError;
-use super::http::{agent_with, server_address, url_of};
 use super::screen::{Look, show_observed};
-use crate::cli::shell_word;
-use crate::recording::{Observation, Observed, Recorder};
-use crate::types::{NodeId, Payload};
+use crate::error::CliError;
+use crate::http_client::{agent_with, server_address, url_of};
+use crate::recording::Recorder;
+use crate::watch::collector::{self, Collector};
+use crate::watch::covers_cluster;
+use crate::words::shell_word;
 use raft_play_screen::cluster::observed::{LiveCluster as _, ObservedWorld};
 use raft_play_screen::hosts::event_loop::ScreenError;
 use raft_play_screen::hosts::terminal;
@@ -64,7 +59,7 @@ pub(super) fn watch(args: &WatchArgs) -> Result<ExitCode, CliError> {
     let secret = args
         .token_file
         .as_deref()
-        .map(super::serve::read_token)
+        .map(crate::serve::read_token)
         .transpose()?;
     let agent = agent_with(PATIENCE, secret.as_deref());
     let (mut first, mut silent, mut failure) = (Vec::new(), Vec::new(), None);
@@ -122,31 +117,4 @@ pub(super) fn watch(args: &WatchArgs) -> Result<ExitCode, CliError> {
         let _ = writeln!(io::stdout(), "{end}");
     }
     shown
-}
-
-/// Returns true if all members of the cluster have answered, or can't be reached.
-fn covers_cluster(observations: &[Observation]) -> bool {
-    let heard: BTreeSet<NodeId> = observations
-        .iter()
-        .filter_map(|observation| match &observation.what {
-            Observed::State(id, ..) | Observed::Unreachable(id, _) => Some(*id),
-            _ => None,
-        })
-        .collect();
-    let configurations = observations
-        .iter()
-        .filter_map(|observation| match &observation.what {
-            Observed::State(_, _, state) => Some(state),
-            _ => None,
-        });
-    let mut members = configurations
-        .flat_map(|state| {
-            let changes = state.log.iter().filter_map(|entry| match &entry.payload {
-                Payload::Configuration(configuration) => Some(configuration),
-                _ => None,
-            });
-            changes.last().unwrap_or(&state.configuration).members()
-        })
-        .peekable();
-    members.peek().is_some() && members.all(|id| heard.contains(&id))
 }

@@ -15,9 +15,9 @@ use qrcode::QrCode;
 use qrcode::render::unicode::Dense1x2;
 use tokio::sync::{mpsc, watch};
 
-use super::error::CliError;
-use super::network::own_address;
+use crate::error::CliError;
 use crate::http_server;
+use crate::network::own_address;
 
 /// `web/build` creates this file.
 const PAGE: &[u8] = include_bytes!("../../web/dist/raft-play.html");

@@ -8,8 +8,8 @@ use clap::Args;
 use raft_play_files::__private::{AnyRule, all_stories, any_rule_named, rule_of, story_of};
 use serde_json::json;
 
-use super::error::CliError;
 use super::{Format, start};
+use crate::error::CliError;
 use crate::save::{BYTES_MAX, Overwrite};
 
 pub(super) const EXAMPLES: &str = "\

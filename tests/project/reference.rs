@@ -270,7 +270,7 @@ fn limits() {
         ),
         (
             "Grading",
-            "crates/files/src/teaching/homework.rs crates/files/src/teaching/homework/grade.rs src/cli/grade/submissions.rs",
+            "crates/files/src/teaching/homework.rs crates/files/src/teaching/homework/grade.rs src/grade/submissions.rs",
         ),
         ("Experiments", "src/experiment/file.rs src/experiment/trial.rs"),
         ("Animations", "crates/screen/src/export/animation.rs"),

@@ -8,15 +8,15 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use super::super::FuzzArgs;
-use super::super::error::CliError;
 use super::command_line;
-use crate::cli::shell_word;
+use crate::error::CliError;
 use crate::fuzz::{Broken, Failure, LastGoodState, Moment, Options, Plan, Run, Small, brink, shrink};
 use crate::machine::{KeyValue, plain};
 use crate::playground::{TimedCommand, WrongStep};
 use crate::save::script::{SCRIPT_BYTES_MAX, Script};
 use crate::save::{self, Overwrite, Save, SaveError};
 use crate::types::VirtualTime;
+use crate::words::shell_word;
 
 /// Prints a failure, shrinks it, and writes its files. Stops shrinking when `abandoned` is set.
 /// Returns the commands that lead to it.

@@ -5,8 +5,8 @@ use std::ops::ControlFlow;
 use std::process::ExitCode;
 use std::time::Instant;
 
-use super::super::error::CliError;
 use crate::consensus::{Rule, RuleLabel, RuleSet};
+use crate::error::CliError;
 use crate::fuzz::{Broken, Campaign, Options, budget, is_of_its_kind};
 use crate::machine::KeyValue;
 

@@ -18,14 +18,14 @@ use std::time::Duration;
 use serde_json::json;
 
 use super::super::Format;
-use super::super::error::CliError;
 use super::super::progress::ProgressLine;
-use super::super::replay::counted;
 use super::super::values::{self, Seeds};
 use super::{show_command, tests};
+use crate::error::CliError;
 use crate::golab::run::{End, Ran};
 use crate::golab::{Hints, Lab, failure};
 use crate::types::VirtualTime;
+use crate::words::counted;
 
 /// After this many runs that were stopped at a limit, a test gets no more seeds. Each takes long.
 const STOPPED_MAX: usize = 2;

@@ -8,8 +8,8 @@ use fastrand::Rng;
 use raft_play_files::__private::{Scale, Score};
 use rayon::iter::{IntoParallelIterator, ParallelIterator};
 
-use super::graded::is_idle;
-use crate::cli::error::CliError;
+use crate::error::CliError;
+use crate::grade::graded::is_idle;
 use crate::homework::{self, Grade, Task};
 use crate::lesson::Fact;
 use crate::playground::{Command, TimedCommand};

@@ -7,8 +7,8 @@ use serde::Serialize;
 use serde_json::json;
 
 use super::{Graded, Row};
-use crate::cli::marks::Points;
 use crate::cli::report::hash_text;
+use crate::grade::marks::Points;
 use crate::homework::Grade;
 
 pub(super) fn print(rows: &[Row], out: &mut impl Write) -> io::Result<()> {

@@ -1,7 +1,7 @@
 //! Grades as a table, with a row for each submission.
 
 use super::{Graded, Row, unanswered};
-use crate::cli::marks::{Mark, Points};
+use crate::grade::marks::{Mark, Points};
 use crate::homework::Task;
 
 /// Names of the columns, before those for the answers.

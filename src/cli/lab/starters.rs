@@ -6,7 +6,7 @@ use std::path::Path;
 
 use clap::ValueEnum;
 
-use super::super::error::CliError;
+use crate::error::CliError;
 use crate::system::shell::with_python;
 
 /// A language with a starter.

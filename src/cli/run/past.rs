@@ -1,8 +1,8 @@
 //! The start of a run, and the past that `--save` writes.
 
 use super::super::RunArgs;
-use super::super::error::CliError;
 use super::super::start::{NODES, Source};
+use crate::error::CliError;
 use crate::save::script::Script;
 use crate::save::share::Begun;
 use crate::save::{Past, SCENES, Save, SavedRun, Shelf};

@@ -6,12 +6,12 @@ use std::process::ExitCode;
 
 use super::story::{StoryArg, StoryPrinter};
 use super::{print_line, terminal_columns};
-use crate::cli::error::CliError;
-use crate::cli::shell_word;
 use crate::cli::values::Expectation;
 use crate::cli::{Format, RunArgs};
+use crate::error::CliError;
 use crate::playground::{Rewind as _, Weight};
 use crate::recording;
+use crate::words::shell_word;
 use raft_play_screen::cluster::observed::ObservedWorld;
 use raft_play_screen::cluster::session::Playable as _;
 

@@ -12,9 +12,9 @@ use raft_play_files::__private::{Score, ScoreError, is_exact};
 use super::graded::{Graded, Marked, Row};
 use super::line_of;
 use super::spreadsheet::{Spreadsheet, SpreadsheetError};
-use crate::cli::error::CliError;
-use crate::cli::marks::cell;
 use crate::digest::digest;
+use crate::error::CliError;
+use crate::grade::marks::cell;
 use crate::homework::plain_name;
 use crate::save::{self, Overwrite};
 
@@ -23,7 +23,7 @@ const COLUMNS: [&str; 6] = ["question", "answer", "out_of", "points", "comment",
 const KEY_LENGTH: usize = 17;
 
 #[derive(Debug, thiserror::Error)]
-pub(super) enum AnswersError {
+pub(crate) enum AnswersError {
     #[error(transparent)]
     File(#[from] SpreadsheetError),
     #[error("the column `{0}` is missing. Restore it, or name a new file for a new table")]
@@ -40,7 +40,7 @@ pub(super) enum AnswersError {
     Mixed(usize),
 }
 
-pub(super) struct Answers {
+pub(crate) struct Answers {
     path: PathBuf,
     sheet: Spreadsheet,
     keys: BTreeSet<String>,
@@ -56,7 +56,7 @@ pub(super) struct Answers {
 
 impl Answers {
     /// Reads the table, or begins one if there is no such file.
-    pub(super) fn open(path: &Path) -> Result<Self, AnswersError> {
+    pub(crate) fn open(path: &Path) -> Result<Self, AnswersError> {
         let sheet = if path.exists() {
             Spreadsheet::read(path)?
         } else {
@@ -101,7 +101,7 @@ impl Answers {
     }
 
     /// Gives the solutions their marks, and adds the answers that the file does not have yet.
-    pub(super) fn exchange(&mut self, rows: &mut [Row]) -> Result<(), CliError> {
+    pub(crate) fn exchange(&mut self, rows: &mut [Row]) -> Result<(), CliError> {
         let graded = rows.iter_mut().filter_map(|row| row.result.as_mut().ok());
         for graded in graded.filter(|graded| !graded.is_of_other_task) {
             for question in 0..graded.grade.questions.len() {
@@ -207,7 +207,7 @@ impl fmt::Display for Answers {
         match self.open.len() {
             0 => write!(formatter, "{path}: all answers have their points"),
             open => {
-                let answers = crate::cli::replay::counted(open, "answer");
+                let answers = crate::words::counted(open, "answer");
                 write!(
                     formatter,
                     "{path}: enter the points for {answers}, and run this command again"

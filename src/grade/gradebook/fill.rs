@@ -5,19 +5,19 @@ use std::collections::BTreeMap;
 use html_escape::encode_text;
 
 use super::{Columns, Gradebook, Maximum};
-use crate::cli::grade::graded::{Graded, Row};
-use crate::cli::grade::line_of;
-use crate::cli::grade::roster::{Person, Signature};
-use crate::cli::marks::Outcome;
+use crate::grade::graded::{Graded, Row};
+use crate::grade::line_of;
+use crate::grade::marks::Outcome;
+use crate::grade::roster::{Person, Signature};
 
 /// What the teacher must know after the grades are entered.
 #[derive(Default)]
-pub(in crate::cli::grade) struct Filled {
-    pub(in crate::cli::grade) remarks: Vec<String>,
+pub(crate) struct Filled {
+    pub(crate) remarks: Vec<String>,
     /// A sentence for each submission that has no place in the gradebook.
-    pub(in crate::cli::grade) lost: Vec<String>,
+    pub(crate) lost: Vec<String>,
     /// True if some grade is left to the teacher.
-    pub(in crate::cli::grade) needs_person: bool,
+    pub(crate) needs_person: bool,
     /// The number of grades that were entered.
     entered: usize,
 }
@@ -53,7 +53,7 @@ struct Claim<'a> {
 
 impl Gradebook {
     /// Fills in the points, scaled to the maximum. With `only_final`, a grade waits for all its marks.
-    pub(in crate::cli::grade) fn fill(&mut self, rows: &[Row], only_final: bool) -> Filled {
+    pub(crate) fn fill(&mut self, rows: &[Row], only_final: bool) -> Filled {
         let mut filled = Filled::default();
         let mut claims = Vec::new();
         for row in rows {

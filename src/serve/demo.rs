@@ -11,7 +11,7 @@ use std::time::Duration;
 use tempfile::TempDir;
 
 use super::{DATA, HTTP_PORT, LISTEN_PORT, retry};
-use crate::cli::error::CliError;
+use crate::error::CliError;
 use crate::storage::real::{DirectoryError, RealDisk};
 
 /// Maximum time until the servers have elected a leader.
@@ -33,7 +33,7 @@ struct Member {
     has_ended: bool,
 }
 
-pub(super) fn run(
+pub(crate) fn run(
     servers: u64,
     directory: Option<&Path>,
     is_over: &AtomicBool,
@@ -169,7 +169,7 @@ fn begin(
                 is_over.store(true, Ordering::Release);
                 return Err(format!("its process ended: {status}"));
             }
-            match crate::cli::http::agent(PATIENCE).get(&url).call() {
+            match crate::http_client::agent(PATIENCE).get(&url).call() {
                 Ok(response) if response.status().is_success() => Ok(()),
                 Ok(response) => Err(format!("it answers {}", response.status())),
                 Err(error) => Err(error.to_string()),

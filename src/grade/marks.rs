@@ -8,14 +8,13 @@ use raft_play_files::__private::Score;
 use serde::Serialize;
 use serde_json::json;
 
-use super::GradeFormat;
 use crate::save::scalar::neutralised;
 
 /// Maximum length of a cell in Excel, in characters.
 const CELL_MAX: usize = 32_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Outcome {
+pub(crate) enum Outcome {
     Passed,
     Failed,
     /// The teacher has given a part of the points.
@@ -27,18 +26,18 @@ pub(super) enum Outcome {
 }
 
 /// The result of a goal, a question or a test.
-pub(super) struct Mark {
-    pub(super) name: String,
+pub(crate) struct Mark {
+    pub(crate) name: String,
     /// Points for passing.
-    pub(super) points: Score,
-    pub(super) outcome: Outcome,
+    pub(crate) points: Score,
+    pub(crate) outcome: Outcome,
     /// An explanation for the student.
-    pub(super) output: String,
+    pub(crate) output: String,
 }
 
 impl Mark {
     /// Returns the points that were earned, if that is known.
-    pub(super) fn earned(&self) -> Option<Score> {
+    pub(crate) fn earned(&self) -> Option<Score> {
         match self.outcome {
             Outcome::Passed => Some(self.points),
             Outcome::Failed => Some(Score::default()),
@@ -47,20 +46,20 @@ impl Mark {
         }
     }
 
-    pub(super) fn cell(&self) -> String {
+    pub(crate) fn cell(&self) -> String {
         self.earned()
             .map_or_else(String::new, |points| points.to_string())
     }
 }
 
 /// The marks of a solution or a stage.
-pub(super) struct Sheet {
-    pub(super) name: String,
-    pub(super) marks: Vec<Mark>,
+pub(crate) struct Sheet {
+    pub(crate) name: String,
+    pub(crate) marks: Vec<Mark>,
 }
 
 #[derive(Clone, Copy, Default, Serialize)]
-pub(super) struct Points {
+pub(crate) struct Points {
     #[serde(rename = "points")]
     earned: Score,
     /// Points about which a person must decide.
@@ -71,9 +70,9 @@ pub(super) struct Points {
 }
 
 impl Points {
-    pub(super) const COLUMNS: [&str; 3] = ["points", "points_open", "points_possible"];
+    pub(crate) const COLUMNS: [&str; 3] = ["points", "points_open", "points_possible"];
 
-    pub(super) fn of<'a>(marks: impl IntoIterator<Item = &'a Mark>) -> Self {
+    pub(crate) fn of<'a>(marks: impl IntoIterator<Item = &'a Mark>) -> Self {
         let mut sum = Self::default();
         for mark in marks {
             sum.possible += mark.points;
@@ -86,15 +85,15 @@ impl Points {
     }
 
     /// Returns the earned part of all points.
-    pub(super) fn share(self) -> f64 {
+    pub(crate) fn share(self) -> f64 {
         self.earned.number() / self.possible.number().max(f64::EPSILON)
     }
 
-    pub(super) fn is_open(self) -> bool {
+    pub(crate) fn is_open(self) -> bool {
         self.open > Score::default()
     }
 
-    pub(super) fn for_student(self) -> String {
+    pub(crate) fn for_student(self) -> String {
         let Self {
             earned,
             open,
@@ -108,7 +107,7 @@ impl Points {
         format!("{earned} of {possible} points.{rest}")
     }
 
-    pub(super) fn cells(self) -> [String; 3] {
+    pub(crate) fn cells(self) -> [String; 3] {
         [self.earned, self.open, self.possible].map(|points| points.to_string())
     }
 }
@@ -124,12 +123,11 @@ impl fmt::Display for Points {
 }
 
 /// Writes rows as CSV. Excel needs a byte order mark to recognise UTF-8.
-pub(super) fn write_table(
+pub(crate) fn write_table(
     rows: Vec<Vec<String>>,
-    format: GradeFormat,
+    is_for_excel: bool,
     out: &mut impl Write,
 ) -> io::Result<()> {
-    let is_for_excel = format == GradeFormat::Excel;
     let mut builder = csv::WriterBuilder::new();
     if is_for_excel {
         out.write_all("\u{feff}".as_bytes())?;
@@ -144,7 +142,7 @@ pub(super) fn write_table(
 
 /// Puts an apostrophe before a text that spreadsheets would execute, or that Excel would change: it
 /// turns `3/5` into a date, and `007` into 7.
-pub(super) fn cell(text: String, is_for_excel: bool) -> String {
+pub(crate) fn cell(text: String, is_for_excel: bool) -> String {
     let is_formula = text.starts_with(['=', '+', '-', '@', '\t', '\r']) && text.parse::<f64>().is_err();
     let is_like_number =
         text.starts_with(|first: char| first.is_ascii_digit()) && !text.contains(char::is_alphabetic);
@@ -167,7 +165,7 @@ pub(super) fn cell(text: String, is_for_excel: bool) -> String {
 
 /// Writes the `results.json` of an autograder. Unknown marks have no score, and are not "passed".
 /// Students see the first `shown` marks at once, and the others when the grades are published.
-pub(super) fn write_gradescope(
+pub(crate) fn write_gradescope(
     sheets: &[Sheet],
     shown: Option<usize>,
     out: &mut impl Write,
@@ -204,7 +202,7 @@ pub(super) fn write_gradescope(
 }
 
 /// Writes a report in the XML of `JUnit`, with a suite for each sheet. Unknown marks are skipped tests.
-pub(super) fn write_junit(sheets: &[Sheet], out: &mut impl Write) -> io::Result<()> {
+pub(crate) fn write_junit(sheets: &[Sheet], out: &mut impl Write) -> io::Result<()> {
     let xml = |text: &str| {
         encode_double_quoted_attribute(&neutralised(text).replace(['\u{fffe}', '\u{ffff}'], ""))
             .replace('\n', "&#10;")

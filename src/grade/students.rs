@@ -13,25 +13,25 @@ use super::submissions::Submission;
 const MOODLE_MARK: &str = "_assignsubmission_";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Platform {
+pub(crate) enum Platform {
     Moodle,
     Canvas,
 }
 
 /// A student or a group, as the names of the files say.
 #[derive(Clone, Debug)]
-pub(super) struct Owner {
-    pub(super) platform: Platform,
+pub(crate) struct Owner {
+    pub(crate) platform: Platform,
     /// The number of the participant or the group in Moodle, or that of the user in Canvas.
-    pub(super) id: u64,
-    pub(super) name: String,
+    pub(crate) id: u64,
+    pub(crate) name: String,
     /// True if the teacher must not learn who this is.
-    pub(super) is_anonymous: bool,
+    pub(crate) is_anonymous: bool,
 }
 
 impl Owner {
     /// Returns the owner of a path. What a student has handed in comes later in it, so it can't change that.
-    pub(super) fn of(path: &Path, roster: &Roster) -> Option<Self> {
+    pub(crate) fn of(path: &Path, roster: &Roster) -> Option<Self> {
         static NAMES: LazyLock<[(Platform, Regex); 2]> = LazyLock::new(|| {
             let regex = |pattern: &str| Regex::new(pattern).expect("a valid pattern");
             [
@@ -70,7 +70,7 @@ impl Owner {
     }
 
     /// Returns a path for the teacher. Students put their names into the names of their files.
-    pub(super) fn shown(&self, path: &str) -> String {
+    pub(crate) fn shown(&self, path: &str) -> String {
         match path.split_once(MOODLE_MARK).filter(|_| self.is_anonymous) {
             Some((before, own)) if own.to_lowercase().contains(".ron") => {
                 format!("{before}{MOODLE_MARK}file/*.ron")
@@ -86,7 +86,7 @@ fn is_foreign(file: &Submission) -> bool {
 }
 
 /// Leaves one submission for each student, in the place of the first. `skipped` gets the other files.
-pub(super) fn one_each(all: Vec<Submission>, skipped: &mut Vec<String>) -> Vec<Submission> {
+pub(crate) fn one_each(all: Vec<Submission>, skipped: &mut Vec<String>) -> Vec<Submission> {
     let (mut groups, mut places) = (Vec::<Vec<Submission>>::new(), BTreeMap::new());
     for submission in all {
         let new = groups.len();
@@ -103,7 +103,7 @@ pub(super) fn one_each(all: Vec<Submission>, skipped: &mut Vec<String>) -> Vec<S
 }
 
 /// Returns the one solution among the files of a student, or else the most telling error.
-pub(super) fn choose(mut files: Vec<Submission>, skipped: &mut Vec<String>) -> Option<Submission> {
+pub(crate) fn choose(mut files: Vec<Submission>, skipped: &mut Vec<String>) -> Option<Submission> {
     files.sort_by_key(|file| {
         (
             file.script.is_err(),

@@ -12,15 +12,14 @@ use tokio::sync::{mpsc, watch};
 
 use super::stored::{Origin, Stored};
 use super::{
-    Checked, DATA, HTTP_PORT, LEAVE_TIMEOUT, ServeArgs, check, folder, is_loopback, join, recovery, retry,
-    unusable,
+    Checked, DATA, HTTP_PORT, LEAVE_TIMEOUT, check, folder, is_loopback, join, recovery, retry, unusable,
 };
-use crate::cli::error::CliError;
-use crate::cli::shell_word;
+use crate::error::CliError;
 use crate::http_server;
 use crate::server::{AskError, Begin, BeginError, Server, ServerError, ServerOptions, StreamLayer, TcpLinks};
 use crate::service::{Metrics, Policy, Service, ServiceOptions, Store};
 use crate::types::{Address, Configuration, LogIndex};
+use crate::words::shell_word;
 
 /// Time without a leader after which the user gets advice.
 const SILENCE: Duration = Duration::from_secs(15);
@@ -28,9 +27,16 @@ const SILENCE: Duration = Duration::from_secs(15);
 /// Maximum time for open requests after the server was asked to stop.
 const PATIENCE: Duration = Duration::from_secs(2);
 
-pub(super) fn run(
+/// The options that hold for this start only, and so are not stored.
+#[derive(Clone, Copy)]
+pub(crate) struct Once<'a> {
+    pub(crate) restore: Option<&'a Path>,
+    pub(crate) temporary: bool,
+}
+
+pub(crate) fn run(
     stored: &Stored,
-    args: &ServeArgs,
+    once: Once<'_>,
     directory: &Path,
     is_over: &AtomicBool,
     out: &mut impl Write,
@@ -52,11 +58,11 @@ pub(super) fn run(
             let mut links = TcpLinks::bind(&listen).map_err(cannot_listen)?;
             // Observers and new servers know only this port.
             links.pass_on_http(move |connection| drop(http_requests.send(connection)));
-            run_with(links, start, args, directory, is_over, out)
+            run_with(links, start, once, directory, is_over, out)
         }
         Some(tls) => {
             let links = TcpLinks::with_layer(&listen, tls).map_err(cannot_listen)?;
-            run_with(links, start, args, directory, is_over, out)
+            run_with(links, start, once, directory, is_over, out)
         }
     }
 }
@@ -80,7 +86,7 @@ fn run_with<L: StreamLayer>(
         passed_on,
         listener,
     }: Start,
-    args: &ServeArgs,
+    once: Once<'_>,
     directory: &Path,
     is_over: &AtomicBool,
     out: &mut impl Write,
@@ -92,7 +98,7 @@ fn run_with<L: StreamLayer>(
     }
     let options = stored.server_options()?;
     let own = &options.address;
-    if let Some(backup) = &args.restore {
+    if let Some(backup) = once.restore {
         recovery::restore(backup, &stored, directory)?;
     }
     // A first start must be repeatable after a crash. Any other changes nothing until it has succeeded.
@@ -138,7 +144,7 @@ fn run_with<L: StreamLayer>(
             &stored,
             own,
             service.address(),
-            (!args.temporary).then_some(directory)
+            (!once.temporary).then_some(directory)
         )
     )?;
     out.flush()?;
@@ -161,7 +167,7 @@ fn run_with<L: StreamLayer>(
             out.flush()?;
         }
     }
-    let left = (args.temporary && server.is_running() && has_files()).then(|| leave(&server));
+    let left = (once.temporary && server.is_running() && has_files()).then(|| leave(&server));
     service.stop(PATIENCE);
     // A leader transfers its leadership before it stops.
     let ended = server.shutdown();

@@ -6,9 +6,9 @@ use std::process::ExitCode;
 
 use tokio::sync::watch;
 
+use super::DATA;
 use super::stored::{Origin, Stored};
-use super::{DATA, ServeArgs, with_options};
-use crate::cli::error::CliError;
+use crate::error::CliError;
 use crate::server::{Begin, Recovery};
 use crate::service::{Store, read_backup};
 use crate::storage::Syncing;
@@ -24,7 +24,7 @@ fn failed(error: impl std::error::Error) -> CliError {
 const DRAFT: &str = "raft.restoring";
 
 /// Writes the data of the only founder of a new cluster. It replaces what an interrupted call has left.
-pub(super) fn restore(backup: &Path, stored: &Stored, directory: &Path) -> Result<(), CliError> {
+pub(crate) fn restore(backup: &Path, stored: &Stored, directory: &Path) -> Result<(), CliError> {
     let (data, done) = (directory.join(DRAFT), directory.join(DATA));
     // Such a server has answered no client, and no other server counts on it.
     let is_unused = |before: Stored| {
@@ -61,7 +61,12 @@ pub(super) fn restore(backup: &Path, stored: &Stored, directory: &Path) -> Resul
 }
 
 /// Shows what the server has. If the user accepts the loss of data, makes it the only voter.
-pub(super) fn run(directory: &Path, args: &ServeArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
+pub(crate) fn run(
+    directory: &Path,
+    accepts_loss: bool,
+    updated: impl FnOnce(Stored) -> Result<Stored, CliError>,
+    out: &mut impl Write,
+) -> Result<ExitCode, CliError> {
     let stored = Stored::read(directory)?.filter(|stored| stored.has_run);
     let mut stored = stored
         .ok_or_else(|| CliError::Usage(format!("{} contains no server that has run", directory.display())))?;
@@ -75,7 +80,7 @@ pub(super) fn run(directory: &Path, args: &ServeArgs, out: &mut impl Write) -> R
         last.term,
         last.index
     )?;
-    if !args.accept_data_loss {
+    if !accepts_loss {
         writeln!(
             out,
             "\nNothing was changed. Recover only if the majority of the voters is permanently lost:\n\
@@ -92,8 +97,7 @@ pub(super) fn run(directory: &Path, args: &ServeArgs, out: &mut impl Write) -> R
         .map_err(failed)?;
     stored.origin = Origin::Founded(vec![id]);
     stored.may_be_copy = true;
-    let mut stored = with_options(args, stored)?;
-    stored.may_be_copy = args.address.is_none();
+    let mut stored = updated(stored)?;
     stored.peers.clear();
     stored.write(directory)?;
     writeln!(

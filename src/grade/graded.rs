@@ -1,33 +1,33 @@
 //! Grades a submission, and gives it points.
 
 use std::collections::BTreeMap;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use raft_play_files::__private::{Scale, Score};
 
+use super::line_of;
 use super::roster::Signature;
 use super::students::Owner;
-use super::{GradeArgs, line_of};
-use crate::cli::error::CliError;
-use crate::cli::marks::{Mark, Outcome, Points, Sheet};
 use crate::digest::digest;
+use crate::error::CliError;
+use crate::grade::marks::{Mark, Outcome, Points, Sheet};
 use crate::homework::{self, Grade, Solution, Task, TaskText, plain_name};
 use crate::save::script::Script;
 
 /// A submission with its grade, or with the reason why it has none.
-pub(super) struct Row {
-    pub(super) file: String,
-    pub(super) result: Result<Graded, String>,
-    pub(super) owner: Option<Owner>,
+pub(crate) struct Row {
+    pub(crate) file: String,
+    pub(crate) result: Result<Graded, String>,
+    pub(crate) owner: Option<Owner>,
     /// The plain name in the solution.
-    pub(super) author: Option<String>,
-    pub(super) signature: Signature,
-    pub(super) doubts: Vec<String>,
+    pub(crate) author: Option<String>,
+    pub(crate) signature: Signature,
+    pub(crate) doubts: Vec<String>,
 }
 
 impl Row {
     /// `scale` is for a file that can't be read.
-    pub(super) fn sheet(&self, scale: &Scale) -> Sheet {
+    pub(crate) fn sheet(&self, scale: &Scale) -> Sheet {
         let unreadable = |error: &String| {
             let mut points = Score::default();
             for part in scale.goals.iter().chain(&scale.questions) {
@@ -47,7 +47,7 @@ impl Row {
     }
 
     /// In anonymous marking, removes the name that the student has typed.
-    pub(super) fn hide_name(&mut self) {
+    pub(crate) fn hide_name(&mut self) {
         if let (
             Some(Owner {
                 is_anonymous: true, ..
@@ -62,35 +62,35 @@ impl Row {
 
 /// What the teacher has entered for an answer.
 #[derive(Clone, PartialEq, Eq)]
-pub(super) struct Marked {
-    pub(super) points: Score,
-    pub(super) comment: String,
+pub(crate) struct Marked {
+    pub(crate) points: Score,
+    pub(crate) comment: String,
 }
 
 /// A graded solution, with the student's variant of the task.
 #[derive(Clone)]
-pub(super) struct Graded {
-    pub(super) task: Task,
-    pub(super) scale: Scale,
+pub(crate) struct Graded {
+    pub(crate) task: Task,
+    pub(crate) scale: Scale,
     /// What the program has found, without the teacher's marks.
-    pub(super) grade: Grade,
+    pub(crate) grade: Grade,
     /// The teacher's marks, by the position of the question.
-    pub(super) marked: BTreeMap<usize, Marked>,
+    pub(crate) marked: BTreeMap<usize, Marked>,
     /// Hash of the commands, if there are any.
-    pub(super) commands: Option<u128>,
+    pub(crate) commands: Option<u128>,
     /// Other files that could be copies, in one sentence each.
-    pub(super) alike: Vec<String>,
+    pub(crate) alike: Vec<String>,
     /// Remarks for the teacher about the version of the task or the program.
-    pub(super) remarks: Vec<String>,
+    pub(crate) remarks: Vec<String>,
     /// True if it meets only goals that waiting meets, too. These earn nothing by themselves.
     is_idle: bool,
-    pub(super) is_of_other_task: bool,
+    pub(crate) is_of_other_task: bool,
     /// True if it was not recorded from the start that its student has.
-    pub(super) has_other_start: bool,
+    pub(crate) has_other_start: bool,
 }
 
 impl Graded {
-    pub(super) fn unmarked(&self) -> Self {
+    pub(crate) fn unmarked(&self) -> Self {
         Self {
             marked: BTreeMap::new(),
             ..self.clone()
@@ -98,7 +98,7 @@ impl Graded {
     }
 
     /// Returns the grade with the teacher's marks. An answer is wrong if she gave none of its points.
-    pub(super) fn decided(&self) -> Grade {
+    pub(crate) fn decided(&self) -> Grade {
         let mut grade = self.grade.clone();
         for (&place, marked) in &self.marked {
             let is_right = marked.points > Score::default() || marked.points == self.scale.questions[place];
@@ -107,16 +107,16 @@ impl Graded {
         grade
     }
 
-    pub(super) fn verdict(&self) -> Option<bool> {
+    pub(crate) fn verdict(&self) -> Option<bool> {
         self.decided().verdict()
     }
 
-    pub(super) fn points(&self) -> Points {
+    pub(crate) fn points(&self) -> Points {
         Points::of(&self.marks())
     }
 
     /// Returns a mark for each goal and question. A script with problems gets no points for its goals.
-    pub(super) fn marks(&self) -> Vec<Mark> {
+    pub(crate) fn marks(&self) -> Vec<Mark> {
         let grade = self.decided();
         let problems = [&grade.faults[..], &self.remarks].concat().join("; ");
         let goals = grade
@@ -158,13 +158,18 @@ impl Graded {
     }
 }
 
-pub(super) fn grade_one(args: &GradeArgs, text: &TaskText, solution: &Solution) -> Result<Graded, CliError> {
+pub(crate) fn grade_one(
+    text: &TaskText,
+    solution: &Solution,
+    expected: Option<&str>,
+    limit: Duration,
+) -> Result<Graded, CliError> {
     let script = &solution.script;
     let today = text.task(script.student.as_deref())?;
     let task = solution.task(text)?;
     let play = |task: &Task| {
         let begun = Instant::now();
-        solution.grade(task, &mut |_| begun.elapsed() < args.time)
+        solution.grade(task, &mut |_| begun.elapsed() < limit)
     };
     let mut grade = play(&task)?;
     let revision = task.revision.filter(|_| task.revision != today.revision);
@@ -176,7 +181,7 @@ pub(super) fn grade_one(args: &GradeArgs, text: &TaskText, solution: &Solution) 
         missed = goals.into_iter().find(|goal| !goal.is_met);
     }
 
-    if let Some(student) = args.student.as_deref()
+    if let Some(student) = expected
         && script.student.as_deref().map(plain_name) != Some(plain_name(student))
     {
         let whose = script
@@ -221,7 +226,7 @@ pub(super) fn grade_one(args: &GradeArgs, text: &TaskText, solution: &Solution) 
 }
 
 /// True if a solution meets some goals, and an empty one meets these, too.
-pub(super) fn is_idle(task: &Task, grade: &Grade) -> bool {
+pub(crate) fn is_idle(task: &Task, grade: &Grade) -> bool {
     let met = grade.goals.iter().filter(|goal| goal.is_met).count();
     let waiting = || {
         homework::grade(

@@ -13,12 +13,12 @@ use std::time::Duration;
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, unbounded};
 
 use super::requests::Requests;
-use crate::cli::error::CliError;
-use crate::cli::http::{agent_with, reason_of, refusal_in};
-use crate::cli::network::own_address_for;
-use crate::cli::serve::read_token;
+use crate::error::CliError;
+use crate::http_client::{agent_with, reason_of, refusal_in};
+use crate::network::own_address_for;
 use crate::playground::Command;
 use crate::recording::{ClientCall, Observation, Observed, Recorder, Report};
+use crate::serve::read_token;
 use crate::server::{JournalPage, unix_time};
 use crate::types::{Incarnation, NodeId, Payload, VirtualTime};
 use raft_play_screen::cluster::observed::LiveCluster;
@@ -45,7 +45,7 @@ const REPORT_MAX: u64 = 64 << 20;
 const UNKNOWN_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// News for the thread that puts them in order.
-pub(super) enum News {
+pub(crate) enum News {
     /// A server has answered, or could not be reached.
     Report(NodeId, Box<Result<Answer, String>>),
     /// The user has given a command, or the cluster did not carry it out, at this time.
@@ -55,7 +55,7 @@ pub(super) enum News {
 }
 
 /// The answer of a server, with the times of question and answer by the clock of this computer.
-pub(super) struct Answer {
+pub(crate) struct Answer {
     /// The address at which the server answered.
     url: String,
     report: Report,
@@ -64,7 +64,7 @@ pub(super) struct Answer {
 }
 
 /// The screen's connection with a running cluster.
-pub(super) struct Collector {
+pub(crate) struct Collector {
     observations: Receiver<(Vec<Observation>, VirtualTime)>,
     requests: Requests,
     messages: Receiver<String>,
@@ -73,7 +73,7 @@ pub(super) struct Collector {
 impl Collector {
     /// Starts to watch the cluster of the servers that have just answered. `silent` are the
     /// addresses of those that have not.
-    pub(super) fn start(
+    pub(crate) fn start(
         first: &[(String, Report)],
         silent: Vec<String>,
         token: Option<PathBuf>,
@@ -122,7 +122,7 @@ impl Collector {
     }
 
     /// Returns what carries out the user's commands.
-    pub(super) fn requests(&self) -> Requests {
+    pub(crate) fn requests(&self) -> Requests {
         self.requests.clone()
     }
 }
@@ -147,7 +147,7 @@ impl LiveCluster for Collector {
 }
 
 /// Asks a server for its report since an earlier one.
-pub(super) fn ask(agent: &ureq::Agent, url: &str, (after, calls): (u64, u64)) -> Result<Report, String> {
+pub(crate) fn ask(agent: &ureq::Agent, url: &str, (after, calls): (u64, u64)) -> Result<Report, String> {
     let request = agent.get(format!("{url}/journal?after={after}&calls={calls}"));
     let mut answer = request.call().map_err(|error| reason_of(&error))?;
     let text = answer.body_mut().with_config().limit(REPORT_MAX).read_to_string();
@@ -501,7 +501,7 @@ fn closer(one: (i64, u64), other: (i64, u64)) -> (i64, u64) {
 }
 
 /// Returns true if the address belongs to this computer. Its servers then have the same clock.
-pub(super) fn is_on_this_computer(url: &str) -> bool {
+pub(crate) fn is_on_this_computer(url: &str) -> bool {
     let address = url.trim_start_matches("http://").trim_end_matches('/');
     let host = address.rsplit_once(':').map_or(address, |(host, _)| host);
     let host = host.trim_matches(['[', ']']);

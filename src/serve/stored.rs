@@ -11,60 +11,60 @@ use std::time::{Duration, SystemTime};
 use serde::{Deserialize, Serialize};
 
 use super::{DATA, checked_address};
-use crate::cli::error::CliError;
-use crate::cli::network::{own_address, own_address_for};
+use crate::error::CliError;
+use crate::network::{own_address, own_address_for};
 use crate::save::{self, Overwrite};
 use crate::server::ServerOptions;
 use crate::storage::real::{DirectoryError, RealDisk};
 use crate::types::{ClusterId, NodeId};
 
 /// The name of the file.
-pub(super) const FILE: &str = "service.ron";
+pub(crate) const FILE: &str = "service.ron";
 
-pub(super) const ELECTION_TIMEOUTS_MS: RangeInclusive<u64> = 250..=60_000;
+pub(crate) const ELECTION_TIMEOUTS_MS: RangeInclusive<u64> = 250..=60_000;
 
 /// The options of a server.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a field of the file")]
-pub(super) struct Stored {
-    pub(super) id: NodeId,
-    pub(super) origin: Origin,
+pub(crate) struct Stored {
+    pub(crate) id: NodeId,
+    pub(crate) origin: Origin,
     /// Servers refuse links from other clusters.
     #[serde(default)]
-    pub(super) cluster: u64,
+    pub(crate) cluster: u64,
     /// True if the server has run before. Its data must exist then.
     #[serde(default)]
-    pub(super) has_run: bool,
-    pub(super) listen: Option<String>,
+    pub(crate) has_run: bool,
+    pub(crate) listen: Option<String>,
     /// True if `listen` is the address of this computer in its network, which can change.
     #[serde(default)]
-    pub(super) follows_network: bool,
-    pub(super) address: Option<String>,
-    pub(super) http: Option<String>,
-    pub(super) token_file: Option<PathBuf>,
+    pub(crate) follows_network: bool,
+    pub(crate) address: Option<String>,
+    pub(crate) http: Option<String>,
+    pub(crate) token_file: Option<PathBuf>,
     #[serde(default)]
-    pub(super) tls: Option<PathBuf>,
+    pub(crate) tls: Option<PathBuf>,
     #[serde(default)]
-    pub(super) trust_network: bool,
+    pub(crate) trust_network: bool,
     #[serde(default)]
-    pub(super) peers: BTreeMap<NodeId, String>,
+    pub(crate) peers: BTreeMap<NodeId, String>,
     // Earlier releases refuse fields that they do not know, so these appear only if they are used.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub(super) private_reads: bool,
+    pub(crate) private_reads: bool,
     /// In MiB.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) store_limit: Option<u64>,
+    pub(crate) store_limit: Option<u64>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) election_timeout_ms: Option<u64>,
+    pub(crate) election_timeout_ms: Option<u64>,
     /// True from a recovery until the next start. The folder can be the copy of a running server's.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub(super) may_be_copy: bool,
+    pub(crate) may_be_copy: bool,
 }
 
 /// How the server became a member of its cluster.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) enum Origin {
+pub(crate) enum Origin {
     /// It founded the cluster together with these servers.
     Founded(Vec<NodeId>),
     /// It joined a running cluster.
@@ -72,7 +72,7 @@ pub(super) enum Origin {
 }
 
 impl Stored {
-    pub(super) fn founder(id: u64, cluster: u64, peers: &[(u64, String)]) -> Self {
+    pub(crate) fn founder(id: u64, cluster: u64, peers: &[(u64, String)]) -> Self {
         let peers = peers
             .iter()
             .map(|(id, address)| (NodeId::new(*id), address.clone()));
@@ -88,14 +88,14 @@ impl Stored {
     }
 
     /// Returns the address that the server tells the others.
-    pub(super) fn announced(&self) -> &str {
+    pub(crate) fn announced(&self) -> &str {
         self.address
             .as_deref()
             .or(self.listen.as_deref())
             .unwrap_or_default()
     }
 
-    pub(super) fn server_options(&self) -> Result<ServerOptions, CliError> {
+    pub(crate) fn server_options(&self) -> Result<ServerOptions, CliError> {
         const MILLION: u64 = 1_000_000;
         let address = |text| checked_address(text).map_err(CliError::Usage);
         let mut options = ServerOptions::new(self.id, address(self.announced())?);
@@ -116,13 +116,13 @@ impl Stored {
         Ok(options)
     }
 
-    pub(super) fn has_joined(&self) -> bool {
+    pub(crate) fn has_joined(&self) -> bool {
         matches!(self.origin, Origin::Joined)
     }
 
     /// Listens on the address of this computer in its network, now and at later starts. It can differ
     /// from that of the last start. Without a network, the address does not change.
-    pub(super) fn follow_network(&mut self) {
+    pub(crate) fn follow_network(&mut self) {
         self.follows_network = true;
         let listen = self.listen.clone().unwrap_or_default();
         let port = listen.rsplit_once(':').and_then(|(_, port)| port.parse().ok());
@@ -134,7 +134,7 @@ impl Stored {
         }
     }
 
-    pub(super) fn new(id: NodeId, origin: Origin) -> Self {
+    pub(crate) fn new(id: NodeId, origin: Origin) -> Self {
         Self {
             id,
             origin,
@@ -157,7 +157,7 @@ impl Stored {
 
     /// Reads the options from a data directory. Returns `None` if no server has used this
     /// directory.
-    pub(super) fn read(directory: &Path) -> Result<Option<Self>, CliError> {
+    pub(crate) fn read(directory: &Path) -> Result<Option<Self>, CliError> {
         let path = directory.join(FILE);
         let unreadable = |reason: String| CliError::Serve(format!("{}: {reason}", path.display()));
         match std::fs::read_to_string(&path) {
@@ -173,23 +173,23 @@ impl Stored {
         }
     }
 
-    pub(super) fn write(&self, directory: &Path) -> Result<(), CliError> {
+    pub(crate) fn write(&self, directory: &Path) -> Result<(), CliError> {
         write(directory, FILE, self)
     }
 
     /// Returns when the options were written. Each start writes them.
-    pub(super) fn written(directory: &Path) -> Option<SystemTime> {
+    pub(crate) fn written(directory: &Path) -> Option<SystemTime> {
         directory.join(FILE).metadata().ok()?.modified().ok()
     }
 
     /// Returns true if a server runs in this data directory.
-    pub(super) fn is_in_use(directory: &Path) -> bool {
+    pub(crate) fn is_in_use(directory: &Path) -> bool {
         let data = directory.join(DATA);
         data.exists() && matches!(RealDisk::open(&data), Err(DirectoryError::InUse { .. }))
     }
 }
 
-pub(super) fn write(directory: &Path, name: &str, value: &impl Serialize) -> Result<(), CliError> {
+pub(crate) fn write(directory: &Path, name: &str, value: &impl Serialize) -> Result<(), CliError> {
     let path: PathBuf = directory.join(name);
     let failed = |error: String| CliError::Serve(format!("{}: {error}", path.display()));
     std::fs::create_dir_all(directory).map_err(|error| failed(error.to_string()))?;

@@ -21,7 +21,7 @@ const ALIASES: [&str; 5] = [
 ];
 
 #[derive(Debug, thiserror::Error)]
-pub(super) enum GradebookError {
+pub(crate) enum GradebookError {
     #[error(transparent)]
     File(#[from] SpreadsheetError),
     #[error("row {row} has {cells} cells, but the first has {expected}. Use the file as it was exported")]
@@ -43,9 +43,9 @@ pub(super) enum GradebookError {
     Unknown,
 }
 
-pub(super) struct Gradebook {
-    pub(super) sheet: Spreadsheet,
-    pub(super) roster: Roster,
+pub(crate) struct Gradebook {
+    pub(crate) sheet: Spreadsheet,
+    pub(crate) roster: Roster,
     columns: Columns,
 }
 
@@ -65,7 +65,7 @@ enum Maximum {
 
 impl Gradebook {
     /// `name` is that of the column for the points.
-    pub(super) fn read(path: &Path, name: Option<&str>) -> Result<Self, GradebookError> {
+    pub(crate) fn read(path: &Path, name: Option<&str>) -> Result<Self, GradebookError> {
         let mut sheet = Spreadsheet::read(path)?;
         let expected = sheet.rows[0].len();
         sheet.rows.retain(|row| expected == 0 || !is_blank(row));

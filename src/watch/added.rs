@@ -6,8 +6,8 @@ use std::process::{Child, Command, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use crate::cli::serve::LEAVE_TIMEOUT;
-use crate::cli::shell_word;
+use crate::serve::LEAVE_TIMEOUT;
+use crate::words::shell_word;
 
 /// Maximum time until a server has left the cluster and stopped.
 const END_TIMEOUT: Duration = LEAVE_TIMEOUT.saturating_add(Duration::from_secs(5));

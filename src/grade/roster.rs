@@ -13,10 +13,10 @@ use crate::homework::plain_name;
 
 /// The words of a name, without case, accents and punctuation.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Name(Vec<String>);
+pub(crate) struct Name(Vec<String>);
 
 impl Name {
-    pub(super) fn of(text: &str) -> Self {
+    pub(crate) fn of(text: &str) -> Self {
         let is_kept = |letter: &char| !matches!(letter, '\u{300}'..='\u{36f}' | '\'' | '’');
         let text: String = plain_name(text).nfd().filter(is_kept).nfc().collect();
         // Unicode does not separate the strokes of these letters.
@@ -45,18 +45,18 @@ impl Name {
     }
 }
 
-pub(super) struct Person {
+pub(crate) struct Person {
     /// Position in the gradebook.
-    pub(super) row: usize,
-    pub(super) id: u64,
+    pub(crate) row: usize,
+    pub(crate) id: u64,
     /// The word before the number, which stands for the name in anonymous marking.
-    pub(super) title: Name,
+    pub(crate) title: Name,
     /// Empty in anonymous marking.
-    pub(super) name: String,
+    pub(crate) name: String,
     /// Logins, addresses and numbers that a student may type in place of the name.
-    pub(super) aliases: Vec<Name>,
+    pub(crate) aliases: Vec<Name>,
     /// Empty unless groups hand in together.
-    pub(super) group: String,
+    pub(crate) group: String,
 }
 
 impl Person {
@@ -67,7 +67,7 @@ impl Person {
     }
 
     /// Returns the group for which this person has handed in a file, or `None` if it is their own.
-    pub(super) fn group_of(&self, owner: &Owner) -> Option<String> {
+    pub(crate) fn group_of(&self, owner: &Owner) -> Option<String> {
         let group = folder_name(&self.group);
         (!group.is_empty() && folder_name(&owner.name).starts_with(&group)).then_some(group)
     }
@@ -75,7 +75,7 @@ impl Person {
 
 /// How the name in a solution fits the people who have handed it in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Signature {
+pub(crate) enum Signature {
     /// It is theirs, or there is no name.
     Own,
     /// It says nothing about them or their classmates, such as a nickname.
@@ -86,7 +86,7 @@ pub(super) enum Signature {
 
 /// Why a submission has no row in the gradebook.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum Mismatch {
+pub(crate) enum Mismatch {
     #[error("its name is not that of a file in a download for this gradebook")]
     Form,
     #[error("the gradebook has no student with the number in this name")]
@@ -103,9 +103,9 @@ pub(super) enum Mismatch {
 
 /// Without a gradebook, the roster is empty.
 #[derive(Default)]
-pub(super) struct Roster {
+pub(crate) struct Roster {
     platform: Option<Platform>,
-    pub(super) people: Vec<Person>,
+    pub(crate) people: Vec<Person>,
     /// Positions in `people`.
     by_id: BTreeMap<u64, Vec<usize>>,
     by_group: BTreeMap<String, Vec<usize>>,
@@ -124,7 +124,7 @@ fn folder_name(group: &str) -> String {
 }
 
 impl Roster {
-    pub(super) fn new(platform: Platform, people: Vec<Person>) -> Self {
+    pub(crate) fn new(platform: Platform, people: Vec<Person>) -> Self {
         let mut roster = Self {
             platform: Some(platform),
             is_anonymous: people.iter().all(|person| person.name.is_empty()),
@@ -149,12 +149,12 @@ impl Roster {
         Self { people, ..roster }
     }
 
-    pub(super) fn has(&self, platform: Platform, id: u64) -> bool {
+    pub(crate) fn has(&self, platform: Platform, id: u64) -> bool {
         self.platform == Some(platform) && self.by_id.contains_key(&id)
     }
 
     /// True if the marking is anonymous for the owner with this number and name.
-    pub(super) fn hides(&self, id: u64, name: &str) -> bool {
+    pub(crate) fn hides(&self, id: u64, name: &str) -> bool {
         let people = self.at(self.by_id.get(&id));
         self.is_anonymous || people.iter().any(|person| person.title.is(&Name::of(name)))
     }
@@ -168,7 +168,7 @@ impl Roster {
     }
 
     /// Returns the people who get the grade of a submission: one student, or all members of a group.
-    pub(super) fn find(&self, owner: Option<&Owner>) -> Result<Vec<&Person>, Mismatch> {
+    pub(crate) fn find(&self, owner: Option<&Owner>) -> Result<Vec<&Person>, Mismatch> {
         let owner = owner
             .filter(|owner| Some(owner.platform) == self.platform)
             .ok_or(Mismatch::Form)?;
@@ -193,7 +193,7 @@ impl Roster {
     }
 
     /// Returns the group whose file this is, if each of its members has a copy in the download.
-    pub(super) fn sharing_group(&self, owner: &Owner) -> Option<String> {
+    pub(crate) fn sharing_group(&self, owner: &Owner) -> Option<String> {
         self.find(Some(owner)).ok()?.first()?.group_of(owner)
     }
 
@@ -213,7 +213,7 @@ impl Roster {
     }
 
     /// Compares the name in a solution with the people who have handed it in.
-    pub(super) fn signature(&self, owner: &Owner, signed: &str) -> Signature {
+    pub(crate) fn signature(&self, owner: &Owner, signed: &str) -> Signature {
         let signed = Name::of(signed.split_once('@').map_or(signed, |(login, _)| login));
         let known = self.find(Some(owner)).ok().filter(|_| !owner.is_anonymous);
         let Some(mut people) = known else {

@@ -10,7 +10,7 @@ use crate::save::text::{read_bytes, text_of};
 const BYTES_MAX: u64 = 16 << 20;
 
 #[derive(Debug, thiserror::Error)]
-pub(super) enum SpreadsheetError {
+pub(crate) enum SpreadsheetError {
     #[error(transparent)]
     Text(#[from] TextError),
     #[error(transparent)]
@@ -19,16 +19,16 @@ pub(super) enum SpreadsheetError {
     Office,
 }
 
-pub(super) struct Spreadsheet {
+pub(crate) struct Spreadsheet {
     /// The head, and then the other rows. Never empty.
-    pub(super) rows: Vec<Vec<String>>,
+    pub(crate) rows: Vec<Vec<String>>,
     delimiter: u8,
     /// Excel recognises UTF-8 only by a byte order mark.
-    pub(super) has_byte_order_mark: bool,
+    pub(crate) has_byte_order_mark: bool,
 }
 
 impl Spreadsheet {
-    pub(super) fn new(head: &[&str]) -> Self {
+    pub(crate) fn new(head: &[&str]) -> Self {
         Self {
             rows: vec![head.iter().map(|name| (*name).to_owned()).collect()],
             delimiter: b',',
@@ -36,7 +36,7 @@ impl Spreadsheet {
         }
     }
 
-    pub(super) fn read(path: &Path) -> Result<Self, SpreadsheetError> {
+    pub(crate) fn read(path: &Path) -> Result<Self, SpreadsheetError> {
         let bytes = read_bytes(path, BYTES_MAX)?;
         if bytes.starts_with(b"PK\x03\x04") {
             return Err(SpreadsheetError::Office);
@@ -69,13 +69,13 @@ impl Spreadsheet {
     }
 
     /// Returns the position of the column with this name.
-    pub(super) fn column(&self, name: &str) -> Option<usize> {
+    pub(crate) fn column(&self, name: &str) -> Option<usize> {
         self.rows[0]
             .iter()
             .position(|own| own.trim().eq_ignore_ascii_case(name))
     }
 
-    pub(super) fn write(&self, out: &mut impl Write) -> io::Result<()> {
+    pub(crate) fn write(&self, out: &mut impl Write) -> io::Result<()> {
         if self.has_byte_order_mark {
             out.write_all("\u{feff}".as_bytes())?;
         }
@@ -88,6 +88,6 @@ impl Spreadsheet {
     }
 }
 
-pub(super) fn is_blank(row: &[String]) -> bool {
+pub(crate) fn is_blank(row: &[String]) -> bool {
     row.iter().all(|cell| cell.trim().is_empty())
 }

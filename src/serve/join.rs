@@ -10,14 +10,14 @@ use serde::de::DeserializeOwned;
 
 use super::stored::{Origin, Stored, write};
 use super::{Checked, checked_address, folder, is_loopback, retry, unusable};
-use crate::cli::error::CliError;
-use crate::cli::http::{agent_with, reason_of, refusal_in, url_of};
+use crate::error::CliError;
+use crate::http_client::{agent_with, reason_of, refusal_in, url_of};
 use crate::save;
 use crate::server::StreamLayer;
 use crate::types::NodeId;
 
 /// The name of the file with the random number that identifies a server until it has an id.
-pub(super) const TICKET: &str = "join.ron";
+pub(crate) const TICKET: &str = "join.ron";
 
 /// Maximum time to wait for the first answer of a member, and for a connection to it.
 const ANSWER: Duration = Duration::from_secs(3);
@@ -28,7 +28,7 @@ const PATIENCE: Duration = Duration::from_secs(30);
 /// The cluster, as the member describes it that the user named. Older versions leave out the fields
 /// with a default.
 #[derive(Deserialize)]
-pub(super) struct Cluster {
+pub(crate) struct Cluster {
     #[serde(rename = "cluster")]
     number: u64,
     members: Vec<Member>,
@@ -114,7 +114,7 @@ fn servers_folder() -> Option<PathBuf> {
 /// Returns the folder of the server that ran last on this computer, of those that know a member with
 /// this address and do not run. The cluster can need this server to elect a leader, so it must be able
 /// to start while that member does not run.
-pub(super) fn last_folder(member: &str) -> Option<PathBuf> {
+pub(crate) fn last_folder(member: &str) -> Option<PathBuf> {
     let address = member.trim_start_matches("http://");
     let is_usable = |folder: &PathBuf| {
         let stored = Stored::read(folder).ok().flatten();
@@ -130,7 +130,7 @@ pub(super) fn last_folder(member: &str) -> Option<PathBuf> {
 
 impl Cluster {
     /// Asks a member about its cluster.
-    pub(super) fn of(member: &str, secret: Option<&str>, is_over: &AtomicBool) -> Result<Self, CliError> {
+    pub(crate) fn of(member: &str, secret: Option<&str>, is_over: &AtomicBool) -> Result<Self, CliError> {
         let url = format!("{}/members", url_of(member));
         let agent = agent_with(ANSWER, secret);
         let asked = retry(2 * ANSWER, is_over, || read(agent.get(&url).call()));
@@ -163,7 +163,7 @@ impl Cluster {
     /// Returns the folder for a server that joins without `--data-dir`. If this computer has a server
     /// of the same cluster that does not run, it is the folder of this server, so that the same
     /// command starts it again.
-    pub(super) fn folder(&self) -> Result<PathBuf, CliError> {
+    pub(crate) fn folder(&self) -> Result<PathBuf, CliError> {
         let home = servers_folder().filter(|_| self.number != 0);
         let home =
             home.ok_or_else(|| CliError::Usage("name a folder for the files with --data-dir".to_owned()))?;
@@ -181,13 +181,13 @@ impl Cluster {
     }
 
     /// Returns the member that answered, with its address, if it belongs to this cluster.
-    pub(super) fn contact(&self, cluster: u64) -> Option<(NodeId, String)> {
+    pub(crate) fn contact(&self, cluster: u64) -> Option<(NodeId, String)> {
         let id = self.id.filter(|_| self.number == cluster)?;
         Some((NodeId::new(id), self.address.clone()?))
     }
 
     /// Refuses the folder of a server that has joined another cluster.
-    pub(super) fn check_folder(&self, stored: &Stored, directory: &Path) -> Result<(), CliError> {
+    pub(crate) fn check_folder(&self, stored: &Stored, directory: &Path) -> Result<(), CliError> {
         if !stored.has_joined() || stored.cluster == self.number {
             return Ok(());
         }
@@ -208,7 +208,7 @@ impl Cluster {
     }
 
     /// Returns the options of a new server that has no id yet.
-    pub(super) fn draft(&self) -> Stored {
+    pub(crate) fn draft(&self) -> Stored {
         Stored {
             cluster: self.number,
             // A cluster with a token is not open to everybody, but its links can trust the network.
@@ -223,7 +223,7 @@ impl Cluster {
 
     /// Checks if a new server with these options can work. The cluster must not get a member that
     /// never runs, because nothing would remove it.
-    pub(super) fn check(&self, draft: &Stored, checked: &Checked) -> Result<(), CliError> {
+    pub(crate) fn check(&self, draft: &Stored, checked: &Checked) -> Result<(), CliError> {
         if self.has_private_reads && !draft.private_reads {
             return Err(CliError::Usage(
                 "the reads of this cluster are private, so leave out --private-reads=false".to_owned(),
@@ -284,7 +284,7 @@ impl Cluster {
     }
 
     /// Gets an ID for a new server. `token` is the secret of the cluster, if it has one.
-    pub(super) fn join(
+    pub(crate) fn join(
         &self,
         member: &str,
         token: Option<&str>,

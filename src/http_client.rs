@@ -10,12 +10,12 @@ use crate::recording::CONNECTION_REFUSED;
 
 /// Returns a client whose requests take at most this long. A response with an error status is no
 /// error of the request, because its body says what is wrong.
-pub(super) fn agent(patience: Duration) -> ureq::Agent {
+pub(crate) fn agent(patience: Duration) -> ureq::Agent {
     agent_with(patience, None)
 }
 
 /// The same client, which sends the secret of the cluster with each request.
-pub(super) fn agent_with(patience: Duration, secret: Option<&str>) -> ureq::Agent {
+pub(crate) fn agent_with(patience: Duration, secret: Option<&str>) -> ureq::Agent {
     let header = secret.map(|secret| format!("Bearer {secret}"));
     let authorize = move |mut request: Request<ureq::SendBody>, next: ureq::middleware::MiddlewareNext| {
         if let Some(header) = &header {
@@ -36,7 +36,7 @@ pub(super) fn agent_with(patience: Duration, secret: Option<&str>) -> ureq::Agen
 }
 
 /// Returns the address without a slash at the end. Without a protocol, it is HTTP.
-pub(super) fn url_of(server: &str) -> String {
+pub(crate) fn url_of(server: &str) -> String {
     let server = server.trim_end_matches('/');
     if server.contains("://") {
         server.to_owned()
@@ -46,7 +46,7 @@ pub(super) fn url_of(server: &str) -> String {
 }
 
 /// Checks the address of a server on the command line.
-pub(super) fn server_address(text: &str) -> Result<String, String> {
+pub(crate) fn server_address(text: &str) -> Result<String, String> {
     let address = text.trim_end_matches('/');
     let port = address.rsplit_once(':').map(|(_, port)| port.parse::<u16>());
     if address.contains("://") || matches!(port, Some(Ok(_))) {
@@ -58,7 +58,7 @@ pub(super) fn server_address(text: &str) -> Result<String, String> {
 }
 
 /// Says in a few words why a server did not answer.
-pub(super) fn reason_of(error: &ureq::Error) -> String {
+pub(crate) fn reason_of(error: &ureq::Error) -> String {
     match error {
         ureq::Error::Timeout(_) => "no answer".to_owned(),
         ureq::Error::Io(error) => match error.kind() {
@@ -81,13 +81,13 @@ pub(super) fn reason_of(error: &ureq::Error) -> String {
 }
 
 /// Returns the reason in the body of a response with an error status.
-pub(super) fn refusal_in(body: &str) -> Option<String> {
+pub(crate) fn refusal_in(body: &str) -> Option<String> {
     let body: serde_json::Value = serde_json::from_str(body).ok()?;
     Some(body.get("error")?.as_str()?.to_owned())
 }
 
 /// Returns true if the request can have an effect, although the response has an error status.
-pub(super) fn is_effect_unknown(body: &str) -> bool {
+pub(crate) fn is_effect_unknown(body: &str) -> bool {
     let body: Option<serde_json::Value> = serde_json::from_str(body).ok();
     body.is_some_and(|body| body["effect"] == "unknown")
 }

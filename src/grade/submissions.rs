@@ -22,20 +22,20 @@ const UNPACKED_MAX: u64 = 512 << 20;
 const INNER_ARCHIVE_MAX: u64 = 32 << 20;
 
 /// A file that gets a row.
-pub(super) struct Submission {
-    pub(super) file: String,
+pub(crate) struct Submission {
+    pub(crate) file: String,
     /// The solution, or a sentence with the name of the file that says why there is none.
-    pub(super) script: Result<Solution, String>,
+    pub(crate) script: Result<Solution, String>,
     /// The student, if the file comes from Moodle or Canvas.
-    pub(super) owner: Option<Owner>,
-    pub(super) signature: Signature,
+    pub(crate) owner: Option<Owner>,
+    pub(crate) signature: Signature,
     /// Remarks that a teacher should read.
-    pub(super) doubts: Vec<String>,
+    pub(crate) doubts: Vec<String>,
 }
 
 impl Submission {
     /// Returns the name in the solution.
-    pub(super) fn student(&self) -> Option<&str> {
+    pub(crate) fn student(&self) -> Option<&str> {
         self.script.as_ref().ok()?.script.student.as_deref()
     }
 
@@ -49,17 +49,17 @@ impl Submission {
         self.file = shown;
     }
 
-    pub(super) fn is_meant_as_solution(&self) -> bool {
+    pub(crate) fn is_meant_as_solution(&self) -> bool {
         let name = Path::new(&self.file).file_name().unwrap_or_default();
         name.to_string_lossy().to_lowercase().contains(".ron")
     }
 }
 
-pub(super) struct Found<'a> {
+pub(crate) struct Found<'a> {
     roster: &'a Roster,
-    pub(super) submissions: Vec<Submission>,
+    pub(crate) submissions: Vec<Submission>,
     /// The files without a row, each with the reason.
-    pub(super) skipped: Vec<String>,
+    pub(crate) skipped: Vec<String>,
     /// Number of entries and bytes that were taken from the current archive, for each student in it.
     unpacked: BTreeMap<Option<u64>, (usize, u64)>,
     /// The folders above the current argument. Their names don't belong to a student.
@@ -67,7 +67,7 @@ pub(super) struct Found<'a> {
 }
 
 /// Returns the submissions in the order of the arguments, and in each of them by name.
-pub(super) fn find<'a>(named: &[PathBuf], roster: &'a Roster) -> Found<'a> {
+pub(crate) fn find<'a>(named: &[PathBuf], roster: &'a Roster) -> Found<'a> {
     let mut found = Found {
         roster,
         submissions: Vec::new(),

@@ -10,11 +10,11 @@ use ureq::http::StatusCode;
 
 use super::added::Added;
 use super::collector::{News, is_on_this_computer};
-use crate::cli::error::CliError;
-use crate::cli::http::{agent, agent_with, is_effect_unknown, reason_of, refusal_in};
-use crate::cli::serve::read_token;
+use crate::error::CliError;
+use crate::http_client::{agent, agent_with, is_effect_unknown, reason_of, refusal_in};
 use crate::playground::Command;
 use crate::recording::Observed;
+use crate::serve::read_token;
 use crate::server::unix_time;
 use crate::types::NodeId;
 use raft_play_screen::state::servers::Servers;
@@ -27,7 +27,7 @@ const LOOK: Duration = Duration::from_millis(200);
 
 /// Something that the user wants.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum UserRequest {
+pub(crate) enum UserRequest {
     /// A request to a server.
     Http(HttpRequest),
     /// Another server, as a process on this computer. It leaves the cluster with the screen.
@@ -36,7 +36,7 @@ pub(super) enum UserRequest {
 
 /// A request, as the HTTP interface of the servers takes it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct HttpRequest {
+pub(crate) struct HttpRequest {
     method: &'static str,
     path: String,
     body: String,
@@ -125,7 +125,7 @@ impl UserRequest {
     /// # Errors
     ///
     /// Returns a message for the user if real servers can't do this.
-    pub(super) fn of(command: &Command) -> Result<Self, String> {
+    pub(crate) fn of(command: &Command) -> Result<Self, String> {
         match command {
             Command::Join | Command::JoinVia(_) => Ok(Self::AddServer),
             other => HttpRequest::of(other).map(Self::Http),
@@ -154,10 +154,10 @@ enum Errand {
 
 /// Sends requests on a thread of its own, so that the screen never waits.
 #[derive(Clone)]
-pub(super) struct Requests(Sender<Errand>);
+pub(crate) struct Requests(Sender<Errand>);
 
 impl Requests {
-    pub(super) fn start(
+    pub(crate) fn start(
         token: Option<PathBuf>,
         news: Sender<News>,
         messages: Sender<String>,
@@ -184,20 +184,20 @@ impl Requests {
     /// # Errors
     ///
     /// Returns a message for the user if real servers can't do this.
-    pub(super) fn send(&self, command: &Command) -> Result<(), String> {
+    pub(crate) fn send(&self, command: &Command) -> Result<(), String> {
         let request = UserRequest::of(command)?;
         drop(self.0.send(Errand::Command(command.clone(), request)));
         Ok(())
     }
 
     /// Adds a server that can be asked.
-    pub(super) fn may_ask(&self, id: NodeId, url: String) {
+    pub(crate) fn may_ask(&self, id: NodeId, url: String) {
         drop(self.0.send(Errand::Address(id, url)));
     }
 
     /// Lets the servers that the user has added leave the cluster. Returns a message about each, when
     /// it has stopped.
-    pub(super) fn end(&self) -> Receiver<String> {
+    pub(crate) fn end(&self) -> Receiver<String> {
         let (sender, ends) = unbounded();
         drop(self.0.send(Errand::End(sender)));
         ends

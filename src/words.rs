@@ -1,0 +1,16 @@
+//! Parts of the sentences that the program prints.
+
+use std::path::Path;
+
+use crate::system::shell::SHELL;
+
+/// Returns a number with a noun: `2 wrong steps`.
+pub(crate) fn counted(count: impl std::fmt::Display, noun: &str) -> String {
+    let plural = if count.to_string() == "1" { "" } else { "s" };
+    format!("{count} {noun}{plural}")
+}
+
+/// Returns a name or path as one word of a command that the user may copy.
+pub(crate) fn shell_word(path: impl AsRef<Path>) -> String {
+    SHELL.quote(&path.as_ref().to_string_lossy())
+}
