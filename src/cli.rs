@@ -261,7 +261,7 @@ fn perform_released(cli: &Cli, added: &command_line::AddedOptions) -> Result<Exi
             &mut io::stderr().lock(),
         ),
         Some(Task::Bench(args)) => bench::bench(args, &mut io::stdout().lock()),
-        Some(Task::Fuzz(args)) => fuzz::fuzz(args, &mut io::stdout().lock()),
+        Some(Task::Fuzz(args)) => fuzz::fuzz(args, &added.broken, &mut io::stdout().lock()),
         Some(Task::CheckHistory(args)) => {
             check_history::check_history(args, &added.first, &mut io::stdout().lock())
         }

@@ -6,13 +6,16 @@
 use std::process::ExitCode;
 
 use clap::{ArgMatches, Args, Command, FromArgMatches, Parser, Subcommand};
+use raft_play_files::__private::{AnyRule, any_rule_named};
 
 use super::check_history::FirstValue;
 use super::grade::TeacherArgs;
 use super::help::GroupedHelp as _;
 use super::lab::Revision;
 use super::run::StoryArg;
-use super::{Cli, CliError, EXAMPLES, ScreenArgs, Task, drill, golab, perform_released, warn, without};
+use super::{
+    Cli, CliError, EXAMPLES, ScreenArgs, Task, drill, golab, perform_released, values, warn, without,
+};
 use crate::save::place::UNSYNCED;
 use crate::system::shell::with_python;
 
@@ -38,6 +41,8 @@ pub(super) struct AddedOptions {
     pub(super) revision: Revision,
     pub(super) first: FirstValue,
     pub(super) story: StoryArg,
+    /// The values of `fuzz --break`. Its released field can't name a part of a rule.
+    pub(super) broken: Vec<AnyRule>,
 }
 
 impl AddedOptions {
@@ -48,6 +53,7 @@ impl AddedOptions {
             "lab" => Revision::augment_args(task),
             "check-history" => FirstValue::augment_args(task),
             "run" => StoryArg::augment_args(task),
+            "fuzz" => task.mut_arg("rules", |rules| rules.value_parser(values::any_rule_name())),
             _ => task,
         }
     }
@@ -77,6 +83,14 @@ impl FromArgMatches for AddedOptions {
             Some(("lab", own)) => self.revision.update_from_arg_matches(own),
             Some(("check-history", own)) => self.first.update_from_arg_matches(own),
             Some(("run", own)) => self.story.update_from_arg_matches(own),
+            Some(("fuzz", own)) => {
+                // The parser has refused all other names.
+                let names = own.get_raw("rules").into_iter().flatten();
+                self.broken = names
+                    .filter_map(|name| any_rule_named(name.to_str()?).ok())
+                    .collect();
+                Ok(())
+            }
             _ => Ok(()),
         }
     }
@@ -132,10 +146,15 @@ impl CommandLine {
 
 impl From<Cli> for CommandLine {
     fn from(Cli { task, screen }: Cli) -> Self {
+        let mut added = AddedOptions::default();
+        if let Some(Task::Fuzz(args)) = &task {
+            added.broken = args.rules.iter().copied().map(AnyRule::Whole).collect();
+        }
+
         Self {
             task: task.map(AnyTask::Released),
             screen,
-            added: AddedOptions::default(),
+            added,
         }
     }
 }

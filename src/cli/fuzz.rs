@@ -15,6 +15,7 @@ use std::time::{Duration, Instant};
 
 use super::progress::ProgressLine;
 use super::values::{self, Seeds};
+use crate::consensus::__private::AnyRule;
 use crate::consensus::{Rule, RuleSet};
 use crate::error::CliError;
 use crate::fuzz::{Campaign, Counter, Coverage, Options, Run};
@@ -95,10 +96,17 @@ const INTERRUPTED: u8 = 130;
 
 /// Runs the seeds. The first Ctrl-C stops the runs and prints the results. The second one ends the
 /// user's programs, and exits at once.
-pub(super) fn fuzz(args: &FuzzArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
+pub(super) fn fuzz(args: &FuzzArgs, broken: &[AnyRule], out: &mut impl Write) -> Result<ExitCode, CliError> {
+    let part = broken.iter().find(|rule| matches!(rule, AnyRule::Part(_)));
+    if let Some(part) = part.filter(|_| !args.programs.is_empty()) {
+        return Err(CliError::Usage(format!(
+            "a run without `{part}` begins from a save, which can't contain programs. Leave out --program"
+        )));
+    }
+
     let (interrupted, abandoned) = (Arc::default(), Arc::default());
     let programs = programs_of(args, &abandoned)?;
-    let campaign = campaign_of(args, programs.clone().into_source());
+    let campaign = campaign_of(args, broken, programs.clone().into_source());
     if args.mutants {
         return mutants::table(&campaign, out);
     }
@@ -219,7 +227,7 @@ fn threads_of(args: &FuzzArgs) -> NonZeroUsize {
     possible
 }
 
-fn campaign_of(args: &FuzzArgs, programs: Option<Arc<dyn ProgramSource>>) -> Campaign {
+fn campaign_of(args: &FuzzArgs, broken: &[AnyRule], programs: Option<Arc<dyn ProgramSource>>) -> Campaign {
     let seeds = match (args.seed, args.seeds) {
         (Some(seed), _) => Seeds {
             first: seed,
@@ -228,10 +236,9 @@ fn campaign_of(args: &FuzzArgs, programs: Option<Arc<dyn ProgramSource>>) -> Cam
         (None, Some(seeds)) => seeds,
         (None, None) => Seeds { first: 1, end: None },
     };
-    let rules = args
-        .rules
+    let rules = broken
         .iter()
-        .fold(RuleSet::sound(), |rules, &rule| rules.without(rule));
+        .fold(RuleSet::sound(), |rules, &rule| rule.removed_from(rules));
     Campaign {
         first: seeds.first,
         end: seeds.end,
@@ -374,7 +381,7 @@ fn print_summary(
 /// Returns the command line that repeats a seed.
 fn command_line(args: &FuzzArgs, options: &Options, seed: u64) -> String {
     let nodes = args.nodes.map(|nodes| format!(" --nodes {nodes}"));
-    let rules = args.rules.iter().map(|rule| format!(" --break {rule}"));
+    let rules = AnyRule::broken_in(options.rules).map(|rule| format!(" --break {rule}"));
     let is_usual = args.duration == FuzzArgs::USUAL_LENGTH;
     let length = (!is_usual).then(|| format!(" --for {}us", args.duration.as_micros()));
     let watched = (args.twice_every == 1).then(|| " --twice-every 1".to_owned());

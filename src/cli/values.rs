@@ -6,6 +6,9 @@ use std::time::Duration;
 use clap::builder::{PossibleValue, StringValueParser, TypedValueParser};
 use clap::{Arg, Command};
 
+use raft_play_files::__private::{AnyRule, any_rule_named};
+use raft_play_files::without::rule_named;
+
 use crate::check::Property;
 use crate::consensus::Rule;
 use crate::experiment;
@@ -63,7 +66,7 @@ pub(super) fn lectures() -> Vec<&'static str> {
 
 /// Returns the names of all rules of Raft that can be broken.
 pub(super) fn rules() -> Vec<&'static str> {
-    Rule::ALL.iter().map(|rule| rule.word()).collect()
+    AnyRule::all().map(AnyRule::word).collect()
 }
 
 /// Parses a save: a path, or one of [`scenes`].
@@ -117,8 +120,16 @@ type Parse<T> = fn(&str) -> Result<T, String>;
 
 /// Parses the name of a rule.
 pub(super) fn rule_name() -> Suggesting<Parse<Rule>> {
-    let (names, parser) = (rules as fn() -> _, rule as Parse<Rule>);
+    let (names, parser) = (rules as fn() -> _, rule_named as Parse<Rule>);
     Suggesting { names, parser }
+}
+
+/// Parses the name of any rule. A part of a released rule gives that rule.
+pub(super) fn any_rule_name() -> Suggesting<Parse<Rule>> {
+    Suggesting {
+        names: rules,
+        parser: |text| any_rule_named(text).map(AnyRule::whole),
+    }
 }
 
 /// The expected result of a run.
@@ -151,15 +162,6 @@ pub(super) fn seeds(text: &str) -> Result<Seeds, String> {
         Some(Seeds { first, end })
     });
     seeds.ok_or_else(|| format!("`{text}` is not a range of seeds. Examples: 1..1000, or 1.. without an end"))
-}
-
-/// Parses the name of a rule: `up-to-date-check`.
-pub(super) fn rule(text: &str) -> Result<Rule, String> {
-    let found = Rule::ALL.iter().copied().find(|rule| rule.word() == text);
-    found.ok_or_else(|| {
-        let words: Vec<&str> = Rule::ALL.iter().map(|rule| rule.word()).collect();
-        format!("`{text}` is not a rule. The rules are {}", words.join(", "))
-    })
 }
 
 /// Parses the number of servers: `5`.

@@ -983,3 +983,23 @@ fn a_file_of_a_later_format_is_refused_with_its_version_and_stays() {
         assert_eq!(fs::read_to_string(folder.path().join(file)).unwrap(), text);
     }
 }
+
+#[test]
+fn a_failure_without_a_part_of_a_rule_is_repeated_by_its_printed_commands() {
+    let folder = tempfile::tempdir().unwrap();
+    let line = "fuzz --break last-term-first --seeds 1..200 --threads 1 --twice-every 1 --for 5s --shrink 2s";
+    let found = raft_play_in(folder.path(), line).out;
+    assert!(
+        found.contains("LeaderCompleteness") && !found.contains("determinism"),
+        "{found}"
+    );
+    assert!(found.contains("--break last-term-first"), "{found}");
+
+    for label in ["  step by step: raft-play ", "  shortly before: raft-play "] {
+        let line = found.lines().find_map(|line| line.strip_prefix(label)).unwrap();
+        assert!(line.contains("--expect violation"), "{line}");
+        let ended = raft_play_in(folder.path(), line);
+        assert_eq!(ended.code, Some(0), "{line}: {}", ended.error);
+        assert!(!ended.out.contains("up-to-date-check"), "{}", ended.out);
+    }
+}

@@ -127,7 +127,7 @@ fn rules() {
     let body =
         "`:break RULE` makes all servers ignore a rule, and `:keep RULE` restores it. Time stops when that\n\
         violates a [guarantee](guarantees.md). The last four can be off only from the start of a run: in\n\
-        their stories, or with `settings: (broken: […])` in a save.\n\n"
+        their stories, with `fuzz --break`, or with `settings: (broken: […])` in a save.\n\n"
             .to_owned()
             + &table(
                 [

@@ -1,5 +1,7 @@
 //! Items for the other crates of raft-play. This module is no API: it can change in any release.
 
+pub use crate::fuzz::brink::brink_under;
+pub use crate::fuzz::plan::unusual_start;
 pub use crate::playground::narrate::meaning::{
     Answer, Ask, Cause, Fact, Lifeline, Meaning, NamedEntry, Standing, Stretch,
 };

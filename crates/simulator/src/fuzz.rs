@@ -11,12 +11,12 @@
 //!
 //! The fuzzer works with any state machine. Implement [`Workload`] for yours, and call [`run`].
 
-mod brink;
+pub(crate) mod brink;
 mod campaign;
 mod coverage;
 mod generator;
 mod mutants;
-mod plan;
+pub(crate) mod plan;
 mod profile;
 mod random;
 mod recovery;

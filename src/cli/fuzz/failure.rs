@@ -7,10 +7,13 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+use raft_simulator::__private::{brink_under, unusual_start};
+
 use super::super::FuzzArgs;
 use super::command_line;
+use crate::consensus::RuleSet;
 use crate::error::CliError;
-use crate::fuzz::{Broken, Failure, LastGoodState, Moment, Options, Plan, Run, Small, brink, shrink};
+use crate::fuzz::{Broken, Failure, LastGoodState, Moment, Options, Plan, Run, Small, shrink};
 use crate::machine::{KeyValue, plain};
 use crate::playground::{TimedCommand, WrongStep};
 use crate::save::script::{SCRIPT_BYTES_MAX, Script};
@@ -80,8 +83,16 @@ fn write_wrong_steps(steps: &[WrongStep], failure: &str, out: &mut impl Write) -
 struct Files {
     commands: PathBuf,
     save: PathBuf,
+    start: PathBuf,
+    rules: RuleSet,
     /// The options that name the user's programs, if there are any.
     programs: Option<String>,
+}
+
+/// The command lines that repeat a run.
+struct Repeat {
+    headless: String,
+    screen: String,
 }
 
 impl Files {
@@ -90,35 +101,47 @@ impl Files {
         Self {
             commands: file(".commands"),
             save: file(""),
+            start: file(".start"),
+            rules: options.rules,
             programs: options.programs.as_ref().map(|programs| programs.options()),
         }
     }
 
     /// Writes a script of the whole run. Used if the run could not be shrunk.
     fn write_whole(&self, run: &Run, failure: &Failure, out: &mut impl Write) -> Result<(), CliError> {
-        let line = format!(
-            "raft-play run {} --for {}",
-            self.run_options(&run.plan),
-            length(VirtualTime::default(), run.end.at),
-        );
+        let Repeat { headless, screen } = self.write_start(&run.plan)?;
+        let line = format!("{headless} --for {}", length(VirtualTime::default(), run.end.at),);
         write_script(&self.commands, &line, failure, (&run.plan.commands, run.end))?;
-        writeln!(
-            out,
-            "  step by step: {line}\n  on the screen: raft-play {}",
-            self.run_options(&run.plan)
-        )?;
+        writeln!(out, "  step by step: {line}\n  on the screen: {screen}")?;
         Ok(())
     }
 
-    /// Returns the options that repeat a run, with or without a screen.
-    fn run_options(&self, plan: &Plan) -> String {
-        format!(
-            "--nodes {} --seed {} --commands {}{}",
-            plan.nodes,
-            plan.seed,
-            self.commands.display(),
-            self.programs.as_deref().unwrap_or_default()
-        )
+    /// Saves the start of a run, unless options can describe it.
+    fn write_start(&self, plan: &Plan) -> Result<Repeat, CliError> {
+        let programs = self.programs.as_deref().unwrap_or_default();
+        let rest = format!("--commands {}{programs}", shell_word(&self.commands));
+        let Some(mut world) = unusual_start::<KeyValue>(plan, self.rules) else {
+            let options = format!("--nodes {} --seed {} {rest}", plan.nodes, plan.seed);
+            return Ok(Repeat {
+                headless: format!("raft-play run {options}"),
+                screen: format!("raft-play {options}"),
+            });
+        };
+
+        let save = Save {
+            title: Some(format!("Seed {}: the start", plan.seed)),
+            notes: Vec::new(),
+            image: world.image()?,
+            then: Vec::new(),
+            solution: None,
+        };
+        save::write(&self.start, &save, Overwrite::Replace)?;
+
+        let start = shell_word(&self.start);
+        Ok(Repeat {
+            headless: format!("raft-play run {start} {rest}"),
+            screen: format!("raft-play --load {start} {rest}"),
+        })
     }
 
     fn write_small(&self, small: &Small, seconds: f64, out: &mut impl Write) -> Result<(), CliError> {
@@ -126,9 +149,9 @@ impl Files {
             plan, end, failure, ..
         } = small;
         let expect = expectation(failure);
-        let options = self.run_options(plan);
+        let Repeat { headless, screen } = self.write_start(plan)?;
         let line = format!(
-            "raft-play run {options} --for {}{expect}",
+            "{headless} --for {}{expect}",
             length(VirtualTime::default(), end.at),
         );
         write_script(&self.commands, &line, failure, (&small.commands(), *end))?;
@@ -142,10 +165,10 @@ impl Files {
         )?;
         if self.programs.is_some() {
             // A save can't contain programs.
-            writeln!(out, "  on the screen: raft-play {options}")?;
+            writeln!(out, "  on the screen: {screen}")?;
             return Ok(());
         }
-        match brink::<KeyValue>(small) {
+        match brink_under::<KeyValue>(small, self.rules) {
             Some(brink) => self.write_brink(small, brink, out),
             None => Ok(()),
         }

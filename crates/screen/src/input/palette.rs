@@ -216,7 +216,9 @@ fn resolve(line: &str, context: &Context<'_>) -> Typed {
     let mut begun = completions
         .iter()
         .filter(|(argument, _)| !is_number && argument.starts_with(rest));
+    // A story replaces the cluster, so it is opened only if the user has asked for it.
     if let (Some((argument, _)), None) = (begun.next(), begun.next())
+        && !argument.ends_with(words::STORY)
         && let Ok(intent) = read(word, argument, context)
     {
         return runs(argument, intent);

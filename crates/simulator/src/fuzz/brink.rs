@@ -4,6 +4,7 @@ use super::Workload;
 use super::plan::{Moment, execute};
 use super::run::Broken;
 use super::shrink::Small;
+use crate::consensus::RuleSet;
 use crate::playground::{HostKind, TimedCommand, World, WorldImage};
 
 /// The last good state of a cluster before a failure.
@@ -20,9 +21,14 @@ pub struct LastGoodState {
 /// otherwise before an earlier command. For missing progress it is the beginning of the recovery
 /// phase, with the commands of that phase.
 pub fn brink<M: Workload>(small: &Small) -> Option<LastGoodState> {
+    brink_under::<M>(small, RuleSet::sound())
+}
+
+/// Like [`brink`], for a run that can have begun without a rule.
+pub fn brink_under<M: Workload>(small: &Small, rules: RuleSet) -> Option<LastGoodState> {
     let commands = &small.plan.commands;
     if let Some(calm_from) = small.calm_from {
-        let image = image_at::<M>(small, commands, calm_from)?;
+        let image = image_at::<M>(small, rules, commands, calm_from)?;
         let then = small.recovery.clone();
         return Some(LastGoodState { image, then });
     }
@@ -39,14 +45,19 @@ pub fn brink<M: Workload>(small: &Small) -> Option<LastGoodState> {
         .rev()
         .map(|place| (place, Moment::from(&commands[place])));
     at_the_end.chain(before_commands).find_map(|(done, moment)| {
-        let image = image_at::<M>(small, &commands[..done], moment)?;
+        let image = image_at::<M>(small, rules, &commands[..done], moment)?;
         let then = commands[done..].to_vec();
         breaks::<M>(&image, &then, small).then_some(LastGoodState { image, then })
     })
 }
 
-fn image_at<M: Workload>(small: &Small, commands: &[TimedCommand], moment: Moment) -> Option<WorldImage> {
-    let mut world: World<M> = small.plan.begin(HostKind::Inline);
+fn image_at<M: Workload>(
+    small: &Small,
+    rules: RuleSet,
+    commands: &[TimedCommand],
+    moment: Moment,
+) -> Option<WorldImage> {
+    let mut world: World<M> = small.plan.begin_under(rules, HostKind::Inline);
     execute(&mut world, commands);
     world.run_into(moment.at, moment.after);
     if world.violation().is_some() {

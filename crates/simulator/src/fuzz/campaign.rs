@@ -9,7 +9,8 @@ use crossbeam_channel::Sender;
 
 use super::Workload;
 use super::run::{Broken, Failure, Options, Run, run};
-use super::twin::{RepeatMethod, twin};
+use super::twin::{RepeatMethod, twin_under};
+use crate::consensus::RuleSet;
 
 /// The seeds to run, and their options.
 #[derive(Clone, Debug)]
@@ -63,7 +64,10 @@ impl Campaign {
             }
             let mut run = run::<M>(seed, &self.options);
             if self.watch_every > 0 && seed.is_multiple_of(self.watch_every) {
-                run.failure = run.failure.take().or_else(|| differs::<M>(&run));
+                run.failure = run
+                    .failure
+                    .take()
+                    .or_else(|| differs_under::<M>(&run, self.options.rules));
             }
             if runs.send(run).is_err() {
                 return;
@@ -74,9 +78,13 @@ impl Campaign {
 
 /// Repeats a run in every way that must produce the same trace. Returns a failure if one differs.
 pub fn differs<M: Workload>(run: &Run) -> Option<Failure> {
+    differs_under::<M>(run, RuleSet::sound())
+}
+
+fn differs_under<M: Workload>(run: &Run, rules: RuleSet) -> Option<Failure> {
     let ways = RepeatMethod::ALL.iter().copied();
     let different = ways
-        .filter_map(|way| Some((way, twin::<M>(run, way)?)))
+        .filter_map(|way| Some((way, twin_under::<M>(run, rules, way)?)))
         .find(|(_, hash)| *hash != run.trace_hash);
     different.map(|(way, hash)| Failure {
         broken: Broken::Determinism(way),

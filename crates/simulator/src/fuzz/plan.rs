@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use crate::consensus::__private::AnyRule;
+use crate::consensus::RuleSet;
 use crate::machine::Inspect;
 use crate::playground::{HostKind, Program, Settings, TimedCommand, World, WorldOptions};
 use crate::types::{NodeId, VirtualTime};
@@ -54,25 +56,45 @@ impl Plan {
     ///
     /// If a world can't have this number of nodes.
     pub fn begin<M: Inspect + Default>(&self, host: HostKind) -> World<M> {
-        self.begin_with(host, BTreeMap::new())
+        self.begin_under(RuleSet::sound(), host)
     }
 
-    /// Like [`begin`](Self::begin), with programs in the place of some nodes.
+    /// Like [`begin`](Self::begin), without those of the rules that no command can break.
+    pub(super) fn begin_under<M: Inspect + Default>(&self, rules: RuleSet, host: HostKind) -> World<M> {
+        self.begin_with(rules, host, BTreeMap::new())
+    }
+
+    /// Like [`begin_under`](Self::begin_under), with programs in the place of some nodes.
     pub(super) fn begin_with<M: Inspect + Default>(
         &self,
+        rules: RuleSet,
         host: HostKind,
         programs: BTreeMap<NodeId, Box<dyn Program>>,
     ) -> World<M> {
         let options = WorldOptions {
             nodes: self.nodes,
             seed: self.seed,
-            settings: Settings::default(),
+            settings: Settings {
+                rules: at_start(rules),
+                ..Settings::default()
+            },
             host,
             data_dir: None,
         };
         World::with_programs(options, programs)
             .expect("a plan has a valid number of nodes, and no files are used")
     }
+}
+
+/// Returns the rules with which a run begins. Its first commands break the others.
+fn at_start(rules: RuleSet) -> RuleSet {
+    let parts = AnyRule::broken_in(rules).filter(|rule| matches!(rule, AnyRule::Part(_)));
+    parts.fold(RuleSet::sound(), |rest, part| part.removed_from(rest))
+}
+
+/// Returns the world at the beginning of a plan, if the nodes and the seed do not describe it.
+pub fn unusual_start<M: Inspect + Default>(plan: &Plan, rules: RuleSet) -> Option<World<M>> {
+    (at_start(rules) != RuleSet::sound()).then(|| plan.begin_under(rules, HostKind::Inline))
 }
 
 impl From<&TimedCommand> for Moment {

@@ -299,7 +299,8 @@ fn beginning(
     gossip: bool,
     rules: RuleSet,
 ) -> Vec<Command> {
-    let mut commands: Vec<Command> = rules.broken().map(Command::Break).collect();
+    let whole_rules = rules.broken().filter(|rule| !rules.keeps(*rule));
+    let mut commands: Vec<Command> = whole_rules.map(Command::Break).collect();
     let (from, to, node) = (None, None, None);
     commands.push(Command::Link {
         from,

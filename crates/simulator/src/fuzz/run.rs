@@ -67,7 +67,7 @@ impl Options {
     pub(super) fn begin<M: Inspect + Default>(&self, plan: &Plan) -> Result<World<M>, String> {
         let programs = self.programs.as_ref().map(|programs| programs.start(plan.nodes));
         let programs = programs.transpose()?.unwrap_or_default();
-        Ok(plan.begin_with(HostKind::Inline, programs))
+        Ok(plan.begin_with(self.rules, HostKind::Inline, programs))
     }
 
     /// True if the cluster must make progress. That is not required if a safety rule is broken.

@@ -5,6 +5,7 @@ use std::fmt;
 use super::Workload;
 use super::plan::{Moment, execute};
 use super::run::Run;
+use crate::consensus::RuleSet;
 use crate::playground::{HostKind, TimedCommand, World};
 
 /// A way to repeat a run.
@@ -37,15 +38,21 @@ impl fmt::Display for RepeatMethod {
 /// does not contain the memory of the checks, so a run with a violation can't be repeated from it.
 #[inline(never)]
 pub fn twin<M: Workload>(run: &Run, way: RepeatMethod) -> Option<u128> {
+    twin_under::<M>(run, RuleSet::sound(), way)
+}
+
+/// Like [`twin`], for a run that can have begun without a rule.
+#[inline(never)]
+pub(super) fn twin_under<M: Workload>(run: &Run, rules: RuleSet, way: RepeatMethod) -> Option<u128> {
     match way {
-        RepeatMethod::Again => Some(replayed::<M>(run, HostKind::Inline)),
-        RepeatMethod::OnThreads => Some(replayed::<M>(run, HostKind::Threads)),
-        RepeatMethod::Restored => run.failure.is_none().then(|| restored::<M>(run)).flatten(),
+        RepeatMethod::Again => Some(replayed::<M>(run, rules, HostKind::Inline)),
+        RepeatMethod::OnThreads => Some(replayed::<M>(run, rules, HostKind::Threads)),
+        RepeatMethod::Restored => run.failure.is_none().then(|| restored::<M>(run, rules)).flatten(),
     }
 }
 
-fn replayed<M: Workload>(run: &Run, host: HostKind) -> u128 {
-    let mut world: World<M> = run.plan.begin(host);
+fn replayed<M: Workload>(run: &Run, rules: RuleSet, host: HostKind) -> u128 {
+    let mut world: World<M> = run.plan.begin_under(rules, host);
     finish(&mut world, &run.plan.commands, run.end)
 }
 
@@ -55,10 +62,10 @@ fn finish<M: Workload>(world: &mut World<M>, commands: &[TimedCommand], end: Mom
     world.trace_hash()
 }
 
-fn restored<M: Workload>(run: &Run) -> Option<u128> {
+fn restored<M: Workload>(run: &Run, rules: RuleSet) -> Option<u128> {
     let commands = &run.plan.commands;
     let (before, after) = commands.split_at(commands.len() / 2);
-    let mut world: World<M> = run.plan.begin(HostKind::Inline);
+    let mut world: World<M> = run.plan.begin_under(rules, HostKind::Inline);
     execute(&mut world, before);
     let image = world.image().ok()?;
     // A save that can't be loaded counts as a difference.

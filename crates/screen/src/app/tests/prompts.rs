@@ -93,3 +93,21 @@ fn leaving_works_by_name_too() {
     keyboard.type_in(":quit").press("Enter");
     assert_eq!(keyboard.app.take_request(), Some(AppRequest::Leave(Exit::Quit)));
 }
+
+#[test]
+fn a_rule_that_cannot_be_broken_now_leaves_the_cluster_as_it_is() {
+    for rule in crate::teaching::AnyRule::all() {
+        let mut keyboard = Keyboard::with_leader(3, 42);
+        let line = format!("break {rule}");
+        keyboard.app.update(Action::Words(line.clone()));
+        let before = keyboard.app.scene().snapshot.trace_hash;
+
+        keyboard.press(":").type_in(&line).press("Enter");
+        assert_eq!(keyboard.app.scene().snapshot.trace_hash, before, "{rule}");
+        let screen = super::screen(&mut keyboard, 120, 36);
+        assert!(
+            screen.contains("already broken") || screen.contains("only from the start"),
+            "{screen}"
+        );
+    }
+}

@@ -13,6 +13,7 @@ mod shape;
 mod table;
 mod time;
 
+pub(super) use self::complete::STORY;
 use self::complete::nothing;
 pub(super) use self::table::{TOPICS, words};
 use super::arguments::Context;

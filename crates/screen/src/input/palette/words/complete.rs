@@ -118,7 +118,7 @@ pub(super) fn compactions(_: &Context<'_>) -> Vec<(String, String)> {
 }
 
 /// After a rule in the list of `break`, it opens the story of that rule.
-pub(super) const STORY: &str = " ?";
+pub(in crate::input::palette) const STORY: &str = " ?";
 
 pub(super) fn kept_rules(context: &Context<'_>) -> Vec<(String, String)> {
     let rows = |story: Story| {
