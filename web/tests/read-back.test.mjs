@@ -83,7 +83,9 @@ function compare({ servers, indices, client, headline }, stage, seen) {
     const request = stage.requests.at(-1);
     if (request) {
         const [sent, answer] = client.slice(-2).map((text) => text.replace(/ ?[…✓✗]$/, ""));
-        assert.ok(request.sent.startsWith(sent) && (request.outcome.startsWith(answer) || answer === "lost"), `${client}`);
+        const { fate } = stage.picture.client.at(-1);
+        const results = fate.length > 0 ? fate : [request.outcome];
+        assert.ok(request.sent.startsWith(sent) && results.some((result) => result.startsWith(answer)), `${client}`);
         seen.add(request.state);
     }
 }

@@ -38,6 +38,13 @@ async function assertShows(person, shows, path) {
 /** Returns the shown step or note, as the release has stored it. */
 async function textOf(person) {
     const { course, note } = await person.stage();
+    if (course?.drill) {
+        // The stored summary leaves out the terms.
+        const { cards: [, message], question, choices } = course.drill;
+        const fields = message.fields.map(({ name, value }) => `${name} ${value}`);
+        return `${message.title}: ${fields.join(", ")}. ${question} ${choices[0]}`.replace(/\bterm \d+, /g, "");
+    }
+
     const choices = (course?.choices ?? []).map((choice, at) => `${at + 1}) ${choice}`);
     const parts = course ? [...course.paragraphs.map(({ text }) => text), ...choices] : [note.text];
     return parts.join(" ").replace(/[*`]/g, "");
