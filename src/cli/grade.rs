@@ -205,7 +205,7 @@ fn report(
         GradeFormat::Text => text::print(rows, out)?,
         GradeFormat::Json => json::print(rows, out)?,
         GradeFormat::Csv | GradeFormat::Excel => {
-            marks::write_table(table::of(rows, task), format == GradeFormat::Excel, out)?
+            marks::write_table(table::of(rows, task), format == GradeFormat::Excel, out)?;
         }
         GradeFormat::Gradescope => {
             // Students can hand in again, so they must not learn which answer is right.

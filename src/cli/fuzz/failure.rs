@@ -110,7 +110,7 @@ impl Files {
     /// Writes a script of the whole run. Used if the run could not be shrunk.
     fn write_whole(&self, run: &Run, failure: &Failure, out: &mut impl Write) -> Result<(), CliError> {
         let Repeat { headless, screen } = self.write_start(&run.plan)?;
-        let line = format!("{headless} --for {}", length(VirtualTime::default(), run.end.at),);
+        let line = format!("{headless} --for {}", length(VirtualTime::default(), run.end.at));
         write_script(&self.commands, &line, failure, (&run.plan.commands, run.end))?;
         writeln!(out, "  step by step: {line}\n  on the screen: {screen}")?;
         Ok(())
