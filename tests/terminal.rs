@@ -343,7 +343,6 @@ fn a_guided_scene() {
         .sees("own copy still says x=1")
         .sees("PAUSED")
         .sees("PgDn answer");
-    person.types("p\x1bc\x1b:undo\r").sees("nothing to undo");
     person.types(":read 1 x by index\r").sees("You read x at S1");
     assert!(!person.screen().contains("asks a majority"));
     person.types("\x1b[6~").sees("asks a majority");
@@ -682,6 +681,7 @@ fn a_key_with_alt_does_not_act_on_the_cluster() {
     let mut person = Person::starts(&["--seed", "42", "--paused"]);
     person.sees("PAUSED").types("\x1bf").sees("Alt-f has no function");
     person.types("\x1bc").sees("Alt-c has no function");
+    person.types("p\x1bc\x1b:undo\r").sees("nothing to undo");
     person.types(":re\x1bcdo\r").sees("nothing to redo");
     person
         .types("?")
