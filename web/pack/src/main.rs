@@ -4,11 +4,11 @@
 //! program by its checksum, so the files of two versions can't mix. `raft-play.html` also contains the
 //! program and the fonts, and opens from a disk.
 
-mod opening;
-
 use std::collections::BTreeMap;
 use std::error::Error;
+use std::io::Write as _;
 use std::path::Path;
+use std::process::{Command, Stdio};
 use std::{env, fs};
 
 use base64::Engine as _;
@@ -49,7 +49,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         );
     }
     files.insert("lab.js".to_owned(), bound.js().into());
-    let html = with_scripts_and_styles(&files)?;
+    let html = with_scripts_and_styles(&files, &opening(bound.js(), &program)?)?;
 
     fs::create_dir_all(output)?;
     fs::write(
@@ -68,11 +68,38 @@ fn main() -> Result<(), Box<dyn Error>> {
     Ok(())
 }
 
+/// Lets the page's own program record the first election, so that the screen is compiled only once.
+fn opening(bindings: &str, program: &[u8]) -> Result<Value, Box<dyn Error>> {
+    let module = |source| json!(format!("data:text/javascript;base64,{}", STANDARD.encode(source)));
+    let script = format!(
+        "import {{ initSync, Lab }} from {};
+         import {{ record }} from {};
+         initSync({{ module: Buffer.from({}, 'base64') }});
+         console.log(JSON.stringify(record(Lab)));",
+        module(bindings),
+        module(include_str!("opening.js")),
+        json!(STANDARD.encode(program)),
+    );
+
+    let mut node = Command::new("node")
+        .arg("--input-type=module")
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .spawn()?;
+    node.stdin.take().expect("it is a pipe").write_all(script.as_bytes())?;
+
+    let output = node.wait_with_output()?;
+    if !output.status.success() {
+        return Err("the program could not record the first election".into());
+    }
+    Ok(serde_json::from_slice(&output.stdout)?)
+}
+
 fn of_kind<'f>(files: &'f Files, ending: &'f str) -> impl Iterator<Item = (&'f String, &'f Vec<u8>)> {
     files.iter().filter(move |(name, _)| name.ends_with(ending))
 }
 
-fn with_scripts_and_styles(files: &Files) -> Result<String, Box<dyn Error>> {
+fn with_scripts_and_styles(files: &Files, opening: &Value) -> Result<String, Box<dyn Error>> {
     let mut html = str::from_utf8(&files["index.html"])?.to_owned();
     for (name, style) in of_kind(files, ".css") {
         let link = format!("<link rel=\"stylesheet\" href=\"{name}\">");
@@ -86,7 +113,7 @@ fn with_scripts_and_styles(files: &Files) -> Result<String, Box<dyn Error>> {
             module_url(name, str::from_utf8(source)?),
         );
     }
-    let html = html.replacen("{opening}", &in_script(&opening::record()?), 1);
+    let html = html.replacen("{opening}", &in_script(opening), 1);
     Ok(html.replacen("{modules}", &in_script(&json!({ "imports": imports })), 1))
 }
 
