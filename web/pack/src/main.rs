@@ -86,7 +86,10 @@ fn opening(bindings: &str, program: &[u8]) -> Result<Value, Box<dyn Error>> {
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .spawn()?;
-    node.stdin.take().expect("it is a pipe").write_all(script.as_bytes())?;
+    node.stdin
+        .take()
+        .expect("it is a pipe")
+        .write_all(script.as_bytes())?;
 
     let output = node.wait_with_output()?;
     if !output.status.success() {
