@@ -1,4 +1,4 @@
-//! Random commands, as in a run that nobody has prepared.
+//! Random commands for the palette.
 
 use raft_simulator::fuzz::Random;
 
