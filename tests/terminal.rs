@@ -304,6 +304,7 @@ fn homework() {
     }
     person.sees("4 of 4 goals");
     person.types(" ").sees("PAUSED");
+    person.types(":hand-in\r").sees("lost-value-");
     person.types(":script homework.ron\r").sees("homework.ron");
     person.types("q");
     person.leaves(0);

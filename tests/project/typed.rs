@@ -35,7 +35,7 @@ fn example(name: &str, usage: &str, message: u64) -> (String, String) {
         ("keep", _) => ("break one-vote-per-term", "one-vote-per-term"),
         ("scroll", _) => ("workload 200; 500", "back"),
         ("notes", _) => ("open figure-8", "hide"),
-        ("grade" | "hand-in", _) => ("open task two-down", ""),
+        ("grade", _) => ("open task two-down", ""),
         ("answer", _) => ("open task two-down", "1 3"),
         ("student", _) => ("open task two-down", "student-2"),
         ("possible", _) => ("logs 1 / 1 / 1", ""),
@@ -102,6 +102,11 @@ fn each_name_and_alias_has_its_effect() {
     let mut wrong = Vec::new();
     for [usage, _, _, aliases] in palette::reference().flat_map(|(_, rows)| rows) {
         let name = usage.split(' ').next().unwrap();
+        // It would write into the checkout. `terminal::homework` types it in a folder of its own.
+        if name == "hand-in" {
+            continue;
+        }
+
         let (before, arguments) = example(name, &usage, message);
         let after = |word: &str, enter: fn(&mut Screen, &str)| {
             let folder = tempfile::tempdir().unwrap();
