@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64};
 
 use raft_server::consensus::durable::{self, GroupSync, Store};
 use raft_server::machine::KeyValue;
-use raft_server::node::Sent;
+use raft_server::node::{Applying, Sent};
 use raft_server::types::{Address, ClusterId, NodeId, Term};
 use raft_server::{Cluster, LocalNetwork, Server, TcpLinks, Transport};
 
@@ -109,36 +109,49 @@ fn slow_reads_delay_neither_heartbeats_nor_writes() {
     }
 }
 
+/// Channels keep the order of messages across links. Over TCP on a busy machine, the new leader's commit
+/// can overtake the old leader's response to a follower, whose client then rightly hears "unknown".
 #[test]
 fn clients_do_not_notice_a_transfer() {
-    let mut lab = Lab::with(|options| options.election_timeout = Duration::from_secs(1));
-    lab.found(&[1, 2, 3, 4, 5], 5);
-    lab.common_state();
+    let directory = tempfile::tempdir().unwrap();
+    let cluster = Cluster::in_directory(5, directory.path(), KeyValue::default).unwrap();
+    let write = |server: &Server| server.propose_command("append count x").wait().unwrap();
+    for server in cluster.servers() {
+        eventually("it knows the leader", || server.read("").wait().ok());
+    }
+
     let is_over = &AtomicBool::new(false);
-    let written: u64 = thread::scope(|scope| {
+    let written: usize = thread::scope(|scope| {
         let use_server = |server: &Server| {
             let (client, begun) = (server.client(), Instant::now());
             scope.spawn(move || {
                 let mut written = 0;
                 while !is_over.load(SeqCst) && begun.elapsed() < PATIENCE {
-                    client.propose_command("count").wait().unwrap();
+                    client.propose_command("append count x").wait().unwrap();
                     client.read("").wait().unwrap();
                     written += 1;
                 }
                 written
             })
         };
-        let clients: Vec<_> = lab.servers.values().map(use_server).collect();
+        let clients: Vec<_> = cluster.servers().iter().map(use_server).collect();
+
         for _ in 0..10 {
-            let old = lab.leader();
-            lab.servers[&old].step_down().wait().unwrap();
-            eventually("another one leads", || (lab.leader() != old).then_some(()));
-            lab.write(2);
+            let old = cluster.wait_for_leader();
+            old.step_down().wait().unwrap();
+            let new = eventually("another one leads", || {
+                Some(cluster.wait_for_leader()).filter(|new| new.id() != old.id())
+            });
+            write(new);
+            write(new);
         }
         is_over.store(true, SeqCst);
         clients.into_iter().map(|client| client.join().unwrap()).sum()
     });
-    assert_eq!(lab.common_state().commands, written + 20);
+
+    for server in cluster.servers() {
+        assert_eq!(server.read("count").wait().unwrap().answer.len(), written + 20);
+    }
 }
 
 /// Returns an address that forwards at most 6.4 MB per second on each connection.
@@ -173,6 +186,9 @@ fn a_long_command_passes_a_slow_link() {
         let place = links.iter().position(|(id, _)| *id == options.id).unwrap();
         (options.address, options.peers) = (peers[place].1.clone(), peers.to_vec());
         options.election_timeout = Duration::from_millis(600);
+        // On a busy machine, the store needs more than that timeout to parse 16 MiB.
+        options.applying = Applying::Apart;
+
         let links = TcpLinks::bind(links[place].1.text()).unwrap();
         Server::start_in_memory(&options, begin, KeyValue::default(), |mailbox| {
             links.open(mailbox)
