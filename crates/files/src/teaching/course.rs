@@ -14,6 +14,7 @@ mod places;
 mod progress;
 
 use std::collections::BTreeSet;
+use std::sync::LazyLock;
 
 use ron::value::RawValue;
 use serde::{Deserialize, Deserializer};
@@ -183,6 +184,12 @@ pub enum Choice {
 impl Course {
     /// Returns the course that is part of the program.
     pub fn included() -> Self {
+        // The palette needs it for each key that the user types, and a copy is much faster than parsing.
+        static COURSE: LazyLock<Course> = LazyLock::new(Course::parse_included);
+        COURSE.clone()
+    }
+
+    fn parse_included() -> Self {
         let options = save::ron_options();
         let chapter = |text| options.from_str(text).expect("a test reads all chapters");
         let core = options.from_str(included!("assets/course/core.ron"));

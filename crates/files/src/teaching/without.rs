@@ -7,6 +7,7 @@
 pub(crate) mod any;
 pub(crate) mod steps;
 
+use std::sync::LazyLock;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -160,9 +161,13 @@ impl Story {
     }
 
     /// Returns the stories in the order of their file, on which printed quizzes depend.
-    pub(crate) fn for_quiz() -> Vec<Self> {
-        let stories = save::ron_options().from_str(included!("assets/without.ron"));
-        stories.expect("a test reads all stories")
+    pub(crate) fn for_quiz() -> &'static [Self] {
+        // The palette needs them for each key that the user types.
+        static STORIES: LazyLock<Vec<Story>> = LazyLock::new(|| {
+            let stories = save::ron_options().from_str(included!("assets/without.ron"));
+            stories.expect("a test reads all stories")
+        });
+        &STORIES
     }
 
     /// Returns the story of a rule.

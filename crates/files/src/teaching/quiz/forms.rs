@@ -1,7 +1,5 @@
 //! Generator 2: questions of eight forms, at three levels. Generator 3 adds a ninth, and repeats none.
 
-use std::sync::LazyLock;
-
 use raft_simulator::fuzz::Random;
 
 use super::{Exercise, Item, Plan, TRIES, TRIES_MAX, candidate, rule_of_thumb};
@@ -258,8 +256,7 @@ impl Try<'_> {
     }
 
     fn without(&mut self) -> Item {
-        static STORIES: LazyLock<Vec<Story>> = LazyLock::new(Story::for_quiz);
-        let stories: Vec<&Story> = STORIES
+        let stories: Vec<&Story> = Story::for_quiz()
             .iter()
             .filter(|story| story.level == Some(self.level))
             .collect();

@@ -12,13 +12,16 @@ pub fn rule_of(story: &Story) -> AnyRule {
 
 /// Returns the story of a rule.
 pub fn story_of(rule: AnyRule) -> Story {
-    let story = Story::for_quiz().into_iter().find(|story| rule_of(story) == rule);
+    let story = Story::for_quiz()
+        .iter()
+        .find(|story| rule_of(story) == rule)
+        .cloned();
     story.expect("a test finds a story for each rule")
 }
 
 /// Like [`Story::all`].
 pub fn all_stories() -> Vec<Story> {
-    let mut stories = Story::for_quiz();
+    let mut stories = Story::for_quiz().to_vec();
     stories.sort_by_key(|story| {
         let section = story.rule.section();
         let has_lease = story
