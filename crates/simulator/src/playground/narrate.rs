@@ -244,6 +244,7 @@ fn for_story(mut line: StoryLine, record: &Record) -> StoryLine {
         TraceEvent::Commanded(Command::Join) => (". It joins", ""),
         // The check counts one vote of each voter in a term. The leader has counted all that it got.
         TraceEvent::Violated { property, .. } if property == Property::ElectedByMajority.name() => {
+            "Violated: no majority at one vote each".clone_into(&mut line.short);
             (" votes", " votes, not counting second votes")
         }
         TraceEvent::Stopped {

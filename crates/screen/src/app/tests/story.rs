@@ -156,3 +156,27 @@ fn a_failed_disk_is_told_with_its_cause() {
         "{rows:#?}"
     );
 }
+
+#[test]
+fn a_win_counts_the_failed_terms_of_earlier_rows() {
+    let mut keyboard = after(&["crash 3,4,5", "restart 3,4,5"]);
+    let leader = keyboard.app.scene().snapshot.leaders()[0].clone();
+    let failed = leader.term.number() - 2;
+
+    let rows = rows(&mut keyboard);
+    let win = format!("{} wins term {}, after {failed} failed", leader.id, leader.term);
+    assert!(rows.iter().any(|row| row.starts_with(&win)), "{rows:#?}");
+}
+
+#[test]
+fn a_win_with_second_votes_is_not_called_a_win_without_votes() {
+    let mut keyboard = Keyboard::with_leader(5, 42);
+    keyboard.type_in(":break one-vote-per-term").press("Enter c t");
+    keyboard.app.update(Action::Run);
+
+    let rows = rows(keyboard.wait(20_000));
+    assert!(
+        rows.contains(&"Violated: no majority at one vote each".to_owned()),
+        "{rows:#?}"
+    );
+}

@@ -447,3 +447,11 @@ fn a_frame_does_not_wait_for_a_busy_cluster() {
         }
     }
 }
+
+#[test]
+fn undo_says_that_it_takes_back_several_commands() {
+    let mut keyboard = Keyboard::with_leader(5, 42);
+    keyboard.type_in(":crash 1,2,3").press("Enter u");
+    let toast = keyboard.toast();
+    assert!(toast.contains("before: you crash S1, and 2 more"), "{toast}");
+}

@@ -269,7 +269,11 @@ impl<W: Playable> Session<W> {
         self.travels.undone.push((self.journey.branch, here));
         self.travels.undoing = Some(goal);
         let next = self.journey.past.and_then(|past| self.story.get(past.passed));
-        Undone::Back(next.map_or_else(String::new, |line| line.short.clone()))
+        let first = next.map_or_else(String::new, |line| line.short.clone());
+        Undone::Back(match here.commands - index - 1 {
+            0 => first,
+            others => format!("{first}, and {others} more"),
+        })
     }
 
     /// Must be called before time continues. If a command was undone, time continues without it, on

@@ -106,8 +106,7 @@ impl Rows {
         let first_unled = (self.won_term > Term::default()).then(|| self.won_term.number().saturating_add(1));
         self.won_term = self.won_term.max(term);
         self.change_election(row, |election| {
-            let first = election.first.number();
-            let first = first_unled.filter(|_| election.first < term).unwrap_or(first);
+            let first = first_unled.unwrap_or(election.first.number());
             election.winner = Some(Winner {
                 id,
                 term,
