@@ -73,13 +73,13 @@ fn runs(stage: usize) -> impl Iterator<Item = (usize, u64)> {
     all(0..situations, SEEDS).chain(all(situations..situations + kinds, random_seeds))
 }
 
-#[test]
-fn one_run_of_its_stage_finds_each_mistake() {
+/// One run of its stage finds a mistake. Tries every `step`th one.
+fn assert_mistakes_are_found(step: usize) {
     if lacks_python() {
         return;
     }
     let mut missed = Vec::new();
-    for mistake in MISTAKES {
+    for mistake in MISTAKES.iter().step_by(step) {
         let (program, stage) = (changed(mistake.changes), mistake.stage.parse().expect("a number"));
         let is_found = |run: &(usize, u64)| finds(&program, stage, *run).is_some();
         if !(runs(stage).any(|run| run == mistake.run) && is_found(&mistake.run)) {
@@ -90,15 +90,37 @@ fn one_run_of_its_stage_finds_each_mistake() {
 }
 
 #[test]
-fn the_solution_passes_each_situation() {
+fn one_run_of_its_stage_finds_some_mistakes() {
+    assert_mistakes_are_found(8);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn one_run_of_its_stage_finds_each_mistake() {
+    assert_mistakes_are_found(1);
+}
+
+/// Tries every `step`th run of each stage.
+fn assert_solution_passes(step: usize) {
     if lacks_python() {
         return;
     }
     for stage in 1..=STAGES.len() {
-        for run in runs(stage).filter(|(_, seed)| *seed == 1) {
+        for run in runs(stage).filter(|(_, seed)| *seed == 1).step_by(step) {
             assert_eq!(finds(&changed(&[]), stage, run), None, "stage {stage}, {run:?}");
         }
     }
+}
+
+#[test]
+fn the_solution_passes_some_situations() {
+    assert_solution_passes(8);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn the_solution_passes_each_situation() {
+    assert_solution_passes(1);
 }
 
 /// The situations do not forbid what the paper allows. Each style gets every `step`th one. The last

@@ -460,7 +460,13 @@ fn play(seed: u64) {
 
 #[test]
 fn a_random_player_loses_nothing() {
-    (0..12).for_each(play);
+    (0..2).for_each(play);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn more_random_players_lose_nothing() {
+    (2..12).for_each(play);
 }
 
 #[test]

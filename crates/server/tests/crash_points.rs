@@ -47,15 +47,26 @@ fn walked(row: &Row, efforts: [Effort; 3]) -> Tally {
     sum
 }
 
-#[test]
-fn no_crash_breaks_a_promise() {
-    for row in rows() {
+/// Crashes in every `step`th row.
+fn assert_promises_hold(step: usize) {
+    for row in rows().into_iter().step_by(step) {
         let begun = Instant::now();
         let tally = walked(&row, [Effort::Quick, Effort::Quick, Effort::Glance]);
         println!("{:22} {tally:?} {:?}", row.name, begun.elapsed());
         let is_whole = tally.cases >= row.floor && tally.recoveries > 1_000 && tally.errors > 50;
         assert!(is_whole && tally.torn > 1_000, "{}: only {tally:?}", row.name);
     }
+}
+
+#[test]
+fn no_crash_in_some_rows_breaks_a_promise() {
+    assert_promises_hold(4);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn no_crash_breaks_a_promise() {
+    assert_promises_hold(1);
 }
 
 #[test]

@@ -45,7 +45,6 @@ fn a_longer_option_or_an_example_does_not_hide_a_lost_one() {
 
 #[test]
 fn options_words_and_fields_stay() {
-    let mut benchmarks = BTreeSet::new();
     for file in files("help") {
         let text = fs::read_to_string(&file).unwrap();
         let help = match file.file_stem().unwrap().to_str().unwrap() {
@@ -55,10 +54,6 @@ fn options_words_and_fields_stay() {
                     .filter(|line| !raft_play::ui::keymap::knows(line))
                     .collect();
                 assert_eq!(unknown, [""; 0]);
-                continue;
-            }
-            "bench-fields" => {
-                benchmarks.extend(text.lines().map(str::to_owned));
                 continue;
             }
             "grade-words" => {
@@ -75,8 +70,8 @@ fn options_words_and_fields_stay() {
                 check_outputs(&serde_json::from_str(&text).unwrap());
                 continue;
             }
-            // See `service/released.rs`.
-            "metrics" | "routes" => continue,
+            // See the next test, and `service/released.rs`.
+            "bench-fields" | "metrics" | "routes" => continue,
             command if !is_built(command) => continue,
             "raft-play" => raft_play(".", &["--help"]).1,
             command => raft_play(".", &command.split('.').chain(["--help"]).collect::<Vec<_>>()).1,
@@ -86,11 +81,20 @@ fn options_words_and_fields_stay() {
         lost.retain(|word| is_built(word));
         assert!(lost.is_empty(), "{file:?}: {lost:?}");
     }
-    check_benchmarks(&benchmarks);
 }
 
 /// Runs each mode once, for the fields of all releases.
-fn check_benchmarks(lines: &BTreeSet<String>) {
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn benchmarks_keep_their_fields() {
+    let mut lines = BTreeSet::new();
+    for file in files("help") {
+        if file.file_stem().unwrap() == "bench-fields" {
+            lines.extend(fs::read_to_string(file).unwrap().lines().map(str::to_owned));
+        }
+    }
+    assert!(!lines.is_empty());
+
     let lines: Vec<_> = lines.iter().map(|line| line.split_once(": ").unwrap()).collect();
     for releases in lines.chunk_by(|one, other| one.0 == other.0) {
         let mode = releases[0].0;

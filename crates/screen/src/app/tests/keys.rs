@@ -38,8 +38,7 @@ fn a_click_on_the_key_bar_presses_the_key() {
 
 /// Presses random keys and lets time pass between them. Nothing panics, and the selected server
 /// always exists.
-#[test]
-fn ten_thousand_random_keys_do_no_harm() {
+fn assert_random_keys_do_no_harm(count: usize) {
     const KEYS: &[&str] = &[
         "Space",
         "Enter",
@@ -112,7 +111,7 @@ fn ten_thousand_random_keys_do_no_harm() {
     let mut keyboard = Keyboard::new(5, 7);
     let mut longest = 0;
     let mut state: u64 = 0x9e37_79b9_7f4a_7c15;
-    for _ in 0..12_000 {
+    for _ in 0..count {
         state = state
             .wrapping_mul(6_364_136_223_846_793_005)
             .wrapping_add(1_442_695_040_888_963_407);
@@ -133,6 +132,17 @@ fn ten_thousand_random_keys_do_no_harm() {
         }
     }
     assert!(longest > 20, "{longest} lines, {}", keyboard.last_line());
+}
+
+#[test]
+fn random_keys_do_no_harm() {
+    assert_random_keys_do_no_harm(2_000);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn ten_thousand_random_keys_do_no_harm() {
+    assert_random_keys_do_no_harm(12_000);
 }
 
 #[test]
