@@ -2,6 +2,7 @@
 
 use super::{App, AppRequest};
 use crate::cluster::session::{Playable, Session};
+use crate::describe::situation::can_elect;
 use crate::export::animation::Shot;
 use crate::playground::{Command, CommandError, Condition, Load, NodeView};
 use crate::state::action::Verb;
@@ -133,6 +134,10 @@ impl<W: Playable> App<W> {
                 }
                 self.tell_of_branch();
                 true
+            }
+            Err(CommandError::NoLeader) if !can_elect(self.session.snapshot()) => {
+                self.complain("There is no leader, and none can win. Restart servers, or heal the network");
+                false
             }
             Err(error @ CommandError::NoLeader) => {
                 self.complain(format!("{error}: :propose 3 x=1"));

@@ -99,6 +99,12 @@ fn so_it_waits(reason: &str, (entry, status): (Piece, Status)) -> Sentence {
     vec![plain(format!("{reason}, so ")), entry, plain(end)]
 }
 
+/// True if some server reaches a majority.
+pub(crate) fn can_elect(snapshot: &Snapshot) -> bool {
+    let mut nodes = snapshot.nodes.iter();
+    nodes.any(|node| reach(node, snapshot).is_enough())
+}
+
 fn without_leader(snapshot: &Snapshot) -> String {
     let nodes = || snapshot.nodes.iter();
     let is_candidate = |node: &&NodeView| Standing::of(node, snapshot).is_active();
@@ -106,9 +112,7 @@ fn without_leader(snapshot: &Snapshot) -> String {
 
     let reason = match candidates[..] {
         _ if !nodes().any(NodeView::is_up) => "No server runs".to_owned(),
-        _ if !nodes().any(|node| reach(node, snapshot).is_enough()) => {
-            "No server reaches a majority, so none can win".to_owned()
-        }
+        _ if !can_elect(snapshot) => "No server reaches a majority, so none can win".to_owned(),
         [] => "The first timer to expire starts an election".to_owned(),
         [one] => format!("{one} asks for votes"),
         _ => format!("{} ask for votes", node_names(&candidates)),

@@ -33,6 +33,12 @@ fn n_without_a_leader_says_what_to_do() {
         keyboard.toast(),
         "There is no leader now. Run time until there is one, or name a server: :propose 3 x=1"
     );
+
+    keyboard.type_in(":crash 2,3").press("Enter n");
+    assert_eq!(
+        keyboard.toast(),
+        "There is no leader, and none can win. Restart servers, or heal the network"
+    );
 }
 
 #[test]
