@@ -173,9 +173,9 @@ test("the focus stays where the user is", async () => {
     await person.frame();
     assert.ok(await page.evaluate(() => document.activeElement !== document.body));
     await person.lab((lab) => lab.command("run"));
-    await page.locator(".rows button").last().focus();
+    await page.locator(".rows button", { hasText: "You crash S2" }).first().focus();
     const line = await focused(person);
-    await person.lab((lab) => ["pause", "crash 3"].forEach((words) => lab.command(words)));
+    await person.lab((lab) => ["pause", "isolate 3"].forEach((words) => lab.command(words)));
     await person.frame();
     assert.equal(await focused(person), line);
     await page.getByRole("slider", { name: "Time" }).press("ArrowLeft");
