@@ -99,6 +99,7 @@ impl Reader {
         if told.is_empty() {
             return;
         }
+        let first_line = self.chronicle.lines().len();
         for line in told {
             self.chronicle.push(line);
         }
@@ -121,8 +122,11 @@ impl Reader {
             // The last row can be the one that tells the change.
             let mut seen = seen(&self.chronicle, self.chronicle.lines().len());
             assert_eq!(seen[..self.closed.len()], self.closed);
-            let is_continued =
-                changed.contains(&self.rows.len().wrapping_sub(1)) || rows.len() == self.rows.len();
+            let last = self.rows.len().wrapping_sub(1);
+            // A vote request deposes a leader in the election's row, also if its refused reads follow.
+            let is_election = !is_fault && matches!(self.rows.last(), Some(Outcome::Election(_)));
+            let has_deposed = is_election && rows[last].lines.contains(&first_line);
+            let is_continued = has_deposed || changed.contains(&last) || rows.len() == self.rows.len();
             seen.truncate(self.rows.len() - usize::from(is_continued));
             self.closed = seen;
         }
