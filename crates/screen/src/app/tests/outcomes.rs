@@ -4,7 +4,6 @@
 mod actions;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Range;
 use std::time::Duration;
 
 use raft_simulator::fuzz::Random;
@@ -99,7 +98,6 @@ impl Reader {
         if told.is_empty() {
             return;
         }
-        let first_line = self.chronicle.lines().len();
         for line in told {
             self.chronicle.push(line);
         }
@@ -122,11 +120,8 @@ impl Reader {
             // The last row can be the one that tells the change.
             let mut seen = seen(&self.chronicle, self.chronicle.lines().len());
             assert_eq!(seen[..self.closed.len()], self.closed);
-            let last = self.rows.len().wrapping_sub(1);
-            // A vote request deposes a leader in the election's row, also if its refused reads follow.
-            let is_election = !is_fault && matches!(self.rows.last(), Some(Outcome::Election(_)));
-            let has_deposed = is_election && rows[last].lines.contains(&first_line);
-            let is_continued = has_deposed || changed.contains(&last) || rows.len() == self.rows.len();
+            let is_continued =
+                changed.contains(&self.rows.len().wrapping_sub(1)) || rows.len() == self.rows.len();
             seen.truncate(self.rows.len() - usize::from(is_continued));
             self.closed = seen;
         }
@@ -292,7 +287,7 @@ impl Reader {
     }
 }
 
-fn assert_runs_are_told_truly(seeds: Range<u64>) {
+fn assert_runs_are_told_truly(seeds: impl Iterator<Item = u64>) {
     let mut all = Vec::new();
     for seed in seeds {
         println!("seed {seed}");
@@ -348,7 +343,8 @@ fn assert_runs_are_told_truly(seeds: Range<u64>) {
 
 #[test]
 fn random_runs_are_told_truly() {
-    assert_runs_are_told_truly(0..16);
+    // In seed 263, a vote request deposes a leader that has a waiting read.
+    assert_runs_are_told_truly((0..16).chain([263]));
 }
 
 #[test]

@@ -22,7 +22,7 @@ use super::row::Row;
 use super::{Mark, StoryLine, Weight};
 use crate::playground::Command;
 use crate::playground::narrate::meaning::{Ask, Cause, Fact, Lifeline, Meaning, NamedEntry, Standing};
-use crate::types::{LogIndex, LogPosition, NodeId, ProposalId, Term};
+use crate::types::{LogIndex, LogPosition, NodeId, ProposalId, Term, VirtualTime};
 
 /// Maximum number of open rows. It bounds the memory of a long run in which nothing closes them.
 const OPEN_MAX: usize = 256;
@@ -73,6 +73,8 @@ pub struct Rows {
     /// The latest term of each candidate, and the servers that have voted for it in that term.
     votes: BTreeMap<NodeId, (Term, BTreeSet<NodeId>)>,
     won_term: Term,
+    /// When a vote request last deposed a leader. The election's row tells that, and stays open.
+    deposed_at: Option<VirtualTime>,
 
     requests: Requests,
     /// The workload's requests that have no answer yet.
@@ -180,6 +182,7 @@ impl Rows {
         if is_turning_point || self.has_changed_servers(now) {
             self.closed = self.count() - usize::from(self.continues_last_row(now));
             self.show_servers_in_last_row(now);
+            self.deposed_at = matches!(now.meaning.fact, Fact::OfElection(_)).then_some(now.line.at);
         }
         self.closed = self.closed.max(self.count().saturating_sub(OPEN_MAX));
     }
@@ -277,6 +280,11 @@ impl Rows {
     }
 
     fn begin(&mut self, now: Now<'_>, outcome: Outcome) -> usize {
+        // This row tells an effect of the step down, such as a refused read. So the election is above it.
+        if self.deposed_at.take() == Some(now.line.at) {
+            self.close();
+        }
+
         self.kept.push(Row {
             first: self.passed,
             head: now.line.clone(),
