@@ -3,9 +3,12 @@
 //!
 //! These tests only run a few seconds. `docs/TESTING.md` describes long runs.
 
-use raft_consensus::Rule;
+use raft_consensus::{Rule, RuleSet};
 use raft_server::machine::KeyValue;
-use raft_simulator::fuzz::{Options, budget, differs, is_of_its_kind, notice, run};
+use raft_simulator::check::Property;
+use raft_simulator::fuzz::{
+    Broken, Options, Plan, Run, budget, differs, is_of_its_kind, notice, run, shrink,
+};
 
 #[test]
 fn no_promise_is_broken_where_every_rule_is_kept() {
@@ -24,6 +27,39 @@ fn a_run_is_the_same_on_threads_and_through_a_save() {
             None,
             "raft-play fuzz --seed {seed} --twice-every 1"
         );
+    }
+}
+
+/// The result must be short and reproduce the failure, and every command in it must be necessary.
+#[test]
+fn shrinking_keeps_the_failure() {
+    let options = Options {
+        rules: RuleSet::sound().without(Rule::OneVotePerTerm),
+        ..Options::default()
+    };
+    let failed = (1..20)
+        .map(|seed| run::<KeyValue>(seed, &options))
+        .find(|run| run.failure.is_some())
+        .expect("one of the seeds detects the broken rule");
+
+    let small = shrink::<KeyValue>(&failed, &options, &|| true).expect("the failure is reproducible");
+    assert_eq!(small.failure.broken, Broken::Property(Property::VoteUnique));
+    assert!(small.plan.commands.len() <= 6, "{:#?}", small.plan.commands);
+
+    // A shrinker that must stop at once only repeats the plan.
+    let repeated = |plan: Plan| {
+        let run = Run {
+            plan,
+            end: small.end,
+            ..failed.clone()
+        };
+        shrink::<KeyValue>(&run, &options, &|| false)
+    };
+    assert_eq!(repeated(small.plan.clone()).as_ref(), Some(&small));
+    for place in 0..small.plan.commands.len() {
+        let mut plan = small.plan.clone();
+        plan.commands.remove(place);
+        assert_eq!(repeated(plan), None, "command {place} is unnecessary");
     }
 }
 

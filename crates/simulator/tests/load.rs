@@ -8,7 +8,6 @@ use lab::{Lab, act, id, isolate, lab, loaded, run, settled};
 use linearizability::{Limits, Verdict, judge};
 use raft_consensus::ProposalRefusal;
 use raft_consensus::types::NodeId;
-use raft_server::machine::{Inspect, KeyValue, StateMachine};
 use raft_simulator::playground::{
     ClientAnswer, Command, CommandError, HostKind, Load, RequestOutcome, Settings, TraceEvent, World,
     WorldOptions,
@@ -179,48 +178,9 @@ fn what_is_out_of_bounds_is_refused() {
     assert_eq!(world.settings().load, None);
 }
 
-/// A state machine without descriptions for its commands.
-#[derive(Default)]
-struct Mute(KeyValue);
-
-impl StateMachine for Mute {
-    fn apply(&mut self, command: &[u8]) -> bytes::Bytes {
-        self.0.apply(command)
-    }
-
-    fn query(&self, query: &[u8]) -> bytes::Bytes {
-        self.0.query(query)
-    }
-
-    fn snapshot(&self) -> Option<raft_server::machine::MachineSnapshot> {
-        self.0.snapshot()
-    }
-
-    fn restore(&mut self, reader: &mut dyn std::io::Read) -> Result<(), raft_server::machine::RestoreError> {
-        self.0.restore(reader)
-    }
-
-    fn perform_snapshot(
-        &mut self,
-        index: raft_consensus::types::LogIndex,
-    ) -> raft_server::machine::SnapshotTask {
-        self.0.perform_snapshot(index)
-    }
-}
-
-impl Inspect for Mute {
-    fn describe(command: &[u8]) -> String {
-        KeyValue::describe(command)
-    }
-
-    fn contents(&self) -> Vec<(String, String)> {
-        self.0.contents()
-    }
-}
-
 #[test]
 fn a_machine_that_offers_nothing_says_so() {
-    let mut world: World<Mute> = World::new(WorldOptions {
+    let mut world: World<crate::witness::Counter> = World::new(WorldOptions {
         nodes: 3,
         seed: 1,
         settings: Settings::default(),

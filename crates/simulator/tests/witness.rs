@@ -13,78 +13,40 @@ use raft_server::machine::{
 use raft_simulator::check::Property;
 use raft_simulator::playground::{Command, HostKind, Settings, Switch, World, WorldOptions};
 
-/// An error in a state machine. The returned numbers are added to its answers.
-trait Fault: Default + Send + 'static {
-    fn of_an_answer(&self) -> u64;
-    fn of_a_question(&self) -> u64;
-}
-
-/// No error.
-#[derive(Default)]
-struct Sound;
-
-impl Fault for Sound {
-    fn of_an_answer(&self) -> u64 {
-        0
-    }
-
-    fn of_a_question(&self) -> u64 {
-        0
-    }
-}
+/// The answer to a command or a query that begins with this sign depends on the server.
+const FAULTY: &str = "!";
 
 /// The number of machines created so far.
 static MACHINES: AtomicU64 = AtomicU64::new(0);
 
-/// The answers to commands depend on the server.
-struct Answers(u64);
-
-impl Default for Answers {
-    fn default() -> Self {
-        Self(MACHINES.fetch_add(1, Ordering::Relaxed))
-    }
-}
-
-impl Fault for Answers {
-    fn of_an_answer(&self) -> u64 {
-        self.0
-    }
-
-    fn of_a_question(&self) -> u64 {
-        0
-    }
-}
-
-/// The answers to queries depend on the server.
-#[derive(Default)]
-struct Questions(Answers);
-
-impl Fault for Questions {
-    fn of_an_answer(&self) -> u64 {
-        0
-    }
-
-    fn of_a_question(&self) -> u64 {
-        self.0.0
-    }
-}
-
-/// A state machine that counts the bytes of its commands.
-#[derive(Default)]
-struct Counter<F> {
+/// A state machine that counts the bytes of its commands. It offers no commands of its own.
+pub struct Counter {
     count: u64,
     snapshots: Snapshots,
-    fault: F,
+    /// Different in each machine.
+    number: u64,
 }
 
-impl<F: Fault> StateMachine for Counter<F> {
+impl Default for Counter {
+    fn default() -> Self {
+        Self {
+            count: 0,
+            snapshots: Snapshots::default(),
+            number: MACHINES.fetch_add(1, Ordering::Relaxed),
+        }
+    }
+}
+
+impl StateMachine for Counter {
     fn apply(&mut self, command: &[u8]) -> Bytes {
         self.count += command.len() as u64;
-        Bytes::from(format!("{} {}", self.count, self.fault.of_an_answer()))
+        self.query(command)
     }
 
-    fn query(&self, _: &[u8]) -> Bytes {
-        Bytes::from(format!("{} {}", self.count, self.fault.of_a_question()))
+    fn query(&self, query: &[u8]) -> Bytes {
+        let is_faulty = query.starts_with(FAULTY.as_bytes());
+        let error = if is_faulty { self.number } else { 0 };
+        Bytes::from(format!("{} {error}", self.count))
     }
 
     fn snapshot(&self) -> Option<MachineSnapshot> {
@@ -102,7 +64,7 @@ impl<F: Fault> StateMachine for Counter<F> {
     }
 }
 
-impl<F: Fault> Inspect for Counter<F> {
+impl Inspect for Counter {
     fn describe(command: &[u8]) -> String {
         format!("+{}", command.len())
     }
@@ -114,8 +76,8 @@ impl<F: Fault> Inspect for Counter<F> {
 
 /// Runs commands, reads from all servers, snapshots and a restart. Returns the first violated
 /// property.
-fn first_broken<F: Fault>() -> Option<Property> {
-    let mut world = World::<Counter<F>>::new(WorldOptions {
+fn first_broken(command: &str, query: &str) -> Option<Property> {
+    let mut world = World::<Counter>::new(WorldOptions {
         nodes: 3,
         seed: 42,
         settings: Settings::default(),
@@ -124,7 +86,7 @@ fn first_broken<F: Fault>() -> Option<Property> {
     })
     .expect("three nodes begin");
     let mut millis = 1_000;
-    let mut act = |world: &mut World<Counter<F>>, command| {
+    let mut act = |world: &mut World<Counter>, command| {
         millis += 37;
         world.run_until(VirtualTime::from_nanos(millis * 1_000_000));
         // Requests to a stopped server are refused.
@@ -132,10 +94,10 @@ fn first_broken<F: Fault>() -> Option<Property> {
     };
     act(&mut world, Command::Reroute(Switch::On));
     for round in 0..12 {
-        let command = "x".repeat(round + 1);
+        let command = command.repeat(round + 1);
         act(&mut world, Command::Propose { to: None, command });
         for node in (1..=3).map(NodeId::new) {
-            let (at, query) = (Some(node), String::new());
+            let (at, query) = (Some(node), query.to_owned());
             let way = [ReadWay::Index, ReadWay::Log, ReadWay::Lease][round % 3];
             act(&mut world, Command::Read { at, query, way });
         }
@@ -151,15 +113,15 @@ fn first_broken<F: Fault>() -> Option<Property> {
 
 #[test]
 fn a_machine_that_is_one_is_believed() {
-    assert_eq!(first_broken::<Sound>(), None);
+    assert_eq!(first_broken("x", ""), None);
 }
 
 #[test]
 fn answers_that_hang_on_the_machine_are_found() {
-    assert_eq!(first_broken::<Answers>(), Some(Property::ClientsSeeOneLog));
+    assert_eq!(first_broken(FAULTY, ""), Some(Property::ClientsSeeOneLog));
 }
 
 #[test]
 fn reads_that_hang_on_the_machine_are_found() {
-    assert_eq!(first_broken::<Questions>(), Some(Property::ClientsSeeOneLog));
+    assert_eq!(first_broken("x", FAULTY), Some(Property::ClientsSeeOneLog));
 }
