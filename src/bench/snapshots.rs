@@ -297,6 +297,7 @@ mod tests {
     use super::*;
 
     #[test]
+    #[ignore = "slow; ./check runs it"]
     fn a_new_server_installs_a_snapshot_during_writes() {
         let directory = tempfile::tempdir().unwrap();
         let work = SnapshotWork {

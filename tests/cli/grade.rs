@@ -292,6 +292,7 @@ fn a_gradebook_keeps_what_only_a_teacher_can_decide() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn sixty_students_get_their_points_in_the_gradebooks_of_moodle_and_canvas() {
     let (mut moodle, mut canvas) = (Vec::new(), Vec::new());
     let mut sheet = "\u{feff}Identifier,\"Full name\",Grade,\"Maximum grade\",\"Last modified (grade)\",\"Feedback comments\"\n".to_owned();

@@ -225,6 +225,7 @@ fn long_run(program: &str) -> Lab {
 
 /// A program that can dump its variables, one that can't, and one that never goes back in time.
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn dumps_change_nothing_but_the_speed() {
     if lacks_python() {
         return;
@@ -274,6 +275,7 @@ fn dumps_change_nothing_but_the_speed() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn a_wrong_restore_is_named() {
     if lacks_python() {
         return;
@@ -533,6 +535,7 @@ fn ctrl_c_ends_the_lab_and_its_programs() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn each_stage_of_the_lab_finds_its_mistakes() {
     if lacks_python() {
         return;
@@ -603,6 +606,7 @@ fn the_lab_shows_what_the_starter_lacks() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn the_fuzzer_tests_programs() {
     if lacks_python() {
         return;

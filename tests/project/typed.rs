@@ -130,6 +130,7 @@ fn each_name_and_alias_has_its_effect() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn the_new_commands_of_each_release_can_be_typed() {
     // The lists of the first releases also have names without their arguments.
     let is_whole = |path: &Path| {

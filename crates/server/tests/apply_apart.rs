@@ -241,6 +241,7 @@ fn nobody_waits_for_a_machine_that_is_restored() {
         let started = Instant::now();
         while started.elapsed() < Duration::from_millis(2_500) {
             write(200..210);
+            std::thread::sleep(Duration::from_millis(10));
             let status = late.status().unwrap();
             assert_eq!(
                 (status.term, status.role),

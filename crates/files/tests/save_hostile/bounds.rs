@@ -224,6 +224,7 @@ fn the_highest_term_to_begin_with_is_not_the_last_that_can_be_saved() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn a_save_larger_than_the_limit_is_read_when_the_limit_is_raised() {
     let folder = tempfile::tempdir().unwrap();
     let large = format!(

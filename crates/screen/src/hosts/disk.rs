@@ -260,7 +260,7 @@ mod tests {
         let text = std::fs::read_to_string(&path).unwrap();
         // Comments make the file large, and its contents stay the same.
         let comment = format!("// {}\n", "x".repeat(96));
-        std::fs::write(&path, comment.repeat(1 << 20) + &text).unwrap();
+        std::fs::write(&path, comment.repeat(1 << 17) + &text).unwrap();
         let name = path.to_str().unwrap();
         let shelf = Shelf::new(folder.path(), None);
         assert!(Store::is_large(&shelf, name));

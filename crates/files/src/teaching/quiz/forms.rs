@@ -343,6 +343,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow; ./check runs it"]
     fn each_form_has_questions_at_each_level_and_no_answer_dominates() {
         for form in Form::ALL {
             for level in ["easy", "medium", "hard"] {
