@@ -118,7 +118,7 @@ fn the_solution_passes_some_situations() {
 }
 
 #[test]
-#[ignore = "slow; ./check runs it"]
+#[ignore = "a wider search; tools/long-tests runs it"]
 fn the_solution_passes_each_situation() {
     assert_solution_passes(1);
 }
@@ -147,7 +147,7 @@ fn every_correct_style_passes_some_situations() {
 }
 
 #[test]
-#[ignore = "slow; ./check runs it"]
+#[ignore = "a wider search; tools/long-tests runs it"]
 fn every_correct_style_passes_all_situations() {
     assert_styles_pass(1);
 }

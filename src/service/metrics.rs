@@ -12,7 +12,7 @@ const BUCKETS: [f64; 13] = [
 /// Interval between summaries of the recorded durations. They would fill the memory otherwise.
 const UPKEEP: Duration = Duration::from_secs(5);
 
-/// Collects what the library reports through the crate [`metrics`].
+/// Collects what the library reports through the crate `metrics`.
 #[derive(Clone, Debug)]
 pub struct Metrics(PrometheusHandle);
 

@@ -250,7 +250,7 @@ fn freedom_is_never_called_wrong() {
 
 /// `raft-play fuzz --program` runs even more.
 #[test]
-#[ignore = "slow; ./check runs it"]
+#[ignore = "a wider search; tools/long-tests runs it"]
 fn freedom_is_never_called_wrong_with_more_seeds() {
     assert_never_wrong(2..=12);
 }

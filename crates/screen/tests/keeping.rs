@@ -466,13 +466,13 @@ fn a_random_player_loses_nothing() {
 #[test]
 #[ignore = "slow; ./check runs it"]
 fn more_random_players_lose_nothing() {
-    (2..12).for_each(play);
+    (2..6).for_each(play);
 }
 
 #[test]
 #[ignore = "takes minutes"]
 fn many_random_players_lose_nothing() {
-    (12..150).for_each(play);
+    (6..150).for_each(play);
 }
 
 #[test]
