@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io::{self, Read};
 use std::path::Path;
 
-use encoding_rs::{Encoding, UTF_16BE, UTF_16LE, WINDOWS_1252};
+use yore::code_pages::CP1252;
 
 use crate::syntax::past;
 
@@ -104,34 +104,34 @@ pub fn text_of(bytes: Vec<u8>) -> Result<String, TextError> {
 }
 
 /// Returns the byte order if the bytes are UTF-16. Without a mark, the text must begin in ASCII.
-fn utf16_of(bytes: &[u8]) -> Option<&'static Encoding> {
+fn utf16_of(bytes: &[u8]) -> Option<fn([u8; 2]) -> u16> {
     match bytes {
-        [0xff, 0xfe, ..] | [1..=127, 0, 1..=127, 0, ..] => Some(UTF_16LE),
-        [0xfe, 0xff, ..] | [0, 1..=127, 0, 1..=127, ..] => Some(UTF_16BE),
+        [0xff, 0xfe, ..] | [1..=127, 0, 1..=127, 0, ..] => Some(u16::from_le_bytes),
+        [0xfe, 0xff, ..] | [0, 1..=127, 0, 1..=127, ..] => Some(u16::from_be_bytes),
         _ => None,
     }
 }
 
 /// Returns the text, or the bytes if no encoding fits.
 fn decoded(bytes: Vec<u8>) -> Result<String, Vec<u8>> {
-    let (encoding, bytes) = match utf16_of(&bytes) {
-        Some(encoding) => (encoding, bytes),
-        None => match String::from_utf8(bytes) {
-            Ok(text) => return Ok(text),
-            // Windows-1252 accepts all bytes, so it would garble damaged UTF-8 in silence.
-            Err(error)
-                if error
-                    .as_bytes()
-                    .utf8_chunks()
-                    .all(|chunk| chunk.valid().is_ascii()) =>
-            {
-                (WINDOWS_1252, error.into_bytes())
-            }
-            Err(error) => return Err(error.into_bytes()),
-        },
+    if let Some(unit_of) = utf16_of(&bytes) {
+        let (pairs, []) = bytes.as_chunks() else {
+            return Err(bytes);
+        };
+        let text: Result<String, _> = char::decode_utf16(pairs.iter().copied().map(unit_of)).collect();
+        return text.map_err(|_| bytes);
+    }
+
+    let bytes = match String::from_utf8(bytes) {
+        Ok(text) => return Ok(text),
+        Err(error) => error.into_bytes(),
     };
-    let text = encoding.decode_without_bom_handling_and_without_replacement(&bytes);
-    text.map(String::from).ok_or(bytes)
+    // Windows-1252 accepts all bytes, so it would garble damaged UTF-8 in silence.
+    if bytes.utf8_chunks().all(|chunk| chunk.valid().is_ascii()) {
+        Ok(CP1252.decode(&bytes).into_owned())
+    } else {
+        Err(bytes)
+    }
 }
 
 fn with_plain_lines(mut text: String) -> String {
@@ -171,7 +171,31 @@ pub fn tidy(text: String) -> String {
 
 #[cfg(test)]
 mod tests {
+    use encoding_rs::{UTF_16BE, UTF_16LE, WINDOWS_1252};
+
     use super::*;
+
+    #[test]
+    fn bytes_mean_what_they_mean_to_a_browser() {
+        // The mark of UTF-16 is followed by letters, halves of surrogate pairs, and a lone byte.
+        let tails =
+            (0..=u8::MAX).flat_map(|byte| [vec![byte], vec![byte, byte], vec![0xd8, 0xd8, byte, byte]]);
+        let texts = tails
+            .flat_map(|tail| {
+                [(UTF_16LE, [0xff, 0xfe]), (UTF_16BE, [0xfe, 0xff])]
+                    .map(|(encoding, mark)| (encoding, [&mark[..], &tail].concat()))
+            })
+            .chain((0..=u8::MAX).map(|byte| (WINDOWS_1252, vec![b'a', byte])));
+
+        for (encoding, bytes) in texts {
+            let expected = encoding.decode_without_bom_handling_and_without_replacement(&bytes);
+            assert_eq!(
+                decoded(bytes.clone()).ok().as_deref(),
+                expected.as_deref(),
+                "{bytes:?}"
+            );
+        }
+    }
 
     #[test]
     fn every_encoding_and_line_end_gives_the_clean_text() {
