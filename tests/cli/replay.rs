@@ -114,6 +114,7 @@ fn a_snapshot_in_an_etcd_trace_has_the_entries_that_it_covers() {
 /// Three copies of a program log their events and answers, with snapshots, crashes and a server that
 /// needs a snapshot. The replay of the log ends like the run.
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn a_log_of_a_program_with_snapshots_leads_to_the_same_state() {
     if lacks_python() {
         return;

@@ -101,6 +101,7 @@ fn survive(seed: u64, named: &[String]) -> BTreeSet<NodeId> {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn copies_of_a_program_survive_faults() {
     if lacks_python() {
         return;

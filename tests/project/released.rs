@@ -107,6 +107,7 @@ fn assert_past(screen: &mut Screen, folder: &Path, expected: &Value) {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn saves_and_scenes_open_with_their_messages() {
     for (file, expected) in stored("saves", "ron").chain(stored("scenes", "ron")) {
         assert_shows(

@@ -298,6 +298,7 @@ fn a_delivered_message_travels_before_it_does_its_harm() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn a_replay_shows_what_its_result_speaks_of() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());

@@ -124,6 +124,7 @@ impl Learner {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn no_pair_of_openings_loses_work() {
     pairs::no_pair_loses_work::<Home>();
 }
@@ -460,13 +461,13 @@ fn play(seed: u64) {
 
 #[test]
 fn a_random_player_loses_nothing() {
-    (0..2).for_each(play);
+    play(0);
 }
 
 #[test]
 #[ignore = "slow; ./check runs it"]
 fn more_random_players_lose_nothing() {
-    (2..6).for_each(play);
+    (1..6).for_each(play);
 }
 
 #[test]

@@ -38,7 +38,6 @@ pages! {
     fn fuzzing() reads "docs/FUZZING.md";
     fn guide() reads "docs/GUIDE.md";
     fn histories() reads "docs/HISTORIES.md";
-    fn homework() reads "docs/HOMEWORK.md";
     fn http() reads "docs/HTTP.md";
     fn install() reads "docs/INSTALL.md";
     fn operations() reads "docs/OPERATIONS.md";
@@ -53,6 +52,8 @@ pages! {
     fn manual_of_experiments() reads "docs/EXPERIMENTS.md";
     #[ignore = "slow; ./check runs it"]
     fn manual_of_golab() reads "docs/GOLAB.md";
+    #[ignore = "slow; ./check runs it"]
+    fn manual_of_homework() reads "docs/HOMEWORK.md";
     #[ignore = "slow; ./check runs it"]
     fn manual_of_lab() reads "docs/LAB.md";
     #[ignore = "slow; ./check runs it"]

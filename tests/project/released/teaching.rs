@@ -17,6 +17,7 @@ fn words_of(html: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn printed_keys_stay_paired_with_their_questions() {
     let links = |key: &str| -> Vec<String> {
         let rests = key.split("<a href=\"").skip(1);

@@ -163,6 +163,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow; ./check runs it"]
     fn most_exercises_mislead_and_no_answer_dominates() {
         let all: Vec<Exercise> = (0..12).flat_map(|seed| exercises(seed, EXERCISES)).collect();
         let is_yes = |exercise: &Exercise| exercise.answer.answer == Verdict::Yes;

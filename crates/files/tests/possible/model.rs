@@ -333,6 +333,7 @@ fn compare_futures(logs: &[Vec<u8>], term: u8) {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn the_future_equals_that_of_the_model() {
     let all: BTreeSet<Vec<Vec<u8>>> = pasts(3, 2)
         .into_keys()

@@ -252,6 +252,7 @@ fn check_runs(seeds: std::ops::Range<u64>) -> BTreeMap<String, usize> {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn what_happens_is_possible_and_what_is_never_does_not_happen() {
     let counts = check_runs(385..397);
     assert!(
