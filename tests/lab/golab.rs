@@ -242,7 +242,7 @@ fn golab_reports_a_panic_a_flood_and_a_hang_and_lets_busy_loops_pass() {
 }
 
 #[test]
-#[ignore = "slow; ./check runs it"]
+#[ignore = "takes minutes"]
 fn golab_builds_a_program_that_raises_only_true_alarms() {
     if lacks_go() {
         return;
