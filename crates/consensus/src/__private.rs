@@ -1,3 +1,4 @@
 //! Items for the other crates of raft-play. This module is no API: it can change in any release.
 
+pub use crate::extensions::throttle::Room;
 pub use crate::rule::pitfall::{AnyRule, Pitfall};

@@ -113,6 +113,19 @@ impl SnapshotWriter for Vec<u8> {
     }
 }
 
+/// Reads entries back from a [`Store`]. It runs on another thread, while the store gets further writes.
+pub trait LogReader: Send {
+    /// Returns the entry at `first`, and as many following ones as are convenient, up to about a MiB.
+    ///
+    /// The server asks only for entries whose writes are durable. If a later write has removed the
+    /// entry, the server ignores the result.
+    ///
+    /// # Errors
+    ///
+    /// Returns the error of the operating system. The server stops if it still needs the entry.
+    fn read(&mut self, first: LogIndex) -> io::Result<Entries>;
+}
+
 /// A log store. Libraries can provide their own implementation.
 pub trait Store {
     /// A write that was not synced yet. It can move to another thread.
@@ -134,6 +147,12 @@ pub trait Store {
         _configuration: &Configuration,
     ) -> io::Result<Box<dyn SnapshotWriter>> {
         Ok(Box::new(Vec::new()))
+    }
+
+    /// Returns a reader for the entries of this store, including those that it gets later. A server
+    /// then keeps only recent entries in memory. By default, it keeps all until a snapshot replaces them.
+    fn log_reader(&self) -> Option<Box<dyn LogReader>> {
+        None
     }
 
     /// Makes a write durable. Blocks until the device has finished.

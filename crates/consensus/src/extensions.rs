@@ -4,6 +4,7 @@
 //! of the events in a trace, so it must not change.
 
 mod admission;
+mod cache;
 mod check_quorum;
 pub(crate) mod forwarding;
 mod lost_data;
@@ -14,6 +15,7 @@ pub(crate) mod safeguards;
 mod screening;
 mod sessions;
 pub(crate) mod snapshots;
+pub(crate) mod throttle;
 mod time_limits;
 mod transfer;
 
@@ -218,6 +220,7 @@ impl Raft {
             leader.uncommitted = uncommitted;
             leader.reading = reading;
         }
+        self.forget_stalls();
         self.state.volatile.led = self.term();
         self.state.volatile.served = SeenRequests::default();
     }
@@ -254,6 +257,7 @@ impl Raft {
         self.serve_reads(observer);
         self.abort_late_transfer(observer);
         self.check_quorum(observer);
+        self.note_stalls();
     }
 
     /// Answers a client of this server, or the server that has forwarded the request.
@@ -301,15 +305,15 @@ impl Raft {
         self.report_configuration_change(before, observer);
     }
 
-    /// Returns the last entry that the follower may acknowledge. It is less than `through` if its memory
-    /// is full.
+    /// Returns the last entry that the follower may acknowledge. It is less than `through` if its log is
+    /// full.
     pub(super) fn before_acknowledging(
         &mut self,
         leader: NodeId,
         through: LogIndex,
         round: Round,
     ) -> LogIndex {
-        let through = self.acknowledged_max().map_or(through, |most| through.min(most));
+        let through = self.last_with_room(through);
         self.acknowledge_durable(leader, through, round);
         through
     }

@@ -1,5 +1,6 @@
-//! The replicated log in memory: shared runs of entries, and a growing tail.
+//! The replicated log in memory: what is known of evicted entries, shared runs, and a growing tail.
 
+mod evicted;
 mod runs;
 #[cfg(test)]
 mod tests;
@@ -7,7 +8,8 @@ mod tests;
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
-use self::runs::Runs;
+use self::evicted::Evicted;
+use self::runs::{Runs, fitting};
 use crate::types::{Configuration, Entries, Entry, LogIndex, LogPosition, Payload, Term};
 
 /// A log. Two logs are equal if they have equal entries at equal indices. The division into runs
@@ -22,7 +24,9 @@ pub struct Log {
     last: LogPosition,
     /// The configuration at `base`, then all later ones with the indices of their entries.
     configurations: Vec<(LogIndex, Arc<Configuration>)>,
-    /// Entries up to the last [`seal`](Self::seal).
+    /// The first entries, if they are only in the store.
+    evicted: Evicted,
+    /// The other entries up to the last [`seal`](Self::seal).
     runs: Runs,
     /// Entries since the last [`seal`](Self::seal).
     tail: Vec<Entry>,
@@ -44,6 +48,7 @@ impl Log {
             base,
             last: base,
             configurations: vec![(base.index, configuration)],
+            evicted: Evicted::default(),
             runs: Runs::default(),
             tail: Vec::new(),
             tail_weight: 0,
@@ -105,10 +110,67 @@ impl Log {
             return;
         }
         self.seal();
+        self.evicted.drop_through(base.index);
         self.runs.drop_through(base.index);
         self.configurations.retain(|(index, _)| *index > base.index);
         self.configurations.insert(0, (base.index, configuration));
         self.base = base;
+    }
+
+    /// Frees the memory of entries up to `index`, which a [`LogReader`](crate::durable::LogReader) can
+    /// read again. Entries that were appended together with a later one can stay.
+    ///
+    /// The log keeps their terms, weights and configurations. [`entry`](Self::entry),
+    /// [`iter`](Self::iter) and comparisons of logs leave them out.
+    pub fn evict_through(&mut self, index: LogIndex) {
+        self.seal();
+        for run in self.runs.iter().take_while(|run| run.last_index() <= index) {
+            self.evicted.add(run);
+        }
+        self.runs.drop_through(self.__private_last_evicted());
+    }
+
+    /// Returns the last entry that is only in the store, or the base. This is no API.
+    #[doc(hidden)]
+    pub fn __private_last_evicted(&self) -> LogIndex {
+        self.evicted.last_index().unwrap_or(self.base.index)
+    }
+
+    /// Returns the weight of the entries that are not evicted, in bytes. This is no API.
+    #[doc(hidden)]
+    pub fn __private_weight_in_memory(&self) -> u64 {
+        self.runs.weight() + self.tail_weight
+    }
+
+    /// True if the log has this entry, and it need not be read from the store.
+    #[inline]
+    pub(crate) fn has_in_memory(&self, index: LogIndex) -> bool {
+        let is_evicted = index <= self.__private_last_evicted() && self.evicted.loaded_run(index).is_none();
+        index <= self.last.index && !is_evicted
+    }
+
+    /// Makes evicted entries available again. Returns false if they are not those of this log.
+    pub(crate) fn load(&mut self, entries: &Entries) -> bool {
+        // Later entries may have been replaced since they were read.
+        let entries = entries.ending_before(self.__private_last_evicted().next());
+        let is_own = entries.first_index() > self.base.index
+            && !entries.is_empty()
+            && entries.last_position() == self.position_at(entries.last_index());
+        if is_own {
+            self.evicted.load(entries);
+        }
+        is_own
+    }
+
+    /// Evicts the loaded runs again that contain none of these entries.
+    pub(crate) fn keep_loaded(&mut self, needed: &[LogIndex]) {
+        self.evicted.keep_loaded(needed);
+    }
+
+    /// Iterates over the terms of all entries in order. Evicted entries can share one item.
+    pub(crate) fn terms(&self) -> impl Iterator<Item = Term> {
+        let in_memory = self.iter().map(|(_, entry)| entry.term);
+        self.evicted.terms().chain(in_memory)
     }
 
     /// Returns the index of the first entry. If the log is empty, returns the index that its first
@@ -134,8 +196,10 @@ impl Log {
             Some(self.last.term)
         } else if index == self.base.index {
             Some(self.base.term)
+        } else if let Some(entry) = self.entry(index) {
+            Some(entry.term)
         } else {
-            self.entry(index).map(|entry| entry.term)
+            self.evicted.term_at(index).filter(|_| index > self.base.index)
         }
     }
 
@@ -151,7 +215,8 @@ impl Log {
             let offset = usize::try_from(index.since(sealed_last) - 1).ok()?;
             return self.tail.get(offset);
         }
-        self.runs.entry(index)
+        let loaded = || self.evicted.loaded_run(index)?.entry(index);
+        self.runs.entry(index).or_else(loaded)
     }
 
     /// Iterates over the entries with their indices.
@@ -174,7 +239,7 @@ impl Log {
 
     /// Returns the total weight of the entries in bytes.
     pub fn weight(&self) -> u64 {
-        self.runs.weight() + self.tail_weight
+        self.evicted.weight() + self.__private_weight_in_memory()
     }
 
     /// Returns the weight of the entries after `after`, up to and including `through`. The cost
@@ -188,7 +253,8 @@ impl Log {
     fn weight_through(&self, index: LogIndex) -> u64 {
         let in_tail = usize::try_from(index.since(self.sealed_last())).unwrap_or(usize::MAX);
         let in_tail = &self.tail[..in_tail.min(self.tail.len())];
-        self.runs.weight_through(index) + in_tail.iter().map(Entry::weight).sum::<u64>()
+        let sealed = self.evicted.weight_through(index) + self.runs.weight_through(index);
+        sealed + in_tail.iter().map(Entry::weight).sum::<u64>()
     }
 
     /// Appends an entry.
@@ -234,6 +300,7 @@ impl Log {
         let cut = self.tail.drain(kept.min(self.tail.len())..);
         self.tail_weight -= cut.map(|entry| entry.weight()).sum::<u64>();
         self.runs.truncate_from(index);
+        self.evicted.truncate_from(index, self.base.index);
         self.last = last;
     }
 
@@ -255,14 +322,21 @@ impl Log {
     /// are copied, but their commands are still shared. The log must be sealed.
     pub fn slice(&self, from: LogIndex, max_entries: usize, max_weight: u64) -> Entries {
         debug_assert!(self.tail.is_empty(), "the log must be sealed");
-        self.runs.slice(from, max_entries, max_weight)
+        let Some(loaded) = self.evicted.loaded_run(from) else {
+            return self.runs.slice(from, max_entries, max_weight);
+        };
+        let rest = loaded.starting_at(from);
+        rest.take(fitting(rest.as_slice().iter(), max_entries, max_weight))
     }
 
     /// Returns the entries from `from` to the end of their run, without copying. The log must be
     /// sealed.
     pub fn run_from(&self, from: LogIndex) -> Entries {
         debug_assert!(self.tail.is_empty(), "the log must be sealed");
-        self.runs.run_from(from)
+        match self.evicted.loaded_run(from) {
+            Some(loaded) => loaded.starting_at(from),
+            None => self.runs.run_from(from),
+        }
     }
 
     /// Returns the last position at or before `index` whose term is at most `term`.
@@ -292,7 +366,8 @@ impl Log {
     }
 
     fn sealed_last(&self) -> LogIndex {
-        self.runs.last_index().unwrap_or(self.base.index)
+        let last = self.runs.last_index();
+        last.unwrap_or_else(|| self.__private_last_evicted())
     }
 }
 

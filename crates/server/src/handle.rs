@@ -20,7 +20,9 @@ use crate::consensus::{Log, Persistent};
 use crate::engine::admission::Admission;
 use crate::engine::apply::Applier;
 use crate::engine::deferring::DeferringWal;
+use crate::engine::gauge::Gauge;
 use crate::engine::handover::Handover;
+use crate::engine::log_reads::ReadThread;
 use crate::engine::mailbox::{Mailbox, ServerMessage};
 use crate::engine::open_requests::OpenRequests;
 use crate::engine::reads::Reads;
@@ -32,11 +34,12 @@ use crate::identity::addresses::Addresses;
 use crate::identity::begin::{Begin, BeginError};
 use crate::identity::founding::{self, Founding};
 use crate::identity::newcomers::Newcomers;
-use crate::identity::starts;
+use crate::identity::{owner, starts};
 use crate::machine::{AnswerFile, StateMachine};
 use crate::network::links::{ClosedLinks, Links, PeerVersions};
 use crate::network::transport::Transport;
-use crate::node::{Effects, Node, StartError, recovered_state};
+use crate::node::cache::Cache;
+use crate::node::{Effects, Node, StartError};
 use crate::observer::TracingObserver;
 use crate::options::ServerOptions;
 use crate::reporting::journal::Journal;
@@ -44,7 +47,8 @@ use crate::reporting::report::{Reporter, SyncTime};
 use crate::reporting::status::{Health, Status};
 use crate::storage::memory::MemoryStore;
 use crate::storage::real::{DirectoryError, RealDisk};
-use crate::storage::wal::{TornTail, Wal};
+use crate::storage::space::Volume;
+use crate::storage::wal::TornTail;
 use crate::types::disk::Disk;
 use crate::types::{Incarnation, LogIndex, LogPosition};
 
@@ -131,12 +135,14 @@ struct Storage<M, S: GroupSync> {
     close: fn(Node<M, S>),
     /// The directory for the files beside the log. `None` for a server in memory.
     disk: Option<RealDisk>,
+    volume: Volume,
 }
 
 impl<M: StateMachine, S: GroupSync + 'static> Storage<M, S> {
     fn durable(
         options: &ServerOptions,
         disk: Option<RealDisk>,
+        volume: Volume,
         close: fn(Node<M, S>),
     ) -> Result<Self, ServerError> {
         let name = format!("raft-sync-{}", options.id.number());
@@ -147,6 +153,7 @@ impl<M: StateMachine, S: GroupSync + 'static> Storage<M, S> {
             finished_syncs,
             close,
             disk,
+            volume,
         })
     }
 
@@ -161,6 +168,16 @@ impl<M: StateMachine, S: GroupSync + 'static> Storage<M, S> {
             starts::record(&mut disk, node.settings().raft.incarnation)?;
         }
         Ok((founding, addresses))
+    }
+}
+
+impl<M: StateMachine, S: GroupSync> Node<M, S> {
+    /// Turns on all that a real server has, and the playground lacks.
+    pub(crate) fn host(&mut self, options: &ServerOptions, cache: Option<Cache>) {
+        self.set_applying(options.applying);
+        self.set_hosted();
+        self.enable_safeguards();
+        self.set_budget(options.budget(), cache);
     }
 }
 
@@ -212,15 +229,15 @@ impl Server {
         let prepared = begin.prepare(disk, options.identity(), options.wal);
         let (disk, genesis) = prepared.map_err(|source| ServerError::begin(directory, source))?;
         let settings = options.node_settings(genesis, starts::next(&disk).map_err(ServerError::Io)?);
-        let storage = Storage::durable(options, disk.share(), |node| {
+        let volume = Volume::of(directory.into());
+        let storage = Storage::durable(options, disk.share(), volume.clone(), |node| {
             DeferringWal::close(node.into_store());
         })?;
 
-        let (wal, mut recovered) =
-            Wal::open(disk, options.identity(), options.wal).map_err(StartError::from)?;
-        let cut = recovered.cut.take();
-        let content = recovered_state(&settings, recovered);
-        let (node, effects) = Node::with_store(settings, DeferringWal::new(wal), content, machine)?;
+        let cached = options.budget().cached(&options.limits);
+        let (wal, content, cut) =
+            DeferringWal::open(disk, volume, &settings, cached).map_err(StartError::from)?;
+        let (node, effects) = Node::with_store(settings, wal, content, machine)?;
         check_machine(node.machine(), Some(&node.state().persistent.log), directory)?;
         let mut server = Self::run(options, node, effects, storage, connect)?;
         server.cut = cut;
@@ -247,7 +264,9 @@ impl Server {
     ) -> Result<Self, ServerError> {
         options.check().map_err(ServerError::Options)?;
         check_machine(&machine, Some(&content.log), directory)?;
-        let disk = RealDisk::open(directory)?;
+        let mut disk = RealDisk::open(directory)?;
+        owner::check(&disk, options.identity(), &content.log)
+            .map_err(|error| ServerError::begin(directory, error.into()))?;
         let is_empty =
             content.metadata == Metadata::default() && content.log.last_index() == LogIndex::GENESIS;
         if is_empty && founding::has_committed(&disk).map_err(ServerError::Io)? {
@@ -261,11 +280,13 @@ impl Server {
             .clone();
         let settings = options.node_settings(genesis, starts::next(&disk).map_err(ServerError::Io)?);
         let (node, effects) = Node::with_store(settings, store, content, machine)?;
+        owner::record(&mut disk, options.id).map_err(ServerError::Io)?;
         Self::run(
             options,
             node,
             effects,
-            Storage::durable(options, Some(disk), drop)?,
+            // The store can be on another volume than the directory.
+            Storage::durable(options, Some(disk), Volume::unknown(), drop)?,
             connect,
         )
     }
@@ -300,6 +321,7 @@ impl Server {
             finished_syncs,
             close: drop,
             disk: None,
+            volume: Volume::unknown(),
         };
         Self::run(options, node, effects, storage, connect)
     }
@@ -331,16 +353,17 @@ impl Server {
             syncer,
             finished_syncs,
             close,
+            volume,
             ..
         } = storage;
         let name = |work| format!("raft-{work}-{}", options.id.number());
         let (applier, apply_thread) = Applier::start(name("apply")).map_err(ServerError::Thread)?;
         let (snapshots, snapshot_thread) =
             SnapshotThread::start(name("snapshot"), messages.clone()).map_err(ServerError::Thread)?;
-        node.set_applying(options.applying);
-        node.set_hosted();
-        node.set_budget(options.budget());
-        node.enable_safeguards();
+        let reader = node.store().log_reader();
+        let started = reader.map(|reader| ReadThread::start(name("read"), reader, messages.clone()));
+        let (log_reads, read_thread) = started.transpose().map_err(ServerError::Thread)?.unzip();
+        node.host(options, log_reads.is_some().then(Cache::default));
         let timers = Timers::new(options);
         let links = Links::new(&mailbox, options.election_timeout);
         let watch = Watch::new(Status::of(&node, 0, &links, timers.now()), health.clone());
@@ -354,6 +377,8 @@ impl Server {
             syncer,
             applier,
             snapshots,
+            log_reads,
+            gauge: Gauge::new(volume),
             now: timers.now(),
             timers,
             founding,
@@ -384,6 +409,7 @@ impl Server {
             // The sync thread ends after its last write, because the channel to it is closed.
             let synced = finished_syncs.thread.map_or(Ok(()), JoinHandle::join);
             let worked = apply_thread.join().and(snapshot_thread.join());
+            let worked = worked.and(read_thread.map_or(Ok(()), JoinHandle::join));
             let ended = match ended {
                 Ok(Ok(node)) => {
                     // The directory is unlocked only now.

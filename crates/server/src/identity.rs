@@ -5,6 +5,7 @@ pub(crate) mod adoption;
 pub(crate) mod begin;
 pub(crate) mod founding;
 pub(crate) mod newcomers;
+pub(crate) mod owner;
 pub(crate) mod recovery;
 pub(crate) mod side_file;
 pub(crate) mod starts;

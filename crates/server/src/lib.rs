@@ -33,6 +33,7 @@
 //! - An apply thread. It restores the state machine from snapshots. If [`ServerOptions::applying`]
 //!   says so, it also applies commands and answers queries. It takes slow queries in any case.
 //! - A snapshot thread. It writes snapshot files.
+//! - A read thread. It fetches entries that have left memory, for example for a follower that lags.
 
 mod client;
 mod cluster;
@@ -70,6 +71,7 @@ pub use network::links::LinkError;
 pub use network::tcp::{MutualTls, TlsStream};
 pub use network::tcp::{PlainTcp, StreamLayer, TcpLinks, TcpTransport};
 pub use network::transport::{ByteLinks, LocalNetwork, Transport};
+pub use node::budget::Shortage;
 pub use options::ServerOptions;
 pub use reporting::journal::{JournalPage, JournalWrite, NodeState, Step, Summary, unix_time};
 pub use reporting::status::{Health, PeerStatus, ReplicationStatus, Status};

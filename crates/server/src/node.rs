@@ -6,6 +6,7 @@
 
 mod backoff;
 pub(crate) mod budget;
+pub(crate) mod cache;
 mod callers;
 mod gossip;
 #[cfg(feature = "simulation")]
@@ -30,6 +31,7 @@ use bytes::Bytes;
 
 use self::backoff::Backoff;
 use self::budget::Budget;
+use self::cache::Cache;
 use self::gossip::foreign;
 use self::proposals::Proposals;
 use self::snapshot::{Backlog, SnapshotInProgress};
@@ -37,6 +39,7 @@ use self::work::MachinePlace;
 use crate::consensus::durable::{Driver, PendingSend, Store};
 use crate::consensus::{Input, Observer, Output, Raft, Settings, State};
 use crate::machine::{Execution, SerialCheck, SessionTable, StateMachine};
+use crate::storage::space::Space;
 use crate::storage::wal::{Identity, WalOptions};
 use crate::types::{
     ClientRequest, ClusterId, Configuration, Entry, Envelope, LocalTime, LogIndex, LogPosition, Message,
@@ -65,7 +68,7 @@ pub struct NodeSettings {
 }
 
 impl NodeSettings {
-    fn identity(&self) -> Identity {
+    pub(crate) fn identity(&self) -> Identity {
         Identity {
             cluster: self.cluster,
             node: self.raft.id,
@@ -98,6 +101,12 @@ pub struct Node<M, S: Store> {
     budget: Budget,
     /// True if the state machine has refused a snapshot, and the limit is automatic.
     refuses_snapshots: bool,
+    /// `None` if all entries of the log are in memory.
+    cache: Option<Cache>,
+    /// The volume of the log, as the host last measured it.
+    space: Space,
+    /// True if the last snapshot did not fit on the disk.
+    lacks_room_for_snapshot: bool,
     proposals: Proposals,
     /// Queries of the reads that are not answered yet.
     queries: BTreeMap<ProposalId, Bytes>,
@@ -231,6 +240,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         self.answer_ready(effects);
         self.end_stalled_waits(now, effects, observer);
         self.correct_repeated(effects);
+        self.evict();
         self.begin_due_snapshot(now);
         self.throttle_leader();
         effects.taking = self.taking();
@@ -385,7 +395,10 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         let mut next = applied.next();
         while next <= commit {
             let run = self.raft.state().persistent.log.run_from(next);
-            assert!(!run.is_empty(), "committed entries are in the log");
+            if run.is_empty() {
+                assert!(self.cache.is_some(), "committed entries are in the log");
+                break;
+            }
             for (index, entry) in run.iter().take_while(|(index, _)| *index <= commit) {
                 let execution = self.machine.here_mut().apply(index, &entry.payload, check);
                 self.machine.here().check()?;
@@ -399,7 +412,10 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             }
             next = run.last_index().next();
         }
-        self.raft.absorb(now, Input::Applied(commit), observer);
+        let through = next.previous().min(commit);
+        if through > applied {
+            self.raft.absorb(now, Input::Applied(through), observer);
+        }
         Ok(())
     }
 

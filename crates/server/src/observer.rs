@@ -2,6 +2,7 @@
 
 use crate::consensus::{Event, Observer};
 use crate::network::links::LinkError;
+use crate::node::budget::Shortage;
 use crate::types::{LogIndex, NodeId, Term};
 
 /// Logs the events of one server.
@@ -33,6 +34,17 @@ impl TracingObserver {
     pub(super) fn data_lost(self, follower: NodeId, acknowledged: LogIndex) {
         let advice = "remove it from the cluster, and add a new server under a new id";
         tracing::error!(node = %self.node, %follower, %acknowledged, advice, "a follower lost data that it had acknowledged");
+    }
+
+    /// Logs that a follower was left behind by the log again.
+    pub(super) fn follower_behind(self, follower: NodeId, lag: u64) {
+        let advice = "its link, disk or state machine may be slower than the writers";
+        tracing::warn!(node = %self.node, %follower, lag, advice, "a follower can't catch up, and needs another snapshot");
+    }
+
+    /// Logs what keeps the server from taking writes.
+    pub(super) fn shortage(self, shortage: Shortage) {
+        tracing::warn!(node = %self.node, reason = %shortage, "the server lacks room for writes");
     }
 
     /// Logs a link that this server refused or closed. The sender logs the same reason.
@@ -100,6 +112,12 @@ impl TracingObserver {
 
     #[expect(clippy::unused_self, reason = "the feature `tracing` needs the node")]
     pub(super) fn data_lost(self, _: NodeId, _: LogIndex) {}
+
+    #[expect(clippy::unused_self, reason = "the feature `tracing` needs the node")]
+    pub(super) fn follower_behind(self, _: NodeId, _: u64) {}
+
+    #[expect(clippy::unused_self, reason = "the feature `tracing` needs the node")]
+    pub(super) fn shortage(self, _: Shortage) {}
 
     #[expect(clippy::unused_self, reason = "the feature `tracing` needs the node")]
     pub(super) fn link_closed(self, _: &LinkError) {}

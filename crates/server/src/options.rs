@@ -62,15 +62,19 @@ pub struct ServerOptions {
     /// Limits for messages and for the log, and when to take snapshots. Commands, requests and
     /// chunks can have up to 32 MiB, and a request up to 65,536 entries.
     ///
-    /// If `compaction` has a `weight`, a snapshot of at least 64 MiB is not replaced before the entries
-    /// after it have half its size, or the memory is nearly full.
+    /// If `compaction` has a `weight`, a snapshot of at least 1 MiB is not replaced before the entries
+    /// after it have its size, or the disk is nearly full. If the whole log is in memory, half its size is
+    /// enough.
     pub limits: Limits,
-    /// Limit for the log and the waiting requests together, in bytes, from 1 MiB on. Near it, writers
-    /// wait for up to three election timeouts, and then get [`Overloaded`](crate::AskError::Overloaded).
-    /// The server lowers [`limits`](Self::limits) to fit, and takes snapshots as needed.
+    /// Limit for the entries in memory and the waiting requests together, in bytes, from 1 MiB on. Near
+    /// it, writers wait for up to three election timeouts, and then get
+    /// [`Overloaded`](crate::AskError::Overloaded). The server lowers [`limits`](Self::limits) to fit, and
+    /// takes snapshots as needed. `None` means 512 MiB, or more for larger `limits`.
     ///
-    /// `None` means 512 MiB, or more for larger `limits` or a snapshot of more than 192 MiB. Then a server
-    /// keeps all applied entries if `compaction` has no `weight`, or if its state machine
+    /// Older entries are only on the disk. A server without a disk, or with a store without a
+    /// [`log_reader`](crate::consensus::durable::Store::log_reader), has its whole log in memory. There,
+    /// `None` also grows with a snapshot of more than 192 MiB. And it keeps all applied entries if
+    /// `compaction` has no `weight`, or if the state machine
     /// [refuses](crate::machine::SnapshotError::Refused) all snapshots.
     pub memory_limit: Option<u64>,
     /// Options of the log. Not used by servers without a disk.
@@ -248,7 +252,7 @@ impl ServerOptions {
                 auto_promote: self.auto_promote,
                 reroute: self.reroute,
                 drift_ppm: self.drift_ppm,
-                limits: self.budget().fit(self.limits),
+                limits: self.limits,
                 rules: RuleSet::default(),
             },
             wal: self.wal,

@@ -15,6 +15,7 @@ mod contents;
 mod name;
 pub mod real;
 pub mod simulated;
+pub(crate) mod space;
 mod syncing;
 pub mod wal;
 

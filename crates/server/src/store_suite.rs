@@ -8,7 +8,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use fastrand::Rng;
 
-use crate::consensus::durable::{GroupSync, Metadata, Write};
+use crate::consensus::durable::{GroupSync, LogReader, Metadata, Write};
 use crate::consensus::{Log, Persistent};
 use crate::types::{
     ClusterTime, Configuration, Entries, Entry, JoinToken, LogIndex, LogPosition, NodeId, Payload,
@@ -29,7 +29,8 @@ const SHOWN: usize = 600;
 /// entries and configurations of all kinds, truncations and snapshots, with small and large numbers and
 /// data. It syncs them alone and in groups, and opens the store again.
 ///
-/// Synced writes must then be there. Later ones may be missing, but only whole and from the end.
+/// Synced writes must then be there. Later ones may be missing, but only whole and from the end. If the store
+/// has a [`log_reader`](crate::consensus::durable::Store::log_reader), that must return all synced entries.
 ///
 /// It can't cut the power, so it does not notice a store that forgets to sync.
 ///
@@ -53,11 +54,62 @@ pub fn check_store<S: GroupSync, E: Display>(
         for _ in 0..STARTS {
             let (store, content) =
                 open(&folder, &founders).map_err(|error| failed(format!("can't open: {error}")))?;
-            let state = pick(allowed, &content)
+            let state = with_evicted(content, &store)
+                .and_then(|content| pick(allowed, &content))
                 .map_err(|what| failed(format!("{what}, after {}", listed(&writes))))?;
             writes.clear();
             allowed = exercise(store, state, &mut writes, random)
                 .map_err(|what| failed(format!("{what}, in {}", listed(&writes))))?;
+        }
+    }
+    Ok(())
+}
+
+/// Returns the content of a store with the entries that it has left on the disk.
+fn with_evicted(mut content: Persistent, store: &impl GroupSync) -> Result<Persistent, String> {
+    let (base, evicted) = (content.log.base(), content.log.__private_last_evicted());
+    if evicted == base.index {
+        return Ok(content);
+    }
+    let mut reader = store
+        .log_reader()
+        .ok_or("evicted entries without a `log_reader`")?;
+
+    let mut log = Log::after(base, Arc::clone(content.log.configuration_at(base.index)));
+    while log.last_index() < evicted {
+        log.extend(read(&mut *reader, log.last_index().next())?.ending_before(evicted.next()));
+    }
+    content.log.iter().for_each(|(_, entry)| log.push(entry.clone()));
+    content.log = log;
+    Ok(content)
+}
+
+fn read(reader: &mut dyn LogReader, first: LogIndex) -> Result<Entries, String> {
+    let entries = reader
+        .read(first)
+        .map_err(|error| format!("`read` failed at entry {first}: {error}"))?;
+    if entries.is_empty() || entries.first_index() != first {
+        return Err(format!("`read` does not begin with entry {first}"));
+    }
+    Ok(entries)
+}
+
+/// Reads all entries, and once more those from a random one on.
+fn check_reader(reader: &mut dyn LogReader, log: &Log, random: &mut Rng) -> Result<(), String> {
+    let (first, last) = (log.first_index(), log.last_index());
+    for mut next in [
+        first,
+        LogIndex::new(random.u64(first.number()..=last.next().number())),
+    ] {
+        while next <= last {
+            let entries = read(reader, next)?;
+            if let Some((index, _)) = entries
+                .iter()
+                .find(|(index, entry)| log.entry(*index) != Some(entry))
+            {
+                return Err(format!("`read` returns a wrong entry {index}"));
+            }
+            next = entries.last_index().next();
         }
     }
     Ok(())
@@ -132,6 +184,14 @@ fn exercise<S: GroupSync>(
     random: &mut Rng,
 ) -> Result<Vec<Persistent>, String> {
     let (mut allowed, mut sequence) = (vec![state.clone()], WriteSequence::default());
+    // The reader has its own random numbers, so that all stores get the same writes.
+    let (mut reader, mut places) = (store.log_reader(), random.clone());
+    let mut check_entries = |state: &Persistent| match &mut reader {
+        Some(reader) => check_reader(&mut **reader, &state.log, &mut places),
+        None => Ok(()),
+    };
+    check_entries(&state)?;
+
     for _ in 0..random.usize(1..6) {
         sequence = sequence.next();
         let mut write = random_write(&state, sequence, random);
@@ -145,6 +205,7 @@ fn exercise<S: GroupSync>(
         let sync = sync.map_err(|error| format!("`begin` failed: {error}"))?;
         if random.u8(..3) > 0 {
             store.settle(S::sync(sync).map_err(|error| format!("`sync` failed: {error}"))?);
+            check_entries(&next)?;
             allowed.clear();
         }
         state = next;
@@ -313,8 +374,10 @@ mod tests {
     use super::*;
     use crate::ServerOptions;
     use crate::consensus::durable::Store;
+    use crate::engine::deferring::DeferringWal;
     use crate::node::recovered_state;
     use crate::storage::real::RealDisk;
+    use crate::storage::space::Volume;
     use crate::storage::{Syncing, wal::Wal};
     use crate::types::{Address, Incarnation};
 
@@ -328,6 +391,63 @@ mod tests {
                 .map(|(wal, found)| (wal, recovered_state(&settings, found)))
         };
         check_store(tempfile::tempdir().unwrap().path(), open).unwrap();
+    }
+
+    #[test]
+    fn the_log_of_a_server_passes_with_evicted_entries() {
+        let mut options = ServerOptions::new(NodeId::new(1), Address::new("s1").unwrap());
+        options.wal.segment_bytes = 2_000;
+        let open = |folder: &Path, founders: &Configuration| {
+            let disk = RealDisk::open_with(folder, Syncing::Never).unwrap();
+            let settings = options.node_settings(founders.clone(), Incarnation::new(1));
+            DeferringWal::open(disk, Volume::unknown(), &settings, 500)
+                .map(|(wal, content, _)| (wal, content))
+        };
+        check_store(tempfile::tempdir().unwrap().path(), open).unwrap();
+    }
+
+    /// Reads the entries that the store had when it was opened.
+    struct Stale(Log);
+
+    impl LogReader for Stale {
+        fn read(&mut self, first: LogIndex) -> std::io::Result<Entries> {
+            Ok(self.0.run_from(first))
+        }
+    }
+
+    #[test]
+    fn a_store_whose_reader_misses_later_writes_fails() {
+        struct WithReader(Persistent);
+        impl GroupSync for WithReader {}
+        impl Store for WithReader {
+            type Sync = ();
+            type Synced = ();
+            type Error = Infallible;
+
+            fn begin(&mut self, write: &Write) -> Result<(), Infallible> {
+                self.0.apply(write);
+                Ok(())
+            }
+
+            fn log_reader(&self) -> Option<Box<dyn LogReader>> {
+                Some(Box::new(Stale(self.0.log.clone())))
+            }
+
+            fn sync((): ()) -> Result<(), Infallible> {
+                Ok(())
+            }
+
+            fn settle(&mut self, (): ()) {}
+        }
+
+        let fault = check_store(tempfile::tempdir().unwrap().path(), |_, founders| {
+            let content = Persistent {
+                log: Log::after(LogPosition::GENESIS, founders.clone().into()),
+                ..Persistent::default()
+            };
+            Ok::<_, Infallible>((WithReader(content.clone()), content))
+        });
+        assert!(fault.unwrap_err().contains("`read` does not begin with entry"));
     }
 
     /// Changes a write to a store with this content.

@@ -123,6 +123,7 @@ impl Raft {
             let silent_ms = u64::try_from(silence.as_millis()).unwrap_or(u64::MAX);
             return Err(ChangeRefusal::NotAnswering { server, silent_ms });
         }
+        self.check_storing(server)?;
         let has_caught_up = round.is_none_or(|round| {
             progress.matched >= round.goal || (round.keeps_up && now.since(round.since) < timeout)
         });

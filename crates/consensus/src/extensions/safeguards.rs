@@ -1,10 +1,12 @@
 //! Precautions of real servers. Raft is safe without them, and lessons show what happens then.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use crate::batch::DurabilityRequirement;
+use crate::extensions::throttle::Throttle;
 use crate::io::{Input, TimerChange};
+use crate::progress::ReplicationState;
 use crate::raft::Raft;
 use crate::state::Role;
 use crate::types::{
@@ -20,8 +22,11 @@ const RETAINED_WEIGHT_MAX: u64 = 32 << 20;
 pub(crate) struct Safeguards {
     /// Servers whose connections have closed since their last messages.
     disconnected: BTreeSet<NodeId>,
-    /// The last entry that a follower acknowledges while its memory is full.
-    acknowledged_max: Option<LogIndex>,
+    /// The servers that lack entries of this leader: the last one that each has stored, and since when.
+    stalls: BTreeMap<NodeId, (LogIndex, LocalTime)>,
+    pub(super) throttle: Throttle,
+    /// Maximum weight of the entries that stay behind a snapshot because a follower needs them, in bytes.
+    kept_weight: u64,
     /// The round of heartbeats in the last request of a leader.
     round: Round,
     /// The answer to requests for which the host has no room.
@@ -32,6 +37,7 @@ impl Safeguards {
     pub(crate) fn note(&mut self, input: &Input) {
         if let Input::Receive(message) = input {
             self.disconnected.remove(&message.get().from);
+            self.throttle.note(message.get());
         } else if let Input::Disconnected(from) = input {
             self.disconnected.insert(*from);
         }
@@ -41,7 +47,8 @@ impl Safeguards {
 impl Raft {
     /// Turns on the precautions of a real server:
     ///
-    /// - A change of the voters is refused if no majority of them answers, unless it is forced.
+    /// - A change of the voters is refused if no majority of them answers and stores entries, unless it
+    ///   is forced.
     /// - The entries behind a snapshot weigh at most 32 MiB, or
     ///   [`Compaction::weight`](crate::Compaction::weight) if that is less.
     /// - The timeout of a session begins at most 100 ms before its last use.
@@ -52,16 +59,19 @@ impl Raft {
         self.safeguards.get_or_insert_default();
     }
 
-    /// Stops acknowledging further entries, or goes on. This is no API.
-    ///
-    /// The leader stops sending when its limit for requests in flight is reached. Heartbeats are still
-    /// answered, so the follower counts for reads, and learns what is committed.
+    /// Lets up to this weight of entries stay behind a snapshot, for followers that answer. This is no API.
     #[doc(hidden)]
-    pub fn __private_throttle(&mut self, is_full: bool) {
-        let last = self.state.persistent.log.last_index();
+    pub fn __private_keep_for_followers(&mut self, weight: u64) {
         if let Some(safeguards) = &mut self.safeguards {
-            safeguards.acknowledged_max = is_full.then(|| safeguards.acknowledged_max.unwrap_or(last));
+            safeguards.kept_weight = weight;
         }
+    }
+
+    /// Returns the weight that may stay behind a snapshot for followers, in bytes.
+    pub(crate) fn kept_weight(&self) -> u64 {
+        self.safeguards
+            .as_ref()
+            .map_or(0, |safeguards| safeguards.kept_weight)
     }
 
     /// Refuses new forwarded requests, until it is called with `None`. This is no API.
@@ -94,10 +104,6 @@ impl Raft {
                 DurabilityRequirement::Log(durable),
             );
         }
-    }
-
-    pub(crate) fn acknowledged_max(&self) -> Option<LogIndex> {
-        self.safeguards.as_ref()?.acknowledged_max
     }
 
     /// Returns why a leader must refuse a new request of this server, or `None`.
@@ -141,23 +147,83 @@ impl Raft {
         Duration::from_secs(bytes >> 20)
     }
 
+    /// Notes which servers lack entries, including the leader's own disk. A server whose disk hangs or
+    /// whose log is full still answers, so only its match index shows the trouble.
+    pub(crate) fn note_stalls(&mut self) {
+        let (Some(safeguards), Role::Leader(leader)) = (&mut self.safeguards, &self.state.role) else {
+            return;
+        };
+        let last = self.state.persistent.log.last_index();
+        let own = (self.settings.id, self.state.volatile.durability.through);
+        let stored = leader.peers.iter().map(|(id, peer)| (*id, peer.matched));
+
+        let earlier = std::mem::take(&mut safeguards.stalls);
+        for (server, index) in stored.chain([own]).filter(|(_, index)| *index < last) {
+            let same = earlier.get(&server).filter(|(before, _)| *before == index);
+            let stall = same.copied().unwrap_or((index, self.batch.now));
+            safeguards.stalls.insert(server, stall);
+        }
+    }
+
+    pub(crate) fn forget_stalls(&mut self) {
+        if let Some(safeguards) = &mut self.safeguards {
+            safeguards.stalls.clear();
+        }
+    }
+
+    /// Refuses a voter that has stored none of its missing entries for an election timeout, and this leader
+    /// while its log is full.
+    pub(crate) fn check_storing(&self, server: NodeId) -> Result<(), ChangeRefusal> {
+        let Some(safeguards) = &self.safeguards else {
+            return Ok(());
+        };
+        if server == self.settings.id && safeguards.throttle.is_full() {
+            return Err(ChangeRefusal::LagsBehind { server, entries: 0 });
+        }
+
+        match safeguards.stalls.get(&server) {
+            Some(&(stored, since)) if self.batch.now.since(since) >= self.settings.election_timeout => {
+                let entries = self.state.persistent.log.last_index().since(stored);
+                Err(ChangeRefusal::LagsBehind { server, entries })
+            }
+            Some(_) | None => Ok(()),
+        }
+    }
+
+    /// True if this leader's disk has stored nothing for `time`, and another voter is ahead of it. This is
+    /// no API.
+    #[doc(hidden)]
+    pub fn __private_is_disk_stalled(&self, now: LocalTime, time: Duration) -> bool {
+        let (Some(safeguards), Role::Leader(leader)) = (&self.safeguards, &self.state.role) else {
+            return false;
+        };
+        let Some(&(stored, since)) = safeguards.stalls.get(&self.settings.id) else {
+            return false;
+        };
+        let mut voters = leader
+            .peers
+            .iter()
+            .filter(|(id, _)| self.configuration().is_voter(**id));
+        now.since(since) >= time && voters.any(|(_, peer)| peer.matched > stored)
+    }
+
     /// Refuses voters that could commit nothing, not even the change that would undo this one.
     pub(crate) fn check_running_majority(&self, after: &Configuration) -> Result<(), ChangeRefusal> {
         let (Some(safeguards), Role::Leader(leader)) = (&self.safeguards, &self.state.role) else {
             return Ok(());
         };
-        let silence_of = |&server: &NodeId| {
+        let silence_of = |server: NodeId| {
             let silence = self.batch.now.since(leader.peers.get(&server)?.heard);
             let is_down =
                 silence >= self.settings.election_timeout / 2 || safeguards.disconnected.contains(&server);
-            is_down.then_some((server, silence))
+            let silent_ms = u64::try_from(silence.as_millis()).unwrap_or(u64::MAX);
+            is_down.then_some(ChangeRefusal::NotAnswering { server, silent_ms })
         };
-        let down: Vec<_> = after.voters.iter().filter_map(silence_of).collect();
-        match down.first() {
-            Some(&(server, silence)) if after.voters.len() - down.len() < after.majority() => {
-                let silent_ms = u64::try_from(silence.as_millis()).unwrap_or(u64::MAX);
-                Err(ChangeRefusal::NotAnswering { server, silent_ms })
-            }
+        let trouble_of = |&server: &NodeId| silence_of(server).or_else(|| self.check_storing(server).err());
+
+        let troubles: Vec<_> = after.voters.iter().filter_map(trouble_of).collect();
+        match troubles.first() {
+            Some(&first) if after.voters.len() - troubles.len() < after.majority() => Err(first),
             Some(_) | None => Ok(()),
         }
     }
@@ -170,6 +236,26 @@ impl Raft {
         while self.safeguards.is_some() && log.weight_between(base, last) > most {
             base = LogIndex::new(base.number() + last.since(base).div_ceil(8));
         }
-        base
+        self.oldest_needed(last).map_or(base, |needed| base.min(needed))
+    }
+
+    /// Returns the entry after which the slowest follower continues, of those for which the leader keeps
+    /// its log. Without these entries, a follower would need the next snapshot as soon as it has this one.
+    fn oldest_needed(&self, last: LogIndex) -> Option<LogIndex> {
+        let (most @ 1.., Role::Leader(leader)) = (self.kept_weight(), &self.state.role) else {
+            return None;
+        };
+        let (log, now) = (&self.state.persistent.log, self.batch.now);
+
+        // `heard` is also set when the leadership begins.
+        let peers = leader.peers.values().filter(|peer| peer.round > Round::default());
+        let answering = peers.filter(|peer| now.since(peer.heard) < self.settings.election_timeout);
+        let needed = answering.map(|peer| match peer.flow {
+            ReplicationState::Replicate { .. } => peer.matched,
+            ReplicationState::Probe(_) | ReplicationState::Snapshot(_) => peer.next.previous(),
+        });
+        needed
+            .filter(|&after| after >= log.base().index && log.weight_between(after, last) <= most)
+            .min()
     }
 }

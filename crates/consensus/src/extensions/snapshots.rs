@@ -105,7 +105,10 @@ impl Raft {
             ReplicationState::Snapshot(sending) => {
                 let is_whole = Some(sending.received) == total;
                 let limit = if is_whole { RESTORE_LIMIT } else { PROGRESS_LIMIT };
-                now.since(peer.heard) < timeout && now.since(sending.grew) < timeout * limit
+                // A host that keeps its log for followers limits their restores by its weight instead.
+                let has_time =
+                    now.since(sending.grew) < timeout * limit || (is_whole && self.kept_weight() > 0);
+                now.since(peer.heard) < timeout && has_time
             }
         })
     }
@@ -473,9 +476,10 @@ impl Raft {
             self.become_follower(None, observer);
             self.batch.election = Some(TimerChange::Restart);
         }
-        self.drop_incoming();
         let leader = self.state.role.leader();
         self.install(snapshot, leader.unwrap_or(self.id()), observer);
+        // A later snapshot may have arrived meanwhile. If it were dropped, the leader would send it again.
+        self.drop_superseded_incoming();
         if let Some(leader) = leader {
             // Round 0: this does not answer a heartbeat.
             self.acknowledge(leader, last.index, Round::default());

@@ -165,7 +165,7 @@ impl Raft {
 
         // Until a follower has accepted a request, the leader probes with one at a time.
         let is_probe = matches!(progress.flow, ReplicationState::Probe(_));
-        if (!is_probe && progress.next > log.last_index()) || !progress.has_room(limits.in_flight) {
+        if (!is_probe && !log.has_in_memory(progress.next)) || !progress.has_room(limits.in_flight) {
             return None;
         }
 

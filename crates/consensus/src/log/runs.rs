@@ -194,7 +194,11 @@ impl Runs {
 }
 
 /// Returns how many entries are within the limits: at least one if there is one.
-fn fitting<'a>(entries: impl Iterator<Item = &'a Entry>, max_entries: usize, max_weight: u64) -> usize {
+pub(super) fn fitting<'a>(
+    entries: impl Iterator<Item = &'a Entry>,
+    max_entries: usize,
+    max_weight: u64,
+) -> usize {
     let mut weight = 0_u64;
     let within = |entry: &&Entry| {
         weight = weight.saturating_add(entry.weight());

@@ -201,3 +201,61 @@ fn hints_skip_whole_terms() {
     assert_eq!(hint(9, 3), 2);
     assert_eq!(hint(5, 0), 0);
 }
+
+/// The oracle is a log that evicts nothing.
+#[test]
+fn eviction_hides_nothing_but_the_entries() {
+    let command = |term, bytes| Entry::command(Term::new(term), bytes::Bytes::from(vec![0; bytes]));
+    let entries: Vec<_> = [1, 1, 1, 1, 1, 2, 4, 4]
+        .map(|term| command(term, 400 << 10))
+        .into();
+    let index = LogIndex::new;
+
+    for (evicted, compacted, cut) in (0..=8).flat_map(|evicted| {
+        (0..=8).flat_map(move |compacted| (compacted + 1..=9).map(move |cut| (evicted, compacted, cut)))
+    }) {
+        let mut whole = Log::default();
+        for entry in &entries {
+            whole.push(entry.clone());
+            whole.seal();
+        }
+        let mut log = whole.clone();
+        log.evict_through(index(evicted));
+        for log in [&mut whole, &mut log] {
+            log.compact(log.position_at(index(compacted)).unwrap(), Arc::default());
+            log.truncate_from(index(cut));
+            log.push(command(5, 400 << 10));
+            log.seal();
+        }
+
+        let case = format!("evicted {evicted}, compacted {compacted}, cut {cut}");
+        assert_eq!(log.weight(), whole.weight(), "{case}");
+        for at in (0..=10).map(index) {
+            assert_eq!(log.term_at(at), whole.term_at(at), "{case}");
+            assert_eq!(
+                log.weight_between(at, index(7)),
+                whole.weight_between(at, index(7)),
+                "{case}"
+            );
+
+            let is_evicted = at > index(compacted) && at <= index(evicted.min(cut - 1));
+            assert_eq!(log.entry(at), whole.entry(at).filter(|_| !is_evicted), "{case}");
+            assert_eq!(log.has_in_memory(at), log.entry(at).is_some(), "{case}");
+
+            let stored = whole.slice(at, 2, u64::MAX);
+            assert_eq!(log.load(&stored), is_evicted, "{case}");
+            assert_eq!(log.slice(at, 1, u64::MAX), whole.slice(at, 1, u64::MAX), "{case}");
+            log.keep_loaded(&[]);
+        }
+    }
+}
+
+#[test]
+fn entries_of_another_log_are_not_loaded() {
+    let mut own = log(&[1, 2]);
+    own.evict_through(LogIndex::new(2));
+    let mut other = log(&[1, 1]);
+    other.seal();
+    assert!(!own.load(&other.run_from(LogIndex::new(1))));
+    assert_eq!(own.entry(LogIndex::new(1)), None);
+}

@@ -180,14 +180,13 @@ impl Persistent {
             "the last index of its log is too large",
         )?;
         ensure(metadata.term < Term::LAST, "its term is past all that can be")?;
-        let terms = log.iter().map(|(_, entry)| entry.term);
-        ensure(terms.is_sorted(), "terms in its log go down")?;
+        ensure(log.terms().is_sorted(), "terms in its log go down")?;
         ensure(
             log.last_position().term <= metadata.term,
             "its log has an entry of a term later than its own",
         )?;
         ensure(
-            log.iter().all(|(_, entry)| entry.term.number() > 0),
+            log.terms().all(|term| term.number() > 0),
             "its log has an entry of term 0",
         )
     }

@@ -240,9 +240,10 @@ pub enum ChangeRefusal {
         /// Time since its last answer, in milliseconds.
         silent_ms: u64,
     },
-    /// A new voter does not keep up with the leader's log.
+    /// A new voter does not keep up with the leader's log. Or the change would leave no running majority
+    /// without this voter, which stores no entries.
     LagsBehind {
-        /// The new voter.
+        /// The voter.
         server: NodeId,
         /// Number of the leader's entries that are not known to be on its disk.
         entries: u64,
@@ -275,6 +276,7 @@ impl fmt::Display for ChangeRefusal {
             Self::NotAnswering { server, silent_ms } => {
                 write!(formatter, "{server} has not answered for {silent_ms} ms")
             }
+            Self::LagsBehind { server, entries: 0 } => write!(formatter, "{server} has no room for entries"),
             Self::LagsBehind { server, entries: 1 } => write!(formatter, "{server} is 1 entry behind"),
             Self::LagsBehind { server, entries } => write!(formatter, "{server} is {entries} entries behind"),
         }

@@ -27,10 +27,10 @@ pub enum AskError {
         /// The next leader, if the transfer succeeds.
         target: NodeId,
     },
-    /// The leader has too many uncommitted entries, or a server is near its
-    /// [memory limit](crate::ServerOptions::memory_limit). No effect. Try again later.
+    /// The leader has too many uncommitted entries, or a server lacks memory or disk space. Its
+    /// [health](crate::Health::shortage) says which. No effect. Try again later.
     #[error(
-        "the server is overloaded: earlier requests take {weight} bytes, and the limit is {limit}; try again later"
+        "the server is overloaded: earlier requests take {weight} bytes of its memory or disk, and the limit is {limit}; try again later"
     )]
     Overloaded {
         /// Weight of the entries or requests in bytes.
@@ -70,7 +70,7 @@ pub enum AskError {
 fn no_leader(leader: Option<NodeId>) -> String {
     match leader {
         Some(leader) => format!("this server is not the leader; ask {leader}"),
-        None => "this server knows no leader; try again later".to_owned(),
+        None => "this server knows no leader with a working majority; try again later".to_owned(),
     }
 }
 

@@ -37,6 +37,8 @@ pub(crate) struct Admission<S: Store> {
     is_backed_up: bool,
     /// The bytes on their way to the leader. They are summed up at most once for each batch of inputs.
     forwarded: Option<u64>,
+    /// True if a writer has waited too long since the last look for a reason to step down.
+    is_any_late: bool,
     stepped_down: Option<LocalTime>,
 }
 
@@ -50,10 +52,8 @@ struct Writer<S: Store> {
 /// The end of a wait.
 pub(crate) enum Verdict {
     Admitted,
-    /// Too many writers wait.
-    Crowded(ProposalRefusal),
-    /// The writer has waited too long.
-    Late(ProposalRefusal),
+    /// Too many writers wait, or this one has waited too long.
+    Refused(ProposalRefusal),
 }
 
 /// Returns what a request adds to the log, in bytes. `None` if it never waits. Changes of the members
@@ -128,6 +128,7 @@ impl<S: Store> Admission<S> {
             bytes: 0,
             is_backed_up: false,
             forwarded: None,
+            is_any_late: false,
             stepped_down: None,
         }
     }
@@ -165,10 +166,11 @@ impl<S: Store> Admission<S> {
         let (writer, verdict) = if room > 0 {
             (self.take_first(room)?, Verdict::Admitted)
         } else if waited >= self.election_timeout * PATIENCE {
-            (self.waiting.pop_front()?, Verdict::Late(self.refusal(node)))
+            self.is_any_late = true;
+            (self.waiting.pop_front()?, Verdict::Refused(self.refusal(node)))
         } else {
-            let excess = self.take_excess(node.share(Share::WAITING_WRITES))?;
-            (excess, Verdict::Crowded(self.refusal(node)))
+            let excess = self.take_excess(node.room_for_waiting_writes())?;
+            (excess, Verdict::Refused(self.refusal(node)))
         };
 
         self.bytes -= writer.bytes;
@@ -176,16 +178,19 @@ impl<S: Store> Admission<S> {
         Some((writer.request, verdict))
     }
 
-    /// True if the leader's own disk or state machine keeps a healthy majority from serving.
-    pub(crate) fn should_step_down<M: StateMachine>(&self, node: &Node<M, S>, now: LocalTime) -> bool {
+    /// True if the leader must step down now, because its own disk or state machine keeps a healthy majority
+    /// from serving. A disk that hangs also withholds the old entries that a follower may need.
+    pub(crate) fn take_step_down<M: StateMachine>(&mut self, node: &Node<M, S>, now: LocalTime) -> bool {
+        let is_full = std::mem::take(&mut self.is_any_late) && node.room_in_log() == 0;
         let is_recent = |last| now.since(last) < self.election_timeout * STEP_DOWN_PAUSE;
-        matches!(node.state().role, Role::Leader(_))
-            && node.room_in_log() == 0
-            && !self.stepped_down.is_some_and(is_recent)
-    }
+        let must_step_down = matches!(node.state().role, Role::Leader(_))
+            && (is_full || node.is_disk_stalled(now, self.election_timeout * PATIENCE))
+            && !self.stepped_down.is_some_and(is_recent);
 
-    pub(crate) fn note_step_down(&mut self, now: LocalTime) {
-        self.stepped_down = Some(now);
+        if must_step_down {
+            self.stepped_down = Some(now);
+        }
+        must_step_down
     }
 
     fn room<M: StateMachine>(&mut self, node: &Node<M, S>) -> u64 {

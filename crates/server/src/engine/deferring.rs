@@ -1,4 +1,4 @@
-//! A log that leaves its slow writes to the sync thread.
+//! The log of a real server. It leaves its slow writes to the sync thread, and other threads can read it.
 //!
 //! A new segment needs several syncs before its first batch. On the main thread, they would delay the
 //! heartbeats until the leader is replaced. Other writes stay there, so that they overlap with a sync.
@@ -13,10 +13,14 @@ use std::sync::{Arc, Mutex};
 
 use crossbeam_channel::{Receiver, Sender, unbounded};
 
-use crate::consensus::durable::{GroupSync, SnapshotWriter, Store, Write};
-use crate::storage::wal::{Wal, WalError, WalSync};
+use crate::consensus::Persistent;
+use crate::consensus::durable::{GroupSync, LogReader, SnapshotWriter, Store, Write};
+use crate::node::cache::last_to_evict;
+use crate::node::{NodeSettings, recovered_state};
+use crate::storage::space::Volume;
+use crate::storage::wal::{OpenError, StoredEntries, TornTail, Wal, WalError, WalSync};
 use crate::types::disk::Disk;
-use crate::types::{Configuration, LogPosition, SnapshotData};
+use crate::types::{Configuration, Entries, LogIndex, LogPosition, SnapshotData};
 
 /// The heaviest write of the main thread, in bytes.
 const QUICK_BYTES: u64 = 1 << 20;
@@ -32,6 +36,7 @@ pub(crate) struct Shared<D> {
     wal: Mutex<Wal<D>>,
     /// Only the holder of the lock takes these writes. So all writes reach the log in their order.
     deferred: Receiver<Write>,
+    volume: Volume,
 }
 
 /// The work that makes a write durable, with all earlier ones.
@@ -41,11 +46,43 @@ pub(crate) enum Rest<D: Disk> {
 }
 
 impl<D: Disk> DeferringWal<D> {
-    pub(crate) fn new(wal: Wal<D>) -> Self {
+    /// Opens a log. Of its entries, only the newest `cached` bytes stay in memory.
+    pub(crate) fn open(
+        disk: D,
+        volume: Volume,
+        settings: &NodeSettings,
+        cached: u64,
+    ) -> Result<(Self, Persistent, Option<TornTail>), OpenError> {
+        let (wal, mut recovered) = Wal::open_without_entries(disk, settings.identity(), settings.wal)?;
+        let cut = recovered.cut.take();
+        let mut content = recovered_state(settings, recovered);
+
+        let log = &mut content.log;
+        while log.last_index() < wal.last_index() {
+            let stored = wal.entries_from(log.last_index().next());
+            let entries = stored
+                .and_then(StoredEntries::read)
+                .map_err(|source| OpenError::Disk {
+                    file: ".".into(),
+                    source,
+                })?;
+            log.extend(entries);
+            if let Some(through) = last_to_evict(log, cached, log.last_index()) {
+                log.evict_through(through);
+            }
+        }
+        Ok((Self::new(wal, volume), content, cut))
+    }
+
+    fn new(wal: Wal<D>, volume: Volume) -> Self {
         let (sender, deferred) = unbounded();
         let wal = Mutex::new(wal);
         Self {
-            shared: Arc::new(Shared { wal, deferred }),
+            shared: Arc::new(Shared {
+                wal,
+                deferred,
+                volume,
+            }),
             deferred: sender,
             unsettled: None,
         }
@@ -59,6 +96,12 @@ impl<D: Disk> DeferringWal<D> {
         {
             drop(wal.close());
         }
+    }
+
+    /// Lets a simulation inspect the disk, or change it.
+    #[cfg(test)]
+    pub(crate) fn with_disk<T>(&self, work: impl FnOnce(&mut D) -> T) -> T {
+        work(self.shared.wal.lock().unwrap().disk_mut())
     }
 
     fn try_to_settle(&mut self) {
@@ -78,6 +121,9 @@ impl<D: Disk> Shared<D> {
         let mut last = None;
         for write in self.deferred.try_iter() {
             last = Some(wal.begin(&write)?);
+            if write.snapshot.is_some() {
+                wal.free_replaced_files(self.volume.space())?;
+            }
         }
         Ok(last)
     }
@@ -92,7 +138,8 @@ impl<D: Disk + 'static> Store for DeferringWal<D> {
     type Error = WalError;
 
     fn begin(&mut self, write: &Write) -> Result<Rest<D>, WalError> {
-        let is_quick = |wal: &Wal<D>| wal.is_ready() && write.append.weight() <= QUICK_BYTES;
+        let is_quick =
+            |wal: &Wal<D>| wal.is_ready() && write.append.weight() <= QUICK_BYTES && write.snapshot.is_none();
         match self.shared.wal.try_lock() {
             Ok(mut wal) if self.deferred.is_empty() && is_quick(&wal) => wal.begin(write).map(Rest::Sync),
             Ok(_) | Err(_) => {
@@ -115,6 +162,10 @@ impl<D: Disk + 'static> Store for DeferringWal<D> {
         }))
     }
 
+    fn log_reader(&self) -> Option<Box<dyn LogReader>> {
+        Some(Box::new(Reader(Arc::clone(&self.shared))))
+    }
+
     fn sync(rest: Rest<D>) -> Result<Self::Synced, WalError> {
         let sync = match rest {
             Rest::Sync(sync) => Some(sync),
@@ -126,6 +177,22 @@ impl<D: Disk + 'static> Store for DeferringWal<D> {
     fn settle(&mut self, synced: Self::Synced) {
         self.unsettled = synced.or(self.unsettled.take());
         self.try_to_settle();
+    }
+}
+
+struct Reader<D>(Arc<Shared<D>>);
+
+impl<D: Disk> LogReader for Reader<D> {
+    fn read(&mut self, first: LogIndex) -> io::Result<Entries> {
+        let wal = self
+            .0
+            .wal
+            .lock()
+            .map_err(|_| io::Error::other(WalError::Failed))?;
+        let stored = wal.entries_from(first)?;
+        // Writes need not wait for the read.
+        drop(wal);
+        stored.read()
     }
 }
 
@@ -154,6 +221,12 @@ impl<D: Disk> LateWriter<D> {
 
 impl<D: Disk> SnapshotWriter for LateWriter<D> {
     fn write(&mut self, data: &[u8]) -> io::Result<()> {
+        // If the snapshot took the last bytes of the volume, the next write to the log would stop the server.
+        if !self.shared.volume.space().has_room_in_snapshot(data.len() as u64) {
+            let reason = "the disk has no room for the snapshot";
+            return Err(io::Error::new(io::ErrorKind::StorageFull, reason));
+        }
+
         let file = self.take_file()?;
         self.file.insert(file).write(data)
     }
@@ -168,7 +241,7 @@ mod tests {
     use super::*;
     use crate::storage::simulated::SimulatedDisk;
     use crate::storage::wal::{Identity, WalOptions};
-    use crate::types::{ClusterId, Entries, Entry, LogIndex, NodeId, Term, WriteSequence};
+    use crate::types::{ClusterId, Entry, NodeId, Term, WriteSequence};
 
     #[test]
     fn only_syncs_begin_segments_and_synced_writes_survive() {
@@ -180,7 +253,8 @@ mod tests {
             segment_bytes: 400,
             room_bytes: 0,
         };
-        let mut store = DeferringWal::new(Wal::open(SimulatedDisk::new(), identity, options).unwrap().0);
+        let (wal, _) = Wal::open(SimulatedDisk::new(), identity, options).unwrap();
+        let mut store = DeferringWal::new(wal, Volume::unknown());
         let shared = Arc::clone(&store.shared);
         let segment = || shared.wal.lock().unwrap().segment();
         let mut random = fastrand::Rng::with_seed(1);

@@ -1,5 +1,6 @@
 //! Messages to the main thread of a server, from other servers, clients and helper threads.
 
+use std::io;
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
@@ -14,7 +15,9 @@ use crate::network::links::{ClosedLinks, PeerVersions};
 use crate::node::ClientAnswer;
 use crate::node::snapshot::{SnapshotReceived, SnapshotWritten};
 use crate::reporting::journal::JournalPage;
-use crate::types::{ClientRequest, ClusterId, Envelope, Incarnation, MembershipChange, NodeId};
+use crate::types::{
+    ClientRequest, ClusterId, Entries, Envelope, Incarnation, LogIndex, MembershipChange, NodeId,
+};
 use crate::wire::{Hello, WireError, may_be_one_cluster};
 
 /// A message to the main thread of a server.
@@ -56,6 +59,8 @@ pub(crate) enum ServerMessage {
     SnapshotWritten(Box<SnapshotWritten>),
     /// A snapshot from the leader is complete, or could not be written.
     SnapshotReceived(Box<SnapshotReceived>),
+    /// The read thread has the entries from this index on, or has failed.
+    EntriesRead(LogIndex, Box<io::Result<Entries>>),
     /// Request to stop.
     Shutdown,
 }

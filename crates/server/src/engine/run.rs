@@ -17,7 +17,9 @@ use crate::consensus::durable::{Finished, GroupSync, Inbound, Stamp, Write};
 use crate::consensus::{ChangeRefusal, Role};
 use crate::engine::admission::Admission;
 use crate::engine::apply::Applier;
+use crate::engine::gauge::Gauge;
 use crate::engine::handover::Handover;
+use crate::engine::log_reads::ReadThread;
 use crate::engine::mailbox::{LinkId, Mailbox, Reply, Request, ServerMessage, StreamAnswer};
 use crate::engine::open_requests::OpenRequests;
 use crate::engine::reads::Reads;
@@ -60,6 +62,9 @@ pub(crate) struct Engine<M, S: GroupSync, T> {
     pub(crate) syncer: Syncer<S>,
     pub(crate) applier: Applier<M>,
     pub(crate) snapshots: SnapshotThread,
+    /// `None` if the store can't read its entries.
+    pub(crate) log_reads: Option<ReadThread>,
+    pub(crate) gauge: Gauge,
     pub(crate) timers: Timers,
     pub(crate) founding: Founding,
     pub(crate) newcomers: Newcomers,
@@ -140,6 +145,9 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         loop {
             let run_state = self.receive_inputs()?;
             self.handle_expired_timers()?;
+            if let Some(space) = self.gauge.measure(self.now) {
+                self.node.set_space(space);
+            }
             self.release_held()?;
             let acted = self.act()?;
             let transfer = self.transfer.as_ref();
@@ -316,6 +324,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
             ServerMessage::SnapshotReceived(received) => {
                 self.absorb(NodeInput::SnapshotReceived(*received))?;
             }
+            ServerMessage::EntriesRead(first, read) => self.node.on_entries_read(first, *read)?,
             ServerMessage::Shutdown => return self.shut_down(),
         }
         Ok(RunState::Running)
@@ -481,6 +490,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
             self.journal.add_step(self.node.state(), write);
             if let Some(write) = write.filter(|_| self.syncer.has_thread()) {
                 yielding::note_write(write.append.len());
+                self.gauge.note_write(write.append.weight());
             }
             // Between two steps, the state does not contain parts of the next one.
             for (after, sender) in self.journal_reads.drain(..) {
@@ -498,6 +508,12 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
             };
             if let Some(work) = work {
                 self.applier.begin(work);
+            }
+            if let Some(thread) = &self.log_reads {
+                self.node
+                    .take_reads()
+                    .into_iter()
+                    .for_each(|first| thread.read(first));
             }
             self.send_read_answers();
             if !has_more_work {
@@ -530,7 +546,10 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     fn publish_status(&mut self) {
         let open = self.open_requests.count();
         let status = Status::of(&self.node, open, &self.links, self.now);
+        self.health.shortage = self.node.shortage();
         self.reporter.update(&status, self.observer);
+        self.reporter
+            .note_shortage(self.health.shortage, self.now, self.observer);
         if !self.node.is_machine_away() {
             self.health.sessions = self.node.sessions().len();
         }

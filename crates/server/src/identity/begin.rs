@@ -15,11 +15,10 @@ use std::io;
 
 use serde::{Deserialize, Serialize};
 
-use crate::consensus::durable::Metadata;
 use crate::identity::{adoption, side_file, starts};
-use crate::storage::wal::{Identity, LOST, OpenError, Recovered, Wal, WalOptions};
+use crate::storage::wal::{Identity, LOST, OpenError, Wal, WalOptions};
 use crate::types::disk::Disk;
-use crate::types::{Configuration, LogPosition, NodeId};
+use crate::types::{Configuration, NodeId};
 
 /// File that records how the server began.
 const ORIGIN: &str = "origin";
@@ -177,7 +176,7 @@ impl Begin {
         if let Some(stored) = stored {
             asked.check(node, stored)?;
         }
-        if !is_unused(&Wal::inspect(&disk, identity)?) {
+        if !Wal::is_unused(&disk, identity)? {
             return Err(BeginError::Exists(node));
         }
         let mut disk = Wal::open(disk, identity, options)?.0.into_disk();
@@ -215,12 +214,4 @@ impl Begin {
             reason,
         })
     }
-}
-
-/// True if the server of this log has neither voted nor acknowledged anything.
-fn is_unused(recovered: &Recovered) -> bool {
-    recovered.metadata == Metadata::default()
-        && recovered.snapshot.is_none()
-        && recovered.base == LogPosition::GENESIS
-        && recovered.entries.is_empty()
 }

@@ -21,8 +21,7 @@ pub(crate) fn record(disk: &mut impl Disk, incarnation: Incarnation) -> io::Resu
 
 /// True if a server has been started from this disk. A disk that can't be read counts as used.
 pub(crate) fn has_run(disk: &impl Disk) -> bool {
-    disk.list()
-        .is_ok_and(|files| files.iter().any(|file| file == FILE))
+    side_file::exists(disk, FILE).unwrap_or(true)
 }
 
 fn read<D: Disk>(disk: &D) -> io::Result<Incarnation> {
@@ -53,5 +52,15 @@ mod tests {
         }
         disk.write_at(FILE, 0, b"x").unwrap();
         assert_eq!(next(&disk).unwrap_err().kind(), io::ErrorKind::InvalidData);
+    }
+
+    #[test]
+    #[cfg(unix)]
+    fn a_disk_that_can_not_be_listed_counts_as_used() {
+        let folder = tempfile::tempdir().unwrap();
+        let disk = crate::storage::real::RealDisk::open(folder.path()).unwrap();
+        assert!(!has_run(&disk));
+        folder.close().unwrap();
+        assert!(has_run(&disk));
     }
 }

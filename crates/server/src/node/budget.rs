@@ -1,13 +1,19 @@
 //! The memory limit of a real server, and the share of each thing that can grow.
 //!
-//! Only a snapshot frees the log. So a slow or failing disk, state machine or snapshot has the same
-//! effect: the log fills. Then a leader lets writers wait, and a follower lets its leader wait.
+//! The log fills while the disk or the state machine is slow. Without a [cache](super::cache), only a
+//! snapshot frees it, so slow or failing snapshots have the same effect. Then a leader lets writers wait, and
+//! a follower lets its leader wait. They do the same if their [volume](crate::storage::space) is nearly full.
+
+use std::time::Duration;
 
 use super::Node;
+use super::cache::{Cache, bytes_in_memory};
+use crate::consensus::__private::Room;
 use crate::consensus::durable::Store;
-use crate::consensus::{Limits, Role};
+use crate::consensus::{Limits, Role, State};
 use crate::machine::StateMachine;
-use crate::types::{LogIndex, ProposalRefusal};
+use crate::storage::space::Space;
+use crate::types::{LocalTime, LogIndex, ProposalRefusal};
 
 /// The least limit that a server chooses by itself, in bytes.
 const DEFAULT: u64 = 512 << 20;
@@ -15,8 +21,25 @@ const DEFAULT: u64 = 512 << 20;
 /// The bytes that an entry or a request counts beyond its content.
 pub(crate) const OVERHEAD: u64 = 64;
 
-/// From this number of bytes on, a snapshot is replaced only after entries of half its size.
-const LARGE_SNAPSHOT: u64 = 64 << 20;
+/// From this number of bytes on, a snapshot is replaced only after entries of a similar size.
+const LARGE_SNAPSHOT: u64 = 1 << 20;
+
+/// The weight of the entries that cause a snapshot, if only a limit asks for snapshots.
+const SNAPSHOT_WEIGHT: u64 = 64 << 20;
+
+/// What keeps a server from taking writes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum Shortage {
+    /// The log has reached its share of the [memory limit](crate::ServerOptions::memory_limit). Writers
+    /// wait, and are then refused.
+    #[error("the log fills the memory, because the disk, the state machine or the snapshots fall behind")]
+    Memory,
+    /// The volume of the log is nearly full, or the last snapshot did not fit. The server still takes
+    /// commands for a while, so that you can delete data. Stop sending those that add to the state.
+    #[error("the disk is nearly full, or has no room for a snapshot")]
+    Disk,
+}
 
 /// A part of the limit, in 32nds. A follower's log, two windows and the requests leave 4 for messages.
 #[derive(Clone, Copy, Debug)]
@@ -25,15 +48,17 @@ pub(crate) struct Share(u64);
 impl Share {
     /// The entries on their way to one follower, or the requests on their way to the leader.
     pub(crate) const WINDOW: Self = Self(1);
-    /// The uncommitted entries, those that cause a snapshot, or those that stay behind it.
-    const PART_OF_LOG: Self = Self(4);
+    /// The uncommitted entries, or the cache. Without a cache, also those that cause a snapshot, or those
+    /// that stay behind it.
+    pub(super) const PART_OF_LOG: Self = Self(4);
     /// The log at which a snapshot no longer waits for a follower that fetches the last one.
     const OVERDUE_LOG: Self = Self(10);
     const LEADERS_LOG: Self = Self(12);
-    /// It is larger than the leader's. So if all snapshots fail, writers get a refusal without effect,
-    /// and elections and changes of the members still work.
+    /// It is larger than the leader's. So if all snapshots fail, writers get a refusal without effect.
     const FOLLOWERS_LOG: Self = Self(14);
-    pub(crate) const WAITING_WRITES: Self = Self(8);
+    /// The same with the [reserve](Room::Reserve). It borrows from the waiting writes.
+    const LOG_WITH_RESERVE: Self = Self(22);
+    const WAITING_WRITES: Self = Self(8);
     pub(crate) const WAITING_READS: Self = Self(4);
 
     fn of(self, limit: u64) -> u64 {
@@ -61,10 +86,15 @@ pub(crate) enum Budget {
 
 impl Budget {
     /// Lowers the limits of the algorithm to their shares.
-    pub(crate) fn fit(self, mut limits: Limits) -> Limits {
+    fn fit(self, mut limits: Limits, has_cache: bool) -> Limits {
         if let Self::Fixed(limit) = self {
             let part = Share::PART_OF_LOG.of(limit);
-            limits.compaction.weight = Some(limits.compaction.weight.map_or(part, |own| own.min(part)));
+            let weight = limits.compaction.weight;
+            limits.compaction.weight = Some(if has_cache {
+                weight.unwrap_or(SNAPSHOT_WEIGHT)
+            } else {
+                weight.map_or(part, |own| own.min(part))
+            });
             limits.uncommitted_weight = limits.uncommitted_weight.min(part);
 
             let window = Share::WINDOW.of(limit);
@@ -74,7 +104,12 @@ impl Budget {
         limits
     }
 
-    /// Returns the limit in bytes, for a snapshot of this size.
+    /// Returns the size of the cache in bytes.
+    pub(crate) fn cached(self, limits: &Limits) -> u64 {
+        Share::PART_OF_LOG.of(self.limit(limits, 0))
+    }
+
+    /// Returns the limit in bytes, if the log must grow to the size of this snapshot.
     fn limit(self, limits: &Limits, snapshot: u64) -> u64 {
         match self {
             Self::Unlimited => u64::MAX,
@@ -98,31 +133,74 @@ pub(super) enum Timing {
     Early,
     /// The policy decides.
     Usual,
-    /// The log is nearly full.
+    /// The memory or the disk is nearly full.
     Overdue,
 }
 
 impl<M: StateMachine, S: Store> Node<M, S> {
-    pub(crate) fn set_budget(&mut self, budget: Budget) {
+    /// `cache` is `None` if the store can't read its entries.
+    pub(crate) fn set_budget(&mut self, budget: Budget, cache: Option<Cache>) {
+        let limits = budget.fit(self.settings.raft.limits, cache.is_some());
+        self.settings.raft.limits = limits;
+        self.raft.change_settings(|settings| settings.limits = limits);
+
         self.budget = budget;
+        self.cache = cache;
+        self.raft.__private_keep_for_followers(self.kept_for_followers());
+    }
+
+    pub(crate) fn set_space(&mut self, space: Space) {
+        self.space = space;
     }
 
     /// Returns a share of the current limit, in bytes.
     pub(crate) fn share(&self, share: Share) -> u64 {
-        share.of(self
-            .budget
-            .limit(&self.settings.raft.limits, self.snapshot_bytes()))
+        let snapshot = if self.cache.is_some() {
+            0
+        } else {
+            self.snapshot_bytes()
+        };
+        share.of(self.budget.limit(&self.settings.raft.limits, snapshot))
     }
 
     /// Returns the number of bytes that writers may still add to the log.
     pub(crate) fn room_in_log(&self) -> u64 {
+        self.room_in_memory().min(self.space.room_for_commands())
+    }
+
+    /// Returns the limit for the writes that wait, in bytes.
+    pub(crate) fn room_for_waiting_writes(&self) -> u64 {
+        let borrowed = self.log_bytes().saturating_sub(self.share(Share::FOLLOWERS_LOG));
+        self.share(Share::WAITING_WRITES).saturating_sub(borrowed)
+    }
+
+    fn room_in_memory(&self) -> u64 {
         self.log_limit().saturating_sub(self.log_bytes())
+    }
+
+    /// True if this leader's disk has stored nothing for `time`, while that of a follower works.
+    pub(crate) fn is_disk_stalled(&self, now: LocalTime, time: Duration) -> bool {
+        self.raft.__private_is_disk_stalled(now, time)
+    }
+
+    pub(crate) fn shortage(&self) -> Option<Shortage> {
+        if self.lacks_room_for_snapshot || !self.space.has_room_for(0) {
+            return Some(Shortage::Disk);
+        }
+        (self.room_in_memory() == 0).then_some(Shortage::Memory)
     }
 
     /// Returns the answer to a writer if the log is full.
     pub(crate) fn refusal_of_log(&self) -> Option<ProposalRefusal> {
-        let weight = self.log_bytes();
-        let limit = self.log_limit();
+        let Space { size, free } = self.space;
+        let (weight, limit) = if self.space.room_for_commands() == 0 {
+            (
+                size.saturating_sub(free),
+                Space { size, free: size }.room_for_commands(),
+            )
+        } else {
+            (self.log_bytes(), self.log_limit())
+        };
         (weight >= limit).then_some(ProposalRefusal::TooMuchUncommitted { weight, limit })
     }
 
@@ -134,14 +212,21 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 
         // After a restart, no entry is known to be committed, and only an acknowledgement changes that.
         let volatile = &self.state().volatile;
-        let freed = if self.can_compact() {
+        let freed = if self.needs_snapshots_for_memory() {
             self.snapshot_index()
         } else {
             volatile.applied
         };
-        let can_free_more = volatile.commit > freed;
-        self.raft
-            .__private_throttle(can_free_more && self.room_in_log() == 0);
+        let is_memory_full = volatile.commit > freed && self.room_in_memory() == 0;
+
+        let room = if is_memory_full && self.log_bytes() >= self.share(Share::LOG_WITH_RESERVE) {
+            Room::Exhausted
+        } else if is_memory_full || self.space.room_for_commands() == 0 {
+            Room::Reserve
+        } else {
+            Room::Enough
+        };
+        self.raft.__private_throttle(room);
     }
 
     pub(super) fn snapshot_timing(&self) -> Timing {
@@ -149,24 +234,56 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             return Timing::Usual;
         }
 
-        let state = self.state();
-        let last = self.snapshot_index();
-        let applied = state.volatile.applied;
-        let freed = || state.persistent.log.weight_between(last, applied) + OVERHEAD * applied.since(last);
-        // A slow state machine must not take a snapshot after each entry.
-        let is_worth_it = || applied == state.volatile.commit || freed() >= self.share(Share::PART_OF_LOG);
         // The followers can commit without the leader's disk. Its waiting writes must not escape the limit.
-        let is_disk_behind = state.volatile.durability.through < last;
+        let volatile = &self.state().volatile;
+        let last = self.snapshot_index();
+        if volatile.applied == last || volatile.durability.through < last {
+            return Timing::Early;
+        }
 
-        if applied == last || is_disk_behind {
-            Timing::Early
-        } else if self.log_bytes() >= self.share(Share::OVERDUE_LOG) && is_worth_it() {
+        // A snapshot after entries of its own size at most doubles what a steady state writes. Without a
+        // cache, these entries are in memory, so half of that must do.
+        let size = self.snapshot_bytes();
+        let worthwhile = if self.cache.is_some() { size } else { size / 2 };
+        if self.is_snapshot_overdue() {
             Timing::Overdue
-        } else if self.snapshot_bytes() >= LARGE_SNAPSHOT && freed() < self.snapshot_bytes() / 2 {
+        } else if size >= LARGE_SNAPSHOT && self.weight_of_applied() < worthwhile {
             Timing::Early
         } else {
             Timing::Usual
         }
+    }
+
+    fn is_snapshot_overdue(&self) -> bool {
+        let State {
+            persistent, volatile, ..
+        } = self.state();
+        if self.cache.is_none() {
+            // A slow state machine must not take a snapshot after each entry.
+            let freed =
+                || self.weight_of_applied() + OVERHEAD * volatile.applied.since(self.snapshot_index());
+            let is_worth_it =
+                || volatile.applied == volatile.commit || freed() >= self.share(Share::PART_OF_LOG);
+            return self.log_bytes() >= self.share(Share::OVERDUE_LOG) && is_worth_it();
+        }
+
+        // The old snapshot stays until the new one is complete. So the new one must come while it fits.
+        let most = if self.space.has_room_for(self.snapshot_bytes()) {
+            self.kept_for_followers()
+        } else {
+            self.space.reserve() / 2
+        };
+        persistent.log.weight() >= most && self.weight_of_applied() >= most
+    }
+
+    /// Returns the weight of the entries that a snapshot would replace now, in bytes.
+    fn weight_of_applied(&self) -> u64 {
+        let State {
+            persistent, volatile, ..
+        } = self.state();
+        persistent
+            .log
+            .weight_between(self.snapshot_index(), volatile.applied)
     }
 
     /// A state machine can refuse all snapshots. Such a server must go on as long as it has memory.
@@ -175,6 +292,10 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     }
 
     /// True if snapshots keep the log within its share.
+    fn needs_snapshots_for_memory(&self) -> bool {
+        self.cache.is_none() && self.can_compact()
+    }
+
     fn can_compact(&self) -> bool {
         let state = self.state();
         if matches!(self.budget, Budget::Unlimited | Budget::WithoutSnapshots) {
@@ -205,6 +326,9 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     /// Returns what the log counts towards the limit.
     fn log_bytes(&self) -> u64 {
         let log = &self.state().persistent.log;
+        if self.cache.is_some() {
+            return bytes_in_memory(log);
+        }
         if self.can_compact() {
             return log.weight() + OVERHEAD * log.last_index().since(self.snapshot_index());
         }
@@ -219,7 +343,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         snapshot.map_or(LogIndex::GENESIS, |snapshot| snapshot.last.index)
     }
 
-    fn snapshot_bytes(&self) -> u64 {
+    pub(super) fn snapshot_bytes(&self) -> u64 {
         let snapshot = self.state().persistent.snapshot.as_ref();
         snapshot.map_or(0, |snapshot| snapshot.data.len())
     }

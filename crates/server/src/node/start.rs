@@ -35,6 +35,11 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             log,
             snapshot,
         } = persistent;
+        if log.__private_last_evicted() > log.base().index && store.log_reader().is_none() {
+            return Err(StartError::Image(
+                "the log has evicted entries, but its store has no `log_reader`",
+            ));
+        }
         let mut machine = Sessions::around(machine);
         if let Some(snapshot) = &snapshot {
             snapshot::restore_if_behind(&mut machine, snapshot)?;
@@ -60,6 +65,9 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             backlog: Backlog::default(),
             budget: super::Budget::Unlimited,
             refuses_snapshots: false,
+            cache: None,
+            space: super::Space::UNKNOWN,
+            lacks_room_for_snapshot: false,
             proposals: Proposals::default(),
             queries: BTreeMap::new(),
             due_reads: None,
@@ -78,6 +86,10 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     /// Must be called before the first step.
     pub(crate) fn keep_answers_in(&mut self, file: AnswerFile) {
         self.machine.here_mut().keep_answers_in(file);
+    }
+
+    pub(crate) fn store(&self) -> &S {
+        self.driver.store()
     }
 
     pub(crate) fn into_store(self) -> S {

@@ -118,6 +118,13 @@ impl<M> Worked<M> {
     }
 }
 
+#[cfg(test)]
+impl<M: StateMachine> Worked<M> {
+    pub(crate) fn machine(&self) -> &M {
+        self.machine.machine()
+    }
+}
+
 impl<M: StateMachine> Work<M> {
     /// Runs the task. Blocks as long as the state machine needs.
     #[must_use = "the state machine must go back to the node"]
@@ -207,12 +214,15 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         let mut runs = Vec::new();
         while next <= commit && runs.len() < RUNS_MAX {
             let run = self.raft.state().persistent.log.run_from(next);
-            assert!(!run.is_empty(), "committed entries are in the log");
+            if run.is_empty() {
+                assert!(self.cache.is_some(), "committed entries are in the log");
+                break;
+            }
             let run = run.ending_before(commit.next());
             next = run.last_index().next();
             runs.push(run);
         }
-        Some(runs)
+        (!runs.is_empty()).then_some(runs)
     }
 
     /// True if another thread has the state machine.

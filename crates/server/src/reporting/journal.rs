@@ -285,7 +285,8 @@ impl NodeState {
     fn of(state: &State) -> Self {
         let log = &state.persistent.log;
         let first = log.last_index().number().saturating_sub(MAX_LOG_LEN);
-        let base = log.position_at(LogIndex::new(first)).unwrap_or(log.base());
+        let first = LogIndex::new(first).max(log.__private_last_evicted());
+        let base = log.position_at(first).unwrap_or(log.base());
         let entries = (base.index.number() + 1..=log.last_index().number()).map(LogIndex::new);
         Self {
             summary: Summary::of(state),

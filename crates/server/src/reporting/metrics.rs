@@ -6,6 +6,7 @@ use std::time::Instant;
 use metrics::{Counter, Gauge, Histogram};
 
 use crate::consensus::RoleName;
+use crate::node::budget::Shortage;
 use crate::reporting::status::Status;
 use crate::types::{LogIndex, NodeId};
 
@@ -68,6 +69,8 @@ pub(crate) struct Metrics {
     gauges: [(Gauge, Value); GAUGES.len()],
     /// Entries that each follower lacks.
     lags: BTreeMap<NodeId, Gauge>,
+    /// One gauge for each cause.
+    shortages: [(Gauge, Shortage); 2],
     elections: Counter,
     commit_time: Histogram,
     /// The entry whose commit is measured, and when the leader had it. One at a time is enough.
@@ -83,7 +86,16 @@ impl Metrics {
             "raft_commit_seconds",
             "Time until an entry of the leader is committed"
         );
+        metrics::describe_gauge!(
+            "raft_shortage",
+            "1 if the server lacks memory or disk space for writes"
+        );
+        let shortage = |(name, cause)| {
+            let gauge = metrics::gauge!("raft_shortage", "server" => server.clone(), "of" => name);
+            (gauge, cause)
+        };
         Self {
+            shortages: [("memory", Shortage::Memory), ("disk", Shortage::Disk)].map(shortage),
             gauges: GAUGES.map(|(name, description, value)| {
                 metrics::describe_gauge!(name, description);
                 (metrics::gauge!(name, "server" => server.clone()), value)
@@ -106,6 +118,12 @@ impl Metrics {
         }
         self.update_lags(status);
         self.measure_commit(status);
+    }
+
+    pub(crate) fn note_shortage(&self, shortage: Option<Shortage>) {
+        for (gauge, cause) in &self.shortages {
+            gauge.set(u8::from(shortage == Some(*cause)));
+        }
     }
 
     /// Followers that were removed or have another leader have no lag here.

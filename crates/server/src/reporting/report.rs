@@ -2,18 +2,22 @@
 //!
 //! Both follow from changes of the [`Status`]. Without the feature `metrics`, no metrics are kept.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::{Duration, Instant};
 
 use crate::network::links::LinkError;
+use crate::node::budget::Shortage;
 use crate::observer::TracingObserver;
 #[cfg(feature = "metrics")]
 use crate::reporting::metrics::Metrics;
-use crate::reporting::status::Status;
-use crate::types::{NodeId, Term};
+use crate::reporting::status::{PeerStatus, ReplicationStatus, Status};
+use crate::types::{LocalTime, LogIndex, NodeId, Term};
 
 /// While a link keeps failing, its error is logged once in this time.
 const LINK_ERROR_INTERVAL: Duration = Duration::from_secs(60);
+
+/// A lasting shortage is logged once in this time.
+const SHORTAGE_INTERVAL: Duration = Duration::from_secs(60);
 
 /// Maximum number of link errors that are remembered, so that they are not logged again.
 const MAX_LINK_ERRORS: usize = 16;
@@ -24,6 +28,10 @@ pub(crate) struct Reporter {
     leader: Option<NodeId>,
     /// Followers whose loss of data was reported in this term.
     damaged: BTreeSet<NodeId>,
+    /// The snapshot that each follower last received in this term, until it has caught up.
+    transfers: BTreeMap<NodeId, LogIndex>,
+    /// The shortage that was logged last, and when.
+    shortage: Option<(Shortage, LocalTime)>,
     /// The link errors that were logged last, oldest first.
     link_errors: VecDeque<(Instant, LinkError)>,
     #[cfg(feature = "metrics")]
@@ -37,6 +45,8 @@ impl Reporter {
             term: Term::default(),
             leader: None,
             damaged: BTreeSet::new(),
+            transfers: BTreeMap::new(),
+            shortage: None,
             link_errors: VecDeque::new(),
             #[cfg(feature = "metrics")]
             metrics: Metrics::new(node),
@@ -49,6 +59,7 @@ impl Reporter {
         self.metrics.update(status, status.term > self.term);
         if status.term > self.term {
             self.damaged.clear();
+            self.transfers.clear();
         }
         // A new term usually begins without a leader. That is not worth a message.
         let has_leader_changed = status.leader != self.leader || status.term > self.term;
@@ -60,6 +71,40 @@ impl Reporter {
             if let Some(acknowledged) = peer.lost_data.filter(|_| self.damaged.insert(peer.id)) {
                 log.data_lost(peer.id, acknowledged);
             }
+            if self.needs_another_snapshot(peer, status) {
+                log.follower_behind(peer.id, peer.lag);
+            }
+        }
+    }
+
+    /// True once for each snapshot that a follower begins to receive before it has caught up after the last.
+    fn needs_another_snapshot(&mut self, peer: &PeerStatus, status: &Status) -> bool {
+        match peer.flow {
+            ReplicationStatus::Snapshot { received: 1.. } => {
+                let before = self.transfers.insert(peer.id, status.snapshot);
+                before.is_some_and(|before| before != status.snapshot)
+            }
+            ReplicationStatus::Replicate if peer.matched >= status.commit => {
+                self.transfers.remove(&peer.id);
+                false
+            }
+            ReplicationStatus::Probe | ReplicationStatus::Replicate | ReplicationStatus::Snapshot { .. } => {
+                false
+            }
+        }
+    }
+
+    pub(crate) fn note_shortage(&mut self, shortage: Option<Shortage>, now: LocalTime, log: TracingObserver) {
+        #[cfg(feature = "metrics")]
+        self.metrics.note_shortage(shortage);
+
+        let Some(shortage) = shortage else {
+            return;
+        };
+        let is_told = |(last, at)| last == shortage && now.since(at) < SHORTAGE_INTERVAL;
+        if !self.shortage.is_some_and(is_told) {
+            self.shortage = Some((shortage, now));
+            log.shortage(shortage);
         }
     }
 

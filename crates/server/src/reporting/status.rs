@@ -9,6 +9,7 @@ use crate::consensus::{Progress, ReplicationState, Role, RoleName};
 use crate::machine::StateMachine;
 use crate::network::links::{LinkError, Links};
 use crate::node::Node;
+use crate::node::budget::Shortage;
 use crate::types::{ClusterId, Configuration, LocalTime, LogIndex, NodeId, Term};
 
 /// Status of a server.
@@ -34,7 +35,7 @@ pub struct Status {
     pub applied: LogIndex,
     /// Index of the last entry in the snapshot.
     pub snapshot: LogIndex,
-    /// Weight of the entries in the log, in bytes.
+    /// Weight of the log's entries in memory, in bytes.
     pub log_weight: u64,
     /// Number of requests to this server that wait for an answer.
     pub open: usize,
@@ -62,6 +63,8 @@ pub struct Health {
     pub snapshot_failures: u64,
     /// The reason for the last of them.
     pub last_snapshot_failure: Option<Arc<str>>,
+    /// What keeps the server from taking writes, now or soon.
+    pub shortage: Option<Shortage>,
 }
 
 /// Status of another server, as the leader sees it.
@@ -131,7 +134,7 @@ impl Status {
             commit: state.volatile.commit,
             applied: state.volatile.applied,
             snapshot: snapshot.map_or(LogIndex::GENESIS, |snapshot| snapshot.last.index),
-            log_weight: log.weight(),
+            log_weight: log.__private_weight_in_memory(),
             open,
             peers,
             link_errors: links.errors,

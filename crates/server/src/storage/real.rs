@@ -57,13 +57,15 @@ impl Place {
     /// On exFAT, macOS gives an empty file another number at its first write. So a file that is `open` is
     /// asked for its current one.
     fn check(&self, open: Option<&File>) -> io::Result<()> {
-        let fate = match inode_at(&self.path) {
+        let reason = match inode_at(&self.path) {
             Ok(inode) if inode == open.map_or(Ok(self.inode), inode_of)? => return Ok(()),
-            Ok(_) => "replaced",
-            Err(error) if error.kind() == ErrorKind::NotFound => "moved or deleted",
+            Ok(_) => "it was replaced while the server ran, so the server has lost its data",
+            Err(error) if error.kind() == ErrorKind::NotFound => {
+                "it was moved or deleted while the server ran. If a folder was renamed, start the server with \
+                 the new path. Otherwise it has lost its data"
+            }
             Err(error) => return Err(error),
         };
-        let reason = format!("it was {fate} while the server ran, so the server has lost its data");
         Err(io::Error::new(ErrorKind::NotFound, reason))
     }
 }

@@ -88,6 +88,7 @@ mod listing;
 mod mark;
 mod outline;
 mod payload;
+mod places;
 mod record;
 mod removal;
 mod repair;
@@ -106,17 +107,20 @@ use self::header::Header;
 pub use self::image::WalImage;
 pub use self::listing::{ListedBatch, ListedRecord, Listing, Says};
 use self::mark::Mark;
+use self::outline::Outline;
+pub(crate) use self::places::StoredEntries;
 use self::record::Seed;
 use self::removal::Removal;
 use self::repair::{repair, write_header};
-use self::scan::Scan;
+use self::scan::{Scan, Wanted};
 pub use self::segment::SegmentNumber;
 use self::snapshot_file::{BackgroundWriter, Front, NamedSnapshot, NewSnapshot, SnapshotNumber};
 use self::state::LogState;
 pub use self::sync::WalSync;
 use crate::consensus::durable::{GroupSync, Metadata, SnapshotWriter, Store, Write};
+use crate::storage::space::Space;
 use crate::types::disk::Disk;
-use crate::types::{ClusterId, Configuration, Entries, LogPosition, NodeId, Snapshot};
+use crate::types::{ClusterId, Configuration, Entries, LogIndex, LogPosition, NodeId, Snapshot};
 
 /// Owner of a log. The log refuses files of another cluster or node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -208,6 +212,9 @@ pub struct Wal<D> {
     state: LogState,
     /// Number of the last snapshot that was begun on another thread.
     begun_snapshot: Option<SnapshotNumber>,
+    /// Those of them that a write can still name, with their last entries. Their numbers can be lower than
+    /// that of the current one: a server can take its own snapshot while it receives the leader's.
+    awaited_snapshots: Vec<(SnapshotNumber, LogIndex)>,
     removal: Removal,
     failed: bool,
 }
@@ -265,12 +272,26 @@ impl Tail {
 
 impl<D: Disk> Wal<D> {
     /// Opens the log on a disk, or creates it if there is none. All recovered data is durable.
-    pub fn open(
-        mut disk: D,
+    pub fn open(disk: D, identity: Identity, options: WalOptions) -> Result<(Self, Recovered), OpenError> {
+        Self::open_for(disk, identity, options, Wanted::Everything)
+    }
+
+    /// The same, but the entries stay on the disk. [`entries_from`](Self::entries_from) reads them.
+    pub(crate) fn open_without_entries(
+        disk: D,
         identity: Identity,
         options: WalOptions,
     ) -> Result<(Self, Recovered), OpenError> {
-        let mut scan = Scan::of(&disk, identity)?;
+        Self::open_for(disk, identity, options, Wanted::NoEntries)
+    }
+
+    fn open_for(
+        mut disk: D,
+        identity: Identity,
+        options: WalOptions,
+        wanted: Wanted,
+    ) -> Result<(Self, Recovered), OpenError> {
+        let mut scan = Scan::of(&disk, identity, wanted)?;
         let tail = repair(&mut disk, &mut scan, identity, options)?;
         let (state, recovered) = scan.into_recovered();
         Ok((Self::at(disk, identity, options, tail, state), recovered))
@@ -285,6 +306,7 @@ impl<D: Disk> Wal<D> {
             target: Target::of(identity, tail.segment),
             state,
             begun_snapshot: None,
+            awaited_snapshots: Vec::new(),
             removal: Removal::default(),
             failed: false,
         }
@@ -292,7 +314,12 @@ impl<D: Disk> Wal<D> {
 
     /// Returns what [`open`](Self::open) would recover. Changes nothing.
     pub fn inspect(disk: &D, identity: Identity) -> Result<Recovered, OpenError> {
-        Ok(Scan::of(disk, identity)?.into_recovered().1)
+        Ok(Scan::of(disk, identity, Wanted::Everything)?.into_recovered().1)
+    }
+
+    /// True if the server of this log has neither voted nor acknowledged anything.
+    pub(crate) fn is_unused(disk: &D, identity: Identity) -> Result<bool, OpenError> {
+        Ok(Scan::of(disk, identity, Wanted::NoEntries)?.state.outline == Outline::default())
     }
 
     /// True if the disk holds a segment file, readable or not.
@@ -362,7 +389,10 @@ impl<D: Disk> Wal<D> {
         let named = snapshot.as_ref().map(NewSnapshot::named);
         self.apply(write, named)?;
         let Target { file, seed } = &self.target;
-        let mut batch = record::encode_batch(*seed, self.tail.end, self.tail.synced, write, named.as_ref())?;
+        let (tail, places) = (self.tail, &mut self.state.places);
+        let note_run =
+            |bytes, run: &Entries| places.add(tail.segment, bytes, run.first_index(), run.last_index());
+        let mut batch = record::encode_batch(*seed, tail.end, tail.synced, write, named.as_ref(), note_run)?;
         let end = self.tail.end + batch.len() as u64;
         let room = self.padding_after(end);
         batch.resize(batch.len() + room, 0);
@@ -391,6 +421,17 @@ impl<D: Disk> Wal<D> {
     /// True if the next batch can be written at once.
     pub(crate) fn is_ready(&self) -> bool {
         !self.failed && !self.is_full()
+    }
+
+    /// Begins a new segment after a snapshot, if the files that it replaces must not wait for further
+    /// writes. That is so if the segment is full, or if the volume has no room to fill it.
+    pub(crate) fn free_replaced_files(&mut self, space: Space) -> Result<(), WalError> {
+        if !self.is_full() && space.has_room_for(self.options.segment_bytes) {
+            return Ok(());
+        }
+        let rolled = self.roll();
+        self.failed = rolled.is_err();
+        rolled
     }
 
     /// True if the next batch must go into a new segment.
@@ -431,6 +472,8 @@ impl<D: Disk> Wal<D> {
         }
         if let Some(named) = named {
             state.replace_snapshot(named)?;
+            self.awaited_snapshots
+                .retain(|(_, last)| *last > named.last.index);
         }
         if let Some(through) = write.compact {
             state.compact(through)?;
@@ -468,9 +511,10 @@ impl<D: Disk> Wal<D> {
         self.target = Target::of(self.identity, header.number);
         self.state.begin_segment(header.number);
         let failed = |(file, source)| WalError::Disk { file, source };
+        let awaited: Vec<_> = self.awaited_snapshots.iter().map(|(number, _)| *number).collect();
         let old = self
             .state
-            .drop_unneeded_files(&self.disk, self.begun_snapshot)
+            .drop_unneeded_files(&self.disk, &awaited)
             .map_err(failed)?;
         match self.disk.share().filter(|_| self.is_tuned()) {
             Some(disk) => self.removal = Removal::start(disk, old),
@@ -536,6 +580,7 @@ impl<D: Disk> Store for Wal<D> {
         };
         let number = self.next_snapshot().map_err(io::Error::other)?;
         self.begun_snapshot = Some(number);
+        self.awaited_snapshots.push((number, last.index));
         let front = Front::new(self.identity, number, last, configuration);
         Ok(Box::new(BackgroundWriter::create(disk, front)?))
     }

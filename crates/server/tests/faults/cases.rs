@@ -287,3 +287,25 @@ fn a_server_that_has_lost_its_founding_needs_a_copy() {
     lab.start(1, Begin::Continue);
     lab.write(1);
 }
+
+#[test]
+fn an_own_store_starts_only_with_its_own_folder() {
+    let mut lab = Lab::with(|_| {});
+    lab.has_own_parts = true;
+    lab.found(&[1, 2, 3], 3);
+    lab.common_state();
+    lab.ids().into_iter().for_each(|id| lab.stop(id));
+    let refusal = |lab: &Lab, id| lab.try_start(id, Begin::Continue).unwrap_err().to_string();
+
+    std::fs::remove_dir_all(lab.folder(2)).unwrap();
+    std::fs::rename(lab.folder(3), lab.folder(2)).unwrap();
+    assert!(refusal(&lab, 2).contains("the directory of S3, not of S2"));
+
+    std::fs::create_dir(lab.folder(3)).unwrap();
+    std::fs::copy(lab.folder(2).join("journal"), lab.folder(3).join("journal")).unwrap();
+    assert!(refusal(&lab, 3).contains("this directory is new"));
+
+    // The folders of earlier releases lack this file.
+    std::fs::remove_file(lab.folder(1).join("owner")).unwrap();
+    lab.start(1, Begin::Continue);
+}

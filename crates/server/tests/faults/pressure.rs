@@ -5,8 +5,10 @@ use std::sync::Arc;
 use std::task::{Context, Waker};
 
 use bytes::Bytes;
+use raft_server::consensus::ChangeRefusal;
 use raft_server::node::ClientAnswer;
-use raft_server::{AskError, Server};
+use raft_server::types::NodeId;
+use raft_server::{AskError, Server, Shortage};
 
 use super::machine::Trouble;
 use super::*;
@@ -218,6 +220,8 @@ fn servers_keep_their_limit_in_many_troubles() {
 #[test]
 fn writers_wait_for_a_snapshot_and_are_then_refused() {
     let mut lab = Lab::with(|options| options.memory_limit = Some(LIMIT));
+    // That store can't read its entries back, so only a snapshot frees them.
+    lab.has_own_parts = true;
     lab.found(&[1], 1);
     lab.switches.cause(Trouble::HangingSnapshots, 1);
     let write = || lab.servers[&1].propose_command(&FILLING[..]);
@@ -228,6 +232,7 @@ fn writers_wait_for_a_snapshot_and_are_then_refused() {
     let begun = Instant::now();
     assert!(matches!(write().wait(), Err(AskError::Overloaded { limit, .. }) if limit == LIMIT / 8 * 3));
     assert!(begun.elapsed() >= 2 * lab.options[&1].election_timeout);
+    assert_eq!(lab.servers[&1].health().shortage, Some(Shortage::Memory));
     assert_eq!(lab.common_state().commands, 48);
 
     lab.switches.end_troubles();
@@ -236,7 +241,7 @@ fn writers_wait_for_a_snapshot_and_are_then_refused() {
 
 #[test]
 fn a_full_leader_steps_down_and_then_lets_its_successor_wait() {
-    let lab = limited_lab(false);
+    let lab = limited_lab(true);
     let full = lab.leader();
     lab.switches.cause(Trouble::HangingSnapshots, full);
 
@@ -295,4 +300,77 @@ fn a_follower_whose_disk_hangs_still_confirms_its_leader() {
 
     assert_eq!(State::decode(&read.unwrap().answer).commands, 1);
     write.wait().unwrap();
+}
+
+#[test]
+fn entries_leave_memory_without_a_snapshot_and_are_read_again() {
+    let mut lab = limited_lab(false);
+    let late = lab.leader() % 3 + 1;
+    lab.stop(late);
+
+    let mut stream = lab.servers[&lab.leader()].stream();
+    for _ in 0..40 {
+        stream.propose_batch(vec![Bytes::from_static(&FILLING); 8]);
+        let mut answers = 0;
+        while answers < 8 {
+            answers += stream.wait(PATIENCE).len();
+        }
+    }
+    let before = lab.common_state();
+    assert!(before.commands * FILLING.len() as u64 > LIMIT);
+
+    // Without their states, the servers apply the whole log again.
+    for id in lab.ids() {
+        assert!(lab.status(id).log_weight <= LIMIT / 4);
+        lab.stop(id);
+        std::fs::remove_file(lab.folder(id).with_extension("state")).unwrap();
+    }
+    (1..=3).for_each(|id| lab.start(id, Begin::Continue));
+    assert_eq!(lab.common_state(), before);
+    for status in lab.ids().into_iter().map(|id| lab.status(id)) {
+        assert_eq!(status.snapshot.number(), 0);
+        assert!(status.log_weight <= LIMIT / 2);
+    }
+}
+
+#[test]
+fn followers_with_full_logs_commit_the_entry_of_a_new_leader() {
+    let mut lab = limited_lab(true);
+    let old = lab.leader();
+    let full = [old % 3 + 1, (old + 1) % 3 + 1];
+    for id in full {
+        lab.switches.cause(Trouble::FailingSnapshots, id);
+    }
+    let is_full = |id: &u64| lab.servers[id].health().shortage == Some(Shortage::Memory);
+    eventually("both logs are full", || {
+        drop(lab.servers[&old].propose_command(&FILLING[..]).wait());
+        full.iter().all(is_full).then_some(())
+    });
+
+    lab.stop(old);
+    eventually("a read works", || lab.servers[&lab.leader()].read("").wait().ok());
+    assert!(full.iter().all(|id| lab.status(*id).log_weight <= LIMIT / 8 * 7));
+}
+
+#[test]
+fn a_voter_whose_disk_hangs_does_not_count_for_the_running_majority() {
+    let lab = limited_lab(true);
+    let leader = lab.leader();
+    let hanging = leader % 3 + 1;
+    lab.switches.cause(Trouble::HangingDisk, hanging);
+    lab.write(1);
+    thread::sleep(3 * lab.options[&leader].election_timeout);
+
+    // On a busy machine, another server can lead by now, or a heartbeat can be late.
+    eventually("the refusal names the disk", || {
+        let server = &lab.servers[&lab.leader()];
+        let other = (1..=3)
+            .map(NodeId::new)
+            .find(|id| *id != server.id() && id.number() != hanging);
+        let refusal = server.remove(other.unwrap()).wait().unwrap_err();
+        matches!(refusal, AskError::ChangeRefused(ChangeRefusal::LagsBehind { server, .. })
+            if server.number() == hanging)
+        .then_some(())
+    });
+    lab.switches.end_troubles();
 }

@@ -481,3 +481,28 @@ fn a_snapshot_that_is_being_written_survives_the_removal_of_old_files() {
     write_through(&mut wal, &append(3, 1, 9));
     assert_eq!(names(&wal), ["snapshot-0000000002.snap"]);
 }
+
+/// A server can take its own snapshot while it receives or restores a later one of the leader.
+#[test]
+fn a_received_snapshot_outlasts_an_own_one_with_a_higher_number() {
+    let folder = tempfile::tempdir().unwrap();
+    let options = WalOptions::default();
+    let (mut wal, _) = Wal::open(RealDisk::open(folder.path()).unwrap(), IDENTITY, options).unwrap();
+    for write in five() {
+        write_through(&mut wal, &write);
+    }
+
+    let [received, own] = [position(9, 3), position(4, 2)].map(|last| {
+        let mut write = compact(last, 10);
+        let snapshot = write.snapshot.as_mut().unwrap();
+        let mut writer = wal.begin_snapshot(last, &snapshot.configuration).unwrap();
+        writer.write(b"state").unwrap();
+        snapshot.data = writer.finish().unwrap();
+        write
+    });
+    write_through(&mut wal, &own);
+    write_through(&mut wal, &received);
+
+    let recovered = Wal::inspect(wal.disk(), IDENTITY).unwrap();
+    assert_eq!(recovered.snapshot.unwrap().last, position(9, 3));
+}

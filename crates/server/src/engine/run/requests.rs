@@ -98,22 +98,14 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     /// Passes on the writers for which there is room, and refuses those that can't wait.
     fn admit_writers(&mut self) -> Result<(), Failure> {
         let is_closed = self.handover_time_left().is_some();
-        let mut is_any_late = false;
         while let Some((request, verdict)) = self.admission.next(&self.node, self.now, is_closed) {
-            is_any_late |= matches!(verdict, Verdict::Late(_));
             match verdict {
                 Verdict::Admitted => self.absorb(request)?,
-                Verdict::Crowded(reason) | Verdict::Late(reason) => {
+                Verdict::Refused(reason) => {
                     self.node
                         .refuse(self.now, request, reason, &mut self.effects, &mut self.journal);
                 }
             }
-        }
-
-        if is_any_late && self.admission.should_step_down(&self.node, self.now) {
-            self.admission.note_step_down(self.now);
-            let (unused, _) = oneshot::channel();
-            self.on_request(Request::StepDown, Reply::Once(unused))?;
         }
         Ok(())
     }
@@ -143,6 +135,10 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         if !self.admission.is_empty() {
             self.admit_writers()?;
             self.timers.await_end_of_waits(RETRY);
+        }
+        if self.admission.take_step_down(&self.node, self.now) {
+            let (unused, _) = oneshot::channel();
+            self.on_request(Request::StepDown, Reply::Once(unused))?;
         }
 
         if let Some(left) = self.handover_time_left() {

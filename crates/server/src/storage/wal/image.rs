@@ -1,7 +1,7 @@
 //! Export and import of a running log, for saves.
 
 use super::error::OpenError;
-use super::scan::{LastSegment, Scan};
+use super::scan::{LastSegment, Scan, Wanted};
 use super::segment::SegmentNumber;
 use super::{Identity, Tail, Wal, WalOptions};
 use crate::types::disk::Disk;
@@ -29,7 +29,7 @@ impl<D: Disk> Wal<D> {
         options: WalOptions,
         image: WalImage,
     ) -> Result<Self, OpenError> {
-        let scan = Scan::of(&disk, identity)?;
+        let scan = Scan::of(&disk, identity, Wanted::NoEntries)?;
         let WalImage { synced } = image;
         let refused = |number: SegmentNumber, bytes, marked| OpenError::Image {
             file: number.file_name(),

@@ -44,8 +44,8 @@ impl KeptSegments {
     }
 }
 
-/// Returns the segments before `first`, and all snapshots except the current one and newer ones up
-/// to `begun`.
+/// Returns the segments before `first`, and all snapshots except the current one and those in
+/// `awaited`.
 ///
 /// The kept files must be durable. If a power failure undoes a removal, recovery ignores the file,
 /// and the next call returns it again.
@@ -53,10 +53,10 @@ pub(super) fn old_files(
     disk: &impl Disk,
     first: Option<SegmentNumber>,
     current: Option<SnapshotNumber>,
-    begun: Option<SnapshotNumber>,
+    awaited: &[SnapshotNumber],
 ) -> Result<Vec<String>, (String, std::io::Error)> {
     let names = disk.list().map_err(|source| (".".into(), source))?;
-    let is_new = |number| Some(number) > current && Some(number) <= begun;
+    let is_new = |number| awaited.contains(&number);
     let is_unneeded = |name: &String| match (SegmentNumber::of_file(name), SnapshotFile::of_file(name)) {
         (Some(number), _) => first.is_some_and(|first| number < first),
         (None, Some(SnapshotFile::Whole(number))) => Some(number) != current && !is_new(number),

@@ -100,7 +100,11 @@ pub(super) struct Record<'a> {
 
 /// Reads the record at an offset of a segment.
 pub(super) fn read(seed: Seed, segment: &[u8], offset: usize) -> Result<Record<'_>, Damage> {
-    let rest = segment.get(offset..).unwrap_or_default();
+    read_first(seed, segment.get(offset..).unwrap_or_default(), offset)
+}
+
+/// Reads the first record of `rest`, which begins at this offset of its segment.
+fn read_first(seed: Seed, rest: &[u8], offset: usize) -> Result<Record<'_>, Damage> {
     if rest.iter().take(FRAME_BYTES).all(|byte| *byte == 0) {
         return Err(Damage::Blank);
     }
@@ -122,6 +126,20 @@ pub(super) fn read(seed: Seed, segment: &[u8], offset: usize) -> Result<Record<'
         payload: &record[FRAME_BYTES..FRAME_BYTES + length],
         end: offset + record.len(),
     })
+}
+
+/// Returns the entries in whole records that begin at this offset of a segment. `None` if one is damaged.
+pub(super) fn read_all_entries(seed: Seed, start: usize, records: &[u8]) -> Option<Vec<Entry>> {
+    let mut entries = Vec::new();
+    let mut offset = start;
+    while offset < start + records.len() {
+        let record = read_first(seed, &records[offset - start..], offset).ok()?;
+        if record.kind == KIND_ENTRIES {
+            entries.extend(read_entries(record.payload)?.1);
+        }
+        offset = record.end;
+    }
+    Some(entries)
 }
 
 /// Returns the batch header at an offset, or `None` if there is no valid one.
@@ -173,12 +191,14 @@ impl Record<'_> {
 }
 
 /// Encodes a batch for this offset of a segment. If the write has a snapshot, `named` is its file.
+/// `note_run` gets each record of entries, with its bytes in the segment.
 pub(super) fn encode_batch(
     seed: Seed,
     offset: u64,
     synced: u64,
     write: &Write,
     named: Option<&NamedSnapshot>,
+    mut note_run: impl FnMut(Range<u64>, &Entries),
 ) -> Result<Vec<u8>, WalError> {
     // The weight of the entries is close to their encoded length.
     let likely = usize::try_from(write.append.weight())
@@ -208,7 +228,9 @@ pub(super) fn encode_batch(
     let mut rest = write.append.clone();
     while !rest.is_empty() {
         let run = rest.take(run_length(&rest)?);
+        let start = offset + batch.bytes.len() as u64;
         batch.push(KIND_ENTRIES, |payload| write_entries(payload, &run))?;
+        note_run(start..offset + batch.bytes.len() as u64, &run);
         rest = rest.starting_at(run.last_index().next());
     }
     let bytes = (batch.bytes.len() - BATCH_BYTES) as u64;
@@ -411,7 +433,7 @@ mod tests {
                 ..nothing()
             };
             let offset = place * ALIGNMENT as u64;
-            let bytes = encode_batch(seed(), offset, offset / 2, &write, Some(&named)).unwrap();
+            let bytes = encode_batch(seed(), offset, offset / 2, &write, Some(&named), |_, _| {}).unwrap();
             let expected = [
                 Change::Metadata(metadata),
                 Change::Snapshot(named),
@@ -437,11 +459,11 @@ mod tests {
 
     #[test]
     fn a_mark_past_its_own_offset_is_refused() {
-        let batch = encode_batch(seed(), 64, 64, &nothing(), None).unwrap();
+        let batch = encode_batch(seed(), 64, 64, &nothing(), None, |_, _| {}).unwrap();
         let segment = [vec![0; 64], batch].concat();
         let header = read(seed(), &segment, 64).unwrap().batch_header(64);
         assert_eq!(header, Ok(BatchHeader { synced: 64, bytes: 0 }));
-        let batch = encode_batch(seed(), 64, 65, &nothing(), None).unwrap();
+        let batch = encode_batch(seed(), 64, 65, &nothing(), None, |_, _| {}).unwrap();
         let segment = [vec![0; 64], batch].concat();
         assert_eq!(
             read(seed(), &segment, 64).unwrap().batch_header(64),
@@ -464,7 +486,7 @@ mod tests {
             append: run,
             ..nothing()
         };
-        let changes = changes(&encode_batch(seed(), 0, 0, &write, None).unwrap(), 0);
+        let changes = changes(&encode_batch(seed(), 0, 0, &write, None, |_, _| {}).unwrap(), 0);
         let expected = (10..)
             .zip(entries)
             .map(|(index, entry)| Change::Append(LogIndex::new(index), vec![entry]));
@@ -476,7 +498,8 @@ mod tests {
         let entries = vec![Entry::command(Term::new(5), vec![1; 10].into()); 100];
         let append = Entries::new(LogIndex::new(1), entries);
         let write = Write { append, ..nothing() };
-        let overhead = encode_batch(seed(), 0, 0, &write, None).unwrap().len() - BATCH_BYTES - 100 * 12;
+        let overhead =
+            encode_batch(seed(), 0, 0, &write, None, |_, _| {}).unwrap().len() - BATCH_BYTES - 100 * 12;
         assert!(overhead <= FRAME_BYTES + 8 + 1 + ALIGNMENT, "{overhead}");
     }
 }

@@ -44,7 +44,7 @@ pub(super) fn repair<D: Disk>(
     mark.write_if_newer(disk)
         .map_err(|source| failed(tail.segment.file_name(), source))?;
     scan.state
-        .drop_unneeded_files(disk, None)
+        .drop_unneeded_files(disk, &[])
         .and_then(|old| kept::remove(disk, old))
         .map_err(|(file, source)| failed(file, source))?;
     Ok(tail)

@@ -1,5 +1,7 @@
 //! Reads a log from a disk without changing it.
 
+use std::ops::Range;
+
 use super::error::{Damage, Evidence, Inconsistency, OpenError};
 use super::header::{Header, HeaderFault, VERSION};
 use super::mark::Mark;
@@ -16,13 +18,22 @@ use crate::types::{Entries, Entry, LogIndex, Snapshot};
 #[derive(Debug)]
 pub(super) struct Scan {
     pub state: LogState,
-    /// The entries of the existing segments.
-    pub entries: Vec<Entry>,
+    /// The entries of the existing segments, if they are wanted.
+    entries: Vec<Entry>,
+    wanted: Wanted,
     /// The current snapshot.
     pub snapshot: Option<Snapshot>,
     /// Length of the last closed segment in bytes, or 0 if there is none.
     pub previous_bytes: u64,
     pub last: LastSegment,
+}
+
+/// What a scan keeps. It verifies everything in any case.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Wanted {
+    Everything,
+    /// The entries may not fit into memory.
+    NoEntries,
 }
 
 /// The last segment, in which the log continues.
@@ -104,10 +115,11 @@ pub(super) enum Fault {
 }
 
 impl Scan {
-    pub(super) fn of(disk: &impl Disk, identity: Identity) -> Result<Self, OpenError> {
+    pub(super) fn of(disk: &impl Disk, identity: Identity, wanted: Wanted) -> Result<Self, OpenError> {
         let mut scan = Self {
             state: LogState::default(),
             entries: Vec::new(),
+            wanted,
             snapshot: None,
             previous_bytes: 0,
             last: LastSegment::None,
@@ -317,11 +329,13 @@ impl Scan {
         while batches.end < bytes.len() {
             match read_batch(seed, bytes, batches.end) {
                 Ok(batch) => {
-                    for (offset, change) in batch.changes {
+                    let mut changes = batch.changes.into_iter().peekable();
+                    while let Some((offset, change)) = changes.next() {
+                        let end = changes.peek().map_or(batch.end, |(next, _)| *next);
                         if let Change::Snapshot(named) = &change {
                             batches.snapshot_bytes = batches.snapshot_bytes.saturating_add(weight_of(named));
                         }
-                        self.apply(change)
+                        self.apply(change, number, offset as u64..end as u64)
                             .map_err(|reason| self.inconsistent(number, offset, reason))?;
                     }
                     batches.marked = batches.marked.max(batch.synced);
@@ -339,7 +353,13 @@ impl Scan {
         Ok(batches)
     }
 
-    fn apply(&mut self, change: Change) -> Result<(), Inconsistency> {
+    /// `bytes` is the place of the record in its segment.
+    fn apply(
+        &mut self,
+        change: Change,
+        segment: SegmentNumber,
+        bytes: Range<u64>,
+    ) -> Result<(), Inconsistency> {
         let before = self.state.known_after();
         match change {
             Change::Metadata(metadata) => self.state.outline.metadata = metadata,
@@ -357,7 +377,13 @@ impl Scan {
             }
             Change::Append(first, entries) => {
                 self.state.outline.append(first, &entries)?;
-                self.entries.extend(entries);
+                if !entries.is_empty() {
+                    let last = self.state.outline.last().index;
+                    self.state.places.add(segment, bytes, first, last);
+                }
+                if self.wanted == Wanted::Everything {
+                    self.entries.extend(entries);
+                }
             }
         }
         Ok(())

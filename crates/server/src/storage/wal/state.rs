@@ -5,6 +5,7 @@ use std::io;
 use super::error::OutOfPlace;
 use super::kept::{KeptSegments, old_files};
 use super::outline::{Compacted, Outline};
+use super::places::Places;
 use super::segment::SegmentNumber;
 use super::snapshot_file::{NamedSnapshot, SnapshotNumber};
 use crate::types::disk::Disk;
@@ -16,6 +17,7 @@ use crate::types::{LogIndex, LogPosition};
 pub(super) struct LogState {
     pub outline: Outline,
     pub kept: KeptSegments,
+    pub places: Places,
 }
 
 impl LogState {
@@ -30,16 +32,16 @@ impl LogState {
     }
 
     /// Returns the files that no recovery can need. All current data must be durable, because an
-    /// older state would need them. Snapshots newer than the current one, up to `begun`, stay:
-    /// another thread may be writing them.
+    /// older state would need them. The `awaited` snapshots stay, because a later write can
+    /// name them.
     pub(super) fn drop_unneeded_files(
         &mut self,
         disk: &impl Disk,
-        begun: Option<SnapshotNumber>,
+        awaited: &[SnapshotNumber],
     ) -> Result<Vec<String>, (String, io::Error)> {
         self.kept.drop_through(self.outline.base().index);
         let current = self.outline.snapshot.map(|named| named.number);
-        old_files(disk, self.kept.first(), current, begun)
+        old_files(disk, self.kept.first(), current, awaited)
     }
 
     pub(super) fn replace_snapshot(&mut self, snapshot: NamedSnapshot) -> Result<(), OutOfPlace> {
@@ -50,13 +52,17 @@ impl LogState {
         let compacted = self.outline.compact(through)?;
         if compacted == Compacted::Nothing {
             self.kept.cut(through.index);
+            self.places = Places::default();
         }
+        self.places.drop_through(through.index);
         Ok(compacted)
     }
 
     pub(super) fn truncate(&mut self, from: LogIndex) -> Result<(), OutOfPlace> {
         self.outline.truncate(from)?;
         self.kept.cut(from.previous());
+        self.places.cut(from.previous());
+        self.places.drop_through(self.outline.base().index);
         Ok(())
     }
 }

@@ -1,0 +1,60 @@
+//! A log whose older entries are only in the store.
+//!
+//! The host evicts entries from memory, and reads them back when a follower or the state machine needs
+//! them. Until then, the follower gets heartbeats. The rest of the algorithm needs only their terms.
+
+use smallvec::SmallVec;
+
+use crate::progress::ReplicationState;
+use crate::raft::Raft;
+use crate::state::Role;
+use crate::types::{Entries, LogIndex};
+
+impl Raft {
+    /// Evicts entries up to `through`, which must be applied and durable. This is no API.
+    #[doc(hidden)]
+    pub fn __private_evict(&mut self, through: LogIndex) {
+        let volatile = &self.state.volatile;
+        assert!(through <= volatile.applied, "evicted entries must be applied");
+        assert!(
+            through <= volatile.durability.through,
+            "evicted entries must be durable"
+        );
+        self.state.persistent.log.evict_through(through);
+    }
+
+    /// Forgets the loaded entries that were used. Returns the evicted entries that are needed next, and
+    /// not loaded. This is no API.
+    #[doc(hidden)]
+    pub fn __private_missing_entries(&mut self) -> Vec<LogIndex> {
+        let log = &self.state.persistent.log;
+        let evicted = log.first_index()..=log.__private_last_evicted();
+        if evicted.is_empty() {
+            return Vec::new();
+        }
+
+        let mut needed = SmallVec::<[LogIndex; 8]>::new();
+        let volatile = &self.state.volatile;
+        if volatile.applied < volatile.commit {
+            needed.push(volatile.applied.next());
+        }
+        if let Role::Leader(leader) = &self.state.role {
+            // A probe needs no entries.
+            let peers = leader.peers.values();
+            let matching = peers.filter(|peer| matches!(peer.flow, ReplicationState::Replicate { .. }));
+            needed.extend(matching.map(|peer| peer.next));
+        }
+
+        let log = &mut self.state.persistent.log;
+        log.keep_loaded(&needed);
+        let is_missing = |index: &LogIndex| evicted.contains(index) && !log.has_in_memory(*index);
+        needed.into_iter().filter(is_missing).collect()
+    }
+
+    /// Takes evicted entries from the store. Returns false if they are not those of the log. This is no
+    /// API.
+    #[doc(hidden)]
+    pub fn __private_load(&mut self, entries: &Entries) -> bool {
+        self.state.persistent.log.load(entries)
+    }
+}

@@ -1,0 +1,41 @@
+//! The read thread. It fetches evicted entries from the store, so that a follower that lags delays no client.
+
+use std::io;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::thread::{self, JoinHandle};
+
+use crossbeam_channel::{Sender, unbounded};
+
+use crate::consensus::durable::LogReader;
+use crate::engine::mailbox::ServerMessage;
+use crate::types::LogIndex;
+
+/// Handle of the read thread. When it is dropped, the thread ends.
+pub(crate) struct ReadThread(Sender<LogIndex>);
+
+impl ReadThread {
+    /// Starts the thread. It sends its results to `messages`.
+    pub(crate) fn start(
+        name: String,
+        mut reader: Box<dyn LogReader>,
+        messages: Sender<ServerMessage>,
+    ) -> io::Result<(Self, JoinHandle<()>)> {
+        let (sender, wanted) = unbounded();
+        let work = move || {
+            for first in wanted {
+                // The reader can be code of the application.
+                let read = catch_unwind(AssertUnwindSafe(|| reader.read(first)));
+                let read = read.unwrap_or_else(|_| Err(io::Error::other("the reader of the store panicked")));
+                drop(messages.send(ServerMessage::EntriesRead(first, Box::new(read))));
+            }
+        };
+        let thread = thread::Builder::new().name(name).spawn(work)?;
+        Ok((Self(sender), thread))
+    }
+
+    pub(crate) fn read(&self, first: LogIndex) {
+        self.0
+            .send(first)
+            .expect("the thread runs until this handle is dropped");
+    }
+}

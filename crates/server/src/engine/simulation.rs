@@ -1,0 +1,314 @@
+//! Simulates what real servers run, and checks their progress.
+//!
+//! The playground's fuzzer runs the algorithm without limits and without threads. This simulation adds the
+//! budget, the safeguards, the cache and the real log store, with tiny limits. Clients never pause. A run has
+//! three phases:
+//!
+//! 1. Faults come and go.
+//! 2. All faults end. Each server must catch up. With a cache, it may need at most two restores.
+//! 3. Some faults come for ever. The healthy majority must serve.
+//!
+//! No server may exceed its memory limit, stop by itself, or give a wrong answer.
+
+mod clients;
+mod host;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use fastrand::Rng;
+
+use self::clients::Clients;
+use self::host::{Fault, Host, Traits};
+use crate::consensus::Role;
+use crate::node::{ClientAnswer, NodeInput};
+use crate::types::{ClientRequest, Envelope, MembershipChange, NodeId, Term};
+
+/// The election timeout. All times are in ticks of a millisecond.
+const TIMEOUT: u64 = 50;
+
+/// The time in which a demand must be met.
+const PATIENCE: u64 = 200 * TIMEOUT;
+
+const PASSING_FAULTS: [Fault; 8] = [
+    Fault::Down,
+    Fault::CutOff,
+    Fault::SlowDisk,
+    Fault::HangingDisk,
+    Fault::FullDisk,
+    Fault::SlowMachine,
+    Fault::FailingSnapshots,
+    Fault::HangingSnapshots,
+];
+
+/// The faults that let a log fill, while the server works otherwise.
+const FILLING_FAULTS: [Fault; 3] = [Fault::FullDisk, Fault::FailingSnapshots, Fault::HangingSnapshots];
+
+#[derive(Debug, thiserror::Error)]
+enum Violation {
+    #[error("{0} has stopped: {1}")]
+    Stopped(NodeId, String),
+    #[error("the log of {0} takes {1} bytes of memory")]
+    Memory(NodeId, u64),
+    #[error("request {0} has a wrong result")]
+    WrongResult(u64),
+    #[error("{0} needs more than two restores")]
+    Restores(NodeId),
+    #[error("the healthy servers {0:?} do not serve")]
+    NoProgress(Vec<NodeId>),
+    #[error("{0} takes no further snapshot")]
+    NoSnapshot(NodeId),
+    #[error("no server answers reads")]
+    NoReads,
+}
+
+struct Simulation {
+    random: Rng,
+    now: u64,
+    hosts: BTreeMap<NodeId, Host>,
+    /// The messages on their way, by the time of their arrival.
+    network: BTreeMap<u64, Vec<Envelope>>,
+    clients: Clients,
+    has_cache: bool,
+}
+
+impl Simulation {
+    fn new(seed: u64) -> Self {
+        let mut random = Rng::with_seed(seed);
+        let count = if random.u8(..4) == 0 { 5 } else { 3 };
+        let has_cache = random.u8(..4) > 0;
+        let clients = Clients::new();
+
+        let ids = (1..=count).map(NodeId::new);
+        let hosts = ids.map(|id| {
+            let traits = Traits {
+                has_cache,
+                applies_apart: random.bool(),
+                // Without a cache, the writes during a restore must fit into memory.
+                restore_time: random.u64(1..=if has_cache { 12 * TIMEOUT } else { TIMEOUT / 2 }),
+            };
+            (id, Host::new(id, count, traits, clients.applied(), random.fork()))
+        });
+        Self {
+            hosts: hosts.collect(),
+            random,
+            now: 0,
+            network: BTreeMap::new(),
+            clients,
+            has_cache,
+        }
+    }
+
+    fn tick(&mut self) -> Result<(), Violation> {
+        self.now += 1;
+        for envelope in self.network.remove(&self.now).unwrap_or_default() {
+            self.hosts.get_mut(&envelope.to).unwrap().receive(envelope);
+        }
+
+        let server = self.any_server();
+        let request = self.clients.request(server, self.now, self.random.u8(..4) > 0);
+        self.hosts.get_mut(&server).unwrap().submit(request);
+
+        for host in self.hosts.values_mut() {
+            let (sent, answers) = host.tick(self.now)?;
+            self.network.entry(self.now + 2).or_default().extend(sent);
+            self.clients.check(answers, self.now)?;
+        }
+        Ok(())
+    }
+
+    fn run_for(&mut self, ticks: u64) -> Result<(), Violation> {
+        (0..ticks).try_for_each(|_| self.tick())
+    }
+
+    fn any_server(&mut self) -> NodeId {
+        *self.random.choice(self.hosts.keys()).unwrap()
+    }
+
+    fn leader(&self) -> Option<NodeId> {
+        let states = self
+            .hosts
+            .iter()
+            .filter_map(|(id, host)| Some((*id, host.state()?)));
+        let leaders = states.filter(|(_, state)| matches!(state.role, Role::Leader(_)));
+        let newest = leaders.max_by_key(|(_, state)| state.persistent.metadata.term);
+        newest.map(|(id, _)| id)
+    }
+
+    fn term(&self) -> Option<Term> {
+        let states = self.hosts.values().filter_map(Host::state);
+        states.map(|state| state.persistent.metadata.term).max()
+    }
+
+    fn host(&mut self, id: NodeId) -> &mut Host {
+        self.hosts.get_mut(&id).unwrap()
+    }
+
+    fn pass_through_faults(&mut self) -> Result<(), Violation> {
+        for _ in 0..self.random.u8(2..8) {
+            let pause = self.random.u64(..6 * TIMEOUT);
+            self.run_for(pause)?;
+
+            let server = self.leader().filter(|_| self.random.bool());
+            let server = server.unwrap_or_else(|| self.any_server());
+            match self
+                .random
+                .choice(PASSING_FAULTS)
+                .filter(|_| self.random.u8(..4) > 0)
+            {
+                Some(fault) => self.host(server).cause(fault),
+                None => self.host(server).mend(),
+            }
+        }
+        self.run_for(6 * TIMEOUT)
+    }
+
+    fn catch_up(&mut self) -> Result<(), Violation> {
+        self.hosts.values_mut().for_each(Host::mend);
+        let before: Vec<u64> = self.hosts.values().map(Host::restores).collect();
+        let term = self.term();
+        let served = self.await_service(&self.hosts.keys().copied().collect());
+
+        // Only the leader keeps its log for followers, so each new one can cost a further restore.
+        let is_bounded = self.has_cache && self.term() == term;
+        let mut hosts = self.hosts.iter().zip(before).filter(|_| is_bounded);
+        match hosts.find(|((_, host), before)| host.restores() > before + 2) {
+            Some(((id, _), _)) => Err(Violation::Restores(*id)),
+            None => served,
+        }
+    }
+
+    /// Runs until each of these servers has answered a new read and a new write in good time.
+    fn await_service(&mut self, servers: &BTreeSet<NodeId>) -> Result<(), Violation> {
+        let since = self.now;
+        loop {
+            let is_waiting = |id: &&NodeId| !self.clients.has_served(**id, since);
+            let waiting: Vec<NodeId> = servers.iter().filter(is_waiting).copied().collect();
+            if waiting.is_empty() {
+                return Ok(());
+            }
+            if self.now > since + PATIENCE {
+                return Err(Violation::NoProgress(waiting));
+            }
+            self.run_for(TIMEOUT)?;
+        }
+    }
+
+    /// Runs until each server has replaced its snapshot, even if earlier attempts have failed.
+    fn await_snapshots(&mut self) -> Result<(), Violation> {
+        let since = self.now;
+        let before: Vec<_> = self
+            .hosts
+            .iter()
+            .map(|(id, host)| (*id, host.snapshot()))
+            .collect();
+        for (id, snapshot) in before {
+            while self.hosts[&id].snapshot() == snapshot {
+                if self.now > since + PATIENCE {
+                    return Err(Violation::NoSnapshot(id));
+                }
+                self.run_for(TIMEOUT)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// A minority has faults for ever, and an operator tries to remove any server.
+    fn lose_minority(&mut self) -> Result<(), Violation> {
+        let mut healthy: BTreeSet<NodeId> = self.hosts.keys().copied().collect();
+        for _ in 0..self.hosts.len() / 2 {
+            let (server, fault) = (self.any_server(), self.random.choice(PASSING_FAULTS).unwrap());
+            self.host(server).cause(fault);
+            healthy.remove(&server);
+        }
+        self.run_for(12 * TIMEOUT)?;
+
+        // No guard can know that a server which still stores entries will stop.
+        let stored = |own: &Self| -> Vec<_> {
+            let faulty = own.hosts.iter().filter(|(id, _)| !healthy.contains(id));
+            faulty
+                .map(|(_, host)| host.state().map(|state| state.volatile.durability.through))
+                .collect()
+        };
+        let before = stored(self);
+        self.run_for(4 * TIMEOUT)?;
+        let is_trouble_visible = stored(self) == before;
+
+        let removed = self.any_server();
+        if let Some(leader) = self.leader().filter(|_| is_trouble_visible) {
+            let id = self.clients.next_id();
+            let request = ClientRequest::Reconfigure(MembershipChange::Remove(removed));
+            self.host(leader).submit(NodeInput::Request { id, request });
+            self.run_for(4 * TIMEOUT)?;
+            if !matches!(
+                self.clients.other_answer(id),
+                Some(ClientAnswer::ChangeRefused(_))
+            ) {
+                healthy.remove(&removed);
+            }
+        }
+        self.await_service(&healthy)
+    }
+
+    /// The logs of all followers fill, and then the leader dies.
+    fn fill_followers(&mut self) -> Result<(), Violation> {
+        let Some(leader) = self.leader() else {
+            return Ok(());
+        };
+        let followers: BTreeSet<NodeId> = self.hosts.keys().copied().filter(|id| *id != leader).collect();
+        let fault = self.random.choice(FILLING_FAULTS).unwrap();
+        for &id in &followers {
+            self.host(id).cause(fault);
+        }
+        self.run_for(10 * TIMEOUT)?;
+        self.host(leader).cause(Fault::Down);
+
+        if self.has_cache && fault != Fault::FullDisk {
+            return self.await_service(&followers);
+        }
+        let since = self.now;
+        while !followers.iter().any(|id| self.clients.has_read(*id, since)) {
+            if self.now > since + PATIENCE {
+                return Err(Violation::NoReads);
+            }
+            self.run_for(TIMEOUT)?;
+        }
+        Ok(())
+    }
+
+    fn run(&mut self) -> Result<(), Violation> {
+        self.pass_through_faults()?;
+        self.catch_up()?;
+        self.await_snapshots()?;
+        if self.random.u8(..3) == 0 {
+            self.fill_followers()
+        } else {
+            self.lose_minority()
+        }
+    }
+}
+
+fn run_seeds(seeds: std::ops::RangeInclusive<u64>) {
+    let failure_of = |seed| {
+        let mut simulation = Simulation::new(seed);
+        let violation = simulation.run().err()?;
+        let hosts: Vec<String> = simulation.hosts.values().map(Host::to_string).collect();
+        Some(format!(
+            "seed {seed}, at {} ms: {violation}\n{}",
+            simulation.now,
+            hosts.join("\n")
+        ))
+    };
+    let failures: Vec<String> = seeds.filter_map(failure_of).collect();
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
+}
+
+#[test]
+fn a_healthy_majority_serves() {
+    run_seeds(1..=20);
+}
+
+#[test]
+#[ignore = "takes minutes"]
+fn a_healthy_majority_serves_in_many_runs() {
+    run_seeds(1..=2_000);
+}

@@ -1,0 +1,454 @@
+//! One simulated server. It does in ticks what the threads of a real one do.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::error::Error;
+use std::fmt;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::task::{Context, Waker};
+use std::time::Duration;
+
+use crossbeam_channel::Sender;
+use fastrand::Rng;
+
+use super::clients::{Counter, Execution};
+use super::{TIMEOUT, Violation};
+use crate::ServerOptions;
+use crate::consensus::durable::{Inbound, Pending, Store};
+use crate::consensus::{Compaction, NoopObserver, Role, State, TimerChange};
+use crate::engine::admission::{self, Admission, Verdict};
+use crate::engine::deferring::DeferringWal;
+use crate::engine::transfer::Successor;
+use crate::node::cache::{Cache, bytes_in_memory};
+use crate::node::snapshot::{PieceJob, PieceKeeper, SnapshotJob};
+use crate::node::{Applying, ClientAnswer, Effects, Node, NodeInput, Worked, first_nodes};
+use crate::storage::simulated::SimulatedDisk;
+use crate::storage::space::{Space, Volume};
+use crate::storage::wal::WalOptions;
+use crate::types::{
+    Address, ClientRequest, Configuration, Envelope, Incarnation, LocalTime, LogIndex, NodeId, ProposalId,
+};
+
+const MEMORY_LIMIT: u64 = 64 << 10;
+const KEPT_FOR_FOLLOWERS: u64 = 256 << 10;
+const VOLUME_BYTES: u64 = 8 << 20;
+const HEARTBEAT: u64 = TIMEOUT / 10;
+
+type Disk = DeferringWal<SimulatedDisk>;
+pub(super) type Input = NodeInput<Disk>;
+type Answers = Vec<(ProposalId, ClientAnswer)>;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Fault {
+    /// The power has failed.
+    Down,
+    CutOff,
+    SlowDisk,
+    HangingDisk,
+    /// Other files have taken all but the last part of the reserve.
+    FullDisk,
+    SlowMachine,
+    FailingSnapshots,
+    HangingSnapshots,
+}
+
+/// What a server has even when it is healthy.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Traits {
+    pub(super) has_cache: bool,
+    pub(super) applies_apart: bool,
+    pub(super) restore_time: u64,
+}
+
+pub(super) struct Host {
+    options: ServerOptions,
+    founders: Configuration,
+    traits: Traits,
+    faults: BTreeSet<Fault>,
+    random: Rng,
+    applied: Sender<Execution>,
+    incarnation: Incarnation,
+    /// The disk at the last crash.
+    disk: SimulatedDisk,
+    free_bytes: Arc<AtomicU64>,
+    restores: u64,
+    process: Option<Process>,
+}
+
+enum Job {
+    Snapshot(SnapshotJob),
+    Piece(PieceJob),
+}
+
+/// What a crash ends. A time in a field says when that work is done, or that timer expires.
+struct Process {
+    node: Node<Counter, Disk>,
+    effects: Effects<Disk>,
+    admission: Admission<Disk>,
+    inputs: Vec<Input>,
+    election: Option<u64>,
+    heartbeat: Option<u64>,
+    syncs: Vec<Pending<Disk>>,
+    syncing: Option<(u64, Vec<Pending<Disk>>)>,
+    working: Option<(u64, Worked<Counter>)>,
+    restores: u64,
+    jobs: VecDeque<Job>,
+    keeper: PieceKeeper,
+    reads: VecDeque<LogIndex>,
+}
+
+fn local(ticks: u64) -> LocalTime {
+    LocalTime::default().after(Duration::from_millis(ticks))
+}
+
+impl Host {
+    pub(super) fn new(
+        id: NodeId,
+        count: u64,
+        traits: Traits,
+        applied: Sender<Execution>,
+        random: Rng,
+    ) -> Self {
+        let mut options = ServerOptions::new(id, Address::new("unused").unwrap());
+        options.election_timeout = Duration::from_millis(TIMEOUT);
+        options.heartbeat_interval = Duration::from_millis(HEARTBEAT);
+        options.memory_limit = Some(MEMORY_LIMIT);
+        options.limits.compaction = Compaction::of(None, Some(MEMORY_LIMIT / 4), 16);
+        options.limits.chunk_bytes = 400;
+        options.wal = WalOptions {
+            segment_bytes: 4 << 10,
+            room_bytes: 0,
+        };
+        if traits.applies_apart {
+            options.applying = Applying::Apart;
+        }
+
+        Self {
+            options,
+            founders: Configuration::of_voters(first_nodes(count)),
+            traits,
+            faults: BTreeSet::new(),
+            random,
+            applied,
+            incarnation: Incarnation::default(),
+            disk: SimulatedDisk::new(),
+            free_bytes: Arc::new(AtomicU64::new(VOLUME_BYTES)),
+            restores: 0,
+            process: None,
+        }
+    }
+
+    pub(super) fn state(&self) -> Option<&State> {
+        Some(self.process.as_ref()?.node.state())
+    }
+
+    pub(super) fn snapshot(&self) -> Option<LogIndex> {
+        Some(self.state()?.persistent.snapshot.as_ref()?.last.index)
+    }
+
+    /// Returns how often the state machine has begun to restore a snapshot of a leader.
+    pub(super) fn restores(&self) -> u64 {
+        self.restores
+    }
+
+    fn has(&self, fault: Fault) -> bool {
+        self.faults.contains(&fault)
+    }
+
+    fn with_disk<T>(&mut self, work: impl FnOnce(&mut SimulatedDisk) -> T) -> T {
+        match &self.process {
+            Some(process) => process.node.store().with_disk(work),
+            None => work(&mut self.disk),
+        }
+    }
+
+    pub(super) fn cause(&mut self, fault: Fault) {
+        self.faults.insert(fault);
+        if fault == Fault::Down {
+            self.disk = self.with_disk(|disk| disk.clone());
+            self.disk.power_cut_losing_everything();
+            self.process = None;
+        } else if fault == Fault::FullDisk {
+            let left = VOLUME_BYTES / 32 + self.random.u64(..4 << 10);
+            self.with_disk(|disk| disk.set_capacity(Some(disk.used() + left)));
+        }
+    }
+
+    pub(super) fn mend(&mut self) {
+        self.faults.clear();
+        self.with_disk(|disk| disk.set_capacity(None));
+    }
+
+    pub(super) fn receive(&mut self, envelope: Envelope) {
+        if !self.has(Fault::CutOff) {
+            let (cluster, message) = (self.options.cluster, Inbound::received(envelope));
+            self.submit(NodeInput::Receive { cluster, message });
+        }
+    }
+
+    pub(super) fn submit(&mut self, input: Input) {
+        if let Some(process) = &mut self.process {
+            process.inputs.push(input);
+        }
+    }
+
+    /// Returns the messages that leave the server, and its answers to clients.
+    pub(super) fn tick(&mut self, now: u64) -> Result<(Vec<Envelope>, Answers), Violation> {
+        if self.has(Fault::Down) {
+            return Ok((Vec::new(), Vec::new()));
+        }
+        let free = self.with_disk(|disk| {
+            disk.capacity()
+                .unwrap_or(VOLUME_BYTES)
+                .saturating_sub(disk.used())
+        });
+        self.free_bytes.store(free, Ordering::Relaxed);
+
+        let id = self.options.id;
+        let stopped = |error: Box<dyn Error>| Violation::Stopped(id, error.to_string());
+        let mut process = self
+            .process
+            .take()
+            .map_or_else(|| self.start(now), Ok)
+            .map_err(stopped)?;
+        process.node.set_space(Space {
+            size: VOLUME_BYTES,
+            free,
+        });
+        self.step(&mut process, now).map_err(stopped)?;
+
+        let sent = process
+            .effects
+            .sent
+            .drain(..)
+            .filter(|_| !self.has(Fault::CutOff));
+        let sent = sent.map(|sent| sent.message.into_inner()).collect();
+        let answers = std::mem::take(&mut process.effects.answers);
+        let bytes = bytes_in_memory(&process.node.state().persistent.log);
+        self.process = Some(process);
+
+        // The rest of the limit belongs to the reads.
+        if bytes > MEMORY_LIMIT / 8 * 7 {
+            return Err(Violation::Memory(id, bytes));
+        }
+        Ok((sent, answers))
+    }
+
+    fn start(&mut self, now: u64) -> Result<Process, Box<dyn Error>> {
+        self.incarnation = self.incarnation.next();
+        let settings = self
+            .options
+            .node_settings(self.founders.clone(), self.incarnation);
+        let free_bytes = Arc::clone(&self.free_bytes);
+        let volume = Volume::new(move || Space {
+            size: VOLUME_BYTES,
+            free: free_bytes.load(Ordering::Relaxed),
+        });
+
+        let cache = self.traits.has_cache.then(|| Cache::keeping(KEPT_FOR_FOLLOWERS));
+        let cached = cache
+            .as_ref()
+            .map_or(u64::MAX, |_| self.options.budget().cached(&self.options.limits));
+        let (store, content, _) = DeferringWal::open(self.disk.clone(), volume, &settings, cached)?;
+        let (mut node, effects) =
+            Node::with_store(settings, store, content, Counter::new(self.applied.clone()))?;
+        node.host(&self.options, cache);
+
+        let mut process = Process {
+            restores: node.machine().restores,
+            node,
+            effects,
+            admission: Admission::new(self.options.election_timeout),
+            inputs: Vec::new(),
+            election: None,
+            heartbeat: None,
+            syncs: Vec::new(),
+            syncing: None,
+            working: None,
+            jobs: VecDeque::new(),
+            keeper: PieceKeeper::default(),
+            reads: VecDeque::new(),
+        };
+        self.set_timers(&mut process, now);
+        Ok(process)
+    }
+
+    fn step(&mut self, process: &mut Process, now: u64) -> Result<(), Box<dyn Error>> {
+        if !self.has(Fault::HangingDisk) {
+            self.use_disk(process, now)?;
+        }
+        if let Some((_, worked)) = process.working.take_if(|(due, _)| *due <= now) {
+            let effects = &mut process.effects;
+            process
+                .node
+                .take_back(local(now), worked, effects, &mut NoopObserver)?;
+        }
+        process.expire_timers(now);
+        process.admit_inputs(local(now))?;
+        process
+            .node
+            .act(local(now), &mut process.effects, &mut NoopObserver)?;
+
+        self.begin_work(process, now);
+        let effects = &mut process.effects;
+        process
+            .syncs
+            .extend(effects.write.take().map(|(_, pending)| pending));
+        process.jobs.extend(effects.pieces.drain(..).map(Job::Piece));
+        process.reads.extend(process.node.take_reads());
+        effects.commit = None;
+        effects.routes.clear();
+        self.set_timers(process, now);
+        Ok(())
+    }
+
+    fn set_timers(&mut self, process: &mut Process, now: u64) {
+        let effects = &mut process.effects;
+        let timeout = TIMEOUT + self.random.u64(..TIMEOUT * 4 / 10);
+        let timers = [
+            (effects.election.take(), &mut process.election, timeout),
+            (effects.heartbeat.take(), &mut process.heartbeat, HEARTBEAT),
+        ];
+        for (change, timer, time) in timers {
+            if let Some(change) = change {
+                *timer = (change == TimerChange::Restart).then_some(now + time);
+            }
+        }
+    }
+
+    /// Does the work of the threads for syncs, snapshots and reads.
+    fn use_disk(&mut self, process: &mut Process, now: u64) -> Result<(), Box<dyn Error>> {
+        if let Some((_, group)) = process.syncing.take_if(|(due, _)| *due <= now) {
+            process
+                .inputs
+                .extend(Pending::sync_all(group).map(NodeInput::Synced));
+        }
+        let time = if self.has(Fault::SlowDisk) { TIMEOUT / 4 } else { 1 };
+        if process.syncing.is_none() && !process.syncs.is_empty() {
+            process.syncing = Some((now + time, std::mem::take(&mut process.syncs)));
+        }
+
+        if !now.is_multiple_of(time) {
+            return Ok(());
+        }
+        if let Some(first) = process.reads.pop_front() {
+            let read = process.node.store().log_reader().unwrap().read(first);
+            process.node.on_entries_read(first, read)?;
+        }
+        if !self.has(Fault::HangingSnapshots) && self.random.bool() {
+            process
+                .inputs
+                .extend(process.jobs.pop_front().and_then(|job| match job {
+                    Job::Snapshot(job) => Some(NodeInput::SnapshotWritten(
+                        job.run(|| self.has(Fault::FailingSnapshots)),
+                    )),
+                    Job::Piece(job) => process.keeper.keep(job).map(NodeInput::SnapshotReceived),
+                }));
+        }
+        Ok(())
+    }
+
+    /// Does the work of the apply thread. The node gets the result later.
+    fn begin_work(&mut self, process: &mut Process, now: u64) {
+        if process
+            .node
+            .is_snapshot_made(&mut Context::from_waker(Waker::noop()))
+        {
+            let job = process.node.write_snapshot(&mut process.effects);
+            process.jobs.extend(job.map(Job::Snapshot));
+        }
+
+        let Some(work) = process.node.take_work() else {
+            return;
+        };
+        let is_slow = self.has(Fault::SlowMachine);
+        let worked = work.run_while(|| !is_slow);
+        let mut time = if is_slow { TIMEOUT / 10 } else { 1 };
+        if std::mem::replace(&mut process.restores, worked.machine().restores) < process.restores {
+            self.restores += 1;
+            time = self.traits.restore_time;
+        }
+        process.working = Some((now + time, worked));
+    }
+}
+
+impl Process {
+    fn expire_timers(&mut self, now: u64) {
+        if self.election.take_if(|due| *due <= now).is_some() {
+            self.inputs.push(NodeInput::ElectionTimeout);
+        }
+        if self.heartbeat.take_if(|due| *due <= now).is_some() {
+            self.inputs.push(NodeInput::HeartbeatTimeout);
+        }
+        if self.effects.waits_due.take_if(|due| *due <= local(now)).is_some() {
+            self.inputs.push(NodeInput::EndWaits);
+        }
+    }
+
+    fn absorb(&mut self, now: LocalTime, input: Input) -> Result<(), Box<dyn Error>> {
+        Ok(self
+            .node
+            .absorb(now, input, &mut self.effects, &mut NoopObserver)?)
+    }
+
+    /// Follows `Engine::submit`, `Engine::on_peer_message` and `Engine::release_held`.
+    fn admit_inputs(&mut self, now: LocalTime) -> Result<(), Box<dyn Error>> {
+        for input in std::mem::take(&mut self.inputs) {
+            let accepts =
+                matches!(&self.node.state().role, Role::Leader(leader) if leader.transfer.is_none());
+            let is_message = matches!(input, NodeInput::Receive { .. });
+            match admission::bytes_of(&input).filter(|_| accepts || !is_message) {
+                Some(bytes) => self.admission.add(input, bytes, now),
+                None => self.absorb(now, input)?,
+            }
+        }
+
+        self.admission.end_batch();
+        while let Some((request, verdict)) = self.admission.next(&self.node, now, false) {
+            match verdict {
+                Verdict::Admitted => self.absorb(now, request)?,
+                Verdict::Refused(reason) => {
+                    self.node
+                        .refuse(now, request, reason, &mut self.effects, &mut NoopObserver);
+                }
+            }
+        }
+
+        if self.admission.take_step_down(&self.node, now)
+            && let Some(successor) = Successor::of(self.node.state(), now, Duration::from_millis(HEARTBEAT))
+        {
+            let (id, request) = (ProposalId::new(0), ClientRequest::Transfer(successor.id));
+            self.absorb(now, NodeInput::Request { id, request })?;
+        }
+        Ok(())
+    }
+}
+
+impl fmt::Display for Host {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            formatter,
+            "  {}: {:?}, {:?}, {} restores",
+            self.options.id, self.traits, self.faults, self.restores
+        )?;
+        let Some(State {
+            persistent,
+            volatile,
+            role,
+            ..
+        }) = self.state()
+        else {
+            return Ok(());
+        };
+        write!(
+            formatter,
+            "\n    {:?} of term {}, entries {} to {}, committed {}, applied {}",
+            role.name(),
+            persistent.metadata.term,
+            persistent.log.first_index(),
+            persistent.log.last_index(),
+            volatile.commit,
+            volatile.applied
+        )
+    }
+}

@@ -1,0 +1,41 @@
+//! Ties a store of the application to its directory and its server. Our own log has both in its headers.
+
+use std::io;
+
+use crate::consensus::Log;
+use crate::identity::{side_file, starts};
+use crate::storage::wal::{Identity, LOST};
+use crate::types::disk::Disk;
+use crate::types::{ClusterId, LogIndex, NodeId};
+
+/// File with the ID of the server. A directory of an earlier release gets it at its next start.
+const FILE: &str = "owner";
+
+/// Refuses the directory of another server, and a new directory for a store that has entries.
+pub(crate) fn check(disk: &impl Disk, identity: Identity, log: &Log) -> io::Result<()> {
+    let Identity { cluster, node } = identity;
+    if let Some(owner) = side_file::read(disk, FILE)?.map(NodeId::new)
+        && owner != node
+    {
+        return Err(io::Error::other(format!(
+            "this is the directory of {owner}, not of {node}. Give each server its own store and directory"
+        )));
+    }
+
+    // The drawn number of the cluster is only in the directory.
+    if cluster == ClusterId::default() && log.last_index() > LogIndex::GENESIS && !starts::has_run(disk) {
+        return Err(io::Error::other(format!(
+            "the store of {node} has entries, but this directory is new. Use the directory of its earlier \
+             starts. If that is lost, {LOST}. For a store that you have filled yourself, choose a `cluster` \
+             in the options"
+        )));
+    }
+    Ok(())
+}
+
+pub(crate) fn record(disk: &mut impl Disk, node: NodeId) -> io::Result<()> {
+    if side_file::exists(disk, FILE)? {
+        return Ok(());
+    }
+    side_file::write(disk, FILE, &node.number())
+}
