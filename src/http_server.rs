@@ -1,5 +1,7 @@
 //! The HTTP server of the service and of the page: hyper, with limits for connections and their time.
 
+mod socket;
+
 use std::convert::Infallible;
 use std::io::{self, Read, Write};
 use std::net::ToSocketAddrs;
@@ -18,6 +20,7 @@ use tokio::sync::mpsc::UnboundedReceiver;
 use tokio::sync::{Semaphore, watch};
 use tokio_io_timeout::TimeoutWriter;
 
+pub(crate) use self::socket::Socket;
 use crate::system::process::allow_open_files;
 
 /// The most connections at once.
@@ -66,7 +69,7 @@ pub(crate) fn bind(address: impl ToSocketAddrs) -> io::Result<std::net::TcpListe
 
 /// Answers requests until `stop` changes. Each connection keeps a copy of `stop` until its open request
 /// is complete. `passed_on` brings connections from other ports. `answer` also learns if the client runs
-/// on this computer.
+/// on this computer. A request with a query has its [`Socket`] as an extension.
 pub(crate) async fn serve<A, F, B>(
     listener: TcpListener,
     mut passed_on: UnboundedReceiver<std::net::TcpStream>,
@@ -82,6 +85,7 @@ pub(crate) async fn serve<A, F, B>(
     builder
         .timer(TokioTimer::new())
         .header_read_timeout(IDLE_MAX)
+        .half_close(true)
         .max_buf_size(BUFFER_BYTES);
     loop {
         let accepted = tokio::select! {
@@ -90,7 +94,7 @@ pub(crate) async fn serve<A, F, B>(
             Some(stream) = passed_on.recv() => stream.set_nonblocking(true).and_then(|()| TcpStream::from_std(stream)),
             accepted = listener.accept() => accepted.map(|(stream, _)| stream),
         };
-        let Ok(mut stream) = accepted else {
+        let Ok(stream) = accepted else {
             tokio::time::sleep(PAUSE).await;
             continue;
         };
@@ -103,11 +107,18 @@ pub(crate) async fn serve<A, F, B>(
         drop(stream.set_nodelay(true));
         let is_local = is_local(&stream).unwrap_or(false);
         let (answer, builder, mut stop) = (answer.clone(), builder.clone(), stop.clone());
+        let mut socket = Socket::new(stream);
         tokio::spawn(async move {
             {
-                let mut limited = TimeoutWriter::new(&mut stream);
+                let mut limited = TimeoutWriter::new(socket.clone());
                 limited.set_timeout(Some(STALLED_MAX));
-                let service = service_fn(move |request| answer(request, is_local));
+                let own = socket.clone();
+                let service = service_fn(move |mut request: Request<Incoming>| {
+                    if request.uri().query().is_some() {
+                        request.extensions_mut().insert(own.clone());
+                    }
+                    answer(request, is_local)
+                });
                 let mut connection = pin!(builder.serve_connection(TokioIo::new(Box::pin(limited)), service));
                 tokio::select! {
                     biased;
@@ -119,7 +130,7 @@ pub(crate) async fn serve<A, F, B>(
                 }
             }
             // The port for links can still have a handle of this connection.
-            drop(stream.shutdown().await);
+            drop(socket.shutdown().await);
             drop(place);
         });
     }

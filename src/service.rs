@@ -15,6 +15,7 @@ mod journal;
 mod keys;
 mod members;
 mod metrics;
+mod refusals;
 mod store;
 mod waiters;
 

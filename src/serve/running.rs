@@ -173,8 +173,9 @@ fn run_with<L: StreamLayer>(
     let ended = server.shutdown();
     if !has_files() {
         return Err(CliError::Serve(format!(
-            "{id} has stopped, because its files in {} were deleted. It has lost what it acknowledged, so \
-             remove it from the cluster, and --join a new server",
+            "{id} has stopped, because its files in {} were moved or deleted. If a folder was renamed, start \
+             it with the new --data-dir. Otherwise it has lost what it acknowledged, so remove it from the \
+             cluster, and --join a new server",
             directory.display()
         )));
     }

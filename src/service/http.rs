@@ -8,8 +8,8 @@ use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
 use axum::extract::{Path, Query, Request, State};
-use axum::http::StatusCode;
-use axum::http::header::CONTENT_TYPE;
+use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE};
+use axum::http::{HeaderValue, StatusCode};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{delete, get, post};
 use axum::{Json, Router};
@@ -28,10 +28,10 @@ use super::failure::Failure;
 use super::members::{add_member, demote, members, promote, remove_member, step_down, transfer};
 use super::metrics::Metrics;
 use super::waiters::{self, Waiters};
-use super::{backup, journal, keys};
+use super::{backup, journal, keys, refusals};
 use crate::consensus::RoleName;
 use crate::http_server;
-use crate::server::Client;
+use crate::server::{Client, Shortage};
 use crate::types::{Address, ClusterId, LogIndex, NodeId, SessionId};
 
 /// The most open client sessions.
@@ -138,6 +138,7 @@ impl Service {
             .build()?;
         let listener = runtime.block_on(async { tokio::net::TcpListener::from_std(listener) })?;
         let address = listener.local_addr()?;
+        let (stop, stopping) = watch::channel(false);
         let shared = Shared {
             downloads: Downloads::new(server.clone()),
             server,
@@ -150,7 +151,7 @@ impl Service {
             },
             is_encrypted: options.is_encrypted,
             address: options.server_address,
-            waiters: Waiters::new(http_server::connections_max() / 2),
+            waiters: Waiters::new(http_server::connections_max() / 2, stop.clone()),
             uploads: Semaphore::new(UPLOAD_BYTES_MAX),
             backups: Arc::new(Semaphore::new(1)),
             store_bytes: AtomicU64::new(0),
@@ -165,7 +166,6 @@ impl Service {
         runtime.spawn(waiters::follow_store(Arc::clone(&shared), applied));
         let router = router(Arc::clone(&shared));
         let answer = move |request, is_local| answer(Arc::clone(&shared), router.clone(), request, is_local);
-        let (stop, stopping) = watch::channel(false);
         runtime.spawn(http_server::serve(listener, passed_on, stopping, answer));
         Ok(Self {
             address,
@@ -179,7 +179,7 @@ impl Service {
         self.address
     }
 
-    /// Completes the open requests. Requests that take longer than `patience` are aborted.
+    /// Completes the open requests. Those that wait for a change get 503. Requests that take longer than `patience` are aborted.
     pub fn stop(self, patience: Duration) {
         self.stop.send_replace(true);
         let ended = async { tokio::time::timeout(patience, self.stop.closed()).await };
@@ -194,8 +194,22 @@ async fn answer(
     request: Request<Incoming>,
     is_local: bool,
 ) -> Result<Response, Infallible> {
+    let mut response = route(&shared, router, request, is_local).await?;
+    // A proxy may keep an answer, but must ask again before it uses it.
+    let no_cache = HeaderValue::from_static("no-cache");
+    response.headers_mut().insert(CACHE_CONTROL, no_cache);
+    Ok(response)
+}
+
+async fn route(
+    shared: &Shared,
+    router: Router,
+    request: Request<Incoming>,
+    is_local: bool,
+) -> Result<Response, Infallible> {
     let (head, body) = request.into_parts();
-    if let Err(failure) = shared.access.check(&head, is_local) {
+    let allowed = shared.access.check(&head, is_local);
+    if let Err(failure) = allowed.and_then(|()| refusals::check_write(&head, &body)) {
         return Ok(failure.into_response());
     }
     // Nearly all requests are for one key, and need no router.
@@ -206,7 +220,7 @@ async fn answer(
                 .await?;
             Ok(Box::pin(shared.downloads.count(response)).await.into_response())
         }
-        Some(key) => Ok(keys::handle(&shared, key, &head, body).await.into_response()),
+        Some(key) => Ok(keys::handle(shared, key, &head, body).await.into_response()),
     }
 }
 
@@ -322,9 +336,17 @@ async fn status(State(shared): State<Arc<Shared>>) -> Result<Json<JsonValue>, Fa
         "sessions": health.sessions,
         "snapshot_failures": health.snapshot_failures,
         "last_snapshot_failure": health.last_snapshot_failure,
+        "shortage": health.shortage.map(name_of),
         "link_errors": status.link_errors,
         "last_link_error": status.last_link_error.map(|error| error.error.to_string()),
     })))
+}
+
+fn name_of(shortage: Shortage) -> &'static str {
+    match shortage {
+        Shortage::Disk => "disk",
+        _ => "memory",
+    }
 }
 
 fn role(role: RoleName) -> &'static str {
@@ -355,7 +377,7 @@ async fn health(State(shared): State<Arc<Shared>>) -> Result<&'static str, Failu
 
 /// Ready means that the server is a member, has caught up with a leader, and that its disk keeps up. A
 /// read proves the second. It does not need the disk of this server.
-async fn ready(State(shared): State<Arc<Shared>>) -> Result<&'static str, Failure> {
+async fn ready(State(shared): State<Arc<Shared>>) -> Result<String, Failure> {
     let status = shared.server.status()?;
     if !status.configuration.is_member(status.id) {
         return Err(Failure::unavailable("the server is not a member of the cluster"));
@@ -376,7 +398,11 @@ async fn ready(State(shared): State<Arc<Shared>>) -> Result<&'static str, Failur
             "the disk of the server does not finish its writes",
         ));
     };
-    Ok("ready\n")
+    // A load balancer must still send it the reads, and the deletions that end the trouble.
+    Ok(match shared.server.health().shortage {
+        Some(shortage) => format!("ready, but {shortage}\n"),
+        None => "ready\n".to_owned(),
+    })
 }
 
 async fn snapshot(State(shared): State<Arc<Shared>>) -> StatusCode {

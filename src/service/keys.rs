@@ -26,7 +26,7 @@ use super::store::{Change, Listed, Outcome, Question, Value, size_of_pair};
 use super::waiters::{self, Waited};
 use crate::consensus::ReadWay;
 use crate::recording::{CallAction, CallEnd};
-use crate::server::{Done, ReadDone};
+use crate::server::{AskError, Done, ReadDone, Shortage};
 use crate::types::{LogIndex, SerialNumber, SessionCommand, SessionId};
 
 /// The longest value that a client may write.
@@ -191,7 +191,7 @@ async fn read(shared: &Shared, key: Bytes, head: &request::Parts) -> Result<Resp
         return Ok(answer(shared, key, applied, value, &conditions));
     };
     Ok(
-        match waiters::next_change(shared, &key, (after, options.read), wait).await? {
+        match waiters::next_change(shared, &key, (after, options.read), wait, head.extensions.get()).await? {
             Waited::Changed(applied, value) => answer(shared, key, applied, value, &conditions),
             Waited::Unchanged(applied) => {
                 (StatusCode::NOT_MODIFIED, [(APPLIED, applied.to_string())]).into_response()
@@ -300,9 +300,13 @@ async fn receive(shared: &Shared, mut body: Incoming) -> Result<(Bytes, Semaphor
     ))
 }
 
-/// False for a value that makes a full store grow. The state machine must not decide this, because servers
-/// can have different limits.
+/// False for a value that makes a full store grow, and for any value while the rest of the disk is kept for
+/// deletions. The state machine must not decide this, because servers can have different limits.
 async fn has_room(shared: &Shared, key: &Bytes, value: &Bytes) -> Result<bool, Failure> {
+    if is_disk_short(shared) {
+        return Ok(false);
+    }
+
     let (size, most) = (size_of_pair(key, value), shared.store_mib_max);
     let fits = |total: u64| total.div_ceil(1 << 20) <= most;
     if fits(shared.store_bytes.fetch_add(size, Ordering::Relaxed) + size) {
@@ -318,7 +322,19 @@ async fn has_room(shared: &Shared, key: &Bytes, value: &Bytes) -> Result<bool, F
     Ok(size <= before || fits(total + size - before))
 }
 
+fn is_disk_short(shared: &Shared) -> bool {
+    shared.server.health().shortage == Some(Shortage::Disk)
+}
+
 fn full(shared: &Shared) -> Failure {
+    if is_disk_short(shared) {
+        let reason = format!(
+            "{}; enlarge it, or delete keys and POST /snapshot",
+            Shortage::Disk
+        );
+        return Failure::new(StatusCode::INSUFFICIENT_STORAGE, reason);
+    }
+
     let most = shared.store_mib_max;
     let reason = format!("the store is limited to {most} MiB; delete keys, or raise --store-limit");
     Failure::new(StatusCode::INSUFFICIENT_STORAGE, reason)
@@ -401,21 +417,28 @@ async fn change(
 }
 
 async fn propose(shared: &Shared, command: Bytes, session: Option<InSession>) -> Result<Done, Failure> {
-    let Some((session, serial, acknowledged)) = session else {
-        return Ok(shared.server.propose_command(command).await?);
+    let ticket = match session {
+        None => shared.server.propose_command(command),
+        Some((session, serial, acknowledged)) => shared.server.propose_in(SessionCommand {
+            session,
+            serial,
+            acknowledged,
+            command,
+        }),
     };
-    let command = SessionCommand {
-        session,
-        serial,
-        acknowledged,
-        command,
-    };
-    Ok(shared.server.propose_in(command).await?)
+    ticket
+        .await
+        .map_err(|error| match shared.server.health().shortage {
+            Some(shortage) if matches!(error, AskError::Overloaded { .. }) => {
+                Failure::unavailable(format!("the server takes no writes: {shortage}"))
+            }
+            Some(_) | None => error.into(),
+        })
 }
 
-const SESSION: &str = "raft-session";
-const SERIAL: &str = "raft-serial";
-const ACKNOWLEDGED: &str = "raft-acknowledged";
+pub(super) const SESSION: &str = "raft-session";
+pub(super) const SERIAL: &str = "raft-serial";
+pub(super) const ACKNOWLEDGED: &str = "raft-acknowledged";
 
 /// The session, the serial number, and the serial number up to which the client has all answers.
 type InSession = (SessionId, SerialNumber, SerialNumber);
@@ -425,6 +448,11 @@ fn in_session(headers: &HeaderMap) -> Result<Option<InSession>, Failure> {
         let Some(value) = headers.get(name) else {
             return Ok(None);
         };
+        if headers.get_all(name).iter().any(|other| other != value) {
+            return Err(Failure::bad_request(format!(
+                "the header `{name}` has two different values"
+            )));
+        }
         let number = value
             .to_str()
             .ok()
@@ -433,7 +461,7 @@ fn in_session(headers: &HeaderMap) -> Result<Option<InSession>, Failure> {
         number.ok_or_else(wrong).map(Some)
     };
     match (number(SESSION)?, number(SERIAL)?) {
-        (None, None) => Ok(None),
+        (None, None) if !headers.contains_key(ACKNOWLEDGED) => Ok(None),
         (Some(session), Some(serial @ 1..)) => {
             let acknowledged = number(ACKNOWLEDGED)?.unwrap_or(1);
             Ok(Some((

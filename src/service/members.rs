@@ -90,12 +90,18 @@ async fn take_vote(
     is_forced: bool,
 ) -> Result<StatusCode, Failure> {
     let changed = shared.server.reconfigure(change(id)).await;
-    let Err(AskError::ChangeRefused(ChangeRefusal::NotAnswering { server, .. })) = changed else {
-        return Ok(changed.map(|_| StatusCode::NO_CONTENT)?);
+    let (server, trouble) = match changed {
+        Err(AskError::ChangeRefused(ChangeRefusal::NotAnswering { server, .. })) => {
+            (server, "does not answer")
+        }
+        Err(AskError::ChangeRefused(ChangeRefusal::LagsBehind { server, .. })) => {
+            (server, "stores no entries")
+        }
+        changed => return Ok(changed.map(|_| StatusCode::NO_CONTENT)?),
     };
     if !is_forced {
         let reason = format!(
-            "{server} does not answer, so the cluster would have no running majority without {id}. \
+            "{server} {trouble}, so the cluster would have no running majority without {id}. \
              Start or remove {server} first, or add ?force=true"
         );
         return Err(Failure::new(StatusCode::CONFLICT, reason));

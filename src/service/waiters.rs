@@ -1,17 +1,19 @@
 //! Requests that wait for a change of a key. A write wakes only those in the bucket of its key.
 
+use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bytes::Bytes;
 use tokio::sync::{Notify, Semaphore, watch};
-use tokio::time::{Instant, sleep, timeout_at};
+use tokio::time::{sleep, timeout};
 
 use super::failure::Failure;
 use super::http::Shared;
 use super::keys::ReadLevel;
 use super::store::{BUCKETS, Deletion, News, Question, Value, bucket_of};
+use crate::http_server::Socket;
 use crate::types::LogIndex;
 
 /// The changes of this time share one look at the store.
@@ -23,13 +25,16 @@ const RESTORE_GAP: u64 = 1 << 31;
 pub(super) struct Waiters {
     places: Semaphore,
     buckets: Vec<Notify>,
+    /// Becomes true when the service must stop.
+    stop: watch::Sender<bool>,
 }
 
 impl Waiters {
-    pub(super) fn new(most: usize) -> Self {
+    pub(super) fn new(most: usize, stop: watch::Sender<bool>) -> Self {
         Self {
             places: Semaphore::new(most),
             buckets: (0..BUCKETS).map(|_| Notify::new()).collect(),
+            stop,
         }
     }
 
@@ -74,12 +79,13 @@ pub(super) enum Waited {
 /// Waits until a key is written or deleted after this index.
 ///
 /// Any later state proves a change. But only a read of this `level` proves that there was none: the
-/// server may be cut off, or removed.
+/// server may be cut off, or removed. The wait ends early if the client closes its `socket`.
 pub(super) async fn next_change(
     shared: &Shared,
     key: &Bytes,
     (after, level): (LogIndex, ReadLevel),
     wait: Duration,
+    socket: Option<&Socket>,
 ) -> Result<Waited, Failure> {
     let _place = shared
         .waiters
@@ -92,9 +98,19 @@ pub(super) async fn next_change(
         shared.read(key, level).await?;
     }
 
+    let end = async {
+        match socket {
+            Some(socket) => drop(timeout(wait, socket.closed()).await),
+            None => sleep(wait).await,
+        }
+    };
+    let mut stop = shared.waiters.stop.subscribe();
     tokio::select! {
         biased;
-        waited = watch_key(shared, key, (after, level), Instant::now() + wait) => waited,
+        waited = watch_key(shared, key, (after, level), end) => waited,
+        _ = stop.wait_for(|is_stopping| *is_stopping) => {
+            Err(Failure::unavailable("the server is stopping; ask another one"))
+        }
         failure = loss_of_contact(shared, level) => Err(failure),
     }
 }
@@ -116,8 +132,9 @@ async fn watch_key(
     shared: &Shared,
     key: &Bytes,
     (after, level): (LogIndex, ReadLevel),
-    end: Instant,
+    end: impl Future<Output = ()>,
 ) -> Result<Waited, Failure> {
+    let mut end = pin!(end);
     let mut existed = false;
     let mut is_over = false;
     loop {
@@ -138,7 +155,11 @@ async fn watch_key(
         if is_over {
             return Ok(Waited::Unchanged(applied.max(after)));
         }
-        is_over = timeout_at(end, changed).await.is_err();
+        is_over = tokio::select! {
+            biased;
+            () = &mut end => true,
+            () = changed => false,
+        };
     }
 }
 

@@ -131,3 +131,83 @@ fn reads_and_the_folder_are_private() {
         0
     );
 }
+
+#[test]
+fn a_write_ignores_no_part_that_changes_its_meaning() {
+    let server = Single::with(&[]);
+    server.ask(
+        "PUT /kv/x?read=local",
+        &[("Content-Encoding", "identity")],
+        "abcdef",
+    );
+    let twice = [("Raft-Session", "1"), ("Raft-Serial", "1"), ("Raft-Serial", "2")];
+    for (request, headers, status) in [
+        ("PUT /kv/x", &[("Content-Range", "bytes 3-5/6")][..], 400),
+        ("PUT /kv/x", &[("Content-Encoding", "gzip")], 415),
+        (
+            "PUT /kv/x",
+            &[("If-Unmodified-Since", "Sat, 29 Oct 1994 19:43:31 GMT")],
+            400,
+        ),
+        ("PUT /kv/x", &[("X-HTTP-Method-Override", "DELETE")], 400),
+        ("PUT /kv/x", &[("Raft-Sesion", "1")], 400),
+        ("PUT /kv/x", &[("Raft-Acknowledged", "1")], 400),
+        ("PUT /kv/x", &twice, 400),
+        ("PUT /kv/x?ttl=5", &[], 400),
+        ("DELETE /kv/x", &[], 400),
+        ("POST /sessions?timeot=5", &[], 400),
+        ("POST /snapshot", &[("If-Match", "*")], 400),
+    ] {
+        let (found, _, body) = server.ask(request, headers, "def");
+        assert_eq!(found, status, "{request} {headers:?}");
+        assert!(body.contains(r#""effect":"none""#), "{body}");
+    }
+    assert_eq!(server.ask("DELETE /kv/x", &[("Range", "bytes=0-2")], "").0, 400);
+    assert_eq!(server.ask("GET /kv/x", &[], "").2, "abcdef");
+}
+
+fn sent(server: &Single, request: &str) -> TcpStream {
+    let mut stream = TcpStream::connect(server.host()).unwrap();
+    stream.set_read_timeout(Some(PATIENCE)).unwrap();
+    stream.write_all(request.as_bytes()).unwrap();
+    stream
+}
+
+#[test]
+fn a_client_that_closes_its_sending_half_gets_an_answer_that_no_proxy_may_reuse() {
+    let server = Single::with(&[]);
+    for (request, status) in [
+        ("PUT /kv/x HTTP/1.1\r\ncontent-length: 1\r\n\r\n1", "201"),
+        ("PUT /kv/x HTTP/1.1\r\ncontent-length: 2\r\n\r\n1", "400"),
+        ("GET /kv/x HTTP/1.1\r\n\r\n", "200"),
+        ("GET /kv?prefix=x HTTP/1.1\r\n\r\n", "200"),
+        // The client may be gone, so its place is freed at once.
+        ("GET /kv/y?after=0&wait=300 HTTP/1.1\r\n\r\n", "304"),
+    ] {
+        let mut stream = sent(&server, request);
+        stream.shutdown(std::net::Shutdown::Write).unwrap();
+        let answer = std::io::read_to_string(&mut stream).unwrap();
+        assert!(
+            answer.starts_with(&format!("HTTP/1.1 {status}")),
+            "{request}: {answer}"
+        );
+        assert!(answer.contains("cache-control: no-cache"), "{answer}");
+    }
+}
+
+#[test]
+fn a_stop_answers_the_clients_that_wait() {
+    let server = Single::with(&[]);
+    // The second request waits as soon as the first is answered.
+    let requests = "GET /health HTTP/1.1\r\n\r\nGET /kv/x?after=0&wait=300 HTTP/1.1\r\n\r\n";
+    let stream = sent(&server, requests);
+    stream.peek(&mut [0]).unwrap();
+    server.ask("PUT /kv/y", &[], "1");
+
+    server.server.signal("TERM");
+    let answers = std::io::read_to_string(stream).unwrap();
+    assert!(
+        answers.contains("HTTP/1.1 503") && answers.contains("stopping"),
+        "{answers}"
+    );
+}

@@ -1,0 +1,76 @@
+//! The parts of a write that the service does not support. If it ignored one, it would do something else
+//! than the client asks for.
+
+use axum::http::header::{
+    CONTENT_ENCODING, CONTENT_RANGE, IF_MATCH, IF_NONE_MATCH, IF_RANGE, IF_UNMODIFIED_SINCE, RANGE,
+};
+use axum::http::{HeaderName, Method, StatusCode, request};
+use hyper::body::{Body, Incoming};
+
+use super::failure::Failure;
+use super::keys::{ACKNOWLEDGED, SERIAL, SESSION};
+
+/// Refuses a request that changes something, and has such a part.
+pub(super) fn check_write(head: &request::Parts, body: &Incoming) -> Result<(), Failure> {
+    if head.method.is_safe() {
+        return Ok(());
+    }
+    let is_for_key = head.uri.path().starts_with("/kv/");
+
+    for (name, value) in &head.headers {
+        if let Some(advice) = advice_against(name, is_for_key) {
+            return Err(Failure::bad_request(format!(
+                "the header `{name}` is not supported here; {advice}"
+            )));
+        }
+        if name == CONTENT_ENCODING && !value.as_bytes().eq_ignore_ascii_case(b"identity") {
+            let reason = "values are stored as they arrive, and `content-encoding` is not; leave it out";
+            return Err(Failure::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, reason));
+        }
+    }
+
+    if is_for_key && head.method == Method::DELETE && !body.is_end_stream() {
+        return Err(Failure::bad_request(
+            "a DELETE has no body; send a condition as `If-Match`",
+        ));
+    }
+    check_parameters(head)
+}
+
+fn advice_against(name: &HeaderName, is_for_key: bool) -> Option<&'static str> {
+    let text = name.as_str();
+    if [CONTENT_RANGE, RANGE, IF_RANGE].contains(name) {
+        Some("a value is changed only as a whole")
+    } else if name == IF_UNMODIFIED_SINCE {
+        Some("values have no dates, so use `If-Match`")
+    } else if [IF_MATCH, IF_NONE_MATCH].contains(name) && !is_for_key {
+        Some("only keys have conditions")
+    } else if text == "x-http-method-override" {
+        Some("use the method itself")
+    } else if text.starts_with("raft-") && ![SESSION, SERIAL, ACKNOWLEDGED].contains(&text) {
+        Some("a session uses `Raft-Session`, `Raft-Serial` and `Raft-Acknowledged`")
+    } else {
+        None
+    }
+}
+
+fn check_parameters(head: &request::Parts) -> Result<(), Failure> {
+    let Some(query) = head.uri.query() else {
+        return Ok(());
+    };
+    // A client may use one URL for reads and writes. Each write is as strong as the strongest read.
+    let (known, advice): (&[&str], _) = match head.uri.path().split('/').nth(1) {
+        Some("kv") => (&["read"], "in a key, write `?` as `%3F`"),
+        Some("sessions") => (&["timeout"], "the only one is `timeout`"),
+        Some("members") => (&["token", "force"], "`GET /` lists them"),
+        Some(_) | None => (&[], "there are none"),
+    };
+
+    let mut names = query.split('&').filter_map(|pair| pair.split('=').next());
+    match names.find(|name| !name.is_empty() && !known.contains(name)) {
+        Some(name) => Err(Failure::bad_request(format!(
+            "`{name}` is no parameter of this request; {advice}"
+        ))),
+        None => Ok(()),
+    }
+}
