@@ -345,7 +345,8 @@ async fn status(State(shared): State<Arc<Shared>>) -> Result<Json<JsonValue>, Fa
 fn name_of(shortage: Shortage) -> &'static str {
     match shortage {
         Shortage::Disk => "disk",
-        _ => "memory",
+        Shortage::Memory => "memory",
+        _ => "other",
     }
 }
 

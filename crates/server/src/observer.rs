@@ -36,10 +36,10 @@ impl TracingObserver {
         tracing::error!(node = %self.node, %follower, %acknowledged, advice, "a follower lost data that it had acknowledged");
     }
 
-    /// Logs that a follower was left behind by the log again.
+    /// Logs that a follower falls further behind.
     pub(super) fn follower_behind(self, follower: NodeId, lag: u64) {
         let advice = "its link, disk or state machine may be slower than the writers";
-        tracing::warn!(node = %self.node, %follower, lag, advice, "a follower can't catch up, and needs another snapshot");
+        tracing::warn!(node = %self.node, %follower, lag, advice, "a follower can't catch up");
     }
 
     /// Logs what keeps the server from taking writes.

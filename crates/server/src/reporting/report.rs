@@ -8,10 +8,11 @@ use std::time::{Duration, Instant};
 use crate::network::links::LinkError;
 use crate::node::budget::Shortage;
 use crate::observer::TracingObserver;
+use crate::reporting::lag::Lag;
 #[cfg(feature = "metrics")]
 use crate::reporting::metrics::Metrics;
-use crate::reporting::status::{PeerStatus, ReplicationStatus, Status};
-use crate::types::{LocalTime, LogIndex, NodeId, Term};
+use crate::reporting::status::Status;
+use crate::types::{LocalTime, NodeId, Term};
 
 /// While a link keeps failing, its error is logged once in this time.
 const LINK_ERROR_INTERVAL: Duration = Duration::from_secs(60);
@@ -28,8 +29,8 @@ pub(crate) struct Reporter {
     leader: Option<NodeId>,
     /// Followers whose loss of data was reported in this term.
     damaged: BTreeSet<NodeId>,
-    /// The snapshot that each follower last received in this term, until it has caught up.
-    transfers: BTreeMap<NodeId, LogIndex>,
+    /// The followers that lack committed entries of this term's leader.
+    lags: BTreeMap<NodeId, Lag>,
     /// The shortage that was logged last, and when.
     shortage: Option<(Shortage, LocalTime)>,
     /// The link errors that were logged last, oldest first.
@@ -45,7 +46,7 @@ impl Reporter {
             term: Term::default(),
             leader: None,
             damaged: BTreeSet::new(),
-            transfers: BTreeMap::new(),
+            lags: BTreeMap::new(),
             shortage: None,
             link_errors: VecDeque::new(),
             #[cfg(feature = "metrics")]
@@ -54,12 +55,12 @@ impl Reporter {
         }
     }
 
-    pub(crate) fn update(&mut self, status: &Status, log: TracingObserver) {
+    pub(crate) fn update(&mut self, status: &Status, now: LocalTime, log: TracingObserver) {
         #[cfg(feature = "metrics")]
         self.metrics.update(status, status.term > self.term);
         if status.term > self.term {
             self.damaged.clear();
-            self.transfers.clear();
+            self.lags.clear();
         }
         // A new term usually begins without a leader. That is not worth a message.
         let has_leader_changed = status.leader != self.leader || status.term > self.term;
@@ -71,25 +72,15 @@ impl Reporter {
             if let Some(acknowledged) = peer.lost_data.filter(|_| self.damaged.insert(peer.id)) {
                 log.data_lost(peer.id, acknowledged);
             }
-            if self.needs_another_snapshot(peer, status) {
+            if peer.matched >= status.commit {
+                self.lags.remove(&peer.id);
+            } else if self
+                .lags
+                .entry(peer.id)
+                .or_default()
+                .is_growing(peer, status.snapshot, now)
+            {
                 log.follower_behind(peer.id, peer.lag);
-            }
-        }
-    }
-
-    /// True once for each snapshot that a follower begins to receive before it has caught up after the last.
-    fn needs_another_snapshot(&mut self, peer: &PeerStatus, status: &Status) -> bool {
-        match peer.flow {
-            ReplicationStatus::Snapshot { received: 1.. } => {
-                let before = self.transfers.insert(peer.id, status.snapshot);
-                before.is_some_and(|before| before != status.snapshot)
-            }
-            ReplicationStatus::Replicate if peer.matched >= status.commit => {
-                self.transfers.remove(&peer.id);
-                false
-            }
-            ReplicationStatus::Probe | ReplicationStatus::Replicate | ReplicationStatus::Snapshot { .. } => {
-                false
             }
         }
     }
