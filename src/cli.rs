@@ -68,7 +68,6 @@ use self::screen::{screen, show};
 
 use crate::playground::HostKind;
 use crate::system::shell::with_python;
-use crate::words::shell_word;
 
 const EXAMPLES: &str = "\
 Examples:
