@@ -265,9 +265,9 @@ fn options(
         (_, _) => {
             let (Some(member), Some(cluster)) = (&args.join, cluster?) else {
                 return Err(CliError::Usage(format!(
-                    "{} contains no server. If one has run there, its data is lost: remove it from the \
-                     cluster, and --join a new one. If none has, add --found to begin a new cluster, or \
-                     --join to join one",
+                    "{} contains no server. If one has run there, and its folder was not moved, its data is \
+                     lost: remove it from the cluster, and --join a new one. If none has, add --found to \
+                     begin a new cluster, or --join to join one",
                     directory.display()
                 )));
             };

@@ -1,5 +1,7 @@
 //! Errors as HTTP responses.
 
+use std::fmt::Display;
+
 use axum::Json;
 use axum::extract::rejection::QueryRejection;
 use axum::http::StatusCode;
@@ -31,6 +33,11 @@ impl Failure {
     /// The request can succeed later, or at another server.
     pub(super) fn unavailable(reason: impl Into<String>) -> Self {
         Self::new(StatusCode::SERVICE_UNAVAILABLE, reason)
+    }
+
+    pub(super) fn with_cause(mut self, cause: impl Display) -> Self {
+        self.reason = format!("{cause}: {}", self.reason);
+        self
     }
 
     /// The request itself is wrong, so that repeating it is useless.

@@ -346,6 +346,7 @@ fn name_of(shortage: Shortage) -> &'static str {
     match shortage {
         Shortage::Disk => "disk",
         Shortage::Memory => "memory",
+        Shortage::Majority => "majority",
         _ => "other",
     }
 }

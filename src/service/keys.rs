@@ -329,7 +329,8 @@ fn is_disk_short(shared: &Shared) -> bool {
 fn full(shared: &Shared) -> Failure {
     if is_disk_short(shared) {
         let reason = format!(
-            "{}; enlarge it, or delete keys and POST /snapshot",
+            "at {}, {}; enlarge it, or delete keys and POST /snapshot",
+            shared.server.id(),
             Shortage::Disk
         );
         return Failure::new(StatusCode::INSUFFICIENT_STORAGE, reason);
@@ -426,14 +427,15 @@ async fn propose(shared: &Shared, command: Bytes, session: Option<InSession>) ->
             command,
         }),
     };
-    ticket
-        .await
-        .map_err(|error| match shared.server.health().shortage {
-            Some(shortage) if matches!(error, AskError::Overloaded { .. }) => {
-                Failure::unavailable(format!("the server takes no writes: {shortage}"))
+    ticket.await.map_err(|error| {
+        let may_be_caused = matches!(error, AskError::Overloaded { .. } | AskError::Unknown);
+        match shared.server.health().shortage.filter(|_| may_be_caused) {
+            Some(shortage) => {
+                Failure::from(error).with_cause(format_args!("at {}, {shortage}", shared.server.id()))
             }
-            Some(_) | None => error.into(),
-        })
+            None => error.into(),
+        }
+    })
 }
 
 pub(super) const SESSION: &str = "raft-session";

@@ -3,6 +3,7 @@
 
 use axum::http::header::{
     CONTENT_ENCODING, CONTENT_RANGE, IF_MATCH, IF_NONE_MATCH, IF_RANGE, IF_UNMODIFIED_SINCE, RANGE,
+    TRANSFER_ENCODING,
 };
 use axum::http::{HeaderName, Method, StatusCode, request};
 use hyper::body::{Body, Incoming};
@@ -24,14 +25,22 @@ pub(super) fn check_write(head: &request::Parts, body: &Incoming) -> Result<(), 
             )));
         }
         if name == CONTENT_ENCODING && !value.as_bytes().eq_ignore_ascii_case(b"identity") {
-            let reason = "values are stored as they arrive, and `content-encoding` is not; leave it out";
+            let reason =
+                "the service does not decode values; leave out `content-encoding` to store these bytes";
             return Err(Failure::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, reason));
+        }
+        if name == TRANSFER_ENCODING && !value.as_bytes().eq_ignore_ascii_case(b"chunked") {
+            return Err(Failure::bad_request(
+                "the only supported `transfer-encoding` is `chunked`",
+            ));
         }
     }
 
-    if is_for_key && head.method == Method::DELETE && !body.is_end_stream() {
+    // Some clients send `{}` with each POST.
+    let takes_no_body = head.method == Method::DELETE || (head.method == Method::POST && !is_for_key);
+    if takes_no_body && body.size_hint().lower() > "{}".len() as u64 {
         return Err(Failure::bad_request(
-            "a DELETE has no body; send a condition as `If-Match`",
+            "only a PUT has a body; `GET /` lists the parameters of this request",
         ));
     }
     check_parameters(head)

@@ -155,14 +155,16 @@ fn a_write_ignores_no_part_that_changes_its_meaning() {
         ("PUT /kv/x", &twice, 400),
         ("PUT /kv/x?ttl=5", &[], 400),
         ("DELETE /kv/x", &[], 400),
-        ("POST /sessions?timeot=5", &[], 400),
-        ("POST /snapshot", &[("If-Match", "*")], 400),
+        ("POST /sessions", &[], 400),
     ] {
         let (found, _, body) = server.ask(request, headers, "def");
         assert_eq!(found, status, "{request} {headers:?}");
         assert!(body.contains(r#""effect":"none""#), "{body}");
     }
     assert_eq!(server.ask("DELETE /kv/x", &[("Range", "bytes=0-2")], "").0, 400);
+    assert_eq!(server.ask("POST /sessions?timeot=5", &[], "").0, 400);
+    assert_eq!(server.ask("POST /snapshot", &[("If-Match", "*")], "").0, 400);
+    assert_eq!(server.ask("POST /sessions", &[], "{}").0, 200);
     assert_eq!(server.ask("GET /kv/x", &[], "").2, "abcdef");
 }
 
@@ -179,6 +181,10 @@ fn a_client_that_closes_its_sending_half_gets_an_answer_that_no_proxy_may_reuse(
     for (request, status) in [
         ("PUT /kv/x HTTP/1.1\r\ncontent-length: 1\r\n\r\n1", "201"),
         ("PUT /kv/x HTTP/1.1\r\ncontent-length: 2\r\n\r\n1", "400"),
+        (
+            "PUT /kv/x HTTP/1.1\r\ntransfer-encoding: gzip, chunked\r\n\r\n0\r\n\r\n",
+            "400",
+        ),
         ("GET /kv/x HTTP/1.1\r\n\r\n", "200"),
         ("GET /kv?prefix=x HTTP/1.1\r\n\r\n", "200"),
         // The client may be gone, so its place is freed at once.

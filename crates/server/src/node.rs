@@ -16,6 +16,7 @@ mod proposals;
 mod routes;
 pub mod snapshot;
 mod start;
+mod volume;
 mod work;
 
 #[cfg(feature = "simulation")]
@@ -35,11 +36,11 @@ use self::cache::Cache;
 use self::gossip::foreign;
 use self::proposals::Proposals;
 use self::snapshot::{Backlog, SnapshotInProgress};
+use self::volume::VolumeState;
 use self::work::MachinePlace;
 use crate::consensus::durable::{Driver, PendingSend, Store};
 use crate::consensus::{Input, Observer, Output, Raft, Settings, State};
 use crate::machine::{Execution, SerialCheck, SessionTable, StateMachine};
-use crate::storage::space::Space;
 use crate::storage::wal::{Identity, WalOptions};
 use crate::types::{
     ClientRequest, ClusterId, Configuration, Entry, Envelope, LocalTime, LogIndex, LogPosition, Message,
@@ -103,10 +104,7 @@ pub struct Node<M, S: Store> {
     refuses_snapshots: bool,
     /// `None` if all entries of the log are in memory.
     cache: Option<Cache>,
-    /// The volume of the log, as the host last measured it.
-    space: Space,
-    /// True if the last snapshot did not fit on the disk.
-    lacks_room_for_snapshot: bool,
+    volume: VolumeState,
     proposals: Proposals,
     /// Queries of the reads that are not answered yet.
     queries: BTreeMap<ProposalId, Bytes>,
@@ -163,6 +161,9 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             }
             NodeInput::Receive { message, .. } if matches!(message.get().message, Message::Gossip(_)) => {
                 self.on_gossip(now, message.into_inner(), effects);
+                return Ok(());
+            }
+            NodeInput::Receive { message, .. } if self.is_too_large_to_store(&message.get().message) => {
                 return Ok(());
             }
             NodeInput::Receive { mut message, .. } => {

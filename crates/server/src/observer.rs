@@ -42,9 +42,14 @@ impl TracingObserver {
         tracing::warn!(node = %self.node, %follower, lag, advice, "a follower can't catch up");
     }
 
-    /// Logs what keeps the server from taking writes.
-    pub(super) fn shortage(self, shortage: Shortage) {
-        tracing::warn!(node = %self.node, reason = %shortage, "the server lacks room for writes");
+    /// Logs what keeps the server from taking writes, or that this has ended.
+    pub(super) fn shortage(self, shortage: Option<Shortage>) {
+        let node = self.node;
+        if let Some(reason) = shortage {
+            tracing::warn!(%node, %reason, "the server lacks room for writes");
+        } else {
+            tracing::info!(%node, "the server has room for writes again");
+        }
     }
 
     /// Logs a link that this server refused or closed. The sender logs the same reason.
@@ -117,7 +122,7 @@ impl TracingObserver {
     pub(super) fn follower_behind(self, _: NodeId, _: u64) {}
 
     #[expect(clippy::unused_self, reason = "the feature `tracing` needs the node")]
-    pub(super) fn shortage(self, _: Shortage) {}
+    pub(super) fn shortage(self, _: Option<Shortage>) {}
 
     #[expect(clippy::unused_self, reason = "the feature `tracing` needs the node")]
     pub(super) fn link_closed(self, _: &LinkError) {}

@@ -27,6 +27,8 @@ pub(crate) struct Safeguards {
     pub(super) throttle: Throttle,
     /// Maximum weight of the entries that stay behind a snapshot because a follower needs them, in bytes.
     kept_weight: u64,
+    /// True if no other entries stay there.
+    is_disk_short: bool,
     /// The round of heartbeats in the last request of a leader.
     round: Round,
     /// The answer to requests for which the host has no room.
@@ -65,6 +67,21 @@ impl Raft {
         if let Some(safeguards) = &mut self.safeguards {
             safeguards.kept_weight = weight;
         }
+    }
+
+    /// While the disk is short, only a few entries stay behind a snapshot, and only for a follower that needs
+    /// them. A single one can keep a whole file of the log. This is no API.
+    #[doc(hidden)]
+    pub fn __private_note_short_disk(&mut self, is_short: bool) {
+        if let Some(safeguards) = &mut self.safeguards {
+            safeguards.is_disk_short = is_short;
+        }
+    }
+
+    fn is_disk_short(&self) -> bool {
+        self.safeguards
+            .as_ref()
+            .is_some_and(|safeguards| safeguards.is_disk_short)
     }
 
     /// Returns the weight that may stay behind a snapshot for followers, in bytes.
@@ -207,6 +224,20 @@ impl Raft {
         now.since(since) >= time && voters.any(|(_, peer)| peer.matched > stored)
     }
 
+    /// True if this leader can commit nothing, because too many voters have stored nothing for an election
+    /// timeout. This is no API.
+    #[doc(hidden)]
+    pub fn __private_lacks_storing_majority(&self, now: LocalTime) -> bool {
+        let (Some(safeguards), true) = (&self.safeguards, self.is_leader()) else {
+            return false;
+        };
+        let configuration = self.configuration();
+        let stalled = safeguards.stalls.iter().filter(|(server, (_, since))| {
+            now.since(*since) >= self.settings.election_timeout && configuration.voters.contains(server)
+        });
+        configuration.voters.len() - stalled.count() < configuration.majority()
+    }
+
     /// Refuses voters that could commit nothing, not even the change that would undo this one.
     pub(crate) fn check_running_majority(&self, after: &Configuration) -> Result<(), ChangeRefusal> {
         let (Some(safeguards), Role::Leader(leader)) = (&self.safeguards, &self.state.role) else {
@@ -231,7 +262,8 @@ impl Raft {
     /// Returns the last entry that a snapshot through `last` removes from the log.
     pub(crate) fn last_compacted(&self, last: LogIndex) -> LogIndex {
         let (log, policy) = (&self.state.persistent.log, self.settings.limits.compaction);
-        let mut base = LogIndex::new(last.number().saturating_sub(policy.retain)).max(log.base().index);
+        let retain = if self.is_disk_short() { 0 } else { policy.retain };
+        let mut base = LogIndex::new(last.number().saturating_sub(retain)).max(log.base().index);
         let most = policy.weight.unwrap_or(u64::MAX).min(RETAINED_WEIGHT_MAX);
         while self.safeguards.is_some() && log.weight_between(base, last) > most {
             base = LogIndex::new(base.number() + last.since(base).div_ceil(8));
@@ -242,7 +274,12 @@ impl Raft {
     /// Returns the entry after which the slowest follower continues, of those for which the leader keeps
     /// its log. Without these entries, a follower would need the next snapshot as soon as it has this one.
     fn oldest_needed(&self, last: LogIndex) -> Option<LogIndex> {
-        let (most @ 1.., Role::Leader(leader)) = (self.kept_weight(), &self.state.role) else {
+        let most = if self.is_disk_short() {
+            RETAINED_WEIGHT_MAX
+        } else {
+            self.kept_weight()
+        };
+        let (1.., Role::Leader(leader)) = (most, &self.state.role) else {
             return None;
         };
         let (log, now) = (&self.state.persistent.log, self.batch.now);

@@ -30,7 +30,7 @@ pub enum AskError {
     /// The leader has too many uncommitted entries, or a server lacks memory or disk space. Its
     /// [health](crate::Health::shortage) says which. No effect. Try again later.
     #[error(
-        "the server is overloaded: earlier requests take {weight} bytes of its memory or disk, and the limit is {limit}; try again later"
+        "the server is overloaded, or its disk is full: {weight} bytes are taken, and the limit is {limit}; try again later"
     )]
     Overloaded {
         /// Weight of the entries or requests in bytes.

@@ -37,8 +37,8 @@ pub(crate) struct Admission<S: Store> {
     is_backed_up: bool,
     /// The bytes on their way to the leader. They are summed up at most once for each batch of inputs.
     forwarded: Option<u64>,
-    /// True if a writer has waited too long since the last look for a reason to step down.
-    is_any_late: bool,
+    /// True if a writer has waited in vain for this server's own room. It is a reason to step down.
+    was_full: bool,
     stepped_down: Option<LocalTime>,
 }
 
@@ -128,7 +128,7 @@ impl<S: Store> Admission<S> {
             bytes: 0,
             is_backed_up: false,
             forwarded: None,
-            is_any_late: false,
+            was_full: false,
             stepped_down: None,
         }
     }
@@ -158,19 +158,25 @@ impl<S: Store> Admission<S> {
         now: LocalTime,
         is_closed: bool,
     ) -> Option<(NodeInput<S>, Verdict)> {
-        let waited = now.since(self.waiting.front()?.since);
+        let first = self.waiting.front()?;
+        let waited = now.since(first.since);
+        // Unlike the memory, the disk can't be exceeded by one command.
+        let fits = node.has_disk_room(first.bytes);
         self.is_backed_up |= self.bytes >= LONG;
-        let room = if is_closed { 0 } else { self.room(node) };
+        let room = if is_closed || !fits { 0 } else { self.room(node) };
         self.is_backed_up |= room == 0;
 
         let (writer, verdict) = if room > 0 {
             (self.take_first(room)?, Verdict::Admitted)
         } else if waited >= self.election_timeout * PATIENCE {
-            self.is_any_late = true;
-            (self.waiting.pop_front()?, Verdict::Refused(self.refusal(node)))
+            self.was_full |= !fits || node.room_in_memory() == 0;
+            (
+                self.waiting.pop_front()?,
+                Verdict::Refused(self.refusal(node, fits)),
+            )
         } else {
             let excess = self.take_excess(node.room_for_waiting_writes())?;
-            (excess, Verdict::Refused(self.refusal(node)))
+            (excess, Verdict::Refused(self.refusal(node, fits)))
         };
 
         self.bytes -= writer.bytes;
@@ -181,7 +187,7 @@ impl<S: Store> Admission<S> {
     /// True if the leader must step down now, because its own disk or state machine keeps a healthy majority
     /// from serving. A disk that hangs also withholds the old entries that a follower may need.
     pub(crate) fn take_step_down<M: StateMachine>(&mut self, node: &Node<M, S>, now: LocalTime) -> bool {
-        let is_full = std::mem::take(&mut self.is_any_late) && node.room_in_log() == 0;
+        let is_full = std::mem::take(&mut self.was_full);
         let is_recent = |last| now.since(last) < self.election_timeout * STEP_DOWN_PAUSE;
         let must_step_down = matches!(node.state().role, Role::Leader(_))
             && (is_full || node.is_disk_stalled(now, self.election_timeout * PATIENCE))
@@ -206,11 +212,15 @@ impl<S: Store> Admission<S> {
                 forwarded_max(node).saturating_sub(*self.forwarded.get_or_insert_with(sum))
             }
         };
-        on_the_way.min(node.room_in_log())
+        on_the_way.min(node.room_in_memory())
     }
 
     /// Names the share that is full.
-    fn refusal<M: StateMachine>(&self, node: &Node<M, S>) -> ProposalRefusal {
+    fn refusal<M: StateMachine>(&self, node: &Node<M, S>, fits_on_disk: bool) -> ProposalRefusal {
+        if !fits_on_disk {
+            return node.refusal_of_disk();
+        }
+
         let (weight, limit) = match &node.state().role {
             Role::Leader(leader) => (leader.uncommitted, uncommitted_max(node)),
             _ => (self.forwarded.unwrap_or(self.bytes), forwarded_max(node)),

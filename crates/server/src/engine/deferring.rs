@@ -159,6 +159,7 @@ impl<D: Disk + 'static> Store for DeferringWal<D> {
             last,
             configuration: configuration.clone(),
             file: None,
+            length: 0,
         }))
     }
 
@@ -202,6 +203,7 @@ struct LateWriter<D> {
     last: LogPosition,
     configuration: Configuration,
     file: Option<Box<dyn SnapshotWriter>>,
+    length: u64,
 }
 
 impl<D: Disk> LateWriter<D> {
@@ -222,7 +224,8 @@ impl<D: Disk> LateWriter<D> {
 impl<D: Disk> SnapshotWriter for LateWriter<D> {
     fn write(&mut self, data: &[u8]) -> io::Result<()> {
         // If the snapshot took the last bytes of the volume, the next write to the log would stop the server.
-        if !self.shared.volume.space().has_room_in_snapshot(data.len() as u64) {
+        self.length += data.len() as u64;
+        if !self.shared.volume.space().has_room_in_snapshot(self.length) {
             let reason = "the disk has no room for the snapshot";
             return Err(io::Error::new(io::ErrorKind::StorageFull, reason));
         }

@@ -546,7 +546,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     fn publish_status(&mut self) {
         let open = self.open_requests.count();
         let status = Status::of(&self.node, open, &self.links, self.now);
-        self.health.shortage = self.node.shortage();
+        self.health.shortage = self.node.shortage(self.now);
         self.reporter.update(&status, self.now, self.observer);
         self.reporter
             .note_shortage(self.health.shortage, self.now, self.observer);

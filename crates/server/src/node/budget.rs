@@ -2,7 +2,7 @@
 //!
 //! The log fills while the disk or the state machine is slow. Without a [cache](super::cache), only a
 //! snapshot frees it, so slow or failing snapshots have the same effect. Then a leader lets writers wait, and
-//! a follower lets its leader wait. They do the same if their [volume](crate::storage::space) is nearly full.
+//! a follower lets its leader wait. They do the same if their [volume](super::volume) is nearly full.
 
 use std::time::Duration;
 
@@ -12,7 +12,6 @@ use crate::consensus::__private::Room;
 use crate::consensus::durable::Store;
 use crate::consensus::{Limits, Role, State};
 use crate::machine::StateMachine;
-use crate::storage::space::Space;
 use crate::types::{LocalTime, LogIndex, ProposalRefusal};
 
 /// The least limit that a server chooses by itself, in bytes.
@@ -39,6 +38,9 @@ pub enum Shortage {
     /// commands for a while, so that you can delete data. Stop sending those that add to the state.
     #[error("the disk is nearly full, or has no room for a snapshot")]
     Disk,
+    /// The server leads, but too many voters store none of its entries. Their own health says why.
+    #[error("too many voters store no entries, for example because their disks are full or hang")]
+    Majority,
 }
 
 /// A part of the limit, in 32nds. A follower's log, two windows and the requests leave 4 for messages.
@@ -149,10 +151,6 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         self.raft.__private_keep_for_followers(self.kept_for_followers());
     }
 
-    pub(crate) fn set_space(&mut self, space: Space) {
-        self.space = space;
-    }
-
     /// Returns a share of the current limit, in bytes.
     pub(crate) fn share(&self, share: Share) -> u64 {
         let snapshot = if self.cache.is_some() {
@@ -163,18 +161,14 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         share.of(self.budget.limit(&self.settings.raft.limits, snapshot))
     }
 
-    /// Returns the number of bytes that writers may still add to the log.
-    pub(crate) fn room_in_log(&self) -> u64 {
-        self.room_in_memory().min(self.space.room_for_commands())
-    }
-
     /// Returns the limit for the writes that wait, in bytes.
     pub(crate) fn room_for_waiting_writes(&self) -> u64 {
         let borrowed = self.log_bytes().saturating_sub(self.share(Share::FOLLOWERS_LOG));
         self.share(Share::WAITING_WRITES).saturating_sub(borrowed)
     }
 
-    fn room_in_memory(&self) -> u64 {
+    /// Returns the number of bytes that writers may still add to the log's memory.
+    pub(crate) fn room_in_memory(&self) -> u64 {
         self.log_limit().saturating_sub(self.log_bytes())
     }
 
@@ -183,24 +177,19 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         self.raft.__private_is_disk_stalled(now, time)
     }
 
-    pub(crate) fn shortage(&self) -> Option<Shortage> {
-        if self.lacks_room_for_snapshot || !self.space.has_room_for(0) {
-            return Some(Shortage::Disk);
+    pub(crate) fn shortage(&self, now: LocalTime) -> Option<Shortage> {
+        if self.volume.is_short() {
+            Some(Shortage::Disk)
+        } else if self.raft.__private_lacks_storing_majority(now) {
+            Some(Shortage::Majority)
+        } else {
+            (self.room_in_memory() == 0).then_some(Shortage::Memory)
         }
-        (self.room_in_memory() == 0).then_some(Shortage::Memory)
     }
 
-    /// Returns the answer to a writer if the log is full.
+    /// Returns the answer to a writer if the log fills its memory.
     pub(crate) fn refusal_of_log(&self) -> Option<ProposalRefusal> {
-        let Space { size, free } = self.space;
-        let (weight, limit) = if self.space.room_for_commands() == 0 {
-            (
-                size.saturating_sub(free),
-                Space { size, free: size }.room_for_commands(),
-            )
-        } else {
-            (self.log_bytes(), self.log_limit())
-        };
+        let (weight, limit) = (self.log_bytes(), self.log_limit());
         (weight >= limit).then_some(ProposalRefusal::TooMuchUncommitted { weight, limit })
     }
 
@@ -221,7 +210,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 
         let room = if is_memory_full && self.log_bytes() >= self.share(Share::LOG_WITH_RESERVE) {
             Room::Exhausted
-        } else if is_memory_full || self.space.room_for_commands() == 0 {
+        } else if is_memory_full || !self.has_disk_room(1) {
             Room::Reserve
         } else {
             Room::Enough
@@ -268,10 +257,10 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         }
 
         // The old snapshot stays until the new one is complete. So the new one must come while it fits.
-        let most = if self.space.has_room_for(self.snapshot_bytes()) {
+        let most = if self.volume.space.has_room_for(self.snapshot_bytes()) {
             self.kept_for_followers()
         } else {
-            self.space.reserve() / 2
+            self.volume.space.reserve() / 2
         };
         persistent.log.weight() >= most && self.weight_of_applied() >= most
     }

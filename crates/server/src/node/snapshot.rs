@@ -422,13 +422,12 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             return;
         }
         let is_full = |error: &io::Error| error.kind() == ErrorKind::StorageFull;
-        self.lacks_room_for_snapshot = result.as_ref().is_err_and(is_full);
+        self.raft.__private_note_short_disk(self.volume.is_short());
+        self.volume.lacks_room_for_snapshot = result.as_ref().is_err_and(is_full);
         match result {
             Ok(data) => {
                 self.taking = None;
-                let has_room = self.space.has_room_for(0);
-                let kept = if has_room { self.kept_for_followers() } else { 0 };
-                self.raft.__private_keep_for_followers(kept);
+                self.raft.__private_keep_for_followers(self.kept_for_followers());
                 self.snapshot_retry = Backoff::default();
                 let input = Input::SnapshotTaken { index, data };
                 self.raft.absorb(now, input, observer);
@@ -537,7 +536,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         observer: &mut impl Observer,
     ) {
         self.taking = None;
-        self.lacks_room_for_snapshot = false;
+        self.volume.lacks_room_for_snapshot = false;
         // The leader can have sent the same snapshot again during this restore.
         self.to_restore
             .take_if(|next| next.last.index <= snapshot.last.index);

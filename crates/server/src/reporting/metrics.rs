@@ -70,7 +70,7 @@ pub(crate) struct Metrics {
     /// Entries that each follower lacks.
     lags: BTreeMap<NodeId, Gauge>,
     /// One gauge for each cause.
-    shortages: [(Gauge, Shortage); 2],
+    shortages: [(Gauge, Shortage); 3],
     elections: Counter,
     commit_time: Histogram,
     /// The entry whose commit is measured, and when the leader had it. One at a time is enough.
@@ -88,14 +88,19 @@ impl Metrics {
         );
         metrics::describe_gauge!(
             "raft_shortage",
-            "1 if the server lacks memory or disk space for writes"
+            "1 if the server lacks memory, disk space or a majority for writes"
         );
         let shortage = |(name, cause)| {
             let gauge = metrics::gauge!("raft_shortage", "server" => server.clone(), "of" => name);
             (gauge, cause)
         };
         Self {
-            shortages: [("memory", Shortage::Memory), ("disk", Shortage::Disk)].map(shortage),
+            shortages: [
+                ("memory", Shortage::Memory),
+                ("disk", Shortage::Disk),
+                ("majority", Shortage::Majority),
+            ]
+            .map(shortage),
             gauges: GAUGES.map(|(name, description, value)| {
                 metrics::describe_gauge!(name, description);
                 (metrics::gauge!(name, "server" => server.clone()), value)

@@ -90,12 +90,19 @@ impl Reporter {
         self.metrics.note_shortage(shortage);
 
         let Some(shortage) = shortage else {
+            // Under load, memory is short for moments. These must not fill the log.
+            let is_over = |(last, at): &mut (Shortage, LocalTime)| {
+                *last != Shortage::Memory || now.since(*at) >= SHORTAGE_INTERVAL
+            };
+            if self.shortage.take_if(is_over).is_some() {
+                log.shortage(None);
+            }
             return;
         };
         let is_told = |(last, at)| last == shortage && now.since(at) < SHORTAGE_INTERVAL;
         if !self.shortage.is_some_and(is_told) {
             self.shortage = Some((shortage, now));
-            log.shortage(shortage);
+            log.shortage(Some(shortage));
         }
     }
 

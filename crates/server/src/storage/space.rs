@@ -1,7 +1,7 @@
 //! The free space of a volume, and the reserve that a server keeps of it.
 //!
 //! A write that does not fit stops the server, and then nothing can be deleted any more. So the server gives
-//! up in steps: first it warns, then it writes no snapshots, and then it takes no commands. The rest is for
+//! up in steps: first it warns, then it writes no large snapshots, and then it takes no commands. The rest is for
 //! votes, no-ops and changes of the members.
 
 use std::path::PathBuf;
@@ -9,6 +9,9 @@ use std::sync::Arc;
 
 /// The reserve of a large volume, in bytes. A small one keeps an eighth.
 const RESERVE_MAX: u64 = 128 << 20;
+
+/// What even the shortest snapshot needs, with the next segment of the log, in bytes.
+const SNAPSHOT_MIN: u64 = 512 << 10;
 
 /// The size of a volume and its free part, in bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,14 +36,19 @@ impl Space {
         self.free >= self.reserve().saturating_add(bytes)
     }
 
-    /// True if a snapshot may grow by this number of bytes.
-    pub(crate) fn has_room_in_snapshot(self, bytes: u64) -> bool {
-        self.free >= self.reserve() / 2 + bytes
+    /// True if a snapshot of this length may grow further. A small one may, because it frees the log.
+    pub(crate) fn has_room_in_snapshot(self, length: u64) -> bool {
+        self.free >= self.reserve() / 2 || self.free / 4 >= length.max(SNAPSHOT_MIN)
     }
 
     /// Returns the number of bytes that commands may still take.
     pub(crate) fn room_for_commands(self) -> u64 {
         self.free.saturating_sub(self.reserve() / 4)
+    }
+
+    /// Returns the number of bytes that the entries of a leader may still take.
+    pub(crate) fn room_for_entries(self) -> u64 {
+        self.free.saturating_sub(self.reserve() / 32)
     }
 }
 
@@ -76,5 +84,22 @@ impl Volume {
 
     pub(crate) fn space(&self) -> Space {
         self.0()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_rest_of_the_reserve_admits_only_a_small_snapshot() {
+        let space = |free: u64| Space {
+            size: 256 << 20,
+            free: free << 20,
+        };
+        assert!(space(16).has_room_in_snapshot(100 << 20));
+        assert!(!space(15).has_room_in_snapshot(4 << 20));
+        assert!(space(2).has_room_in_snapshot(80));
+        assert!(!space(1).has_room_in_snapshot(80));
     }
 }

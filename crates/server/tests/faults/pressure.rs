@@ -296,6 +296,9 @@ fn a_follower_whose_disk_hangs_still_confirms_its_leader() {
     lab.switches.cause(Trouble::HangingDisk, 3 - leader);
     let write = lab.servers[&leader].propose_command("count");
     let read = lab.servers[&leader].read("").wait();
+    eventually("the leader names the cause", || {
+        (lab.servers[&leader].health().shortage == Some(Shortage::Majority)).then_some(())
+    });
     lab.switches.end_troubles();
 
     assert_eq!(State::decode(&read.unwrap().answer).commands, 1);

@@ -45,7 +45,7 @@ pub(super) enum Fault {
     CutOff,
     SlowDisk,
     HangingDisk,
-    /// Other files have taken all but the last part of the reserve.
+    /// Other files have taken all but the last quarter of the reserve.
     FullDisk,
     SlowMachine,
     FailingSnapshots,

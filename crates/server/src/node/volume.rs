@@ -1,0 +1,76 @@
+//! What a node may still write to [its volume](crate::storage::space).
+
+use super::Node;
+use crate::consensus::durable::Store;
+use crate::machine::StateMachine;
+use crate::storage::space::Space;
+use crate::types::{LogIndex, Message, ProposalRefusal};
+
+/// What a node knows of the volume of its log.
+#[derive(Debug)]
+pub(super) struct VolumeState {
+    /// The host's last measurement.
+    pub(super) space: Space,
+    /// The last entry that it includes for sure. Later writes may still wait for the sync thread.
+    measured: LogIndex,
+    /// True if the last snapshot did not fit.
+    pub(super) lacks_room_for_snapshot: bool,
+}
+
+impl Default for VolumeState {
+    fn default() -> Self {
+        Self {
+            space: Space::UNKNOWN,
+            measured: LogIndex::GENESIS,
+            lacks_room_for_snapshot: false,
+        }
+    }
+}
+
+impl VolumeState {
+    pub(super) fn is_short(&self) -> bool {
+        self.lacks_room_for_snapshot || !self.space.has_room_for(0)
+    }
+}
+
+impl<M: StateMachine, S: Store> Node<M, S> {
+    pub(crate) fn set_space(&mut self, space: Space) {
+        self.volume.space = space;
+        self.volume.measured = self.state().volatile.durability.through;
+    }
+
+    /// True if commands of this length fit on the disk.
+    pub(crate) fn has_disk_room(&self, bytes: u64) -> bool {
+        self.fits(bytes, self.volume.space.room_for_commands())
+    }
+
+    /// Returns the answer to a writer whose commands do not fit on the disk.
+    pub(crate) fn refusal_of_disk(&self) -> ProposalRefusal {
+        let Space { size, free } = self.volume.space;
+        ProposalRefusal::TooMuchUncommitted {
+            weight: size.saturating_sub(free),
+            limit: Space { size, free: size }.room_for_commands(),
+        }
+    }
+
+    /// True for entries whose write would fail, and so stop the server. The leader has sent them before it
+    /// could learn that. They count as lost.
+    pub(super) fn is_too_large_to_store(&self, message: &Message) -> bool {
+        let Message::AppendEntries(request) = message else {
+            return false;
+        };
+        !request.entries.is_empty()
+            && !self.fits(request.entries.weight(), self.volume.space.room_for_entries())
+    }
+
+    /// True if these bytes fit into `room`, after the entries since its measurement.
+    fn fits(&self, bytes: u64, room: u64) -> bool {
+        let Some(rest) = room.checked_sub(bytes) else {
+            return false;
+        };
+        // The weight of the whole log is known without a search.
+        let log = &self.state().persistent.log;
+        log.weight() <= rest
+            || log.weight() - log.weight_between(log.base().index, self.volume.measured) <= rest
+    }
+}
