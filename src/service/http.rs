@@ -380,6 +380,16 @@ async fn health(State(shared): State<Arc<Shared>>) -> Result<&'static str, Failu
 /// Ready means that the server is a member, has caught up with a leader, and that its disk keeps up. A
 /// read proves the second. It does not need the disk of this server.
 async fn ready(State(shared): State<Arc<Shared>>) -> Result<String, Failure> {
+    match (check_ready(&shared).await, shared.server.health().shortage) {
+        (Ok(()), None) => Ok("ready\n".to_owned()),
+        // A load balancer must still send it the reads, and the deletions that end the trouble.
+        (Ok(()), Some(shortage)) => Ok(format!("ready, but {shortage}\n")),
+        (Err(failure), None) => Err(failure),
+        (Err(failure), Some(shortage)) => Err(failure.with_cause(shortage)),
+    }
+}
+
+async fn check_ready(shared: &Shared) -> Result<(), Failure> {
     let status = shared.server.status()?;
     if !status.configuration.is_member(status.id) {
         return Err(Failure::unavailable("the server is not a member of the cluster"));
@@ -400,11 +410,7 @@ async fn ready(State(shared): State<Arc<Shared>>) -> Result<String, Failure> {
             "the disk of the server does not finish its writes",
         ));
     };
-    // A load balancer must still send it the reads, and the deletions that end the trouble.
-    Ok(match shared.server.health().shortage {
-        Some(shortage) => format!("ready, but {shortage}\n"),
-        None => "ready\n".to_owned(),
-    })
+    Ok(())
 }
 
 async fn snapshot(State(shared): State<Arc<Shared>>) -> StatusCode {

@@ -9,6 +9,7 @@
 )]
 
 use std::io;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
 use crossbeam_channel::{Receiver, Sender, unbounded};
@@ -36,6 +37,8 @@ pub(crate) struct Shared<D> {
     wal: Mutex<Wal<D>>,
     /// Only the holder of the lock takes these writes. So all writes reach the log in their order.
     deferred: Receiver<Write>,
+    /// The weight of their entries, and of those that are being written.
+    deferred_bytes: AtomicU64,
     volume: Volume,
 }
 
@@ -81,6 +84,7 @@ impl<D: Disk> DeferringWal<D> {
             shared: Arc::new(Shared {
                 wal,
                 deferred,
+                deferred_bytes: AtomicU64::new(0),
                 volume,
             }),
             deferred: sender,
@@ -121,6 +125,8 @@ impl<D: Disk> Shared<D> {
         let mut last = None;
         for write in self.deferred.try_iter() {
             last = Some(wal.begin(&write)?);
+            self.deferred_bytes
+                .fetch_sub(write.append.weight(), Ordering::Relaxed);
             if write.snapshot.is_some() {
                 wal.free_replaced_files(self.volume.space())?;
             }
@@ -143,6 +149,9 @@ impl<D: Disk + 'static> Store for DeferringWal<D> {
         match self.shared.wal.try_lock() {
             Ok(mut wal) if self.deferred.is_empty() && is_quick(&wal) => wal.begin(write).map(Rest::Sync),
             Ok(_) | Err(_) => {
+                self.shared
+                    .deferred_bytes
+                    .fetch_add(write.append.weight(), Ordering::Relaxed);
                 self.deferred.send(write.clone()).map_err(|_| WalError::Failed)?;
                 Ok(Rest::WriteAndSync(Arc::clone(&self.shared)))
             }
@@ -225,8 +234,14 @@ impl<D: Disk> SnapshotWriter for LateWriter<D> {
     fn write(&mut self, data: &[u8]) -> io::Result<()> {
         // If the snapshot took the last bytes of the volume, the next write to the log would stop the server.
         self.length += data.len() as u64;
-        if !self.shared.volume.space().has_room_in_snapshot(self.length) {
-            let reason = "the disk has no room for the snapshot";
+        let promised = self.shared.deferred_bytes.load(Ordering::Relaxed);
+        let mut space = self.shared.volume.space();
+        space.free = space.free.saturating_sub(promised);
+        if !space.has_room_in_snapshot(self.length) {
+            let reason = format!(
+                "the disk has room for only {} MiB of the snapshot",
+                self.length >> 20
+            );
             return Err(io::Error::new(io::ErrorKind::StorageFull, reason));
         }
 

@@ -7,13 +7,14 @@ use crate::types::LocalTime;
 
 /// Other programs can fill the volume, too.
 const INTERVAL: Duration = Duration::from_millis(100);
+const INTERVAL_IN_SNAPSHOT: Duration = Duration::from_millis(1);
 
 /// The server's own writes between two measurements, in bytes.
 const WRITTEN_MAX: u64 = 1 << 20;
 
 pub(crate) struct Gauge {
     volume: Volume,
-    due: LocalTime,
+    measured: Option<LocalTime>,
     written: u64,
 }
 
@@ -21,7 +22,7 @@ impl Gauge {
     pub(crate) fn new(volume: Volume) -> Self {
         Self {
             volume,
-            due: LocalTime::default(),
+            measured: None,
             written: 0,
         }
     }
@@ -30,12 +31,17 @@ impl Gauge {
         self.written += bytes;
     }
 
-    /// Returns the free space, if it is time to measure it.
-    pub(crate) fn measure(&mut self, now: LocalTime) -> Option<Space> {
-        if now < self.due && self.written < WRITTEN_MAX {
+    /// Returns the free space, if it is time to measure it. A snapshot can take much of it in a moment.
+    pub(crate) fn measure(&mut self, now: LocalTime, is_taking_snapshot: bool) -> Option<Space> {
+        let due = if is_taking_snapshot {
+            INTERVAL_IN_SNAPSHOT
+        } else {
+            INTERVAL
+        };
+        if self.measured.is_some_and(|last| now.since(last) < due) && self.written < WRITTEN_MAX {
             return None;
         }
-        self.due = now.after(INTERVAL);
+        self.measured = Some(now);
         self.written = 0;
         Some(self.volume.space())
     }

@@ -145,9 +145,6 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         loop {
             let run_state = self.receive_inputs()?;
             self.handle_expired_timers()?;
-            if let Some(space) = self.gauge.measure(self.now) {
-                self.node.set_space(space);
-            }
             self.release_held()?;
             let acted = self.act()?;
             let transfer = self.transfer.as_ref();
@@ -202,6 +199,9 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
             self.wait()
         });
         self.now = self.timers.now();
+        if let Some(space) = self.gauge.measure(self.now, self.node.taking().is_some()) {
+            self.node.set_space(space);
+        }
         let (mut next, mut room, mut run_state) = (first, MAX_BATCH_LEN, RunState::Running);
         while let Some(event) = next {
             run_state = self.handle_event(event)?;

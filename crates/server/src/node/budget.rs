@@ -257,7 +257,12 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         }
 
         // The old snapshot stays until the new one is complete. So the new one must come while it fits.
-        let most = if self.volume.space.has_room_for(self.snapshot_bytes()) {
+        let longest_command = self.settings.raft.limits.command_bytes;
+        let most = if self
+            .volume
+            .space
+            .has_room_for(self.snapshot_bytes() + longest_command)
+        {
             self.kept_for_followers()
         } else {
             self.volume.space.reserve() / 2
@@ -285,7 +290,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         self.cache.is_none() && self.can_compact()
     }
 
-    fn can_compact(&self) -> bool {
+    pub(super) fn can_compact(&self) -> bool {
         let state = self.state();
         if matches!(self.budget, Budget::Unlimited | Budget::WithoutSnapshots) {
             return false;
@@ -327,7 +332,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             + OVERHEAD * log.last_index().since(applied)
     }
 
-    fn snapshot_index(&self) -> LogIndex {
+    pub(super) fn snapshot_index(&self) -> LogIndex {
         let snapshot = self.state().persistent.snapshot.as_ref();
         snapshot.map_or(LogIndex::GENESIS, |snapshot| snapshot.last.index)
     }

@@ -41,7 +41,24 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 
     /// True if commands of this length fit on the disk.
     pub(crate) fn has_disk_room(&self, bytes: u64) -> bool {
-        self.fits(bytes, self.volume.space.room_for_commands())
+        let room = self.volume.space.room_for_commands();
+        let with_snapshot = self.room_for_next_snapshot().saturating_add(bytes);
+        self.fits(with_snapshot, room) || (self.fits(bytes, room) && !self.is_snapshot_coming())
+    }
+
+    /// Returns what a snapshot of the last one's size needs beyond the room that commands leave anyway.
+    fn room_for_next_snapshot(&self) -> u64 {
+        self.snapshot_bytes() + self.volume.space.reserve() / 4
+    }
+
+    /// True if a snapshot will free the log of a tight disk. Writers must then leave it its room, because
+    /// they can be much faster. If snapshots fail, only deletions can help.
+    fn is_snapshot_coming(&self) -> bool {
+        let log = &self.state().persistent.log;
+        let replaceable = log.weight() - log.weight_between(log.base().index, self.snapshot_index());
+        self.can_compact()
+            && !self.snapshot_retry.has_failed()
+            && replaceable >= self.volume.space.reserve() / 2
     }
 
     /// Returns the answer to a writer whose commands do not fit on the disk.

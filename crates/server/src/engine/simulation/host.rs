@@ -115,6 +115,7 @@ impl Host {
         options.memory_limit = Some(MEMORY_LIMIT);
         options.limits.compaction = Compaction::of(None, Some(MEMORY_LIMIT / 4), 16);
         options.limits.chunk_bytes = 400;
+        options.limits.command_bytes = 400;
         options.wal = WalOptions {
             segment_bytes: 4 << 10,
             room_bytes: 0,
