@@ -1,7 +1,8 @@
 //! A connection that hyper shares with the handler of its request.
 //!
 //! A client may close its sending half, and still wait for the answer. Hyper allows that only by not
-//! looking at the connection at all. So a handler that waits for long must itself notice a client that has left.
+//! looking at the connection at all. So a handler that waits for long must itself notice a client that
+//! has left.
 
 #![expect(clippy::disallowed_types, reason = "all users of this lock run in one task")]
 

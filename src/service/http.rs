@@ -179,7 +179,8 @@ impl Service {
         self.address
     }
 
-    /// Completes the open requests. Those that wait for a change get 503. Requests that take longer than `patience` are aborted.
+    /// Completes the open requests. Those that wait for a change get 503. Requests that take longer than
+    /// `patience` are aborted.
     pub fn stop(self, patience: Duration) {
         self.stop.send_replace(true);
         let ended = async { tokio::time::timeout(patience, self.stop.closed()).await };

@@ -188,8 +188,8 @@ impl Raft {
         }
     }
 
-    /// Refuses a voter that has stored none of its missing entries for an election timeout, and this leader
-    /// while its log is full.
+    /// Refuses a voter that lacks entries, and has made no progress for an election timeout. Also refuses
+    /// this leader while its log is full.
     pub(crate) fn check_storing(&self, server: NodeId) -> Result<(), ChangeRefusal> {
         let Some(safeguards) = &self.safeguards else {
             return Ok(());

@@ -232,8 +232,9 @@ impl<D: Disk> LateWriter<D> {
 
 impl<D: Disk> SnapshotWriter for LateWriter<D> {
     fn write(&mut self, data: &[u8]) -> io::Result<()> {
-        // If the snapshot took the last bytes of the volume, the next write to the log would stop the server.
         self.length += data.len() as u64;
+
+        // If the snapshot took the last bytes of the volume, the next write to the log would stop the server.
         let promised = self.shared.deferred_bytes.load(Ordering::Relaxed);
         let mut space = self.shared.volume.space();
         space.free = space.free.saturating_sub(promised);

@@ -26,7 +26,7 @@ const LARGE_SNAPSHOT: u64 = 1 << 20;
 /// The weight of the entries that cause a snapshot, if only a limit asks for snapshots.
 const SNAPSHOT_WEIGHT: u64 = 64 << 20;
 
-/// What keeps a server from taking writes.
+/// Reason why a server can't take writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Shortage {
@@ -38,7 +38,7 @@ pub enum Shortage {
     /// commands for a while, so that you can delete data. Stop sending those that add to the state.
     #[error("the disk is nearly full, or has no room for a snapshot")]
     Disk,
-    /// The server leads, but too many voters store none of its entries. Their own health says why.
+    /// The server leads, but too many voters do not store its entries. The health of each voter says why.
     #[error("too many voters store no entries, for example because their disks are full or hang")]
     Majority,
 }

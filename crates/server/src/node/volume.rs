@@ -1,4 +1,4 @@
-//! What a node may still write to [its volume](crate::storage::space).
+//! Limits for the writes of a node to [its volume](crate::storage::space).
 
 use super::Node;
 use crate::consensus::durable::Store;
@@ -6,7 +6,7 @@ use crate::machine::StateMachine;
 use crate::storage::space::Space;
 use crate::types::{LogIndex, Message, ProposalRefusal};
 
-/// What a node knows of the volume of its log.
+/// The last known state of the log's volume.
 #[derive(Debug)]
 pub(super) struct VolumeState {
     /// The host's last measurement.

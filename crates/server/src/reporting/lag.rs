@@ -9,7 +9,7 @@ use crate::types::{LocalTime, LogIndex};
 /// The lag must grow over this time. A follower that was silent for as long is down, and not slow.
 const INTERVAL: Duration = Duration::from_secs(10);
 
-/// What a leader has seen of a follower since it last had all committed entries.
+/// The progress of a follower since it last had all committed entries.
 #[derive(Debug, Default)]
 pub(super) struct Lag {
     /// The snapshot that it received last, and the number of them.

@@ -63,7 +63,7 @@ pub struct Health {
     pub snapshot_failures: u64,
     /// The reason for the last of them.
     pub last_snapshot_failure: Option<Arc<str>>,
-    /// What keeps the server from taking writes, now or soon.
+    /// The reason why the server can't take writes, now or soon.
     pub shortage: Option<Shortage>,
 }
 

@@ -1,8 +1,8 @@
 //! The free space of a volume, and the reserve that a server keeps of it.
 //!
-//! A write that does not fit stops the server, and then nothing can be deleted any more. So the server gives
-//! up in steps: first it warns, then it writes no large snapshots, and then it takes no commands. The rest is for
-//! votes, no-ops and changes of the members.
+//! A write that does not fit stops the server, and then nothing can be deleted any more. So the server
+//! gives up in steps: first it warns, then it writes no large snapshots, and then it takes no commands.
+//! The rest is for votes, no-ops and changes of the members.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -10,7 +10,7 @@ use std::sync::Arc;
 /// The reserve of a large volume, in bytes. A small one keeps an eighth.
 const RESERVE_MAX: u64 = 128 << 20;
 
-/// What even the shortest snapshot needs, with the next segment of the log, in bytes.
+/// The least space for a snapshot and the next segment of the log, in bytes.
 const SNAPSHOT_MIN: u64 = 512 << 10;
 
 /// The size of a volume and its free part, in bytes.

@@ -52,7 +52,7 @@ pub(super) enum Fault {
     HangingSnapshots,
 }
 
-/// What a server has even when it is healthy.
+/// Properties of a server that are no faults.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Traits {
     pub(super) has_cache: bool,
@@ -80,7 +80,7 @@ enum Job {
     Piece(PieceJob),
 }
 
-/// What a crash ends. A time in a field says when that work is done, or that timer expires.
+/// The state that a crash loses. A time in a field is the end of that work or timer.
 struct Process {
     node: Node<Counter, Disk>,
     effects: Effects<Disk>,

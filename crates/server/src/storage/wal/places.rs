@@ -1,4 +1,4 @@
-//! Where the entries of a log are in its segments, so that they can be read again.
+//! The places of a log's entries in its segments, so that they can be read again.
 
 use std::io::{self, ErrorKind};
 use std::ops::Range;

@@ -28,7 +28,7 @@ pub(super) struct Scan {
     pub last: LastSegment,
 }
 
-/// What a scan keeps. It verifies everything in any case.
+/// The data that a scan keeps. It verifies everything in any case.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Wanted {
     Everything,
