@@ -4,6 +4,7 @@ use std::io::Write;
 use std::process::ExitCode;
 
 use raft_play_files::__private::drill::Case;
+use raft_play_files::quiz::Plan;
 use serde_json::json;
 
 use super::Format;
@@ -38,9 +39,9 @@ pub(super) struct DrillArgs {
     /// Format of that answer
     #[arg(long, value_enum, default_value = "text", requires = "server")]
     format: Format,
-    /// The same seed gives the same twelve messages [default: random]
+    /// The same seed gives the same twelve messages: g4-7. A plain number has only traps [default: random]
     #[arg(long, value_name = "N", conflicts_with = "server")]
-    seed: Option<u64>,
+    seed: Option<Plan>,
     #[cfg(feature = "tui")]
     #[command(flatten)]
     look: super::screen::Look,
@@ -85,10 +86,13 @@ pub(super) fn drill(args: &DrillArgs, out: &mut impl Write) -> Result<ExitCode, 
 
 #[cfg(feature = "tui")]
 fn show(args: &DrillArgs) -> Result<ExitCode, CliError> {
-    use raft_play_files::__private::{drill_plan, usual_count};
+    use raft_play_files::__private::{drill_plan, latest_plan, usual_count};
     use raft_play_screen::state::opening::Opening;
 
-    let plan = drill_plan(args.seed.unwrap_or_else(super::quiz::random_seed), &[]);
+    let seed = args
+        .seed
+        .unwrap_or_else(|| latest_plan(super::quiz::random_seed()));
+    let plan = drill_plan(seed, &[]);
     super::screen::show_opening(&args.look, Opening::Quiz(Some(plan), usual_count(plan)))
 }
 

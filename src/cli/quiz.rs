@@ -16,7 +16,7 @@ use crate::save::{self, Overwrite, SaveError};
 pub(super) const EXAMPLES: &str = "\
 Examples:
   raft-play quiz                             ten questions, from easy to hard
-  raft-play quiz --seed g3-7                 the same questions every time
+  raft-play quiz --seed g4-7                 the same questions every time
   raft-play quiz --forms votes,fate --level hard
   raft-play quiz --sheet exam.html           also writes the answers to exam-key.html";
 
@@ -24,7 +24,7 @@ Examples:
 #[derive(Clone, Debug, Args)]
 #[non_exhaustive]
 pub struct QuizArgs {
-    /// The same seed and number give the same questions: g3-7, as on a key. A plain number has only
+    /// The same seed and number give the same questions: g4-7, as on a key. A plain number has only
     /// four forms, unless --forms or --level is given [default: random]
     #[arg(long, value_name = "S")]
     seed: Option<Plan>,

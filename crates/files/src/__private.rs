@@ -1,7 +1,7 @@
 //! Items for the other crates of raft-play. This module is no API: it can change in any release.
 
 pub use crate::consensus::__private::{AnyRule, with_plain_figure_2};
-pub use crate::course::level::{Check, Level};
+pub use crate::course::level::{Level, Pause, Promise, marks_decision};
 pub use crate::homework::answer::is_exact;
 pub use crate::homework::question::asks_for_number;
 pub use crate::homework::score::{Scale, Score, ScoreError};
@@ -40,6 +40,7 @@ pub mod drill {
     pub use crate::teaching::drill::case::{Case, Outcome};
     pub use crate::teaching::drill::exercise::{Exercise, Offer};
     pub use crate::teaching::drill::figure::Step;
+    pub use crate::teaching::drill::glossary::Meaning;
     pub use crate::teaching::drill::kind::Kind;
     pub use crate::teaching::drill::request::Request;
     pub use crate::teaching::drill::words::CaseError;

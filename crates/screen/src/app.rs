@@ -72,6 +72,7 @@ use crate::store::library::Library;
 use crate::store::library::Overwrite;
 pub use crate::store::library::Repeat;
 use crate::store::open::Files;
+use crate::teaching::{drill_plan, latest_plan};
 
 /// The application: a cluster, the user's view of it, and the saves.
 pub struct App<W: Playable> {
@@ -251,9 +252,6 @@ impl<W: Playable> App<W> {
         self.view.last_leader = self.view.followed_leader(self.session.snapshot());
         self.view.stopped_last = self.stopped_last();
         self.view.requests = self.session.requests(request::SHOWN);
-        if matches!(self.activity, Activity::Course(_)) {
-            self.view.requests.retain(request::is_of_learner);
-        }
         self.view.welcomes &= self.has_first_steps() && self.session.commands().is_empty();
         self.activity.look(self.session.snapshot());
     }
@@ -651,8 +649,8 @@ impl<W: Playable> App<W> {
     fn learn(&mut self, action: Learn) {
         let seed = self.session.snapshot().seed;
         let done = match (action, self.parts()) {
-            (Learn::Drill, _) => Ok(Some(Request::Open(Opening::quiz(crate::teaching::drill_plan(
-                seed,
+            (Learn::Drill, _) => Ok(Some(Request::Open(Opening::quiz(drill_plan(
+                latest_plan(seed),
                 &[],
             ))))),
             (Learn::Begin(place), _) => {

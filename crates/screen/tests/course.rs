@@ -14,7 +14,6 @@ use crate::learner::Learner;
 const JARGON: &[&str] = &[
     "cluster",
     "node",
-    "index",
     "propose",
     "quorum",
     "replicate",
@@ -23,7 +22,6 @@ const JARGON: &[&str] = &[
     "ack",
     "applied",
     "violated",
-    "timeout",
 ];
 
 /// Plays the core, and looks at each screen that waits for the learner. `choose` makes the predictions,
@@ -79,6 +77,17 @@ fn texts(learner: &Learner) -> Vec<String> {
     let panel = learner.panel();
     let paragraphs = panel.paragraphs.into_iter().map(|paragraph| paragraph.text);
     paragraphs.chain(panel.choices).collect()
+}
+
+/// Leaves out the question and the answer that the feedback repeats.
+fn new_texts(learner: &Learner) -> Vec<String> {
+    let mut texts = texts(learner);
+    if let [question, verdict, _] = &learner.panel().paragraphs[..] {
+        assert_eq!(question.kind, ParagraphKind::Hint);
+        let (verdict, _) = verdict.text.split_once(':').expect("it names the answer");
+        texts.splice(..2, [verdict.to_owned()]);
+    }
+    texts
 }
 
 fn count(texts: impl IntoIterator<Item = String>) -> usize {
@@ -140,8 +149,12 @@ fn check_claims(course: &Course, learner: &Learner) -> usize {
         return 0;
     };
 
-    let words = learner.words();
-    let picture = words.replace(&then.replace('*', ""), "");
+    let harm = panel
+        .paragraphs
+        .iter()
+        .filter(|own| own.kind == ParagraphKind::Harm);
+    let then = harm.fold(then.clone(), |all, harm| format!("{all} {}", harm.text));
+    let picture = learner.words().replace(&then.replace('*', ""), "");
     let mut claims = vec![("you wait".to_owned(), picture.contains(": waits"))];
     for answer in ["answered “ok”", "you got “ok”", "said “ok”"] {
         claims.push((answer.to_owned(), picture.contains(": ok")));
@@ -162,7 +175,19 @@ fn check_claims(course: &Course, learner: &Learner) -> usize {
             (format!("{id} won"), leads),
             (format!("elected {id}"), leads),
             (format!("follows {id}"), leads && snapshot.leaders().len() == 1),
-            (format!("{id} refused"), picture.contains("refused S")),
+            (
+                format!("{id} refused"),
+                picture.contains("refused S") || picture.contains(" > "),
+            ),
+            (format!("{id} refuses"), picture.contains('≠')),
+            (
+                format!("the leader {id} lacks it"),
+                leads && picture.contains(": ok"),
+            ),
+            (
+                format!("{id} reaches a majority"),
+                leads && picture.contains(": waits"),
+            ),
         ]);
     }
 
@@ -181,7 +206,7 @@ fn the_core_is_short_and_something_happens_on_each_screen() {
             |choices| place.min(choices),
             |_| {},
             |learner| {
-                let words = count(texts(learner));
+                let words = count(new_texts(learner));
                 assert!(words <= 25, "{words} words in\n{}", learner.screen());
                 let button = count(learner.panel().next.map(|next| next.label));
                 let snapshot = learner.app.scene().snapshot;
@@ -244,9 +269,8 @@ fn each_level_is_won_with_keys_and_builds_only_on_the_core() {
     learner.command("learn majority").press("o");
     for (chapter, level) in levels(&course) {
         let mut read = course.known_at((part - 1, step - 1), true);
-        let mut said = BTreeSet::from([chapter.title.clone(), chapter.rule.clone(), level.aim.clone()]);
-        said.extend(level.parts.iter().map(|(text, _)| text.clone()));
-        said.extend(level.dead_ends.iter().map(|(_, text)| text.clone()));
+        let mut said = BTreeSet::from([chapter.title.clone(), chapter.rule.clone()]);
+        said.extend([level.promise.aim(), level.promise.breach()].map(str::to_owned));
         let mut look = |learner: &Learner| {
             read_screen(&course, learner, &mut read);
             claims += check_claims(&course, learner);
@@ -255,11 +279,9 @@ fn each_level_is_won_with_keys_and_builds_only_on_the_core() {
         };
 
         screens.push(look(learner.press("Enter")));
-        for hint in &level.hints {
-            learner.press("?").sees(&[hint]);
-        }
-        for word in chapter.steps[0].puzzle.as_ref().unwrap().solution.split(' ') {
-            look(make(&mut learner, word));
+        while learner.panel().next.is_none() {
+            let wanted = learner.press("?").sees(&["Hint: use"]).panel().wanted;
+            look(learner.press(wanted.unwrap()).watch());
         }
         screens.push(learner.sees(&["★ You won"]).screen());
         screens.push(look(learner.press("Enter").watch().sees(&[
@@ -281,7 +303,12 @@ fn each_level_is_won_with_keys_and_builds_only_on_the_core() {
 fn the_manual_has_the_goal_and_the_rule_of_each_level() {
     let manual = include_str!("../../../docs/COURSE.md");
     for (chapter, level) in levels(&Course::included()) {
-        let row = format!("| `{}` | {}. | {}. |", chapter.name, level.aim, chapter.rule);
+        let row = format!(
+            "| `{}` | {}. | {}. |",
+            chapter.name,
+            level.promise.aim(),
+            chapter.rule
+        );
         assert!(manual.contains(&row), "{row}");
     }
 }
@@ -292,8 +319,9 @@ fn a_delivered_message_travels_before_it_does_its_harm() {
     let mut learner = Learner::new(folder.path());
     make(learner.command("learn log"), "n1").sees(&["x=2 stuck"]);
 
-    learner.press("d").sees(&["x=2 ▾", "[ ] S2 lacks x=3"]);
-    learner.watch().sees(&["[✓] S2 lacks x=3"]);
+    let length = |learner: &Learner| learner.app.scene().snapshot.nodes[1].log.last_index().number();
+    assert_eq!(length(learner.press("d").sees(&["x=2 ▾"])), 3);
+    assert_eq!(length(learner.watch()), 2);
     assert!(learner.app.scene().snapshot.messages.is_empty());
 }
 
@@ -303,10 +331,9 @@ fn a_replay_shows_what_its_result_speaks_of() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
     for (level, sign) in [
-        ("one-server", "saving x=2"),
-        ("snapshots", "◂ snapshot x=3"),
+        ("one-server", "disk is busy"),
+        ("snapshots", "snapshot x=16"),
         ("repair", "logs differ"),
-        ("partition", "newer term"),
         ("figure-8", "I have x=2"),
         ("log", "Replaying “Deliver”."),
         ("membership", "“Timer” on S1. S1 is removed"),
@@ -338,7 +365,7 @@ fn a_replay_says_why_it_ends_without_a_leader() {
 fn a_log_that_is_only_short_is_never_said_to_differ() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
-    learner.command("learn partition.same-attack");
+    learner.command("learn snapshots.same-attack");
 
     let mut seen = String::new();
     while learner.app.runs() {
@@ -432,20 +459,78 @@ fn undo_restores_the_run_that_the_learner_has_watched() {
 }
 
 #[test]
-fn the_ticks_of_a_goal_agree_with_each_frame() {
+fn a_quick_learner_wins_like_a_patient_one() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
-    learner.command("learn log").press("s");
+    for (chapter, _) in levels(&Course::included()) {
+        let solution = &chapter.steps[0].puzzle.as_ref().unwrap().solution;
+        let open = format!("learn {}", chapter.name);
+        let patient = make(learner.command(&open), solution)
+            .app
+            .scene()
+            .snapshot
+            .trace_hash;
 
-    let mut seen = BTreeSet::new();
-    while learner.app.runs() {
-        let words = learner.words();
-        let is_answered = words.contains("x=3 → S1: ok");
-        assert_eq!(words.contains("[✓] You get"), is_answered, "{}", learner.screen());
-        seen.insert(is_answered);
-        learner.frame();
+        // The server is selected while the move before plays. The tool comes before or after its end.
+        for frames in [0, 1, 100] {
+            learner.command(&open);
+            for (key, server) in solution.split(' ').map(|word| word.split_at(1)) {
+                if !server.is_empty() {
+                    learner.press(server);
+                }
+                (0..frames).for_each(|_| learner.frame());
+                learner.press(key);
+            }
+            let quick = learner
+                .watch()
+                .sees(&["★ You won"])
+                .app
+                .scene()
+                .snapshot
+                .trace_hash;
+            assert_eq!(quick, patient, "{}", chapter.name);
+        }
     }
-    assert_eq!(seen.len(), 2);
+}
+
+#[test]
+fn the_core_marks_the_entries_that_decide() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut learner = Learner::new(folder.path());
+    learner.command("learn core-check");
+    assert!(!learner.words().contains('≠'));
+
+    learner.press("2").watch().sees(&["1 ≠ 2"]);
+    learner
+        .press("Enter")
+        .press("Enter")
+        .watch()
+        .sees(&["1 = 1", "nextIndex"]);
+}
+
+#[test]
+fn progress_is_reset_only_after_a_second_key() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut learner = Learner::new(folder.path());
+    make(learner.command("learn majority"), "p1 n1 c1");
+    learner
+        .press("X")
+        .press("X")
+        .press("o")
+        .press("X")
+        .sees(&["Forget all"]);
+    learner
+        .press("Enter")
+        .press("X")
+        .press("Esc")
+        .sees(&["Map", "★ Three copies"]);
+
+    learner.press("X").press("X").sees(&["Crash S1"]);
+    Learner::new(folder.path())
+        .press("H")
+        .sees(&["Crash S1"])
+        .press("o")
+        .sees(&["○ Three copies"]);
 }
 
 #[test]
@@ -461,7 +546,7 @@ fn only_an_own_win_in_the_fewest_moves_gets_a_star() {
         .press("o")
         .sees(&["✓ Three copies"]);
 
-    make(learner.press("Enter"), "c2 c3 n1 c1").sees(&["You won in 4 moves"]);
+    make(learner.press("Enter"), "n1 p1 n1 c1").sees(&["You won in 4 moves"]);
     learner
         .press("Enter")
         .watch()
@@ -541,16 +626,18 @@ fn a_failed_try_says_what_has_happened() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
     for (level, moves, reason) in [
-        ("repair", "h g1", "S2 has a more up-to-date log, and S3 has"),
-        ("snapshots", "g2", "S1 is down, and S3 is down"),
-        ("one-vote", "g1 g2", "no-op has reached a second server"),
+        ("figure-8", "c1 r2 r3 g2", "S3 has a more up-to-date log"),
+        ("snapshots", "c1 g2", "S1 is down, and S3 is down"),
         ("disk", "g1 C3 r3", "knows no vote"),
         ("disk", "g1 g2", "S3 has voted for S1"),
-        ("who-may-win", "c3 n1 r3", "copied x=2 to every server"),
-        ("log", "d", "The message came in order"),
+        (
+            "who-may-win",
+            "c3 n1 r3",
+            "S3 has received entries that it lacked",
+        ),
         ("retries", "n1 c1", "no timer runs out by itself"),
-        ("retries", "n1 n1", "S1 has answered"),
-        ("majority", &["p1 h"; 25].join(" "), "3 moves are enough"),
+        ("retries", "n1 n1", "too early to retry"),
+        ("majority", &["p1 h"; 25].join(" "), "A try ends after 50 moves"),
     ] {
         make(learner.command(&format!("learn {level}")), moves).sees(&[reason]);
     }
@@ -561,8 +648,12 @@ fn a_prediction_is_judged_and_back_restores_the_picture() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
     let before = learner.command("learn core-partition.heal").screen();
-    for (key, kind) in [("1", ParagraphKind::Wrong), ("2", ParagraphKind::Right)] {
-        assert_eq!(learner.press(key).watch().panel().paragraphs[0].kind, kind);
+    for (key, kind, answer) in [
+        ("1", ParagraphKind::Wrong, "It is put after x=9"),
+        ("2", ParagraphKind::Right, "It is deleted"),
+    ] {
+        assert_eq!(learner.press(key).watch().panel().paragraphs[1].kind, kind);
+        learner.sees(&["What happens to x=8 when", answer]);
         assert_eq!(learner.press("b").screen(), before);
     }
 }

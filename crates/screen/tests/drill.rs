@@ -1,7 +1,9 @@
 //! "You are the server", at 80×24.
 
+use std::collections::BTreeSet;
+
 use raft_play_files::__private::drill::of_item;
-use raft_play_files::__private::drill_plan;
+use raft_play_files::__private::{drill_plan, latest_plan};
 
 use crate::learner::Learner;
 
@@ -11,7 +13,7 @@ fn each_answer_shows_all_its_steps_and_a_missed_kind_comes_again() {
     let mut learner = Learner::new(folder.path());
     let mut screens = Vec::new();
     for (seed, missed) in [(1, 4), (2, 11), (3, 0), (4, 8)] {
-        let plan = drill_plan(seed, &[]);
+        let plan = drill_plan(latest_plan(seed), &[]);
         learner.command(&format!("quiz {plan}"));
         let items = plan.items(12);
         for (place, item) in items.iter().enumerate() {
@@ -28,7 +30,7 @@ fn each_answer_shows_all_its_steps_and_a_missed_kind_comes_again() {
             learner.press("Enter");
         }
 
-        let again = &drill_plan(seed + 1, &[of_item(&items[missed]).unwrap().kind]).items(1)[0];
+        let again = &drill_plan(plan.next(), &[of_item(&items[missed]).unwrap().kind]).items(1)[0];
         learner
             .sees(&["Question 1 of 1", &again.text])
             .press(&(again.right + 1).to_string());
@@ -89,4 +91,53 @@ fn why_on_a_message_walks_through_figure_2() {
         "last term 1 < 2: refuse",
         "▸3.",
     ]);
+}
+
+#[test]
+fn each_name_of_the_paper_is_explained_before_a_question_uses_it() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut learner = Learner::new(folder.path());
+    let names_in = |text: &str| -> BTreeSet<String> {
+        let has_hump =
+            |word: &&str| word.chars().skip(1).any(char::is_uppercase) && word.contains(char::is_lowercase);
+        text.split(|letter: char| !letter.is_alphabetic())
+            .filter(has_hump)
+            .map(str::to_owned)
+            .collect()
+    };
+
+    let mut met = BTreeSet::new();
+    for seed in [
+        "g4-1-server",
+        "g4-2-server",
+        "g3-7-server",
+        "g4-3-copies",
+        "g4-4-rival-tally",
+        "g4-5",
+        "g4-6",
+    ] {
+        let mut explained = BTreeSet::new();
+        learner.command(&format!("quiz {seed}"));
+        for _ in 0..learner.panel().chapter.1 {
+            let panel = serde_json::to_value(learner.panel()).unwrap();
+            for row in panel["drill"]["names"].as_array().into_iter().flatten() {
+                let [names, meaning] = [0, 1].map(|place| row[place].as_str().unwrap());
+                learner.sees(&[&format!("{names} {meaning}")]);
+                explained.extend(names_in(names));
+            }
+
+            let used = names_in(&(learner.words() + " " + &learner.press("1").watch().words()));
+            assert!(
+                used.is_subset(&explained),
+                "{seed}: {used:?}\n{}",
+                learner.screen()
+            );
+            let number = learner.panel().chapter.0;
+            while learner.panel().chapter.0 == number && number < learner.panel().chapter.1 {
+                learner.press("Enter").watch();
+            }
+        }
+        met.extend(explained);
+    }
+    assert_eq!(met.len(), 13, "{met:?}");
 }

@@ -142,8 +142,10 @@ pub struct CourseStep {
     pub puzzle: Option<Puzzle>,
     /// True if the step plays the learner's solution of the puzzle before it. Its own commands come
     /// first, and switch the rule on. With a `text`, the learner watches their effect before the first
-    /// move. With `until`, time runs on after the last one.
+    /// move.
     pub defends: bool,
+    /// True if the logs mark the entries of the last decision, at the end of the step.
+    pub(crate) marks: bool,
     /// Makes the step a question about one server and one message, without a picture of the cluster.
     #[serde(skip)]
     pub(crate) drill: Option<std::sync::Arc<super::drill::exercise::Exercise>>,
@@ -154,17 +156,19 @@ pub struct CourseStep {
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct Puzzle {
-    /// The last condition that must hold after a turn.
+    /// A condition for the win. That of an included level always holds, because its harm decides.
+    #[serde(default = "always")]
     pub goal: Condition,
     /// The keys of the actions, each with its server: `p3 n1 h`. No solution is shorter.
     pub solution: String,
-    /// The keys of the tools. Without them, the learner has all that the course has introduced.
+    /// The keys of the tools. The included levels have none, so the learner has those of the core, and those
+    /// of the solution.
     #[serde(default)]
     pub tools: Option<String>,
     /// The length of a turn in virtual milliseconds, if it is not the usual one.
     #[serde(default)]
     pub turn_ms: Option<u32>,
-    /// The commands of a write, instead of the next value. The selected server gets the requests.
+    /// The commands of a write, instead of the next value. The included levels have none.
     #[serde(default)]
     pub write: Vec<Command>,
     #[serde(default)]
@@ -235,6 +239,10 @@ impl Course {
         let has_form = |word: &&Word| is_form(&word.name) || word.forms.iter().any(is_form);
         self.words.iter().find(has_form)
     }
+}
+
+fn always() -> Condition {
+    "time 0 ms".parse().expect("this is a condition")
 }
 
 /// Returns all words that the course explains.

@@ -7,6 +7,7 @@ pub(crate) mod card;
 pub(crate) mod case;
 pub(crate) mod exercise;
 pub(crate) mod figure;
+pub(crate) mod glossary;
 pub(crate) mod kind;
 mod mistake;
 mod names;

@@ -4,6 +4,9 @@
 
 mod attack;
 mod drill;
+mod game;
+mod harm;
+mod hint;
 mod level;
 mod lists;
 mod panel;
@@ -12,7 +15,8 @@ mod tools;
 
 use std::collections::BTreeMap;
 
-use self::attack::{Attack, Move, State};
+use self::attack::{Attack, State};
+use self::game::Move;
 use self::lists::ListKind;
 pub(crate) use self::tools::make_ordinary;
 use super::context::Context;
@@ -42,8 +46,8 @@ pub(crate) struct Learning {
     /// The learner's prediction, by index.
     prediction: Option<usize>,
     shows_hint: bool,
-    /// How often the learner has asked for a hint in this level.
-    hints: usize,
+    /// The win that the last hint of this level has led towards.
+    advised: Option<Vec<Move>>,
     /// True if the learner has not chosen the moves of the attack.
     is_shown: bool,
     /// The state of the step's puzzle.
@@ -127,7 +131,7 @@ impl Learning {
             playback: Playback::begin(cx, course, parts, at),
             subject,
             lecture: None,
-            hints: 0,
+            advised: None,
             is_shown: false,
             seen: None,
             prediction: None,
@@ -225,11 +229,14 @@ impl Learning {
             return self.do_step(cx, action, &panel);
         };
         match (action, kind) {
-            (Learn::Move(step), _) => {
+            (Learn::Move(step), ListKind::Words | ListKind::Map | ListKind::Rules) => {
                 prompt::choose(&mut row, list.rows.len(), step);
                 self.list = Some((kind, row));
             }
             (Learn::Next, ListKind::Map) => self.go_to_chapter(cx, self.chapter_of(row))?,
+            (Learn::Reset, ListKind::Map) => self.list = Some((ListKind::Reset, row)),
+            (Learn::Reset, ListKind::Reset) => self.reset_progress(cx)?,
+            (_, ListKind::Reset) => self.list = Some((ListKind::Map, row)),
             (Learn::Next | Learn::Back | Learn::Number(_), _)
             | (Learn::Words, ListKind::Words)
             | (Learn::Rules, ListKind::Rules)
@@ -333,6 +340,7 @@ impl Learning {
                 | Learn::Begin(_)
                 | Learn::Quiz(_)
                 | Learn::Drill
+                | Learn::Reset
                 | Learn::Move(_)
                 | Learn::Close,
                 _,
@@ -387,15 +395,11 @@ impl Learning {
 
     /// Updates the panel, and stores the progress if the learner sees another step.
     pub(super) fn follow<W: Playable>(&mut self, cx: &mut Context<'_, W>) {
-        if let Some(attack) = &mut self.attack {
-            attack.follow(cx.session);
-        }
-
         let Position { scene, note, .. } = self.playback.at;
         if self.seen.replace((scene, note)) != Some((scene, note)) {
             self.prediction = None;
             self.shows_hint = false;
-            self.hints = 0;
+            self.advised = None;
             self.attack = None;
             if Level::of(self.chapter()).is_some()
                 && let Err(sentence) = self.begin_level(cx)
@@ -419,7 +423,7 @@ impl Learning {
         }
         let panel = panel::of(
             self,
-            cx.view.selection,
+            cx.view.selected(cx.session.snapshot()),
             is_disturbed,
             cx.view.pace == Pace::Paused,
         );
@@ -440,6 +444,16 @@ impl Learning {
             return cx.session.work_done() > 0;
         }
         self.attack.is_none() && !self.playback.is_playing() && self.playback.is_disturbed(cx)
+    }
+
+    /// Forgets what the learner has finished, and begins the course again.
+    fn reset_progress<W: Playable>(&mut self, cx: &mut Context<'_, W>) -> Result<(), String> {
+        self.progress = Progress::default();
+        if self.stores {
+            let kept = cx.library.keep_course_progress(&self.progress.text());
+            kept.map_err(|reason| format!("Your stored progress is not reset: {reason}"))?;
+        }
+        self.go_to_chapter(cx, 0)
     }
 
     fn store_progress<W: Playable>(&mut self, cx: &mut Context<'_, W>) {

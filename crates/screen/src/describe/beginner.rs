@@ -43,21 +43,6 @@ impl Vocabulary {
 
     /// Returns what a server is doing: `2 votes`, `voted for S1`, `saving…`.
     pub(crate) fn activity(&self, node: &NodeView, snapshot: &Snapshot) -> String {
-        // The level with one server is about what it has saved.
-        if snapshot.nodes.len() == 1 && self.has("disk") {
-            let writes = node
-                .log
-                .iter()
-                .filter(|(_, entry)| entry.payload.command().is_some());
-            return match writes.last() {
-                Some((index, entry)) if index > node.durable => {
-                    format!("saving {}…", self.entry(&entry.payload))
-                }
-                Some((_, entry)) => format!("disk: {}", self.entry(&entry.payload)),
-                None => String::new(),
-            };
-        }
-
         let is_saving = self.has("disk") && node.is_up() && server::is_saving(node, snapshot);
         // The first part of the course is about nothing but an election.
         let first_vote = node

@@ -27,11 +27,6 @@ pub(crate) fn sent(request: &ClientBar) -> String {
     format!("{serial}{}{again}", request.words)
 }
 
-/// False for a read through the log. In the course, only a script makes one.
-pub(crate) fn is_of_learner(request: &ClientBar) -> bool {
-    request.way != Some(crate::consensus::ReadWay::Log)
-}
-
 /// Describes what the client has got: `ok`, `x is 1`, `waits`.
 pub(crate) fn outcome(request: &ClientBar) -> String {
     match (&request.end, key(request)) {

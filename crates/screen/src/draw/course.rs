@@ -277,13 +277,17 @@ fn draw_list(list: &List, theme: &Theme, area: Rect, buffer: &mut Buffer) {
 fn placed(scene: &Scene<'_>, panel: &Panel, area: Rect) -> Vec<Placed> {
     let quit = (scene.view.host == Host::Terminal).then(|| Button::new("q", "Quit"));
     // A drill has no box of text, whose edge would name these keys.
-    let onward = panel.drill.as_ref().map(|drill| {
-        let digits = if drill.choices.len() == 2 { "1 2" } else { "1 2 3" };
-        panel
-            .next
-            .clone()
-            .unwrap_or_else(|| Button::new(digits, "Answer"))
-    });
+    let onward = panel
+        .drill
+        .as_ref()
+        .filter(|_| panel.list.is_none())
+        .map(|drill| {
+            let digits = if drill.choices.len() == 2 { "1 2" } else { "1 2 3" };
+            panel
+                .next
+                .clone()
+                .unwrap_or_else(|| Button::new(digits, "Answer"))
+        });
     let others = onward
         .into_iter()
         .chain(panel.buttons.clone())
@@ -319,7 +323,8 @@ fn placed(scene: &Scene<'_>, panel: &Panel, area: Rect) -> Vec<Placed> {
 /// Returns the key that a click at this position presses.
 pub(super) fn key_at(scene: &Scene<'_>, panel: &Panel, screen: Rect, place: Position) -> Option<String> {
     let parts = Parts::of(scene, panel, screen);
-    if let Some(drill) = panel.drill.as_ref().filter(|_| !parts.keys.contains(place)) {
+    let is_asked = panel.list.is_none() && !parts.keys.contains(place);
+    if let Some(drill) = panel.drill.as_ref().filter(|_| is_asked) {
         return drill::choice_at(drill, parts.picture.union(parts.text), place)
             .map(|number| number.to_string());
     }

@@ -1,11 +1,13 @@
 //! The panel of the course: the text of a step, and the learner's actions. Both hosts draw it.
 
+use std::collections::BTreeMap;
+
 use serde::Serialize;
 
 use crate::cluster::story::Step;
 use crate::describe::beginner::Vocabulary;
 use crate::playground::{Command, MessageId, NodeView, Place, Snapshot, Whereabouts};
-use crate::teaching::drill::{self, Card, Shown};
+use crate::teaching::drill::{self, Card, Meaning, Shown};
 use crate::types::NodeId;
 
 /// An action in the course.
@@ -46,6 +48,8 @@ pub enum Learn {
     Rules,
     /// Begins a drill, with the seed of the cluster.
     Drill,
+    /// In the map, asks whether to forget the progress. Forgets it if it is repeated at once.
+    Reset,
 }
 
 /// Something that the learner can do to the cluster.
@@ -83,6 +87,16 @@ impl Tool {
         Self::CutOff,
         Self::Repair,
         Self::Deliver,
+    ];
+
+    /// The tools that the core introduces.
+    pub(crate) const OF_CORE: [Self; 6] = [
+        Self::Write,
+        Self::Crash,
+        Self::Restart,
+        Self::Timer,
+        Self::CutOff,
+        Self::Repair,
     ];
 
     pub(crate) fn of_key(key: char) -> Option<Self> {
@@ -140,6 +154,7 @@ impl Tool {
         let is_removed = snapshot
             .node(id)
             .is_some_and(|node| snapshot.place_in(id, node) == Place::Outsider);
+        let has_timer = snapshot.node(id).is_some_and(|node| node.timer.is_some());
         let leads = snapshot.leaders().iter().any(|leader| leader.id == id);
         let is_alone = snapshot
             .nodes
@@ -157,6 +172,7 @@ impl Tool {
             }
             Self::Timer if leads => format!("{id} leads, so it has no timer."),
             Self::Timer if is_removed => format!("{id} is removed, so it has no timer."),
+            Self::Timer if !has_timer => format!("{id} can't start an election in this level."),
             _ => return None,
         })
     }
@@ -249,6 +265,11 @@ pub struct Panel {
     pub(crate) heading: String,
     /// The current part of the core or step of a story, from 1, and their number.
     pub(crate) part: Option<(usize, usize)>,
+    /// The action that the step asks for, as a button that also selects its server.
+    pub(crate) task: Option<Button>,
+    /// True if the logs mark the entries of the last decision.
+    #[serde(skip)]
+    pub(crate) marks: bool,
     pub(crate) level: Option<Score>,
     /// It takes the place of the picture.
     pub(crate) drill: Option<Drill>,
@@ -265,6 +286,8 @@ pub(crate) struct Drill {
     pub(crate) chosen: Option<usize>,
     /// Empty before the answer.
     pub(crate) steps: Vec<drill::Step>,
+    /// The names of Figure 2 that no earlier question has used. Empty after the answer.
+    pub(crate) names: Vec<Meaning>,
     /// For each question, whether its first answer was right.
     pub(crate) results: Vec<Option<bool>>,
 }
@@ -282,7 +305,7 @@ impl Panel {
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Score {
     pub(crate) rule: String,
-    /// The parts of the goal, each with true if it is reached.
+    /// What wins the level, with true if it has happened.
     pub(crate) parts: Vec<(String, bool)>,
     pub(crate) moves: usize,
     pub(crate) best: usize,
@@ -291,9 +314,9 @@ pub(crate) struct Score {
     /// The number of lines in the Story before the first move.
     #[serde(skip)]
     pub(crate) prepared: usize,
-    /// True if a write is one of the level's moves.
+    /// The tools that can do nothing with the selected server after the current turn, each with the reason.
     #[serde(skip)]
-    pub(crate) can_write: bool,
+    pub(crate) refusals: BTreeMap<Tool, String>,
 }
 
 /// A paragraph of the panel.

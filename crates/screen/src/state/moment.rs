@@ -29,12 +29,16 @@ impl Scene<'_> {
 
     /// Returns the line of the Story at which time stands.
     fn event(&self) -> Option<usize> {
-        let is_free = self.view.course.is_none() && !self.hides_events();
+        if let Some(panel) = &self.view.course {
+            let mut lines = (0..self.story.len()).rev().filter(|_| panel.marks);
+            return lines.find(|line| self.story.meaning(*line).decision.is_some());
+        }
+
         let stands = self.view.pace == Pace::Paused || self.snapshot.settings.manual;
         let here = self
             .journey
             .here(self.story.len())
-            .filter(|_| is_free && stands)?;
+            .filter(|_| stands && !self.hides_events())?;
         if self.journey.cursor.is_some() {
             return Some(here);
         }

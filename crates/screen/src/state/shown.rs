@@ -47,21 +47,14 @@ impl<'a> Scene<'a> {
         groups
     }
 
-    /// False before the course has introduced logs, and in the level that has no second log to compare.
+    /// False before the course has introduced logs.
     pub(crate) fn has_logs(&self) -> bool {
-        let Some(panel) = &self.view.course else {
-            return true;
-        };
-        panel.knows.has("log") && (panel.level.is_none() || self.snapshot.nodes.len() > 1)
+        self.view.vocabulary().is_none_or(|knows| knows.has("log"))
     }
 
-    /// False before the course has introduced the client, and if it has nothing to do there.
+    /// False before the course has introduced the client.
     pub(crate) fn has_client(&self) -> bool {
-        let Some(panel) = &self.view.course else {
-            return true;
-        };
-        let can_write = panel.level.as_ref().is_none_or(|level| level.can_write);
-        panel.knows.has("client") && (can_write || !self.view.requests.is_empty())
+        self.view.vocabulary().is_none_or(|knows| knows.has("client"))
     }
 
     /// Returns the links that are cut within a group.

@@ -1,44 +1,91 @@
-//! A level of the course: the parts of its goal, its dead ends and its hints.
+//! A level of the course: the promise of Raft that the learner must break.
 
 use serde::Deserialize;
 
-use super::Chapter;
-use crate::lesson::Condition;
+use super::{Chapter, CourseStep};
 
 /// A level.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Level {
-    /// The goal in a few words.
-    pub aim: String,
-    /// The parts of the goal, each with its check. The level is won if all hold after a turn.
-    pub parts: Vec<(String, Check)>,
-    /// A turn ends early when one of these becomes true, so that the learner can act at that moment.
-    pub stops: Vec<Condition>,
-    /// The time that still passes after a stop, so that the messages of that moment get on their way.
-    pub after_stop_ms: u32,
-    /// The states that end a try, each with the reason.
-    pub dead_ends: Vec<(Condition, String)>,
-    /// Each hint tells more of the solution.
-    pub hints: Vec<String>,
+    /// Any moves that break it win the level.
+    pub promise: Promise,
+    /// The event that ends a turn early, so that the learner can act at that moment. The milliseconds after
+    /// it let the messages of that moment get on their way.
+    pub pause: Option<(Pause, u32)>,
     /// The paper's name for the rule, and its section.
     pub paper: String,
 }
 
-/// The check of a part of a goal.
-#[derive(Clone, Debug, Deserialize)]
-pub enum Check {
-    /// The client has got an answer to this write.
-    Confirmed(String),
-    /// This condition holds.
-    Is(Condition),
-    /// The `goal` of the puzzle holds.
-    Goal,
+/// A guarantee of Raft.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+pub enum Promise {
+    /// Each majority and each later leader has a confirmed write.
+    #[default]
+    KeepsWrites,
+    /// Election Safety.
+    OneLeader,
+    /// Leader Completeness.
+    CompleteLeader,
+    /// State Machine Safety.
+    SameEntries,
+    /// A read sees each write that was confirmed before it.
+    FreshReads,
+    /// A write of a session counts once.
+    Once,
+    /// A connected majority elects a leader.
+    Elects,
+    /// A connected majority answers a write within a turn.
+    Answers,
+}
+
+/// An event that ends a turn.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+pub enum Pause {
+    /// A server wins an election.
+    Win,
+    /// A write reaches a second log.
+    Copy,
+}
+
+/// True if the logs mark the entries of the last decision, at the end of the step.
+pub fn marks_decision(step: &CourseStep) -> bool {
+    step.marks
 }
 
 impl Level {
     /// Returns the level that a chapter is. `None` if it does not begin with a puzzle.
     pub fn of(chapter: &Chapter) -> Option<&Self> {
         Some(&chapter.steps.first()?.puzzle.as_ref()?.level)
+    }
+}
+
+impl Promise {
+    /// Returns the goal of a level that lacks it.
+    pub fn aim(self) -> &'static str {
+        match self {
+            Self::KeepsWrites => "Lose a write that got “ok”",
+            Self::OneLeader => "Get two leaders in one term",
+            Self::CompleteLeader => "Elect a leader that lacks a committed entry",
+            Self::SameEntries => "Make servers commit different entries",
+            Self::FreshReads => "Read a value that is out of date",
+            Self::Once => "Make a write count twice",
+            Self::Elects => "Make elections fail for ever",
+            Self::Answers => "Keep a healthy majority from answering",
+        }
+    }
+
+    /// Says exactly when it is broken.
+    pub fn breach(self) -> &'static str {
+        match self {
+            Self::KeepsWrites => "A new leader lacks it, or a majority runs and no running server has it",
+            Self::OneLeader => "Two servers win the same term",
+            Self::CompleteLeader => "A server wins without an entry that is committed",
+            Self::SameEntries => "Two servers mark different entries at one index as committed",
+            Self::FreshReads => "A write gets “ok”, and a later read misses it",
+            Self::Once => "x has the same letter twice",
+            Self::Elects => "A connected majority runs, but its candidates always tie",
+            Self::Answers => "A write waits, though the newest leader reaches a running majority",
+        }
     }
 }

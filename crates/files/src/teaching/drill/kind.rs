@@ -1,4 +1,7 @@
-//! The twelve kinds of exercises. Printed keys depend on what they draw, so that must not change.
+//! The twelve kinds of exercises, as generator 3 draws them. Printed keys depend on that, so it must not change.
+//! Generator 4 draws them with [`mixed`].
+
+mod mixed;
 
 use raft_simulator::fuzz::Random;
 
@@ -41,7 +44,17 @@ impl Kind {
         KINDS[self.0].0
     }
 
+    /// Draws a trap, as generator 3 does.
+    pub(crate) fn trap(self, random: &mut Random) -> Exercise {
+        KINDS[self.0].1(self.draft(random))
+    }
+
+    /// Draws an ordinary case or a trap, as generator 4 does.
     pub(crate) fn exercise(self, random: &mut Random) -> Exercise {
+        mixed::KINDS[self.0](self.draft(random))
+    }
+
+    fn draft(self, random: &mut Random) -> Draft<'_> {
         let ids = random.shuffled([1, 2, 3].map(NodeId::new).to_vec());
         // The screens have six colours for terms.
         let old = random.between((2, 3));
@@ -52,7 +65,7 @@ impl Kind {
             commit: 1,
             ..State::default()
         };
-        KINDS[self.0].1(Draft {
+        Draft {
             kind: self,
             case: Case {
                 id: ids[0],
@@ -65,7 +78,7 @@ impl Kind {
             shared,
             old,
             random,
-        })
+        }
     }
 }
 

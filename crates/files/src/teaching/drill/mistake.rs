@@ -1,6 +1,6 @@
 //! The wrong choices. Each is the same step with one rule broken.
 
-use super::case::{Body, Case, Outcome};
+use super::case::{Body, Case, Outcome, Role};
 use crate::consensus::__private::{AnyRule, Pitfall};
 use crate::consensus::{Rule, RuleSet};
 
@@ -29,6 +29,18 @@ pub(super) enum Mistake {
     MatchesWholeLog,
     /// Nothing changes. The text says why that is wrong.
     Waits(&'static str),
+    /// The server refuses a request that it must accept. The text says why.
+    Refuses(&'static str),
+    /// The timer keeps running. The text says why that is wrong.
+    KeepsTimer(&'static str),
+    /// The server takes a refusal for a success.
+    IgnoresRefusal,
+    /// The server ends its role without a higher term.
+    GivesUp,
+    /// The follower commits more than its leader has.
+    CommitsWhatMatches,
+    /// The candidate leads without a majority.
+    LeadsEarly,
 }
 
 impl Mistake {
@@ -111,7 +123,15 @@ impl Mistake {
             Self::MatchesWholeLog => {
                 "The reply covers only what you had sent. If you took the end of your own log, you would count copies that don't exist."
             }
-            Self::Waits(reason) => reason,
+            Self::IgnoresRefusal => {
+                "A refusal says that the entry before does not match. That follower has stored nothing."
+            }
+            Self::GivesUp => "Only a higher term, or the leader of your own term, makes you a follower.",
+            Self::CommitsWhatMatches => {
+                "Only the leader counts the copies. So you never commit more than leaderCommit."
+            }
+            Self::LeadsEarly => "You lead only with the votes of more than half of all servers.",
+            Self::Waits(reason) | Self::Refuses(reason) | Self::KeepsTimer(reason) => reason,
         }
     }
 
@@ -134,7 +154,15 @@ impl Mistake {
                 wrong.state.vote = before.vote;
                 wrong.reply = wrong.reply.map(|_| false);
             }
-            (Self::SleepsAtMismatch, _) => wrong.restarts_timer = Some(false),
+            (Self::Refuses(_), _) => wrong.reply = Some(false),
+            (Self::GivesUp, _) => wrong.state.role = Role::Follower,
+            (Self::CommitsWhatMatches, Body::AppendEntries(request)) => wrong.state.commit = request.last(),
+            (Self::LeadsEarly, _) => wrong.state.role = Role::Leader,
+            (Self::IgnoresRefusal, Body::AppendReply { is_success, .. }) => {
+                *is_success = true;
+                wrong = misread.outcome();
+            }
+            (Self::SleepsAtMismatch | Self::KeepsTimer(_), _) => wrong.restarts_timer = Some(false),
             (Self::AppendsAtEnd, Body::AppendEntries(request)) => {
                 wrong.state.log = [&before.log[..], &request.entries].concat();
             }

@@ -1,6 +1,10 @@
+use std::collections::BTreeMap;
+
 use raft_simulator::fuzz::Random;
 
+use super::card::Shown;
 use super::case::{Body, Case, Follower, Message, Outcome, Role, State};
+use super::exercise::Exercise;
 use super::kind::Kind;
 
 /// Figure 2, written from the paper. It uses neither the core nor the steps of the drill.
@@ -101,9 +105,15 @@ fn receive(case: &Case, state: &mut State, message: &Message) -> (Option<bool>, 
 
 #[test]
 fn a_model_of_figure_2_agrees_with_ten_thousand_keys() {
+    // If these change, printed keys no longer fit their questions.
+    insta::assert_snapshot!(checked_digest(Kind::trap));
+    insta::assert_snapshot!("generator_4", checked_digest(Kind::exercise));
+}
+
+fn checked_digest(draw: fn(Kind, &mut Random) -> Exercise) -> u128 {
     let mut asked = Vec::new();
     for (seed, kind) in (0..840).flat_map(|seed| Kind::all().map(move |kind| (seed, kind))) {
-        let exercise = kind.exercise(&mut Random::new(seed, kind.0 as u64));
+        let exercise = draw(kind, &mut Random::new(seed, kind.0 as u64));
         let case = &exercise.case;
         let expected = exercise.aspect.of(case, &model(case)).unwrap();
         for offer in &exercise.offers {
@@ -118,8 +128,100 @@ fn a_model_of_figure_2_agrees_with_ten_thousand_keys() {
         );
         asked.extend(case.cards().map(|card| card.to_string()));
     }
-    // If this changes, printed keys no longer fit their questions.
-    insta::assert_snapshot!(crate::digest::digest(&asked.concat()));
+    crate::digest::digest(&asked.concat())
+}
+
+/// Returns the points of the best rule that knows the number of the question and its choices, but not its case.
+/// It learns from 300 drills, and takes 300 others. The second number is for guessing.
+fn points_without_the_case(
+    draw: fn(Kind, &mut Random) -> Exercise,
+    sees: fn(&Exercise) -> Vec<String>,
+) -> [f64; 2] {
+    let mut tallies: BTreeMap<(usize, String), [u32; 2]> = BTreeMap::new();
+    let mut points = [0.0; 2];
+    for (seed, kind) in (0..600).flat_map(|seed| Kind::all().map(move |kind| (seed, kind))) {
+        let exercise = draw(kind, &mut Random::new(seed, kind.0 as u64));
+        let offers = sees(&exercise).into_iter().zip(&exercise.offers);
+        let offers: Vec<_> = offers
+            .map(|(look, offer)| ((kind.0, look), offer.mistake.is_none()))
+            .collect();
+        if seed < 300 {
+            for (look, is_right) in offers {
+                tallies.entry(look).or_default()[usize::from(is_right)] += 1;
+            }
+            continue;
+        }
+
+        let odds = |look| {
+            tallies
+                .get(look)
+                .map_or(500, |[wrong, right]| 1000 * right / (wrong + right))
+        };
+        let (_, is_right) = offers.iter().max_by_key(|(look, _)| odds(look)).unwrap();
+        points[0] += f64::from(*is_right) / 300.0;
+        points[1] += 1.0 / 300.0 / f64::from(u8::try_from(offers.len()).unwrap());
+    }
+    points
+}
+
+#[test]
+fn no_rule_that_ignores_the_case_earns_much_more_than_guessing() {
+    fn texts(exercise: &Exercise) -> Vec<String> {
+        exercise
+            .offers
+            .iter()
+            .map(|offer| offer.value.to_string())
+            .collect()
+    }
+    fn ranks(exercise: &Exercise) -> Vec<String> {
+        let all = texts(exercise);
+        let rank = |own: &String| {
+            all.iter()
+                .filter(|other| (other.len(), *other) < (own.len(), own))
+                .count()
+        };
+        all.iter().map(|own| rank(own).to_string()).collect()
+    }
+    let rules: [fn(&Exercise) -> Vec<String>; 3] = [
+        |exercise| {
+            (0..exercise.offers.len())
+                .map(|place| place.to_string())
+                .collect()
+        },
+        |exercise| {
+            texts(exercise)
+                .iter()
+                .map(|text| text.replace(char::is_numeric, ""))
+                .collect()
+        },
+        ranks,
+    ];
+
+    for sees in rules {
+        let [learnt, guessed] = points_without_the_case(Kind::exercise, sees);
+        println!("{learnt:.1} points, and {guessed:.1} by guessing");
+        assert!(learnt < guessed + 1.5);
+    }
+    let [learnt, guessed] = points_without_the_case(Kind::trap, ranks);
+    assert!(
+        learnt > guessed + 3.0,
+        "the rules must be good enough to beat generator 3"
+    );
+}
+
+#[test]
+fn logs_grow_and_requests_succeed_in_the_drill() {
+    let drawn =
+        (0..20).flat_map(|seed| Kind::all().map(move |kind| kind.exercise(&mut Random::new(seed, 0))));
+    let (mut grows, mut succeeds) = (0, 0);
+    for Exercise { case, offers, .. } in drawn {
+        let right = offers.iter().find(|offer| offer.mistake.is_none()).unwrap();
+        grows += usize::from(
+            matches!(&right.value, Shown::Entries { terms, .. } if terms.len() > case.state.log.len()),
+        );
+        succeeds += usize::from(right.value.to_string().ends_with("success true"));
+    }
+    assert!(grows >= 10 && succeeds >= 5, "{grows}, {succeeds}");
 }
 
 #[test]

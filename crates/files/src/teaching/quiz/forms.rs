@@ -1,4 +1,5 @@
 //! Generator 2: questions of eight forms, at three levels. Generator 3 adds a ninth, and repeats none.
+//! Generator 4 mixes ordinary cases into that ninth form.
 
 use raft_simulator::fuzz::Random;
 
@@ -98,7 +99,7 @@ pub(super) fn items(plan: Plan, forms: &[Form], count: usize) -> Vec<Item> {
             let must_mislead = level != Level::Easy && tries < TRIES;
             // There are only a few rules at each level.
             let lacks_rules = form == Form::Without && tries >= TRIES;
-            let level = if lacks_rules && plan.is_third() {
+            let level = if lacks_rules && plan.generator >= 3 {
                 random.one_of(&[Level::Easy, Level::Medium, Level::Hard])
             } else {
                 level
@@ -113,7 +114,7 @@ pub(super) fn items(plan: Plan, forms: &[Form], count: usize) -> Vec<Item> {
             }
             .make(form)?;
             let is_new = items.iter().all(|earlier| !earlier.is_about_the_same(&item));
-            (is_new || lacks_rules && !plan.is_third()).then_some(item)
+            (is_new || lacks_rules && plan.generator < 3).then_some(item)
         });
         items.extend(item);
     }
@@ -135,6 +136,9 @@ impl Try<'_> {
         // Above the easy level, only a count of votes shows that a state is impossible.
         let counts_votes = form == Form::Occurs && self.level != Level::Easy && self.wanted % 2 == 1;
         let kind = match form {
+            Form::Server if self.plan.generator == 3 => {
+                return Some(Item::of_drill(self.kind.trap(self.random)));
+            }
             Form::Server => return Some(Item::of_drill(self.kind.exercise(self.random))),
             Form::Without => return Some(self.without()),
             Form::Votes | Form::Leads | Form::Down => 0,
@@ -270,7 +274,7 @@ impl Try<'_> {
 
         // Printed questions of generator 2 lack this assumption, so their key names it.
         let (assumption, caveat) = match story.rule {
-            Rule::StepDownOnHigherTerm if self.plan.is_third() => {
+            Rule::StepDownOnHigherTerm if self.plan.generator >= 3 => {
                 (" Instead, it ignores such a message.", "")
             }
             Rule::StepDownOnHigherTerm => (

@@ -23,7 +23,7 @@ const LEVELS: [(Level, &str); 3] = [
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Plan {
     pub(super) seed: u64,
-    generator: u8,
+    pub(super) generator: u8,
     /// `None` goes from easy to hard.
     pub(super) level: Option<Level>,
     /// For each of [`Form::ALL`], true if it is chosen. If none is, all are used.
@@ -35,14 +35,15 @@ pub struct Plan {
 /// Returns a quiz of the latest generator.
 pub fn latest_plan(seed: u64) -> Plan {
     Plan {
-        generator: 3,
+        generator: 4,
         ..Plan::new(seed)
     }
 }
 
-/// Returns a drill with these kinds, or with all if there are none.
-pub fn drill_plan(seed: u64, kinds: &[Kind]) -> Plan {
-    let mut plan = latest_plan(seed);
+/// Returns a drill with the seed of a quiz. It has these kinds, or all if there are none.
+pub fn drill_plan(mut plan: Plan, kinds: &[Kind]) -> Plan {
+    plan.generator = plan.generator.max(3);
+    plan.kinds = Default::default();
     plan.forms = Form::ALL.map(|form| form == Form::Server);
     for kind in kinds {
         plan.kinds[kind.0] = true;
@@ -106,7 +107,7 @@ impl Plan {
         } else if let Some(place) = Form::ALL.iter().position(|form| is_it(form.name())) {
             self.forms[place] = true;
             if Form::ALL[place] == Form::Server {
-                self.generator = 3;
+                self.generator = self.generator.max(3);
             }
         } else if let Some(kind) = Kind::all().find(|kind| is_it(kind.name())) {
             self.kinds[kind.0] = true;
@@ -119,10 +120,6 @@ impl Plan {
             ));
         }
         Ok(self)
-    }
-
-    pub(super) fn is_third(self) -> bool {
-        self.generator == 3
     }
 
     pub(super) fn kinds(self) -> impl Iterator<Item = Kind> {
@@ -175,9 +172,16 @@ impl FromStr for Plan {
         match (generator.parse::<u32>(), words.next().unwrap_or_default().parse()) {
             (Ok(1), Ok(seed)) if words.next().is_none() => Ok(Self::first(seed)),
             (Ok(2), Ok(seed)) => words.try_fold(Self::new(seed), Self::with),
-            (Ok(3), Ok(seed)) => words.try_fold(latest_plan(seed), Self::with),
-            (Ok(later @ 4..), _) => Err(format!(
-                "This seed needs generator {later}, but this program has up to 3. Use a newer raft-play"
+            (Ok(3), Ok(seed)) => words.try_fold(
+                Self {
+                    generator: 3,
+                    ..Self::new(seed)
+                },
+                Self::with,
+            ),
+            (Ok(4), Ok(seed)) => words.try_fold(latest_plan(seed), Self::with),
+            (Ok(later @ 5..), _) => Err(format!(
+                "This seed needs generator {later}, but this program has up to 4. Use a newer raft-play"
             )),
             _ => {
                 Err("The seed of a quiz is a number, or as a key prints it: g2-7, g2-7-hard-votes".to_owned())
@@ -214,7 +218,7 @@ mod tests {
             "G2-7-fate-Hard-votes".parse::<Plan>().unwrap().to_string(),
             "g2-7-hard-votes-fate"
         );
-        assert!("g4-7".parse::<Plan>().unwrap_err().contains("generator 4"));
+        assert!("g5-7".parse::<Plan>().unwrap_err().contains("generator 5"));
         for text in ["g0-7", "g1-", "seven", "g1-7-hard", "g2-7-tough"] {
             assert!(text.parse::<Plan>().is_err(), "{text}");
         }

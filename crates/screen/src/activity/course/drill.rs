@@ -4,7 +4,7 @@ use super::{Learning, Phase, Subject};
 use crate::quiz::Plan;
 use crate::state::course::{Button, Drill, Panel, ParagraphKind};
 use crate::state::opening::Opening;
-use crate::teaching::drill::{Exercise, Kind, of_step};
+use crate::teaching::drill::{Exercise, Kind, Meaning, of_step};
 use crate::teaching::drill_plan;
 
 impl Learning {
@@ -16,6 +16,20 @@ impl Learning {
     pub(super) fn is_story(&self) -> bool {
         let follows_exercise = self.playback.at.note > 0 && of_step(&self.chapter().steps[0]).is_some();
         follows_exercise || matches!(self.subject, Subject::Story(_))
+    }
+
+    /// Returns the names of Figure 2 in the first questions, in the order in which they appear.
+    pub(super) fn meanings(&self, questions: usize) -> Vec<Meaning> {
+        let chapters = self.course().chapters.iter().take(questions);
+        let exercises = chapters.filter_map(|chapter| of_step(&chapter.steps[0]));
+
+        let mut meanings = Vec::new();
+        for meaning in exercises.flat_map(|exercise| exercise.case.meanings()) {
+            if !meanings.contains(&meaning) {
+                meanings.push(meaning);
+            }
+        }
+        meanings
     }
 
     /// Returns the kinds whose first answer was wrong, or `None` if the quiz has other forms, too.
@@ -32,7 +46,7 @@ impl Learning {
 
     /// Returns the round after a drill: the missed kinds with other values, or else all kinds.
     pub(super) fn next_drill(&self, plan: Plan) -> Option<Opening> {
-        Some(Opening::quiz(drill_plan(plan.next().seed(), &self.missed()?)))
+        Some(Opening::quiz(drill_plan(plan.next(), &self.missed()?)))
     }
 
     pub(super) fn drill_panel(&self, exercise: &Exercise, mut panel: Panel) -> Panel {
@@ -40,7 +54,9 @@ impl Learning {
         let is_answered = self.phase() != Phase::Predicting;
         let (number, count) = panel.chapter;
         panel.title = format!("Question {number} of {count}");
-        panel.buttons = vec![Button::new("x", "Leave")];
+        panel.buttons = vec![Button::new("w", "Words"), Button::new("x", "Leave")];
+
+        let names = self.meanings(number).split_off(self.meanings(number - 1).len());
         panel.drill = Some(Drill {
             cards: exercise.case.cards(),
             question: exercise.text.clone(),
@@ -54,6 +70,7 @@ impl Learning {
             } else {
                 Vec::new()
             },
+            names: if is_answered { Vec::new() } else { names },
             results: (0..count).map(|place| self.score.get(&place).copied()).collect(),
         });
         if !is_answered {

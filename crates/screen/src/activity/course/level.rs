@@ -3,26 +3,31 @@
 use super::super::context::Context;
 use super::super::playback::Position;
 use super::Learning;
-use super::attack::{Attack, Move, State};
+use super::attack::{Attack, State};
+use super::game::{Move, Setup};
+use super::hint::{self, Hint};
 use crate::cluster::session::Playable;
 use crate::describe::request;
 use crate::state::course::{Learn, Tool};
 use crate::state::view::{Pace, Selection};
 
 impl Learning {
-    /// Opens the cluster of the level again, and begins to play these moves.
+    /// Opens the cluster of the level again, and begins to play these moves. `None` means its solution.
     fn restart<W: Playable>(
         &mut self,
         cx: &mut Context<'_, W>,
-        moves: impl FnOnce(&Attack) -> Vec<Move>,
+        moves: Option<&[Move]>,
     ) -> Result<(), String> {
         let Position { scene, note, .. } = self.playback.at;
         self.playback.open_scene(cx, scene, note + 1)?;
 
-        self.attack = Attack::begin(cx.session, self.chapter(), self.step().defends);
-        if let Some(attack) = &mut self.attack {
-            attack.play(cx.session, &moves(attack));
-        }
+        // A rule can act before the first move. The replay then has a text for that, and shows it.
+        let step = self.step();
+        let shows_first = step.defends && !step.text.is_empty();
+        self.attack = Setup::of(self.chapter(), step.defends).map(|setup| {
+            let moves = moves.unwrap_or(&setup.solution).to_vec();
+            Attack::begin(cx.session, setup, &moves, shows_first)
+        });
         self.show_attack(cx);
         Ok(())
     }
@@ -31,16 +36,14 @@ impl Learning {
     pub(super) fn begin_level<W: Playable>(&mut self, cx: &mut Context<'_, W>) -> Result<(), String> {
         self.is_shown = false;
         if !self.step().defends {
-            return self.restart(cx, |_| Vec::new());
+            return self.restart(cx, Some(&[]));
         }
 
         let own = self
             .solution
             .clone()
             .filter(|(chapter, _)| *chapter == self.playback.at.scene);
-        self.restart(cx, |attack| {
-            own.map_or_else(|| attack.solution(), |(_, moves)| moves)
-        })
+        self.restart(cx, own.as_ref().map(|(_, moves)| &moves[..]))
     }
 
     /// Returns `None` for an action that is the same as outside of levels.
@@ -73,33 +76,53 @@ impl Learning {
             (Learn::Next, State::Lost) => self.begin_level(cx),
             (Learn::Next, State::Open) => Ok(()),
             (Learn::Hint, _) => {
-                self.hints += 1;
-                self.shows_hint = true;
+                self.give_hint(cx);
                 Ok(())
             }
             (Learn::Back, _) => self.undo(cx),
             (Learn::Show, _) => {
                 self.is_shown = true;
-                self.restart(cx, Attack::solution)
+                self.restart(cx, None)
             }
-            (Learn::Use(tool), _) if attack.tools().any(|own| own == tool) => self.use_tool(cx, tool),
+            (Learn::Use(tool), _) if attack.setup.tools().contains(&tool) => self.use_tool(cx, tool),
             (Learn::Use(tool), _) => Err(format!("This level has no “{}”.", tool.button().label)),
             _ => return None,
         })
     }
 
+    /// Finds a win, and selects the server of its next move.
+    fn give_hint<W: Playable>(&mut self, cx: &mut Context<'_, W>) {
+        self.skip_turns(cx);
+        let Some(attack) = self.attack.as_ref().filter(|attack| attack.state != State::Won) else {
+            return;
+        };
+
+        // A learner who follows the hints stays on the way to the same win.
+        let known = self.advised.as_deref().unwrap_or(&attack.setup.solution);
+        self.advised = Some(hint::win_after(&attack.setup, &attack.made(), known));
+        self.shows_hint = true;
+
+        if let Some(Hint::Make(Move { tool, id })) = self.hint()
+            && tool.needs_server()
+        {
+            cx.view.selection = Selection::Node(id);
+        }
+    }
+
+    /// Returns the hint that is on the screen.
+    pub(super) fn hint(&self) -> Option<Hint> {
+        let (attack, win) = self.attack.as_ref().zip(self.advised.as_ref())?;
+        self.shows_hint.then(|| Hint::towards(win, &attack.made()))
+    }
+
     fn undo<W: Playable>(&mut self, cx: &mut Context<'_, W>) -> Result<(), String> {
-        let mut moves = self
-            .attack
-            .as_ref()
-            .map(|attack| attack.made.clone())
-            .unwrap_or_default();
-        let (_, id) = moves.pop().ok_or("There is nothing to undo.")?;
+        let mut moves = self.attack.as_ref().map(Attack::made).unwrap_or_default();
+        let undone = moves.pop().ok_or("There is nothing to undo.")?;
         self.is_shown &= !moves.is_empty();
 
-        self.restart(cx, |_| moves)?;
+        self.restart(cx, Some(&moves))?;
         self.skip_turns(cx);
-        cx.view.selection = Selection::Node(id);
+        cx.view.selection = Selection::Node(undone.id);
         Ok(())
     }
 
@@ -112,11 +135,7 @@ impl Learning {
             return Ok(());
         };
 
-        let id = tool.target(selected, cx.session.snapshot());
-        if let Some(refusal) = tool.refusal(id, cx.session.snapshot()) {
-            return Err(refusal);
-        }
-        attack.make(cx.session, (tool, id));
+        attack.make(cx.session, attack.choose(tool, selected)?);
         self.show_attack(cx);
         Ok(())
     }
@@ -128,14 +147,13 @@ impl Learning {
         self.show_attack(cx);
     }
 
-    /// Lets time run during a turn, and records a win. Must be called after the attack has changed.
+    /// Must be called when a turn has begun or ended. Lets time run during a turn, and records a win.
     pub(super) fn show_attack<W: Playable>(&mut self, cx: &mut Context<'_, W>) {
         let Some(attack) = &self.attack else { return };
         cx.view.requests = cx.session.requests(request::SHOWN);
-        cx.view.requests.retain(request::is_of_learner);
         if attack.state == State::Running {
-            if let Some(&(_, id)) = attack.made.last() {
-                cx.view.selection = Selection::Node(id);
+            if let Some(made) = attack.last().made.filter(|made| made.tool.needs_server()) {
+                cx.view.selection = Selection::Node(made.id);
             }
             cx.view.pace = Pace::Running;
             return;
@@ -145,12 +163,12 @@ impl Learning {
         if attack.state != State::Won || self.step().defends {
             return;
         }
-        let name = self.chapter().name.clone();
-        if !self.is_shown && attack.made.len() <= attack.solution().len() {
+        let (name, made) = (self.chapter().name.clone(), attack.made());
+        if !self.is_shown && made.len() <= attack.setup.solution.len() {
             self.progress.solved.insert(name.clone());
         }
         self.progress.finished.insert(name);
-        self.solution = Some((self.playback.at.scene, attack.made.clone()));
+        self.solution = Some((self.playback.at.scene, made));
         self.store_progress(cx);
     }
 }

@@ -13,6 +13,8 @@ const PAPER: &str = "https://raft.github.io/raft.pdf";
 pub(super) enum ListKind {
     Words,
     Map,
+    /// The map, while it asks whether to forget the progress.
+    Reset,
     Rules,
 }
 
@@ -68,6 +70,7 @@ impl Learning {
         let (title, legend, rows) = match kind {
             ListKind::Words => ("Words".to_owned(), "", self.words(knows)),
             ListKind::Map => ("Map".to_owned(), "✓ won · ★ in the fewest moves", self.map()),
+            ListKind::Reset => ("Forget all that you have won?".to_owned(), "", self.map()),
             ListKind::Rules => {
                 let rows = self.rules();
                 let title = format!("Your rules: {} of {}", rows.len(), self.levels().count());
@@ -79,14 +82,15 @@ impl Learning {
             }
         };
 
-        let is_map = kind == ListKind::Map;
+        let is_map = matches!(kind, ListKind::Map | ListKind::Reset);
         Some(List {
             has_chapters: is_map,
             rows,
             chosen,
             title,
             legend,
-            name: is_map.then(|| self.course().chapters[self.chapter_of(chosen)].name.clone()),
+            name: (kind == ListKind::Map)
+                .then(|| self.course().chapters[self.chapter_of(chosen)].name.clone()),
             link: (kind == ListKind::Rules).then_some(PAPER),
         })
     }
@@ -98,7 +102,11 @@ impl Learning {
             .iter()
             .rev()
             .filter(|word| knows.has(&word.name));
-        met.map(|word| (word.name.clone(), word.means.clone())).collect()
+        let names = self.meanings(self.playback.at.scene + 1).into_iter();
+        let names = names.map(|(name, meaning)| (name.to_owned(), meaning.to_owned()));
+        names
+            .chain(met.map(|word| (word.name.clone(), word.means.clone())))
+            .collect()
     }
 
     fn rules(&self) -> Vec<(String, String)> {
@@ -115,7 +123,7 @@ impl Learning {
         );
         let levels = self
             .levels()
-            .map(|(chapter, level)| (chapter, chapter.title.as_str(), level.aim.as_str()));
+            .map(|(chapter, level)| (chapter, chapter.title.as_str(), level.promise.aim()));
         let next = self.next_row();
 
         let row = |(row, (chapter, title, aim)): (usize, (&Chapter, &str, &str))| {

@@ -1,20 +1,28 @@
 //! The texts and buttons of a step.
 
+mod level;
+
 use std::collections::BTreeSet;
 
-use super::attack::{Attack, State};
-use super::lists::CORE;
+use super::attack::State;
+use super::lists::{CORE, ListKind};
 use super::{Learning, Phase, Subject, tool_of};
-use crate::course::{Choice, CourseStep};
+use crate::course::CourseStep;
 use crate::describe::beginner::Vocabulary;
-use crate::state::course::{Button, Panel, Paragraph, ParagraphKind, Score, Tool};
-use crate::state::view::Selection;
+use crate::state::course::{Button, Panel, Paragraph, ParagraphKind, Tool};
+use crate::teaching::marks_decision;
+use crate::types::NodeId;
 
 /// Returns the panel. `is_disturbed` is true if the learner has tried something else.
-pub(super) fn of(learning: &Learning, selected: Selection, is_disturbed: bool, is_paused: bool) -> Panel {
+pub(super) fn of(
+    learning: &Learning,
+    selected: Option<NodeId>,
+    is_disturbed: bool,
+    is_paused: bool,
+) -> Panel {
     let frame = frame(learning, is_paused);
     if let Some(attack) = &learning.attack {
-        return of_level(learning, attack, frame);
+        return level::of(learning, attack, selected, frame);
     }
     let panel = of_step(learning, selected, is_disturbed, frame);
     match learning.exercise() {
@@ -60,7 +68,7 @@ fn frame(learning: &Learning, is_paused: bool) -> Panel {
     }
 }
 
-fn of_step(learning: &Learning, selected: Selection, is_disturbed: bool, frame: Panel) -> Panel {
+fn of_step(learning: &Learning, selected: Option<NodeId>, is_disturbed: bool, frame: Panel) -> Panel {
     let at = learning.playback.at;
     let step = learning.step();
     let phase = learning.phase();
@@ -87,11 +95,13 @@ fn of_step(learning: &Learning, selected: Selection, is_disturbed: bool, frame: 
         .filter(|_| !is_disturbed && phase != Phase::Playing);
     let choices = step.choices.iter().filter(|_| phase == Phase::Predicting);
     let wanted = match phase {
-        Phase::Acting(tool, id) if !is_disturbed && id.is_none_or(|id| selected == Selection::Node(id)) => {
+        Phase::Acting(tool, id) if !is_disturbed && (id.is_none() || id == selected) => {
             Some(tool.button().key)
         }
         _ => None,
     };
+    let is_acting = matches!(phase, Phase::Acting(..)) && !is_disturbed;
+    let task = step.task.as_deref().filter(|_| is_acting);
     let (heading, part) = match learning.subject {
         Subject::Course => (CORE, Some((at.scene + 1, learning.core_parts()))),
         Subject::Quiz(_) if !learning.is_story() => ("Quiz", None),
@@ -106,6 +116,8 @@ fn of_step(learning: &Learning, selected: Selection, is_disturbed: bool, frame: 
         choices: choices.map(|choice| choice.text().to_owned()).collect(),
         tools: tools(learning).into_iter().map(Tool::button).collect(),
         wanted,
+        task: task.map(|task| Button::new("s", task)),
+        marks: phase == Phase::Done && shown.is_some_and(marks_decision),
         wrong: shown.map(|step| step.wrong.clone()).unwrap_or_default(),
         next: next.map(|label| Button::new("Enter", label)),
         ..frame
@@ -139,116 +151,26 @@ fn next(learning: &Learning) -> Option<&str> {
     })
 }
 
-fn of_level(learning: &Learning, attack: &Attack, frame: Panel) -> Panel {
-    let step = learning.step();
-    let is_won = attack.state == State::Won && !step.defends;
-    let next = match attack.state {
-        State::Running => Some("Skip"),
-        _ if step.defends && learning.next_row().is_none() => Some("Your rules"),
-        _ if step.defends => Some("To the map"),
-        State::Open => None,
-        State::Won => Some("Switch the rule on"),
-        State::Lost => Some("Try again"),
-    };
-
-    let moves = attack.made.len();
-    let best = attack.solution().len();
-    let won = match moves {
-        _ if learning.is_shown => "✓ This is one solution".to_owned(),
-        _ if moves <= best => format!("★ You won in {moves} moves, the fewest"),
-        _ => format!("✓ You won in {moves} moves. Win in {best} for a star"),
-    };
-    let parts = attack.level.parts.iter().enumerate();
-    let score = Score {
-        rule: learning.chapter().rule.clone(),
-        parts: parts
-            .map(|(place, (text, _))| (text.clone(), attack.reached[place]))
-            .collect(),
-        moves,
-        best,
-        won: is_won.then_some(won),
-        prepared: attack.prepared,
-        can_write: attack.tools().any(|tool| tool == Tool::Write),
-    };
-
-    let may_move = !step.defends && matches!(attack.state, State::Open | State::Running);
-    Panel {
-        heading: attack.level.aim.clone(),
-        level: Some(score),
-        lacks_rule: !step.defends,
-        paragraphs: paragraphs_of_level(learning, attack),
-        tools: attack.tools().filter(|_| may_move).map(Tool::button).collect(),
-        wrong: if is_won { step.wrong.clone() } else { Vec::new() },
-        next: next.map(|label| Button::new("Enter", label)),
-        ..frame
-    }
-}
-
-fn paragraphs_of_level(learning: &Learning, attack: &Attack) -> Vec<Paragraph> {
-    let step = learning.step();
-    let hints = &attack.level.hints;
-    let last = match attack.state {
-        _ if step.defends => return vec![paragraph_of_replay(step, attack)],
-        State::Won => return result(step, ParagraphKind::Text),
-        _ if learning.shows_hint => {
-            let place = learning.hints.saturating_sub(1) % hints.len();
-            Some(ParagraphKind::Task.with(format!("Hint {} of {}: {}", place + 1, hints.len(), hints[place])))
-        }
-        State::Running => None,
-        State::Open => attack
-            .remark
-            .as_ref()
-            .map(|remark| ParagraphKind::Hint.with(remark)),
-        State::Lost => attack
-            .remark
-            .as_ref()
-            .map(|reason| ParagraphKind::Wrong.with(reason)),
-    };
-    [ParagraphKind::Text.with(&step.text)]
-        .into_iter()
-        .chain(last)
-        .collect()
-}
-
-/// Names the move that plays, and at the end the reason why the attack has failed.
-fn paragraph_of_replay(step: &CourseStep, attack: &Attack) -> Paragraph {
-    let Some(&(tool, id)) = attack.made.last() else {
-        return ParagraphKind::Text.with(&step.text);
-    };
-
-    let aside = attack
-        .aside
-        .as_ref()
-        .map(|text| format!(" {text}"))
-        .unwrap_or_default();
-    if attack.state != State::Running {
-        let reason = step.then.as_deref().unwrap_or_default();
-        return ParagraphKind::Right.with(format!("Your attack fails. {reason}{aside}"));
-    }
-
-    let label = tool.button().label;
-    let place = if tool.needs_server() {
-        format!(" on {id}")
-    } else {
-        String::new()
-    };
-    ParagraphKind::Text.with(format!("Replaying “{label}”{place}.{aside}"))
-}
-
 fn buttons(learning: &Learning, is_paused: bool) -> Vec<Button> {
     let is_quiz = learning.course().quiz.is_some() && !learning.is_story();
+    let list = learning.list.map(|(kind, _)| kind);
     let mut buttons = match &learning.attack {
-        _ if learning.list.is_some() && learning.is_course() => {
-            vec![
+        _ if list == Some(ListKind::Reset) => {
+            return vec![Button::new("X", "Yes, reset"), Button::new("Esc", "No")];
+        }
+        _ if list.is_some() && learning.is_course() => {
+            let others = [
                 ("R", "Rules"),
                 ("D", "Be the server"),
                 ("Q", "Quiz"),
                 ("T", "Homework"),
-            ]
+            ];
+            let reset = (list == Some(ListKind::Map)).then_some(("X", "Reset"));
+            others.into_iter().chain(reset).collect()
         }
         Some(_) if learning.step().defends => vec![("b", "Back"), ("s", "Replay")],
         Some(attack) if attack.state == State::Won => vec![("u", "Undo")],
-        Some(attack) if learning.hints >= attack.level.hints.len() => {
+        Some(_) if learning.advised.is_some() => {
             vec![("u", "Undo"), ("?", "Hint"), ("s", "Show me")]
         }
         Some(_) => vec![("u", "Undo"), ("?", "Hint")],
@@ -274,12 +196,9 @@ fn buttons(learning: &Learning, is_paused: bool) -> Vec<Button> {
 }
 
 /// Returns the text after a step, and its harm.
-fn result(step: &CourseStep, kind: ParagraphKind) -> Vec<Paragraph> {
-    let then = step
-        .then
-        .iter()
-        .flat_map(|then| then.lines())
-        .map(|line| kind.with(line));
+fn result(step: &CourseStep) -> Vec<Paragraph> {
+    let lines = step.then.iter().flat_map(|then| then.lines());
+    let then = lines.map(|line| ParagraphKind::Text.with(line));
     then.chain(step.breaks.iter().map(|harm| ParagraphKind::Harm.with(harm)))
         .collect()
 }
@@ -295,18 +214,11 @@ fn paragraphs(learning: &Learning) -> Vec<Paragraph> {
             .collect();
     }
 
-    let repeats_question = learning.course().quiz.is_some() && learning.playback.at.note == 0;
-    let question = repeats_question.then(|| ParagraphKind::Hint.with(&step.text));
-    let is_ending = learning.is_course() && learning.ends_chapter() && is_last_chapter(learning);
-    let kind = if is_ending {
-        ParagraphKind::Right
-    } else {
-        ParagraphKind::Text
-    };
+    let question = (!step.choices.is_empty()).then(|| ParagraphKind::Hint.with(&step.text));
     question
         .into_iter()
         .chain(verdict(learning))
-        .chain(result(step, kind))
+        .chain(result(step))
         .collect()
 }
 
@@ -320,23 +232,25 @@ fn verdict(learning: &Learning) -> Option<Paragraph> {
         .text();
     let prediction = learning.prediction.and_then(|place| step.choices.get(place));
 
-    Some(match prediction.map(Choice::mistake) {
-        None if learning.is_course() => return None,
-        Some(None) if learning.is_course() => ParagraphKind::Right.with("Right."),
-        Some(Some(_)) if learning.is_course() => ParagraphKind::Wrong.with("Not quite."),
-        None => ParagraphKind::Hint.with(format!("The answer: {right}.")),
-        Some(None) => ParagraphKind::Right.with(format!("Right: {right}.")),
-        Some(Some("")) => ParagraphKind::Wrong.with(format!("Not quite. The answer: {right}.")),
-        Some(Some(why)) => ParagraphKind::Wrong.with(format!("Not quite. {why} The answer: {right}.")),
+    let Some(prediction) = prediction else {
+        return (!learning.is_course()).then(|| ParagraphKind::Hint.with(format!("The answer: {right}.")));
+    };
+
+    let wrong = format!("Not quite: you said “{}”.", prediction.text());
+    Some(match prediction.mistake() {
+        None => ParagraphKind::Right.with(format!("Right: {right}.")),
+        Some(_) if learning.is_course() => ParagraphKind::Wrong.with(wrong),
+        Some("") => ParagraphKind::Wrong.with(format!("{wrong} The answer: {right}.")),
+        Some(why) => ParagraphKind::Wrong.with(format!("{wrong} {why} The answer: {right}.")),
     })
 }
 
-fn hint(step: &CourseStep, phase: Phase, next: Option<&str>, selected: Selection) -> Paragraph {
+fn hint(step: &CourseStep, phase: Phase, next: Option<&str>, selected: Option<NodeId>) -> Paragraph {
     let (for_keys, for_buttons) = match (phase, next) {
         (_, Some(next)) => (format!("Press Enter: {next}."), format!("Press “{next}”.")),
         (Phase::Acting(tool, id), None) => {
             let Button { key, label } = tool.button();
-            match id.filter(|id| selected != Selection::Node(*id)) {
+            match id.filter(|_| id != selected) {
                 Some(id) => (
                     format!("Press {} to select {id}. Then press {key}.", id.number()),
                     format!("Select {id} in the picture. Then press “{label}”."),

@@ -1,15 +1,16 @@
 //! Remarks on the effects of a move that are easy to miss.
 
-use super::attack::Move;
+use super::game::{Move, Turn};
 use super::tools::timers_stand_still;
 use crate::consensus::Rule;
 use crate::playground::{NodeView, RoleView, Snapshot};
 use crate::state::course::Tool;
 use crate::types::NodeId;
 
-/// Compares the cluster before a move and after its turn. `is_early` is true if the turn was cut short.
-pub(super) fn on((tool, id): Move, before: &Snapshot, after: &Snapshot, is_early: bool) -> Option<String> {
-    if is_early && !after.messages.is_empty() {
+/// Compares the cluster before a move and after its turn.
+pub(super) fn on(Move { tool, id }: Move, before: &Snapshot, turn: &Turn) -> Option<String> {
+    let after = &turn.seen;
+    if turn.is_paused && !after.messages.is_empty() {
         return Some("Time stands still until your next move.".to_owned());
     }
 
@@ -52,7 +53,7 @@ pub(super) fn on((tool, id): Move, before: &Snapshot, after: &Snapshot, is_early
 }
 
 /// Explains why a lost election has left the cluster without its leader.
-pub(super) fn disturbance((tool, id): Move, before: &Snapshot, after: &Snapshot) -> Option<String> {
+pub(super) fn disturbance(Move { tool, id }: Move, before: &Snapshot, after: &Snapshot) -> Option<String> {
     let leader = before.leaders().first()?.id;
     (tool == Tool::Timer && after.leaders().is_empty())
         .then(|| format!("{id} has lost, though its higher term made {leader} give way."))

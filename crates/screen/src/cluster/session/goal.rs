@@ -18,8 +18,6 @@ const GOAL_LIMIT: Duration = Duration::from_secs(10);
 pub(super) struct Goal {
     watch: Option<Watch>,
     at: VirtualTime,
-    /// Each of these meets the goal at once.
-    stops: Vec<Watch>,
     /// If there is one, only its end meets the goal.
     script: Option<Script>,
     is_met: bool,
@@ -47,7 +45,6 @@ impl<W: Playable> Session<W> {
         self.goal = Some(Goal {
             watch: None,
             at,
-            stops: Vec::new(),
             script: None,
             is_met: false,
         });
@@ -73,20 +70,6 @@ impl<W: Playable> Session<W> {
         self.goal = Some(Goal {
             watch,
             at: self.snapshot.now.after(after).max(named.unwrap_or_default()),
-            stops: Vec::new(),
-            script: None,
-            is_met: false,
-        });
-    }
-
-    /// Makes time stop after `turn`, or when one of these conditions becomes true.
-    pub(crate) fn aim_within(&mut self, turn: Duration, conditions: &[Condition]) {
-        let mut stops: Vec<Watch> = conditions.iter().cloned().map(Watch::new).collect();
-        stops.retain_mut(|stop| !stop.is_met(&self.snapshot, &[]));
-        self.goal = Some(Goal {
-            watch: None,
-            at: self.snapshot.now.after(turn),
-            stops,
             script: None,
             is_met: false,
         });
@@ -97,7 +80,6 @@ impl<W: Playable> Session<W> {
         self.goal = Some(Goal {
             watch: None,
             at: run.until,
-            stops: Vec::new(),
             script: Some(Script {
                 commands: run.commands.iter().cloned().collect(),
                 events: run.events,
@@ -173,10 +155,6 @@ impl<W: Playable> Session<W> {
         if !goal.is_met && goal.script.is_none() && self.world.now() >= goal.at {
             let watch = goal.watch.as_mut();
             goal.is_met = watch.is_none_or(|watch| watch.is_met(&self.world.snapshot(), &[]));
-        }
-        if !goal.is_met && !goal.stops.is_empty() {
-            let snapshot = self.world.snapshot();
-            goal.is_met = goal.stops.iter_mut().any(|stop| stop.is_met(&snapshot, &[]));
         }
         goal.is_met
     }

@@ -19,6 +19,8 @@ const ARROW: u16 = 3;
 const SIGNS: u16 = 42;
 /// Width of the questions of Figure 2.
 const QUESTIONS: usize = 37;
+/// Width of the names of Figure 2 before their meanings.
+const MEANINGS: usize = 27;
 /// Height from which there are blank rows between the parts.
 const AIRY: u16 = 26;
 
@@ -145,6 +147,9 @@ fn draw_figure(drill: &Drill, paragraphs: &[Paragraph], theme: &Theme, mut area:
             format!("{sign}{number} {:QUESTIONS$}{}", step.question, step.finding),
             style,
         ));
+    }
+    for (name, meaning) in &drill.names {
+        lines.push((format!("{name:MEANINGS$}{meaning}"), theme.faint));
     }
     for paragraph in paragraphs {
         let style = match paragraph.kind {

@@ -105,7 +105,8 @@ impl Heading {
             letter: u16::from(has_letters),
             name: 1 + widest(&|node| node.id.to_string()) + 1,
             role: match lane {
-                _ if is_course => 0,
+                // The picture of the course shows the roles, unless the marks take its place.
+                _ if is_course && scene.deciding().is_none() => 0,
                 WORDS_FROM.. => 15,
                 WIDE_FROM.. => 11,
                 _ => 1,

@@ -37,13 +37,18 @@ pub(in crate::draw) struct Table<'a> {
 /// Returns the height that the table needs in this number of blocks.
 pub(in crate::draw) fn rows(scene: &Scene<'_>, blocks: u16) -> u16 {
     let servers = count(scene.snapshot.nodes.len());
-    let others = count(scene.groups().len().saturating_sub(1)) + u16::from(scene.view.course.is_none());
+    let others = count(scene.groups().len().saturating_sub(1)) + u16::from(has_last_row(scene));
     1 + servers.div_ceil(blocks) + if blocks == 1 { others } else { 0 }
 }
 
 /// Returns the height that the table needs with a gap after each lane. The gaps contain the separators.
 pub(in crate::draw) fn rows_with_gaps(scene: &Scene<'_>) -> u16 {
     1 + 2 * count(scene.snapshot.nodes.len())
+}
+
+/// The course counts no copies, so it needs that row only for the pointer of a decision.
+fn has_last_row(scene: &Scene<'_>) -> bool {
+    scene.view.course.is_none() || scene.deciding().is_some()
 }
 
 fn count(length: usize) -> u16 {
@@ -88,7 +93,7 @@ impl<'a> Table<'a> {
                 y += 1;
             }
         }
-        let has_copies = blocks == 1 && y < area.bottom() && scene.view.course.is_none();
+        let has_copies = blocks == 1 && y < area.bottom() && has_last_row(scene);
         let lane = row(0, area.y);
         let heading = Heading::of(scene, lane.width, between > 0 && !has_separators);
         Self {

@@ -55,6 +55,9 @@ fn of_course(scene: &Scene<'_>, panel: &Panel) -> Vec<Verb> {
         let Some(tool) = button.key.chars().next().and_then(Tool::of_key) else {
             return (panel.level.as_ref()?.moves == 0).then(|| "There is nothing to undo.".to_owned());
         };
+        if let Some(level) = &panel.level {
+            return level.refusals.get(&tool).cloned();
+        }
         if !panel.choices.is_empty() {
             return Some("Choose an answer first.".to_owned());
         }

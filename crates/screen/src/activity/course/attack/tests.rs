@@ -1,202 +1,261 @@
-//! Tries all short sequences of moves in each level, and compares the wins with the text of its goal.
+//! Plays each level with its solution, with all short attacks, and with random ones.
 
 use std::fmt::Write as _;
+use std::time::Duration;
 
+use raft_simulator::fuzz::Random;
+
+use super::super::game::Game;
+use super::super::hint::{Hint, win_after};
 use super::*;
 use crate::cluster::simulated::NarratedWorld;
-use crate::course::Course;
+use crate::course::{Chapter, Course};
 use crate::machine::KeyValue;
-use crate::playground::{ClientBar, HostKind, NodeView, World, WorldImage};
-use crate::story::Outcome;
+use crate::playground::{BarEnd, ClientsVerdict, Command, HostKind, World};
+use crate::teaching::{Level, Promise};
 
 type Played = Session<NarratedWorld<KeyValue>>;
 
-struct Game<'c> {
-    chapter: &'c Chapter,
-    /// Without the rule, and with it.
-    starts: [WorldImage; 2],
-}
-
-impl Game<'_> {
-    fn play(&self, moves: &[Move], has_rule: bool) -> (Attack, Played) {
-        let start = self.starts[usize::from(has_rule)].clone();
-        let world = World::restore(start, HostKind::Inline, None).unwrap();
-        let mut session = Session::new(NarratedWorld::from_here(world));
-        let mut attack = Attack::begin(&mut session, self.chapter, has_rule).unwrap();
-        attack.play(&mut session, moves);
-        attack.skip(&mut session);
-        (attack, session)
-    }
-
-    /// Returns the wins that begin with these moves, and have up to `most`.
-    fn wins(&self, moves: &[Move], most: usize) -> Vec<Vec<Move>> {
-        let (attack, mut session) = self.play(moves, false);
-        let name = self.chapter.name.as_str();
-        let place = format!("{name}: {}", keys(moves));
-        let seen = session.snapshot().clone();
-
-        // These levels are about entries that count as committed without a majority.
-        if !["majority", "log", "membership", "repair"].contains(&name) {
-            // The harm of Figure 8 is that S1 is left alone with an entry that it has committed.
-            let has_lost_copy = name == "figure-8" && attack.state == State::Won;
-            let expected: &[u64] = if has_lost_copy { &[1] } else { &[] };
-            assert_eq!(commits_without_majority(&seen), expected, "{place}");
-        }
-        if attack.state == State::Won {
-            assert!(is_harmed(name, &mut session), "{place} wins without harm");
-            let (defence, mut session) = self.play(moves, true);
-            assert!(session.snapshot().broken.is_empty(), "{place}");
-            assert!(
-                defence.state != State::Won && !is_harmed(name, &mut session),
-                "{place} beats the rule"
-            );
-            if let Some(ending) = &self.chapter.steps[1].until {
-                assert!(holds(ending, session.snapshot()), "{place} misses its ending");
-            }
-            return vec![moves.to_vec()];
-        }
-        if attack.state == State::Lost || moves.len() == most {
-            return Vec::new();
-        }
-
-        let mut wins = Vec::new();
-        for tool in attack.tools() {
-            let servers = if tool.needs_server() { seen.nodes.len() } else { 1 };
-            for node in seen.nodes[..servers]
-                .iter()
-                .filter(|node| tool.refusal(node.id, &seen).is_none())
-            {
-                wins.extend(self.wins(&[moves, &[(tool, node.id)]].concat(), most));
-            }
-        }
-        wins
-    }
+/// Returns each level with its setup without the rule.
+fn levels() -> Vec<(Chapter, Setup)> {
+    let chapters = Course::included().chapters.into_iter();
+    let levels = chapters.filter(|chapter| Level::of(chapter).is_some());
+    let levels: Vec<_> = levels
+        .map(|own| (own.clone(), Setup::of(&own, false).unwrap()))
+        .collect();
+    assert_eq!(levels.len(), 14);
+    levels
 }
 
 fn keys(moves: &[Move]) -> String {
-    let key = |&(tool, id): &Move| match tool.button().key {
+    let key = |&Move { tool, id }: &Move| match tool.button().key {
         key if tool.needs_server() => format!("{key}{}", id.number()),
         key => key.to_owned(),
     };
     moves.iter().map(key).collect::<Vec<_>>().join(" ")
 }
 
-/// Returns the numbers of the servers whose last committed entry is on no majority.
-fn commits_without_majority(seen: &Snapshot) -> Vec<u64> {
-    let servers = seen.nodes.iter().filter(|node| {
-        let has_it = |other: &&NodeView| other.log.term_at(node.commit) == node.log.term_at(node.commit);
-        2 * seen.nodes.iter().filter(has_it).count() <= seen.nodes.len()
-    });
-    servers.map(|node| node.id.number()).collect()
+/// Plays moves as the screen does.
+fn show(chapter: &Chapter, moves: &[Move], has_rule: bool) -> (Attack, Played) {
+    let start = chapter.start_after(1 + usize::from(has_rule)).unwrap().image;
+    let world = World::restore(start, HostKind::Inline, None).unwrap();
+    let mut session = Session::new(NarratedWorld::from_here(world));
+    let mut attack = Attack::begin(&mut session, Setup::of(chapter, has_rule).unwrap(), moves, false);
+    attack.skip(&mut session);
+
+    assert_eq!(
+        session.snapshot().trace_hash,
+        attack.last().end.hash,
+        "{}",
+        keys(moves)
+    );
+    (attack, session)
 }
 
-/// Judges the aim of a level by logs and answers, without its conditions.
-fn is_harmed(level: &str, session: &mut Played) -> bool {
-    if ["elections", "partition"].contains(&level) {
-        session.aim_at(None, Duration::from_secs(2));
-        finish_turn(session);
+/// Makes random moves, until there are `most` or the level is won. The flag is true for a win.
+fn wander(setup: &Setup, most: u64, random: &mut Random) -> (Vec<Move>, bool) {
+    let (mut game, mut last) = Game::begin(setup);
+    let mut moves = Vec::new();
+    while (moves.len() as u64) < most && last.harm.is_none() {
+        let next = random.one_of(&setup.moves_after(&last));
+        last = game.make(next, &last);
+        moves.push(next);
     }
+    (moves, last.harm.is_some())
+}
 
-    let seen = session.snapshot();
-    let leaders = seen.leaders();
-    let running: Vec<&NodeView> = seen.nodes.iter().filter(|node| node.is_up()).collect();
-    let requests = session.requests(20);
-    let answer = |bar: &ClientBar| match &bar.end {
-        BarEnd::Answered { answer, .. } => Some(answer.clone()),
-        _ => None,
-    };
-    let confirmed: Vec<&ClientBar> = requests
-        .iter()
-        .filter(|bar| bar.way.is_none() && answer(bar).is_some())
-        .collect();
-    let has = |node: &NodeView, write: &str| {
-        node.log
-            .iter()
-            .any(|(_, entry)| entry.payload.command().is_some_and(|own| own == write))
-    };
-    let is_x = |node: &NodeView, value: &str| node.contents.iter().any(|(_, own)| own == value);
+fn run_for(session: &mut Played, milliseconds: u64) {
+    let time = Duration::from_millis(milliseconds);
+    session.aim_at(None, time);
+    session.finish_goal(session.snapshot().now.after(time));
+}
 
-    match level {
-        "majority" | "one-server" | "log" => confirmed.iter().any(|bar| {
-            let mut others = seen
-                .nodes
+/// Judges a run without the conditions of its level: by the checks of the simulator, or by what happens next.
+fn is_harmed(chapter: &Chapter, session: &mut Played) -> bool {
+    let seen = session.snapshot().clone();
+    let is_answered = |session: &Played| {
+        let last = session.requests(1).pop();
+        last.is_some_and(|bar| matches!(bar.end, BarEnd::Answered { .. }))
+    };
+
+    match (Level::of(chapter).unwrap().promise, chapter.name.as_str()) {
+        (Promise::Elects, _) => {
+            run_for(session, 3000);
+            let highest = seen.nodes.iter().map(|node| node.term).max();
+            session
+                .snapshot()
+                .leaders()
                 .iter()
-                .filter(|node| node.is_up() || node.id.number() != 1);
-            !others.any(|node| has(node, &bar.words))
-        }),
-        "who-may-win" | "figure-8" => leaders
-            .first()
-            .is_some_and(|leader| confirmed.iter().any(|bar| !has(leader, &bar.words))),
-        "elections" => running.len() >= 2 && leaders.is_empty(),
-        "partition" => running.len() == 2 && confirmed.is_empty(),
-        "one-vote" | "disk" => {
-            let wins = session
-                .story()
-                .rows()
-                .all()
-                .iter()
-                .filter_map(|row| match row.after(usize::MAX) {
-                    Outcome::Election(election) => election.winner.as_ref().map(|winner| winner.term),
-                    _ => None,
-                });
-            let is_repeated = wins.collect::<Vec<_>>().windows(2).any(|pair| pair[0] == pair[1]);
-            is_repeated || leaders.windows(2).any(|pair| pair[0].term == pair[1].term)
+                .all(|leader| Some(leader.term) < highest)
         }
-        "repair" => is_x(&seen.nodes[0], "8") && is_x(leaders[0], "9"),
-        "reads" => !confirmed.is_empty() && requests.last().and_then(answer).as_deref() == Some("1"),
-        "retries" => leaders
-            .iter()
-            .any(|leader| leader.id.number() != 1 && is_x(leader, "abb")),
-        "snapshots" => ["x=1", "x=2", "x=3"]
-            .iter()
-            .all(|write| has(&seen.nodes[2], write)),
-        "membership" => leaders
-            .iter()
-            .any(|leader| leader.log.configuration().voters.contains(&NodeId::new(1))),
-        other => panic!("{other} needs an oracle"),
+        (Promise::Answers, _) => !is_answered(session),
+        // For the checks, the only voter is a majority.
+        (_, "majority") => {
+            !seen.nodes[0].is_up() && seen.nodes[0].log.last_index() > seen.nodes[1].log.last_index()
+        }
+        (Promise::FreshReads, _) => {
+            matches!(session.clients().verdict, ClientsVerdict::NotLinearizable { .. })
+        }
+        (Promise::KeepsWrites, _) => {
+            // If no server without the write leads yet, one can win.
+            let running = seen.nodes.iter().filter(|node| node.is_up());
+            let best = running
+                .max_by_key(|node| (node.log.last_position(), node.term))
+                .unwrap()
+                .id;
+            for command in [Command::Heal, Command::FireTimer(best), Command::FireTimer(best)] {
+                if !session.snapshot().broken.contains(&"LeaderCompleteness") {
+                    session.go_on();
+                    drop(session.command(command));
+                    run_for(session, 300);
+                }
+            }
+            session.snapshot().broken.contains(&"LeaderCompleteness")
+        }
+        _ => !seen.broken.is_empty(),
     }
 }
 
-/// Lists the wins of each level. `most` gives the number of moves to try, from that of the solution.
-fn search(most: impl Fn(usize) -> usize) -> String {
-    let mut list = String::new();
-    for chapter in Course::included()
-        .chapters
-        .iter()
-        .filter(|own| Level::of(own).is_some())
-    {
-        let starts = [1, 2].map(|played| chapter.start_after(played).unwrap().image);
-        assert!(starts[0].settings.rules.broken().count() <= 1, "{}", chapter.name);
-        let game = Game { chapter, starts };
+/// Checks that a win does harm, and that the same moves do none with the rule.
+fn check_win(chapter: &Chapter, moves: &[Move]) {
+    let place = format!("{}: {}", chapter.name, keys(moves));
+    let (attack, mut session) = show(chapter, moves, false);
+    assert!(
+        attack.state == State::Won && is_harmed(chapter, &mut session),
+        "{place} does no harm"
+    );
 
-        let solution = game.play(&[], false).0.solution();
-        assert_eq!(game.wins(&solution, solution.len()).len(), 1, "{}", chapter.name);
+    let (defence, session) = show(chapter, moves, true);
+    assert!(session.snapshot().broken.is_empty(), "{place}");
+    assert!(
+        defence.turns.iter().all(|turn| turn.harm.is_none()),
+        "{place} beats the rule"
+    );
+}
 
-        let wins = game.wins(&[], most(solution.len()));
-        let named: Vec<String> = wins.iter().map(|moves| keys(moves)).collect();
-        assert!(
-            wins.iter().all(|moves| moves.len() >= solution.len()),
-            "{}: {named:?}",
-            chapter.name
-        );
-        writeln!(list, "{}: {}", chapter.name, named.join(", ")).unwrap();
+/// Returns the wins that begin with these moves, and have up to `most`.
+fn wins(setup: &Setup, moves: &[Move], most: usize) -> Vec<Vec<Move>> {
+    let last = setup.play(moves).pop().unwrap();
+    if last.harm.is_some() {
+        return vec![moves.to_vec()];
     }
-    list
+
+    let next = setup
+        .moves_after(&last)
+        .into_iter()
+        .filter(|_| moves.len() < most);
+    next.flat_map(|next| wins(setup, &[moves, &[next]].concat(), most))
+        .collect()
+}
+
+/// Follows the hints from random positions, and checks each win.
+fn follow_hints(positions: u64) {
+    for (chapter, setup) in levels() {
+        for seed in 0..positions {
+            let (mut moves, mut is_won) = wander(&setup, 1 + seed % 8, &mut Random::new(seed, 1));
+            let mut win = setup.solution.clone();
+            for asked in 0.. {
+                if is_won {
+                    break;
+                }
+                assert!(asked < 25, "{}: {}", chapter.name, keys(&moves));
+
+                win = win_after(&setup, &moves, &win);
+                match Hint::towards(&win, &moves) {
+                    Hint::Undo(count) => moves.truncate(moves.len() - count),
+                    Hint::Make(next) => {
+                        assert_eq!(setup.refusal(next, &setup.play(&moves).pop().unwrap()), None);
+                        moves.push(next);
+                    }
+                }
+                is_won = setup.play(&moves).pop().unwrap().harm.is_some();
+            }
+            check_win(&chapter, &moves);
+        }
+    }
 }
 
 #[test]
 fn each_solution_does_its_harm_and_fails_with_the_rule() {
-    assert_eq!(search(|_| 2).lines().count(), 14);
+    for (chapter, setup) in levels() {
+        let start = chapter.start_after(1).unwrap().image;
+        assert!(start.settings.rules.broken().count() <= 1, "{}", chapter.name);
+        assert!(Tool::OF_CORE.iter().all(|tool| setup.tools().contains(tool)));
+        check_win(&chapter, &setup.solution);
+    }
+}
+
+#[test]
+fn attacks_that_are_unlike_the_solution_win_too() {
+    let levels = levels();
+    for (name, attack) in [
+        ("majority", "c2 c3 n1 c1 r2 r3"),
+        ("who-may-win", "p3 n1 c1 h g3"),
+        ("who-may-win", "c2 n1 c1 r2 g2"),
+        ("membership", "r1 g1 r2 g1"),
+        ("log", "n1 d r3 g2"),
+        ("one-server", "n1 C2 p1 r2 g3"),
+        ("retries", "p1 n1 n1 h"),
+        ("reads", "g2 p2 g3 n3 n3 e2"),
+        ("elections", "r2 r3 p1"),
+    ] {
+        let moves: Vec<Move> = attack.split(' ').filter_map(Move::parse).collect();
+        check_win(
+            &levels.iter().find(|(own, _)| own.name == name).unwrap().0,
+            &moves,
+        );
+    }
+}
+
+#[test]
+fn a_hint_keeps_moves_that_do_not_spoil_the_attack() {
+    let levels = levels();
+    for (name, made, expected) in [
+        ("who-may-win", "c2 n1", None),
+        ("reads", "c2 g3 n3", None),
+        ("disk", "c1", None),
+        ("log", "d", Some(1)),
+        ("figure-8", "r2 g2", Some(1)),
+    ] {
+        let (_, setup) = levels.iter().find(|(own, _)| own.name == name).unwrap();
+        let made: Vec<Move> = made.split(' ').filter_map(Move::parse).collect();
+        let undone = match Hint::towards(&win_after(setup, &made, &setup.solution), &made) {
+            Hint::Make(_) => None,
+            Hint::Undo(count) => Some(count),
+        };
+        assert_eq!(undone, expected, "{name}");
+    }
 }
 
 #[test]
 #[ignore = "slow; ./check runs it"]
-fn no_level_has_a_shorter_or_a_harmless_win() {
-    insta::assert_snapshot!(search(|best| best));
+fn following_the_hints_wins_from_random_positions() {
+    follow_hints(5);
 }
 
 #[test]
 #[ignore = "takes minutes"]
-fn no_level_has_a_harmless_win_with_a_detour() {
-    println!("{}", search(|_| 5));
+fn following_the_hints_wins_from_fifty_positions() {
+    follow_hints(50);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn no_level_has_a_shorter_win_or_one_by_chance() {
+    let mut chances = String::new();
+    for (chapter, setup) in levels() {
+        let shorter = wins(&setup, &[], setup.solution.len() - 1);
+        assert_eq!(shorter.first().map(|moves| keys(moves)), None, "{}", chapter.name);
+
+        let tries = (0..200).map(|seed| wander(&setup, 8, &mut Random::new(seed, 0)));
+        let won: Vec<Vec<Move>> = tries
+            .filter_map(|(moves, is_won)| is_won.then_some(moves))
+            .collect();
+        for moves in &won {
+            check_win(&chapter, moves);
+        }
+        assert!(won.len() <= 200 / 5, "{}", chapter.name);
+        writeln!(chances, "{}: {} of 200", chapter.name, won.len()).unwrap();
+    }
+    insta::assert_snapshot!(chances);
 }

@@ -64,6 +64,12 @@ pub(super) fn rows() -> Vec<Row> {
         row("w", "words", &[Key::Char('w')], Learn::Words),
         row("o", "the map", &[Key::Char('o')], Learn::Chapters),
         row("R", "your rules", &[Key::Char('R')], Learn::Rules),
+        row(
+            "X",
+            "in the map: reset your progress",
+            &[Key::Char('X')],
+            Learn::Reset,
+        ),
         row("↑↓", "choose in a list", &[UP], Learn::Move(Step::Back)).key(
             &[DOWN],
             Action::Learn(Learn::Move(Step::Forward)),

@@ -1,0 +1,332 @@
+//! The rules of a level, played on a cluster that is not on the screen.
+//!
+//! Each move is followed by one turn of the cluster. So the moves alone decide what happens, however fast
+//! the learner is. The screen only repeats a finished turn, and the search for a hint tries many.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use super::super::context::highest_proposed;
+use super::harm::{self, Harm};
+use crate::course::Chapter;
+use crate::language::Run;
+use crate::machine::KeyValue;
+use crate::playground::{
+    BarEnd, Checkpoint, ClientBar, ClientsView, Command, HostKind, Snapshot, World, WorldImage,
+};
+use crate::state::course::Tool;
+use crate::teaching::{Level, Pause, Promise};
+use crate::types::{NodeId, SerialNumber, SessionId, VirtualTime};
+
+/// Enough for an election and its first entry.
+const TURN_MS: u32 = 120;
+/// The time that still passes after a harm, so that the messages of that moment get on their way.
+const AFTER_HARM_MS: u32 = 5;
+/// A try ends after this number of moves, because each move plays all earlier ones again.
+pub(super) const MOVES_MAX: usize = 50;
+/// Each write of a session appends the next of these to `x`. There is one for each move.
+const LETTERS: &str = "bcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
+
+/// A tool, and the server on which it is used.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Move {
+    pub(super) tool: Tool,
+    /// The first server if the tool needs none.
+    pub(super) id: NodeId,
+}
+
+/// A level, with or without its rule.
+#[derive(Clone, Debug)]
+pub(super) struct Setup {
+    pub(super) level: Level,
+    /// One of the shortest solutions.
+    pub(super) solution: Vec<Move>,
+    start: WorldImage,
+    /// The commands before the first move.
+    commands: Vec<Command>,
+    turn_ms: u32,
+    has_rule: bool,
+}
+
+/// A finished turn.
+#[derive(Clone, Debug)]
+pub(super) struct Turn {
+    /// `None` before the first move, and in the ending of a replay.
+    pub(super) made: Option<Move>,
+    /// The commands at its beginning.
+    pub(super) commands: Vec<Command>,
+    /// Its last moment.
+    pub(super) end: Run,
+    /// The cluster at that moment.
+    pub(super) seen: Snapshot,
+    /// All requests so far.
+    pub(super) requests: Vec<ClientBar>,
+    /// True if it has ended early.
+    pub(super) is_paused: bool,
+    pub(super) harm: Option<Harm>,
+}
+
+pub(super) struct Game<'s> {
+    setup: &'s Setup,
+    world: World<KeyValue>,
+    /// The highest value of `x` at the start.
+    highest: u64,
+}
+
+impl Move {
+    pub(super) fn new(tool: Tool, id: NodeId) -> Self {
+        let id = if tool.needs_server() { id } else { NodeId::new(1) };
+        Self { tool, id }
+    }
+
+    /// Reads a key with its server, such as `p3` or `h`.
+    pub(super) fn parse(word: &str) -> Option<Self> {
+        let mut letters = word.chars();
+        let tool = Tool::of_key(letters.next()?)?;
+        Some(Self::new(
+            tool,
+            NodeId::new(letters.as_str().parse().unwrap_or(1)),
+        ))
+    }
+}
+
+impl Setup {
+    /// Returns `None` if the chapter is no level.
+    pub(super) fn of(chapter: &Chapter, has_rule: bool) -> Option<Self> {
+        let [step, defence] = &chapter.steps[..] else {
+            return None;
+        };
+        let puzzle = step.puzzle.as_ref()?;
+        let rule = defence.commands.iter().filter(|_| has_rule);
+
+        Some(Self {
+            level: Level::of(chapter)?.clone(),
+            solution: puzzle
+                .solution
+                .split_whitespace()
+                .filter_map(Move::parse)
+                .collect(),
+            start: chapter.start_after(1 + usize::from(has_rule)).ok()?.image,
+            commands: rule.chain(&step.commands).cloned().collect(),
+            turn_ms: puzzle.turn_ms.unwrap_or(TURN_MS),
+            has_rule,
+        })
+    }
+
+    /// Returns the tools of the core, and those that the solution needs.
+    pub(super) fn tools(&self) -> BTreeSet<Tool> {
+        let needed = self.solution.iter().map(|made| made.tool);
+        needed.chain(Tool::OF_CORE).collect()
+    }
+
+    /// Returns why a move is impossible after a turn, or `None` if the learner can make it.
+    pub(super) fn refusal(&self, Move { tool, id }: Move, last: &Turn) -> Option<String> {
+        let has_just_written = last.is_paused && last.made.is_some_and(|made| made.tool == Tool::Write);
+        if tool == Tool::Write && self.level.promise == Promise::Once && has_just_written {
+            return Some("Your write has only just left, so it is too early to retry.".to_owned());
+        }
+        tool.refusal(id, &last.seen)
+    }
+
+    /// Returns all moves that are possible after a turn.
+    pub(super) fn moves_after(&self, last: &Turn) -> Vec<Move> {
+        let at_each_server = |tool| last.seen.nodes.iter().map(move |node| Move::new(tool, node.id));
+        let mut moves: Vec<Move> = self.tools().into_iter().flat_map(at_each_server).collect();
+        moves.dedup();
+        moves.retain(|made| self.refusal(*made, last).is_none());
+        moves
+    }
+
+    /// Returns the turn before the first move, and that of each move. With the rule, one more turn follows, so
+    /// that the learner sees that the harm does not come later either.
+    pub(super) fn play(&self, moves: &[Move]) -> Vec<Turn> {
+        let (mut game, first) = Game::begin(self);
+        let mut turns = vec![first];
+        for (place, &(mut made)) in moves.iter().enumerate() {
+            // With the rule, another server can lead.
+            if made.tool == Tool::Write {
+                made.id = made.tool.target(made.id, &turns[place].seen);
+            }
+            turns.push(game.make(made, &turns[place]));
+        }
+
+        if self.has_rule {
+            game.run_for(self.turn_ms);
+            turns.push(game.finish(None, Vec::new(), false));
+        }
+        turns
+    }
+}
+
+impl<'s> Game<'s> {
+    /// Plays the turn before the first move, in which leaders find their followers.
+    pub(super) fn begin(setup: &'s Setup) -> (Self, Turn) {
+        let world = World::restore(setup.start.clone(), HostKind::Inline, None);
+        let mut world = world.expect("a test plays all levels");
+        world.keep_calls().expect("no level has a workload");
+        world.keep_no_records();
+
+        let highest = highest_proposed(&world.snapshot());
+        let mut game = Self {
+            setup,
+            world,
+            highest,
+        };
+        game.give(&setup.commands);
+        game.run_for(setup.turn_ms);
+
+        let first = game.finish(None, setup.commands.clone(), false);
+        (game, first)
+    }
+
+    /// Makes a move, and plays its turn. The cluster must be at the end of `last`.
+    pub(super) fn make(&mut self, made: Move, last: &Turn) -> Turn {
+        let commands = vec![self.command(made, last)];
+        self.give(&commands);
+
+        let end = self.after(self.setup.turn_ms);
+        let promise = self.setup.level.promise;
+        // The checks halt time at each harm that a later event could hide.
+        let is_harmed =
+            |world: &mut World<KeyValue>| world.is_halted() && find_harm(promise, world).is_some();
+
+        let mut paused = None;
+        if let Some((pause, milliseconds)) = self.setup.level.pause {
+            let before = occurrences(pause, &mut self.world);
+            if self.run(end, |world| {
+                is_harmed(world) || occurrences(pause, world) > before
+            }) {
+                self.run_for(milliseconds);
+                paused = Some(self.finish(Some(made), commands.clone(), true)).zip(self.checkpoint());
+            }
+        }
+        if let Some((turn, _)) = paused.take_if(|(turn, _)| turn.harm.is_some()) {
+            return turn;
+        }
+
+        if self.run(end, is_harmed) {
+            self.run_for(AFTER_HARM_MS);
+        }
+        let whole = self.finish(Some(made), commands, false);
+
+        // The learner can't let time pass without a move. So a turn that wins by itself has no pause.
+        match paused.filter(|_| whole.harm.is_none()) {
+            Some((turn, checkpoint)) => {
+                self.return_to(&checkpoint);
+                turn
+            }
+            None => whole,
+        }
+    }
+
+    /// Returns a copy of the cluster. `None` if a disk has failed.
+    pub(super) fn checkpoint(&mut self) -> Option<Checkpoint> {
+        self.world.checkpoint().ok()
+    }
+
+    pub(super) fn return_to(&mut self, checkpoint: &Checkpoint) {
+        self.world
+            .return_to(checkpoint)
+            .expect("this cluster has made it");
+        self.world.keep_no_records();
+    }
+
+    fn command(&self, Move { tool, id }: Move, last: &Turn) -> Command {
+        if tool != Tool::Write || self.setup.level.promise != Promise::Once {
+            // A value that is lost from all logs must not be written again.
+            let values = last.requests.iter().filter_map(harm::value_of);
+            return tool.command(id, values.fold(self.highest, u64::max) + 1, &last.seen);
+        }
+
+        // The client repeats a write until it has an answer.
+        let is_answered = |bar: &&ClientBar| matches!(bar.end, BarEnd::Answered { .. });
+        let answered = last
+            .requests
+            .iter()
+            .filter(is_answered)
+            .filter_map(|bar| bar.serial);
+        let done = answered.max().map_or(0, SerialNumber::number);
+        let letter = (0..).zip(LETTERS.chars()).find(|(place, _)| *place == done);
+        Command::ProposeIn {
+            to: Some(id),
+            session: SessionId::new(1),
+            serial: Some(SerialNumber::new(done + 1)),
+            command: format!("append x {}", letter.map_or('?', |(_, letter)| letter)),
+        }
+    }
+
+    fn give(&mut self, commands: &[Command]) {
+        for command in commands {
+            self.world.go_on();
+            // With the rule, a move of the attack can be impossible.
+            drop(self.world.command(command.clone()));
+        }
+    }
+
+    /// Lets time pass, also after a violation. Returns true if `stops` has ended it early, after an event.
+    fn run(&mut self, until: VirtualTime, mut stops: impl FnMut(&mut World<KeyValue>) -> bool) -> bool {
+        while self.world.next_event_at().is_some_and(|at| at <= until) {
+            self.world.go_on();
+            self.world.step();
+            if stops(&mut self.world) {
+                return true;
+            }
+        }
+
+        self.world.go_on();
+        self.world.run_until(until.max(self.world.now()));
+        false
+    }
+
+    fn run_for(&mut self, milliseconds: u32) {
+        self.run(self.after(milliseconds), |_| false);
+    }
+
+    fn after(&self, milliseconds: u32) -> VirtualTime {
+        self.world.now().after(Duration::from_millis(milliseconds.into()))
+    }
+
+    fn finish(&mut self, made: Option<Move>, commands: Vec<Command>, is_paused: bool) -> Turn {
+        let seen = self.world.snapshot();
+        let requests = requests_of(&self.world);
+        Turn {
+            made,
+            commands,
+            end: Run {
+                until: seen.now,
+                events: self.world.carried_out(),
+                hash: seen.trace_hash,
+                ..Run::default()
+            },
+            harm: harm::find(self.setup.level.promise, &seen, &requests),
+            seen,
+            requests,
+            is_paused,
+        }
+    }
+}
+
+/// A level can begin with one request.
+fn requests_of(world: &World<KeyValue>) -> Vec<ClientBar> {
+    ClientsView::latest(world, MOVES_MAX + 1)
+}
+
+fn find_harm(promise: Promise, world: &mut World<KeyValue>) -> Option<Harm> {
+    harm::find(promise, &world.snapshot(), &requests_of(world))
+}
+
+/// Returns a number that grows with each such event.
+fn occurrences(pause: Pause, world: &mut World<KeyValue>) -> usize {
+    if pause == Pause::Win {
+        return world.leaders().count();
+    }
+
+    let seen = world.snapshot();
+    let mut copies: BTreeMap<&[u8], BTreeSet<NodeId>> = BTreeMap::new();
+    for node in &seen.nodes {
+        for write in node.log.iter().filter_map(|(_, entry)| entry.payload.command()) {
+            copies.entry(write).or_default().insert(node.id);
+        }
+    }
+    copies.values().filter(|servers| servers.len() > 1).count()
+}

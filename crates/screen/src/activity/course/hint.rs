@@ -1,0 +1,209 @@
+//! Searches for a win from the learner's position.
+//!
+//! All sequences of four moves would take too long. So the search first tries the tools of the level's solution
+//! in their order, at any servers and from any place in it. Then it allows more and more other moves. Its limits
+//! count turns, so a position has the same hint on each machine.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::fmt::Write as _;
+use std::mem::discriminant;
+use std::rc::Rc;
+
+use super::game::{Game, MOVES_MAX, Move, Setup, Turn};
+use crate::playground::{Checkpoint, NodeView, Snapshot};
+use crate::state::course::Tool;
+
+/// The number of turns to try from the learner's position.
+const TURNS: usize = 700;
+/// The number of earlier positions from which the search tries again, and the number of turns for each.
+const EARLIER: (usize, usize) = (6, 60);
+/// The cost of another move before the tools of the solution.
+const OTHER_MOVE: usize = 1;
+/// The cost of another move between them.
+const DETOUR: usize = 3;
+
+/// The advice for a position.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Hint {
+    Make(Move),
+    /// Take this number of moves back.
+    Undo(usize),
+}
+
+/// The cluster after some moves.
+struct Position {
+    moves: Vec<Move>,
+    turn: Turn,
+    checkpoint: Checkpoint,
+}
+
+/// A move that the search has not made yet.
+struct Try {
+    from: Rc<Position>,
+    made: Move,
+    /// The place of the next tool in the solution. `None` before the first one.
+    place: Option<usize>,
+}
+
+struct Search<'s> {
+    setup: &'s Setup,
+    /// The cluster before the first move of the level.
+    start: &'s Snapshot,
+    /// The number of moves before the search.
+    begun: usize,
+    /// The outlines of the positions so far, each with its place in the solution.
+    known: BTreeSet<(Option<usize>, String)>,
+    /// The cheapest ones come first. The tools of the solution cost nothing, and neither do repairs before them.
+    open: BTreeMap<usize, VecDeque<Try>>,
+}
+
+impl Hint {
+    /// Returns the way from the moves that are made to a win.
+    pub(super) fn towards(win: &[Move], made: &[Move]) -> Self {
+        let shared = shared(win, made);
+        match win.get(shared) {
+            Some(next) if shared == made.len() => Self::Make(*next),
+            _ => Self::Undo(made.len() - shared),
+        }
+    }
+}
+
+/// Returns a win that keeps as many of the moves as the search can. `known` is any win.
+pub(super) fn win_after(setup: &Setup, made: &[Move], known: &[Move]) -> Vec<Move> {
+    if known.starts_with(made) {
+        return known.to_vec();
+    }
+
+    let (mut game, first) = Game::begin(setup);
+    let start = first.seen.clone();
+    let mut positions: Vec<Position> = Position::of(&mut game, Vec::new(), first).into_iter().collect();
+    for next in made {
+        let next = positions.last().and_then(|last| last.after(*next, &mut game));
+        positions.extend(next);
+    }
+
+    let kept = shared(known, made);
+    let better = positions.into_iter().skip(kept + 1).rev();
+    let limits = std::iter::once(TURNS).chain(std::iter::repeat_n(EARLIER.1, EARLIER.0));
+    let mut searches = better.zip(limits);
+    let win = searches.find_map(|(from, turns)| Search::begin(setup, &start, from).run(&mut game, turns));
+    win.unwrap_or_else(|| known.to_vec())
+}
+
+fn shared(one: &[Move], other: &[Move]) -> usize {
+    one.iter()
+        .zip(other)
+        .take_while(|(one, other)| one == other)
+        .count()
+}
+
+impl<'s> Search<'s> {
+    fn begin(setup: &'s Setup, start: &'s Snapshot, from: Position) -> Self {
+        let mut search = Self {
+            setup,
+            start,
+            begun: from.moves.len(),
+            known: BTreeSet::new(),
+            open: BTreeMap::new(),
+        };
+        search.reach(from, None, 0);
+        search
+    }
+
+    /// Returns the moves of the first win.
+    fn run(mut self, game: &mut Game<'_>, turns: usize) -> Option<Vec<Move>> {
+        for _ in 0..turns {
+            let mut cheapest = self.open.iter_mut();
+            let (cost, next) = cheapest.find_map(|(cost, tries)| Some((*cost, tries.pop_front()?)))?;
+
+            match next.from.after(next.made, game) {
+                Some(position) if position.turn.harm.is_some() => return Some(position.moves),
+                Some(position) => self.reach(position, next.place, cost),
+                None => {}
+            }
+        }
+        None
+    }
+
+    /// Adds the moves after a position. `place` is that of the next tool in the solution.
+    fn reach(&mut self, position: Position, place: Option<usize>, cost: usize) {
+        let solution = &self.setup.solution;
+        let is_over = position.moves.len() >= MOVES_MAX || place == Some(solution.len());
+        if is_over || !self.known.insert((place, position.outline())) {
+            return;
+        }
+
+        let moves = self.setup.moves_after(&position.turn);
+        let is_whole = !moves.iter().any(|made| is_repair(*made, self.start));
+        let needs_leader = is_whole && position.turn.seen.leaders().is_empty();
+        // Most attacks begin where the learner is, or once the servers and links are as at the start.
+        let is_likely = is_whole || position.moves.len() == self.begun;
+
+        let from = Rc::new(position);
+        for made in moves {
+            let mut add = |place, more| {
+                let from = Rc::clone(&from);
+                self.open
+                    .entry(cost + more)
+                    .or_default()
+                    .push_back(Try { from, made, place });
+            };
+            let mut places = (0..solution.len()).filter(|own| solution[*own].tool == made.tool);
+            match place {
+                Some(place) if places.any(|own| own == place) => add(Some(place + 1), 0),
+                Some(place) => add(Some(place), DETOUR),
+                None => {
+                    places.for_each(|own| add(Some(own + 1), usize::from(!is_likely)));
+                    let repairs = is_repair(made, self.start) || needs_leader && made.tool == Tool::Timer;
+                    add(None, if repairs { 0 } else { OTHER_MOVE });
+                }
+            }
+        }
+    }
+}
+
+/// True if a move makes a server or the network as it was at the start.
+fn is_repair(Move { tool, id }: Move, start: &Snapshot) -> bool {
+    match tool {
+        Tool::Restart => start.node(id).is_some_and(NodeView::is_up),
+        Tool::Repair => start.cut.is_empty(),
+        Tool::CutOff => start.partition.contains(&BTreeSet::from([id])),
+        _ => false,
+    }
+}
+
+impl Position {
+    fn of(game: &mut Game<'_>, moves: Vec<Move>, turn: Turn) -> Option<Self> {
+        Some(Self {
+            moves,
+            turn,
+            checkpoint: game.checkpoint()?,
+        })
+    }
+
+    fn after(&self, next: Move, game: &mut Game<'_>) -> Option<Self> {
+        game.return_to(&self.checkpoint);
+        let turn = game.make(next, &self.turn);
+        Self::of(game, [&self.moves[..], &[next]].concat(), turn)
+    }
+
+    /// Returns the same text for positions that differ only in their times, or by a shift of all terms.
+    fn outline(&self) -> String {
+        let Turn {
+            seen,
+            requests,
+            is_paused,
+            ..
+        } = &self.turn;
+        let ends: Vec<_> = requests.iter().map(|bar| discriminant(&bar.end)).collect();
+        let mut outline = format!("{:?} {ends:?} {is_paused}", seen.cut);
+        let lowest = seen.nodes.iter().map(|node| node.term.number()).min();
+        for node in &seen.nodes {
+            let lead = node.term.number() - lowest.unwrap_or_default();
+            let role = (node.is_up(), discriminant(&node.role), lead, node.vote);
+            let log = (node.log.last_position(), node.commit, node.writes.len());
+            write!(outline, "{role:?} {log:?}").expect("a string takes any text");
+        }
+        outline
+    }
+}
