@@ -91,7 +91,8 @@ export class Board {
         this.#motion.begin(performance.now(), isStill);
 
         const isQuiz = stage.activity === "quiz";
-        const size = isEditing ? "only" : !picture.hasLogs ? "none" : isQuiz || stage.hasTypedLogs || picture.isBoard ? "large" : "usual";
+        const isLesson = Boolean(course && !course.level);
+        const size = isEditing ? "only" : !picture.hasLogs ? "none" : isLesson ? "subject" : stage.hasTypedLogs || picture.isBoard ? "large" : "usual";
         const content = /** @type {const} */ ({ count: servers.length, hasClient: picture.client !== null && picture.showsClient, logs: size });
         const areas = divide({ x: 0, y: 0, width, height }, unit, content);
         const { seats, homes } = this.#seat(stage, areas.cluster);
@@ -137,7 +138,9 @@ export class Board {
                 isBoard: picture.isBoard,
                 unwritten: picture.unwritten,
             };
-            this.logs.draw(frame, moment, areas.logs, isJump);
+            // Beside the servers, the logs of a lesson have room for larger letters.
+            const zoom = isLesson && areas.logs.width > 31 * unit && areas.logs.x > 0 ? 1.25 : 1;
+            this.logs.draw({ ...frame, unit: zoom * unit, small: zoom * frame.small }, moment, areas.logs, isJump);
         }
 
         Object.values(this.#layers).forEach((layer) => layer.end());

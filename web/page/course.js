@@ -1,10 +1,14 @@
-// The course: its progress, its panel, and its lists. Each button presses a key of the program.
+// The course: its progress, its lesson above the picture, the goal of a level, and its lists.
+// Each button presses a key of the program.
 
 /** @import { Hues } from "./hues.js" */
 /** @import { Button, Course, Host, Stage } from "./stage.js" */
 
 import { make, perform, set, show } from "dom";
 import { coloured } from "sentence";
+
+/** A headline with more letters is smaller, so that the picture keeps its room. */
+const LONG = 170;
 
 /**
  * @param {Button} button
@@ -16,22 +20,39 @@ const buttonOf = ({ key, label }, look) => make("button", { "data-key": key, cla
  * Returns a paragraph. Each new word in it opens the glossary.
  * @param {Course["paragraphs"][0]} paragraph
  * @param {Hues} hues
+ * @param {boolean} isHeadline
  */
-function paragraphOf({ kind, text, forButtons }, hues) {
+function paragraphOf({ kind, text, forButtons }, hues, isHeadline) {
     // A line must not break between a word and its punctuation.
     const parts = (forButtons ?? text).split(/(\*[^*]+\*\S*)/).flatMap((part) => {
         const [before, word, after] = part.split("*");
         const button = make("button", { "data-key": "w", class: "word" }, word);
         return word ? [make("span", { class: "unbroken" }, button, after)] : coloured(before, hues);
     });
-    return make("p", { class: `is-${kind}` }, parts);
+    return make(isHeadline ? "h1" : "p", { class: text.length > LONG ? `is-${kind} long` : `is-${kind}` }, parts);
+}
+
+/**
+ * Returns the paragraphs of a step, and the one that is its headline.
+ * @param {Course} course
+ */
+function lessonOf({ paragraphs, level, lacksRule, heading, task }) {
+    const harm = paragraphs.find(({ kind }) => kind === "harm");
+    if (level && lacksRule) {
+        const headline = harm ?? { kind: "text", text: `${heading}.`, forButtons: null };
+        return { headline, texts: [headline, ...paragraphs.filter((paragraph) => paragraph !== harm)] };
+    }
+
+    // The task has its button.
+    const texts = paragraphs.filter(({ kind }) => !task || kind !== "task");
+    return { headline: harm ?? texts.find(({ kind }) => kind === "text") ?? texts[0], texts };
 }
 
 /**
  * Returns the goal of a level, and the switch of its rule. The switch works once the level is won.
  * @param {Course} course
  */
-function goalOf({ level, heading, lacksRule }) {
+function goalOf({ level, lacksRule }) {
     if (!level) {
         return [];
     }
@@ -46,7 +67,7 @@ function goalOf({ level, heading, lacksRule }) {
     const look = { role: "switch", "aria-checked": `${!lacksRule}`, "aria-disabled": !key && "true", "data-key": key, title: !key && "Reach the goal first" };
     const words = make("span", {}, lacksRule ? "Missing rule: " : "Rule on: ", make("span", {}, rule));
     return [
-        make("div", { class: won ? "goal card won" : "goal card" }, make("h2", {}, won ?? heading), make("ul", {}, items), score),
+        make("div", { class: won ? "goal card won" : "goal card" }, make("h2", {}, won ?? "You win if"), make("ul", {}, items), score),
         make("div", { class: "rule" }, make("button", look, make("i"), words)),
     ];
 }
@@ -74,21 +95,25 @@ function signsOf({ knows }) {
 export class CoursePanel {
     #bar;
     #panel;
+    #puzzle;
+    #others;
     #list;
     #host;
 
     /**
      * The elements get clicks on `data-key` buttons from their parent.
-     * @param {Record<"bar" | "panel" | "list", HTMLElement>} elements
+     * @param {(selector: string) => HTMLElement} find
      * @param {Host} host
      */
-    constructor({ bar, panel, list }, host) {
-        this.#bar = bar;
-        this.#panel = panel;
-        this.#list = list;
+    constructor(find, host) {
+        this.#bar = find(".progress");
+        this.#panel = find(".course");
+        this.#puzzle = find(".puzzle");
+        this.#others = find(".others");
+        this.#list = find(".lists");
         this.#host = host;
         // The second tap of a double tap would act on the next step, which the learner has not read.
-        panel.addEventListener("click", (event) => event.detail > 1 && event.stopPropagation(), true);
+        this.#panel.addEventListener("click", (event) => event.detail > 1 && event.stopPropagation(), true);
     }
 
     /**
@@ -98,29 +123,33 @@ export class CoursePanel {
     draw({ course }, hues) {
         this.#bar.hidden = !course;
         this.#panel.hidden = !course;
+        this.#others.hidden = !course;
+        this.#puzzle.hidden = !course?.level;
         this.#drawList(course?.list ?? null, course?.buttons ?? []);
         if (!course) {
             return;
         }
 
-        const { title, heading, part, level, lacksRule, paragraphs, choices, next, buttons } = course;
-        show(this.#bar, [title, part], () => [make("h2", {}, title), ...(part ? [dashesOf(part)] : [])]);
+        const { title, heading, part, level, lacksRule, paragraphs, choices, task, next, buttons } = course;
+        const chip = make("span", { class: "chip bad", hidden: !lacksRule || Boolean(level) }, "rule off");
+        show(this.#bar, [title, part, lacksRule], () => [make("h2", {}, title), chip, ...(part ? [dashesOf(part)] : [])]);
+        show(this.#puzzle, [level, lacksRule], () => goalOf(course));
 
-        // These are in the row of verbs, and the harm is the headline.
+        // These are in the row of verbs.
         const others = buttons.filter(({ key }) => key !== "?" && key !== "u");
-        const texts = paragraphs.filter(({ kind }) => kind !== "harm");
-        const isUntouched = level?.moves === 0 && lacksRule && texts.length === 1;
+        show(this.#others, others, () => others.map((button) => buttonOf(button)));
+
+        const isUntouched = level?.moves === 0 && lacksRule && paragraphs.length === 1;
         const help = isUntouched ? "Select a server in the picture, then a button below." : signsOf(course);
-        show(this.#panel, [paragraphs, choices, next, others, lacksRule, level], () => {
-            const [first, ...rest] = texts.map((paragraph) => paragraphOf(paragraph, hues));
+        const onward = next ?? task;
+        show(this.#panel, [heading, paragraphs, choices, onward, help, level?.won], () => {
+            const { headline, texts } = lessonOf(course);
+            const said = texts.map((paragraph) => paragraphOf(paragraph, hues, paragraph === headline));
+            const win = level?.won ? make("p", { class: "for-screen-readers" }, level.won) : [];
             const answers = choices.map((label, place) => buttonOf({ key: `${place + 1}`, label }, "answer"));
-            const how = help ? make("small", {}, help) : [];
-            const chip = make("span", { class: "chip bad", hidden: !lacksRule }, "rule off");
             return [
-                ...(level ? goalOf(course) : [make("header", { hidden: !part }, make("h2", {}, heading), chip)]),
-                make("div", { class: "says", "aria-live": "polite", tabindex: 0 }, first ?? [], answers, rest, how),
-                make("div", { class: "onward", hidden: !next }, next ? buttonOf(next, "main") : []),
-                make("nav", { "aria-label": "Course" }, others.map((button) => buttonOf(button))),
+                make("div", { class: "says", "aria-live": "polite" }, win, said, help ? make("small", {}, help) : []),
+                make("div", { class: "onward" }, answers, onward ? buttonOf(onward, "main") : []),
             ];
         });
     }

@@ -59,6 +59,7 @@ export function drawDrill(element, course) {
     const hasChanged = show(element, [drill, paragraphs, next], () => {
         const texts = paragraphs.map(({ kind, text }) => make("p", { class: `is-${kind}` }, text));
         const figure = drill.steps.length ? [make("h2", {}, "Figure 2, for this case"), make("ol", {}, drill.steps.map(stepOf))] : [];
+        const names = drill.names.map(([name, meaning]) => make("p", { class: "meaning" }, make("b", { translate: "no" }, name), `: ${meaning}`));
         const onward = next ? make("button", { "data-key": next.key, class: "main" }, next.label) : [];
         return [
             make(
@@ -67,7 +68,7 @@ export function drawDrill(element, course) {
                 make("div", { class: "pair" }, drill.cards.map(cardOf)),
                 make("h1", {}, drill.question),
                 choicesOf(drill),
-                make("div", { class: "lesson", "aria-live": "polite" }, texts, figure),
+                make("div", { class: "lesson", "aria-live": "polite" }, names, texts, figure),
             ),
             make("nav", { "aria-label": "Drill" }, buttons.map(({ key, label }) => make("button", { "data-key": key }, label)), onward),
         ];

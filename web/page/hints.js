@@ -19,7 +19,7 @@ const FIRST_STEPS = [
  * Returns the key of the verb that the page suggests.
  * @param {Stage} stage
  */
-export const wantedVerb = ({ course, note }) => course?.wanted ?? (note?.isFirstStep ? FIRST_STEPS[note.number - 1]?.[1] : undefined);
+export const wantedVerb = ({ course, note }) => (course?.task ? undefined : course?.wanted) ?? (note?.isFirstStep ? FIRST_STEPS[note.number - 1]?.[1] : undefined);
 
 /**
  * The parent of the element handles clicks on its buttons.

@@ -17,7 +17,7 @@ export const PILL = 1.4;
  * Divides the picture.
  * @param {Box} whole
  * @param {number} unit
- * @param {{ count: number, hasClient: boolean, logs: "none" | "usual" | "large" | "only" }} content
+ * @param {{ count: number, hasClient: boolean, logs: "none" | "usual" | "large" | "subject" | "only" }} content
  * @returns {Areas}
  */
 export function divide(whole, unit, { count, hasClient, logs: size }) {
@@ -27,10 +27,16 @@ export function divide(whole, unit, { count, hasClient, logs: size }) {
 
     let cluster = whole;
     let logs = null;
-    if (size !== "none") {
+    if (size === "subject" && whole.width > 56 * unit) {
+        const width = 0.56 * whole.width;
+        const height = Math.min(whole.height, (LOGS_HEAD + LOGS_GAPS + 4.4 * count) * unit);
+        cluster = { ...whole, width: whole.width - width - 2 * unit };
+        logs = { x: whole.x + whole.width - width, y: whole.y + (whole.height - height) / 2, width, height };
+    } else if (size !== "none") {
+        const isLarge = size !== "usual";
         const fixed = (LOGS_HEAD + LOGS_GAPS) * unit;
-        const share = size === "large" ? 0.6 : whole.height < 28 * unit ? 0.36 : 0.42;
-        const row = clamp((whole.height * share - fixed) / count, 1.25 * unit, (size === "large" ? 3 : 2.15) * unit);
+        const share = isLarge ? 0.6 : whole.height < 28 * unit ? 0.36 : 0.42;
+        const row = clamp((whole.height * share - fixed) / count, 1.25 * unit, (isLarge ? 3 : 2.15) * unit);
         const height = fixed + row * count;
         const isLow = whole.height - height < 10 * unit && whole.width > 36 * unit;
         if (isLow) {

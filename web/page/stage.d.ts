@@ -112,6 +112,7 @@ export interface Drill {
     right: number | null;
     chosen: number | null;
     steps: { question: string; finding: string; decides: boolean }[];
+    names: [names: string, meaning: string][];
 }
 
 export interface Course {
@@ -124,6 +125,7 @@ export interface Course {
     paragraphs: { kind: string; text: string; forButtons: string | null }[];
     choices: string[];
     wanted: string | null;
+    task: Button | null;
     next: Button | null;
     buttons: Button[];
     list: { hasChapters: boolean; rows: [string, string][]; chosen: number; title: string; legend: string; link: string | null } | null;

@@ -1,5 +1,5 @@
 // The graphical view, with which the page opens. It draws `lab.view()`, and passes input to the program.
-// The picture and the verbs are the same for all activities. Only the side panel differs.
+// The picture and the verbs are the same for all activities. Only the side panel and the headline differ.
 
 /** @import { Press } from "./keyboard.js" */
 /** @import { Verdict } from "./possible.js" */
@@ -8,6 +8,7 @@
 import { Board } from "board";
 import { Branches } from "branches";
 import { CoursePanel } from "course";
+import { drawDescription } from "description";
 import { Dialog } from "dialog";
 import { perform, say, set, show } from "dom";
 import { EDIT_HINT, drawEditor, isEditing } from "editor";
@@ -36,7 +37,7 @@ import { drawVerbs } from "verbs";
 
 const PAPER = "https://raft.github.io/raft.pdf";
 
-/** While time runs, the table for screen readers changes only after this many milliseconds. */
+/** While time runs, the texts for screen readers change only after this many milliseconds. */
 const TABLE_PAUSE = 1000;
 
 const MARKUP = `
@@ -46,9 +47,11 @@ const MARKUP = `
 </header>
 <section class="stage pane" aria-label="Cluster">
     <h1></h1>
+    <section class="course" aria-label="Step" tabindex="-1" hidden></section>
     <div class="board"><svg role="group" aria-label="Servers" translate="no"></svg></div>
     <div class="members" tabindex="0" hidden></div>
     <div class="settings" hidden></div>
+    <ul class="description for-screen-readers" aria-label="The picture"></ul>
     <div class="table for-screen-readers"></div>
 </section>
 <div class="side pane">
@@ -59,7 +62,7 @@ const MARKUP = `
     <section class="verdict card" aria-label="Answer" hidden></section>
     <section class="scene" aria-label="Note" hidden><h2></h2><div class="note card" aria-live="polite"></div></section>
     <section class="task" aria-label="Task" tabindex="-1" hidden></section>
-    <section class="course" aria-label="Step" tabindex="-1" hidden></section>
+    <section class="puzzle" aria-label="Goal" hidden></section>
     <section class="broken" aria-label="Rules that are off" hidden></section>
     <section class="story" aria-label="Story"><h2>Story</h2></section>
     <p class="hint"></p>
@@ -67,7 +70,8 @@ const MARKUP = `
     <section class="details" aria-label="Details" hidden></section>
 </div>
 <section class="drill pane" aria-label="You are the server" tabindex="-1" hidden></section>
-<footer><div class="verbs" role="group" aria-label="Verbs"></div><div class="timeline"></div></footer>
+<footer><div class="verbs" role="group" aria-label="Verbs"></div><div class="timeline"></div>
+    <nav class="others" aria-label="Course" hidden></nav></footer>
 <section class="more pane" aria-label="More" tabindex="-1" hidden></section>
 <div class="dialog pane" role="dialog" tabindex="-1" hidden></div>
 <div class="dialog lists pane" role="dialog" tabindex="-1" hidden></div>
@@ -117,7 +121,7 @@ export class Surface {
         this.#more = new More(this.#find(".more"), () => this.#redraw());
         this.#dialog = new Dialog(this.#find(".dialog"), host);
         this.#branches = new Branches(this.#find(".branches"));
-        this.#course = new CoursePanel({ bar: this.#find(".progress"), panel: this.#find(".course"), list: this.#find(".lists") }, host);
+        this.#course = new CoursePanel((selector) => this.#find(selector), host);
         this.#task = new TaskPanel(this.#find(".task"), host);
 
         const change = () => {
@@ -377,11 +381,13 @@ export class Surface {
         drawPlaces(this.#find(".places"), stage);
         drawSafety(this.#find(".safety"), stage);
 
-        drawHeadline(this.#find("h1"), stage, hues);
+        this.#find(".stage > h1").hidden = Boolean(course);
+        drawHeadline(this.#find(".stage > h1"), stage, hues);
         this.#paintBoard();
         drawMembers(this.#find(".members"), stage);
         drawSettings(this.#find(".settings"), stage);
         if (!stage.runs || performance.now() > this.#tableDue) {
+            drawDescription(this.#find(".description"), stage);
             drawTable(this.#find(".table"), stage);
             this.#tableDue = performance.now() + TABLE_PAUSE;
         }

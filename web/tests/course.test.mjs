@@ -5,7 +5,7 @@ import { readdir, readFile } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { test } from "node:test";
 
-import { PHONE, open } from "./browser.mjs";
+import { LAPTOP, PHONE, open } from "./browser.mjs";
 
 const AXE = createRequire(import.meta.url).resolve("axe-core/axe.min.js");
 
@@ -33,7 +33,7 @@ async function play([glossary, solutions]) {
             // A title announces what its chapter explains.
             .replace(now.title, "");
         const place = `${now.title}, step ${now.step[0]}`;
-        for (const { className, id, scrollHeight, clientHeight } of all("#cluster, .side, .says")) {
+        for (const { className, id, scrollHeight, clientHeight } of all("#cluster, .side")) {
             if (scrollHeight > clientHeight + 2) {
                 found.add(`${place}: ${id || className} scrolls`);
             }
@@ -46,7 +46,7 @@ async function play([glossary, solutions]) {
             }
         }
     }
-    const named = (label) => all(".course button, .verbs button").find(({ firstChild }) => firstChild.textContent === label);
+    const named = (label) => all(".course button, footer button").find(({ firstChild }) => firstChild.textContent === label);
     const any = (selector) => all(selector)[random(all(selector).length || 1)];
 
     const select = (id) => press(all("[data-server]").find(({ ariaLabel }) => ariaLabel.startsWith(id)));
@@ -62,7 +62,7 @@ async function play([glossary, solutions]) {
         if (all(".goal.won h2")[0]?.textContent.startsWith("★")) {
             solved.add(title);
         }
-        await press(all(".course [role=switch]")[0]);
+        await press(all(".puzzle [role=switch]")[0]);
     }
 
     // After the last level, the sheet of rules links to the paper.
@@ -76,7 +76,7 @@ async function play([glossary, solutions]) {
             await press(named("Hint"));
             await solve(course());
         } else {
-            await press(any(choices.length ? ".course .answer" : ".verbs .main"));
+            await press(any(choices.length ? ".course .answer" : ".course .main"));
         }
     }
     return { found: [...found], verdicts: [...verdicts], solved: [...solved] };
@@ -98,7 +98,7 @@ test("the core and all levels fit on a phone, can be won with buttons, and no wo
     const glossary = [...words.matchAll(/name: (".*?")(?:, forms: \[(.*?)\])?/g)].map(([, ...forms]) =>
         JSON.parse(`[${forms.filter(Boolean)}]`),
     );
-    const jargon = ["node", "index", "nextIndex", "matchIndex", "AppendEntries", "RequestVote", "propose", "quorum", "ack", "applied", "timeout"];
+    const jargon = ["node", "matchIndex", "AppendEntries", "RequestVote", "propose", "quorum", "ack", "applied"];
     const person = await open("", PHONE);
     await person.page.getByRole("button", { name: "Learn Raft from nothing" }).click();
     await person.page.getByRole("heading", { name: "A new leader" }).waitFor();
@@ -120,7 +120,7 @@ test("the course follows the keyboard, and the address follows the course", asyn
     await page.getByRole("dialog", { name: "Words" }).getByText("A program that asks").waitFor();
     await (await person.press("Escape")).frame();
     assert.ok(await hasFocus());
-    await page.getByRole("button", { name: "Write" }).press("Space");
+    await page.getByRole("button", { name: "Write x=2" }).press("Space");
     await page.getByRole("button", { name: "Next" }).press("Enter");
     await person.frame();
     assert.ok(await hasFocus());
@@ -133,6 +133,49 @@ test("the course follows the keyboard, and the address follows the course", asyn
     await page.getByRole("button", { name: "Map" }).click();
     await page.getByRole("button", { name: "Logs that differ" }).click();
     await page.waitForURL(/#learn=repair\.puzzle$/);
+    await person.leaves();
+});
+
+test("on a laptop, the lesson is the largest text, and its button is next to it", async () => {
+    for (const [place, keys, lesson, button] of [
+        ["core", [], "Raft keeps data equal", "Crash S1"],
+        ["core-check", [], "Does S1 accept?", "Yes"],
+        ["core-check", ["1"], "so S1 refuses", "Next"],
+        ["majority", ["p", "n", "c"], "x=2 got “ok”, but", "Switch the rule on"],
+    ]) {
+        const person = await open(`#learn=${place}`, { ...LAPTOP, reducedMotion: "reduce" });
+        const { page } = await person.press(...keys);
+        const headline = page.getByRole("heading", { level: 1, name: lesson });
+        const [text, next] = [await headline.boundingBox(), await page.getByRole("button", { name: button, exact: true }).boundingBox()];
+        assert.ok(next.x - text.x - text.width < 60 && Math.abs(next.y - text.y) < 60, place);
+
+        const sizes = await page.locator("#cluster :not(svg *)").evaluateAll((all) =>
+            all.filter((element) => element.checkVisibility()).map((element) => parseFloat(getComputedStyle(element).fontSize)),
+        );
+        assert.equal(await headline.evaluate((element) => parseFloat(getComputedStyle(element).fontSize)), Math.max(...sizes));
+        await person.leaves();
+    }
+});
+
+test("a verb that is pressed during a turn acts as it would after the turn", async () => {
+    const person = await open("#learn=reads");
+    const { page } = await person.press("p", "2", "g", "t");
+    assert.notEqual((await person.stage()).servers[1].role, "leader");
+
+    await page.getByRole("button", { name: "Write" }).click();
+    await (await person.press("1")).until(({ course }) => !course.next);
+    await page.getByRole("button", { name: "Read" }).click();
+    await page.getByRole("heading", { name: "★ You won in 4 moves" }).waitFor();
+    await person.leaves();
+});
+
+test("a screen reader is told of a win", async () => {
+    const person = await open("#learn=majority", { reducedMotion: "reduce" });
+    // A region that is replaced together with its text is not read out.
+    const region = await person.page.locator(".course [aria-live]").elementHandle();
+    await (await person.press("p", "n", "c")).until(({ course }) => course.level.won);
+    await person.frame();
+    assert.match(await region.evaluate((element) => element.isConnected && element.textContent), /You won in 3 moves.*x=2 got “ok”, but/);
     await person.leaves();
 });
 

@@ -7,7 +7,7 @@ import { test } from "node:test";
 import { PHONE, open } from "./browser.mjs";
 
 test("twelve messages can be answered on a phone, and the missed kinds come again", async () => {
-    const person = await open("#quiz=g3-7-server", PHONE);
+    const person = await open("#quiz=g4-7-server", PHONE);
     const { page } = person;
     const drill = page.getByRole("region", { name: "You are the server" });
     await page.addScriptTag({ path: createRequire(import.meta.url).resolve("axe-core/axe.min.js") });

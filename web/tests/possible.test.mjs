@@ -169,7 +169,7 @@ test("the quiz has its seed in the address, and shows terms", async () => {
     await press(person, "OK");
     assert.deepEqual(await logsOf(person), ["1 2", "1", ""]);
     await person.chooses("Quiz");
-    assert.equal(fragmentOf(person), `#quiz=g3-${(await person.stage()).course.quiz}`);
+    assert.equal(fragmentOf(person), `#quiz=g4-${(await person.stage()).course.quiz}`);
     await person.follows("#quiz=7");
     const logs = await logsOf(person);
     const term = page.locator("[data-name='1-1-1term']");

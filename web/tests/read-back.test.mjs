@@ -92,6 +92,43 @@ function compare({ servers, indices, client, headline }, stage, seen) {
     }
 }
 
+/** Compares the accessibility tree with what a person sees in the picture. */
+async function listen(person, { servers, client }, stage) {
+    const tree = await person.page.getByRole("region", { name: "Cluster" }).ariaSnapshot();
+    const hears = (text) => assert.ok(tree.includes(text), `“${text}” is missing in\n${tree}`);
+
+    // The picture shortens its texts if it lacks room.
+    const texts = await person.page.locator(".board text").evaluateAll((all) => all.map(({ dataset, textContent }) => [dataset.name, textContent]));
+    const spoken = new Set(tree.toLowerCase().match(/[a-z]+|\d+/g));
+    for (const [, text] of texts.filter(([name]) => /^(island|request|comparison|pointer|m\d+text)/.test(name))) {
+        const words = text.toLowerCase().replace(/\w*…$/, "").match(/[a-z]+|\d+/g) ?? [];
+        assert.ok(words.every((word) => spoken.has(word)) || tree.includes("Further messages"), `“${text}” is missing in\n${tree}`);
+    }
+
+    const islands = new Set(servers.map(({ island }) => island));
+    for (const island of islands.size > 1 ? islands : []) {
+        const members = servers.filter((server) => server.island === island);
+        hears(`group of ${members.map(({ name }) => name).join(", ")}`);
+    }
+    for (const name of await person.page.locator(".board [data-name^=cut]").evaluateAll((all) => all.map(({ dataset }) => dataset.name))) {
+        const [low, high] = name.match(/\d+/g);
+        assert.match(tree, new RegExp(`link from (S${low} to S${high}|S${high} to S${low}) is cut`));
+    }
+    if (client) {
+        hears(`client has sent ${stage.requests.at(-1)?.sent ?? "no request"}`);
+    }
+}
+
+test("a screen reader gets the picture of the course", async () => {
+    for (const [place, keys] of [["core-partition.two-writes", "2"], ["core-check", "1"], ["log", "n"], ["disk", "g"], ["majority", "pnc"]]) {
+        const person = await open(`#learn=${place}`, { ...LAPTOP, reducedMotion: "reduce" });
+        const stage = await (await person.press(...keys)).until(({ runs }) => !runs);
+        await person.frame();
+        await listen(person, await person.page.evaluate(picture), stage);
+        await person.leaves();
+    }
+});
+
 for (const [seed, [device, options]] of Object.entries({ phone: PHONE, laptop: LAPTOP, projector: PROJECTOR }).entries()) {
     test(`on a ${device}, random runs of 1 to 9 servers are read back`, async () => {
         const person = await open("#seed=1", { ...options, reducedMotion: "reduce" });
@@ -104,7 +141,11 @@ for (const [seed, [device, options]] of Object.entries({ phone: PHONE, laptop: L
                 await person.runs(...input);
                 try {
                     assert.deepEqual(await person.page.evaluate(flaws), []);
-                    compare(await person.page.evaluate(picture), await person.stage(), seen);
+                    const [read, stage] = [await person.page.evaluate(picture), await person.stage()];
+                    compare(read, stage, seen);
+                    if (device === "laptop") {
+                        await listen(person, read, stage);
+                    }
                 } catch (error) {
                     error.message += `\n${count} servers, seed ${seed}: ${inputs.slice(0, step + 1).flat().join("; ")}`;
                     throw error;
