@@ -46,7 +46,8 @@ impl Face {
         let refusal = refused_by(node, snapshot).map(|_| "“no”".to_owned());
         let mut details = vec![both, activity, brief];
         details.extend(refusal);
-        if knows.has("vote") && server::is_saving_vote(node, snapshot) {
+        let is_elected = snapshot.leaders().iter().any(|leader| leader.term == node.term);
+        if knows.has("vote") && server::is_saving_vote(node, snapshot) && !is_elected {
             details.push("saving vote…".to_owned());
         }
         details.push(values);

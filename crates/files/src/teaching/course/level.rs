@@ -78,7 +78,7 @@ impl Promise {
     /// Says exactly when it is broken.
     pub fn breach(self) -> &'static str {
         match self {
-            Self::KeepsWrites => "A new leader lacks it, or a majority runs and no running server has it",
+            Self::KeepsWrites => "A new leader lacks that write, or a majority runs without a copy of it",
             Self::OneLeader => "Two servers win the same term",
             Self::CompleteLeader => "A server wins without an entry that is committed",
             Self::SameEntries => "Two servers mark different entries at one index as committed",

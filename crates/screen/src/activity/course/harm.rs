@@ -88,14 +88,14 @@ fn lost_write(write: &ClientBar, seen: &Snapshot) -> Option<Harm> {
     // A leader of an earlier term may lack anything.
     let is_newest = |leader: &&NodeView| seen.nodes.iter().all(|node| node.term <= leader.term);
     let running: Vec<&NodeView> = seen.nodes.iter().filter(|node| node.is_up()).collect();
-    let loss = match seen.leaders().into_iter().filter(is_newest).find(lacks_it) {
-        Some(leader) => format!("the leader {} lacks it", leader.id),
+    let (loss, mark) = match seen.leaders().into_iter().filter(is_newest).find(lacks_it) {
+        Some(leader) => (format!("the leader {} lacks it", leader.id), "lost"),
         None if is_majority(&running, seen) && running.iter().all(lacks_it) => {
-            "a majority runs without it".to_owned()
+            ("a majority runs without it".to_owned(), "not safe")
         }
         None => return None,
     };
-    Some(Harm::new(format!("{words} got “ok”, but {loss}.")).with_answer(write, "lost"))
+    Some(Harm::new(format!("{words} got “ok”, but {loss}.")).with_answer(write, mark))
 }
 
 /// Each write has a higher value than all earlier ones.
