@@ -635,6 +635,7 @@ fn a_failed_try_says_what_has_happened() {
             "c3 n1 r3",
             "S3 has received entries that it lacked",
         ),
+        ("majority", "g2", "S2 starts no election here"),
         ("retries", "n1 c1", "no timer runs out by itself"),
         ("retries", "n1 n1", "too early to retry"),
         ("majority", &["p1 h"; 25].join(" "), "A try ends after 50 moves"),

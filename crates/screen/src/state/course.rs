@@ -151,10 +151,7 @@ impl Tool {
     /// Returns why the tool can do nothing at a server, or `None` if it can.
     pub(crate) fn obstacle(self, id: NodeId, snapshot: &Snapshot) -> Option<String> {
         let is_up = snapshot.node(id).is_some_and(NodeView::is_up);
-        let is_removed = snapshot
-            .node(id)
-            .is_some_and(|node| snapshot.place_in(id, node) == Place::Outsider);
-        let has_timer = snapshot.node(id).is_some_and(|node| node.timer.is_some());
+        let place = snapshot.node(id).map(|node| snapshot.place_in(id, node));
         let leads = snapshot.leaders().iter().any(|leader| leader.id == id);
         let is_alone = snapshot
             .nodes
@@ -171,8 +168,10 @@ impl Tool {
                 format!("{id} is down.")
             }
             Self::Timer if leads => format!("{id} leads, so it has no timer."),
-            Self::Timer if is_removed => format!("{id} is removed, so it has no timer."),
-            Self::Timer if !has_timer => format!("{id} can't start an election in this level."),
+            Self::Timer if place == Some(Place::Outsider) => {
+                format!("{id} is removed, so it starts no election.")
+            }
+            Self::Timer if place == Some(Place::Learner) => format!("{id} starts no election here."),
             _ => return None,
         })
     }

@@ -71,7 +71,7 @@ impl Promise {
             Self::FreshReads => "Read a value that is out of date",
             Self::Once => "Make a write count twice",
             Self::Elects => "Make elections fail for ever",
-            Self::Answers => "Keep a healthy majority from answering",
+            Self::Answers => "Make a write wait, though a majority runs",
         }
     }
 
@@ -85,7 +85,7 @@ impl Promise {
             Self::FreshReads => "A write gets “ok”, and a later read misses it",
             Self::Once => "x has the same letter twice",
             Self::Elects => "A connected majority runs, but its candidates always tie",
-            Self::Answers => "A write waits, though the newest leader reaches a running majority",
+            Self::Answers => "When time stops, a write waits at a leader that reaches a running majority",
         }
     }
 }

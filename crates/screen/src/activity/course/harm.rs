@@ -11,23 +11,21 @@ use crate::teaching::Promise;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Harm {
     pub(super) sentence: String,
-    /// The request whose answer is wrong, as the picture names it, and what is wrong with it.
-    pub(super) wrong: Option<(String, String)>,
+    /// The requests whose answers are wrong, as the picture names them, each with what is wrong.
+    pub(super) wrong: Vec<(String, String)>,
 }
 
 impl Harm {
     fn new(sentence: impl Into<String>) -> Self {
         Self {
             sentence: sentence.into(),
-            wrong: None,
+            wrong: Vec::new(),
         }
     }
 
-    fn with_answer(self, bar: &ClientBar, mistake: &str) -> Self {
-        Self {
-            wrong: Some((request::sent(bar), mistake.to_owned())),
-            ..self
-        }
+    fn with_answer(mut self, bar: &ClientBar, mistake: &str) -> Self {
+        self.wrong.push((request::sent(bar), mistake.to_owned()));
+        self
     }
 }
 
@@ -40,12 +38,20 @@ pub(super) fn find(promise: Promise, seen: &Snapshot, requests: &[ClientBar]) ->
     };
 
     match promise {
-        Promise::KeepsWrites => confirmed(requests).find_map(|write| lost_write(write, seen)),
+        Promise::KeepsWrites => {
+            let losses = confirmed(requests).filter_map(|write| lost_write(write, seen));
+            losses.reduce(|mut first, other| {
+                first.wrong.extend(other.wrong);
+                first
+            })
+        }
         Promise::OneLeader => violated(Property::ElectionSafety, "One term has two leaders."),
-        Promise::CompleteLeader => violated(
-            Property::LeaderCompleteness,
-            "The new leader lacks a committed entry.",
-        ),
+        Promise::CompleteLeader => incomplete_leader(seen).or_else(|| {
+            violated(
+                Property::LeaderCompleteness,
+                "A new leader has lacked a committed entry.",
+            )
+        }),
         Promise::SameEntries => violated(
             Property::StateMachineSafety,
             "Two servers have committed different entries.",
@@ -78,6 +84,26 @@ fn group_of<'s>(node: &NodeView, seen: &'s Snapshot) -> Vec<&'s NodeView> {
     seen.nodes.iter().filter(is_reached).collect()
 }
 
+/// A leader of an earlier term may lack anything.
+fn newest_leaders(seen: &Snapshot) -> impl Iterator<Item = &NodeView> {
+    let is_newest = |leader: &&NodeView| seen.nodes.iter().all(|node| node.term <= leader.term);
+    seen.leaders().into_iter().filter(is_newest)
+}
+
+/// The checks compare only the first leader of a term with what is committed.
+fn incomplete_leader(seen: &Snapshot) -> Option<Harm> {
+    let lacks_entry = |leader: &&NodeView| {
+        let is_missing =
+            |other: &NodeView| leader.log.term_at(other.commit) != other.log.term_at(other.commit);
+        seen.nodes.iter().any(is_missing)
+    };
+    let leader = newest_leaders(seen).find(lacks_entry)?;
+    Some(Harm::new(format!(
+        "The new leader {} lacks a committed entry.",
+        leader.id
+    )))
+}
+
 fn lost_write(write: &ClientBar, seen: &Snapshot) -> Option<Harm> {
     let words = &write.words;
     let lacks_it = |node: &&NodeView| {
@@ -85,10 +111,8 @@ fn lost_write(write: &ClientBar, seen: &Snapshot) -> Option<Harm> {
         !commands.any(|command| command == words)
     };
 
-    // A leader of an earlier term may lack anything.
-    let is_newest = |leader: &&NodeView| seen.nodes.iter().all(|node| node.term <= leader.term);
     let running: Vec<&NodeView> = seen.nodes.iter().filter(|node| node.is_up()).collect();
-    let (loss, mark) = match seen.leaders().into_iter().filter(is_newest).find(lacks_it) {
+    let (loss, mark) = match newest_leaders(seen).find(lacks_it) {
         Some(leader) => (format!("the leader {} lacks it", leader.id), "lost"),
         None if is_majority(&running, seen) && running.iter().all(lacks_it) => {
             ("a majority runs without it".to_owned(), "not safe")
@@ -117,7 +141,13 @@ fn repeated_write(seen: &Snapshot, requests: &[ClientBar]) -> Option<Harm> {
     let (_, value) = values.find(|(_, value)| value.chars().collect::<BTreeSet<_>>().len() < value.len())?;
 
     let harm = Harm::new(format!("One write has counted twice: x is {value}."));
-    Some(harm.with_answer(requests.last()?, "twice"))
+    let shows_it = |bar: &&ClientBar| request::outcome(bar) == *value;
+    Some(
+        requests
+            .iter()
+            .filter(shows_it)
+            .fold(harm, |harm, bar| harm.with_answer(bar, "twice")),
+    )
 }
 
 /// Candidates tie for ever if their timers are equally long, and run out before a request can arrive.

@@ -11,7 +11,9 @@ use crate::types::NodeId;
 pub(super) fn on(Move { tool, id }: Move, before: &Snapshot, turn: &Turn) -> Option<String> {
     let after = &turn.seen;
     if turn.is_paused && !after.messages.is_empty() {
-        return Some("Time stands still until your next move.".to_owned());
+        return Some(
+            "Time stands still. Messages arrive after your next move, unless it cuts their link.".to_owned(),
+        );
     }
 
     let node = after.node(id)?;

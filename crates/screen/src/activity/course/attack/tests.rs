@@ -193,6 +193,7 @@ fn attacks_that_are_unlike_the_solution_win_too() {
         ("who-may-win", "p3 n1 c1 h g3"),
         ("who-may-win", "c2 n1 c1 r2 g2"),
         ("membership", "r1 g1 r2 g1"),
+        ("membership", "g4 r1 r2 g1"),
         ("log", "n1 d r3 g2"),
         ("one-server", "n1 C2 p1 r2 g3"),
         ("retries", "p1 n1 n1 h"),

@@ -37,7 +37,7 @@ pub(super) fn of(learning: &Learning, attack: &Attack, selected: Option<NodeId>,
         paragraphs: paragraphs(learning, attack),
         tools: tools.map(Tool::button).collect(),
         wanted,
-        wrong: harm.filter_map(|harm| harm.wrong.clone()).collect(),
+        wrong: harm.flat_map(|harm| harm.wrong.clone()).collect(),
         next: next.map(|label| Button::new("Enter", label)),
         ..frame
     }
