@@ -24,6 +24,7 @@ use crate::grade::roster::Roster;
 use crate::grade::submissions::Submission;
 use crate::grade::{copies, line_of, marks, problem_in, students, submissions};
 use crate::homework::{self, Grade, Task, TaskText, plain_name};
+use crate::save::scalar::neutralised;
 
 pub(super) const EXAMPLES: &str = "\
 Examples:
@@ -82,6 +83,9 @@ pub(super) struct TeacherArgs {
     /// The column for the points, or a part of its name [default: the only one]
     #[arg(long, value_name = "NAME", requires = "gradebook")]
     column: Option<String>,
+    /// Also replace the grades that you have entered, or that Canvas has from an earlier import
+    #[arg(long, requires = "gradebook")]
+    replace: bool,
     /// Add the open answers to this table, and read the points that you have entered there
     #[arg(long, value_name = "FILE.csv", conflicts_with = "handout")]
     answers: Option<PathBuf>,
@@ -128,6 +132,21 @@ pub(super) fn grade(
     let gradebook = teacher.gradebook.as_deref().map(read).transpose()?;
     let open = |path| Answers::open(path).map_err(|error| problem_in(path, error));
     let mut answers = teacher.answers.as_deref().map(open).transpose()?;
+    let sheets = [
+        teacher
+            .gradebook
+            .as_ref()
+            .zip(gradebook.as_ref().map(|book| &book.sheet)),
+        teacher
+            .answers
+            .as_ref()
+            .zip(answers.as_ref().map(|answers| &answers.sheet)),
+    ];
+    for (path, sheet) in sheets.into_iter().flatten() {
+        if let Some(guess) = &sheet.guess {
+            writeln!(complaints, "{}: {guess}", path.display())?;
+        }
+    }
 
     let empty = Roster::default();
     let roster = gradebook.as_ref().map_or(&empty, |book| &book.roster);
@@ -147,7 +166,7 @@ pub(super) fn grade(
     }
 
     let verdict = match gradebook {
-        Some(gradebook) => import(gradebook, &rows, answers.is_some(), out, complaints),
+        Some(gradebook) => import(gradebook, &rows, teacher, out, complaints),
         None => report(&rows, (&task, &text), args.format, out, complaints),
     };
     if let Some(answers) = answers {
@@ -160,7 +179,7 @@ pub(super) fn grade(
 fn import(
     mut gradebook: Gradebook,
     rows: &[Row],
-    only_final: bool,
+    teacher: &TeacherArgs,
     out: &mut impl Write,
     complaints: &mut impl Write,
 ) -> Result<Verdict, CliError> {
@@ -176,7 +195,7 @@ fn import(
         }
     }
 
-    let filled = gradebook.fill(rows, only_final);
+    let filled = gradebook.fill(rows, teacher.answers.is_some(), teacher.replace);
     for remark in &filled.remarks {
         writeln!(complaints, "{remark}")?;
     }
@@ -203,9 +222,9 @@ fn report(
 ) -> Result<Verdict, CliError> {
     for error in rows.iter().filter_map(|row| row.result.as_ref().err()) {
         if rows.len() == 1 && format == GradeFormat::Text {
-            return Err(CliError::Usage(error.clone()));
+            return Err(CliError::Usage(neutralised(error)));
         }
-        writeln!(complaints, "{error}")?;
+        writeln!(complaints, "{}", neutralised(error))?;
     }
 
     let scale = Scale::of(task, text);
@@ -272,6 +291,7 @@ fn grade_all(args: &GradeArgs, task: &TaskText, submissions: Vec<Submission>) ->
             owner,
             signature,
             doubts,
+            ..
         } = submission;
         let mut result = script.and_then(|script| {
             grade_one(task, &script, args.student.as_deref(), args.time)

@@ -42,7 +42,7 @@ pub(crate) enum AnswersError {
 
 pub(crate) struct Answers {
     path: PathBuf,
-    sheet: Spreadsheet,
+    pub(crate) sheet: Spreadsheet,
     keys: BTreeSet<String>,
     /// For each key with points: its row, from 1, and what the teacher has entered.
     marks: BTreeMap<String, (usize, Marked)>,

@@ -1,5 +1,6 @@
 //! Reads the grading worksheet of Moodle, or the gradebook of Canvas.
 
+mod comment;
 mod fill;
 
 use std::path::Path;
@@ -123,12 +124,7 @@ impl Gradebook {
         name: Option<&str>,
     ) -> Result<Self, GradebookError> {
         let head = &sheet.rows[0];
-        let is_assignment = |place: &usize| {
-            let id = head[*place]
-                .strip_suffix(')')
-                .and_then(|rest| rest.rsplit_once(" ("));
-            id.is_some_and(|(_, id)| id.parse::<u64>().is_ok())
-        };
+        let is_assignment = |place: &usize| assignment_of(&head[*place]).is_some();
         let assignments: Vec<usize> = (section + 1..head.len()).filter(is_assignment).collect();
         let grade = column(head, &assignments, name.unwrap_or_default())?;
         let possible = sheet.rows.iter().find(|row| row[0].trim() == "Points Possible");
@@ -185,13 +181,21 @@ fn people(sheet: &Spreadsheet, id: usize, names: &[usize]) -> Vec<Person> {
     sheet.rows.iter().enumerate().skip(1).filter_map(person).collect()
 }
 
+/// Returns the name of an assignment in Canvas, without the number that follows it.
+fn assignment_of(head: &str) -> Option<&str> {
+    let (name, id) = head.strip_suffix(')')?.rsplit_once(" (")?;
+    id.parse::<u64>().is_ok().then_some(name)
+}
+
 /// Returns the one column that has a name, or else a part of it.
 fn column(head: &[String], among: &[usize], name: &str) -> Result<usize, GradebookError> {
     let only = |fits: &dyn Fn(&str) -> bool| {
         let mut fitting = among.iter().copied().filter(|place| fits(&head[*place]));
         fitting.next().filter(|_| fitting.next().is_none())
     };
-    only(&|own| own.trim().eq_ignore_ascii_case(name))
+    let is_name = |own: &str| own.trim().to_lowercase() == name.trim().to_lowercase();
+    only(&is_name)
+        .or_else(|| only(&|own| assignment_of(own).is_some_and(is_name)))
         .or_else(|| only(&|own| own.contains(name)))
         .ok_or_else(|| GradebookError::Column(among.iter().map(|place| line_of(&head[*place])).collect()))
 }

@@ -135,7 +135,8 @@ pub(crate) fn write_table(
     }
     let mut table = builder.from_writer(out);
     for row in rows {
-        table.write_record(row.into_iter().map(|text| cell(text, is_for_excel)))?;
+        let plain = |text: String| neutralised(&text.replace('\t', " "));
+        table.write_record(row.into_iter().map(|text| cell(plain(text), is_for_excel)))?;
     }
     table.flush()
 }

@@ -1,13 +1,19 @@
 //! CSV files that may have passed through a spreadsheet. They are written back in the form that they had.
 
+use std::fmt;
 use std::io::{self, Write};
 use std::path::Path;
 
+use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
+
+use super::line_of;
 use crate::save::TextError;
 use crate::save::text::{read_bytes, text_of};
 
 /// Maximum size of a file, in bytes.
 const BYTES_MAX: u64 = 16 << 20;
+/// Maximum length of the word that shows an encoding, in characters.
+const SAMPLE_MAX: usize = 30;
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum SpreadsheetError {
@@ -25,6 +31,14 @@ pub(crate) struct Spreadsheet {
     delimiter: u8,
     /// Excel recognises UTF-8 only by a byte order mark.
     pub(crate) has_byte_order_mark: bool,
+    pub(crate) guess: Option<Guess>,
+}
+
+/// The encoding of a file that does not name its own. Excel uses that of the system's language.
+pub(crate) struct Guess {
+    encoding: &'static str,
+    /// The first word that depends on it.
+    sample: String,
 }
 
 impl Spreadsheet {
@@ -33,6 +47,7 @@ impl Spreadsheet {
             rows: vec![head.iter().map(|name| (*name).to_owned()).collect()],
             delimiter: b',',
             has_byte_order_mark: true,
+            guess: None,
         }
     }
 
@@ -42,7 +57,7 @@ impl Spreadsheet {
             return Err(SpreadsheetError::Office);
         }
         let has_byte_order_mark = !str::from_utf8(&bytes).is_ok_and(|text| !text.starts_with('\u{feff}'));
-        let text = text_of(bytes)?;
+        let (text, guess) = decoded(bytes)?;
 
         let head = text.trim_start().lines().next().unwrap_or_default();
         let count = |sign: &u8| head.matches(char::from(*sign)).count();
@@ -65,6 +80,7 @@ impl Spreadsheet {
             rows,
             delimiter,
             has_byte_order_mark,
+            guess,
         })
     }
 
@@ -85,6 +101,44 @@ impl Spreadsheet {
             .from_writer(out);
         self.rows.iter().try_for_each(|row| table.write_record(row))?;
         table.flush()
+    }
+}
+
+fn decoded(bytes: Vec<u8>) -> Result<(String, Option<Guess>), TextError> {
+    let is_utf16 = bytes.contains(&0);
+    if is_utf16 || bytes.starts_with("\u{feff}".as_bytes()) || str::from_utf8(&bytes).is_ok() {
+        return Ok((text_of(bytes)?, None));
+    }
+
+    let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
+    detector.feed(&bytes, true);
+    let encoding = detector.guess(None, Utf8Detection::Deny);
+    // Damaged UTF-8 must be refused. In other encodings, a few bytes look like UTF-8 by chance.
+    let (valid, invalid) = bytes.utf8_chunks().fold((0, 0), |(valid, invalid), chunk| {
+        let letters = chunk.valid().chars().filter(|letter| !letter.is_ascii());
+        (valid + letters.count(), invalid + chunk.invalid().len())
+    });
+    if valid >= invalid {
+        return Ok((text_of(bytes)?, None));
+    }
+
+    let (text, _) = encoding.decode_without_bom_handling(&bytes);
+    let mut words = text.split(|sign: char| sign.is_ascii() && !sign.is_ascii_alphabetic());
+    let sample = words.find(|word| !word.is_ascii()).unwrap_or_default();
+    let guess = Guess {
+        encoding: encoding.name(),
+        sample: line_of(sample).chars().take(SAMPLE_MAX).collect(),
+    };
+    Ok((text_of(text.into_owned().into_bytes())?, Some(guess)))
+}
+
+impl fmt::Display for Guess {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { encoding, sample } = self;
+        write!(
+            formatter,
+            "it is not UTF-8, and was read as {encoding}. If `{sample}` is wrong, save it as “CSV UTF-8”"
+        )
     }
 }
 

@@ -31,6 +31,8 @@ pub(crate) struct Submission {
     pub(crate) signature: Signature,
     /// Remarks that a teacher should read.
     pub(crate) doubts: Vec<String>,
+    /// True if it has the fields of a solution, even if it can't be read.
+    has_fields: bool,
 }
 
 impl Submission {
@@ -51,7 +53,7 @@ impl Submission {
 
     pub(crate) fn is_meant_as_solution(&self) -> bool {
         let name = Path::new(&self.file).file_name().unwrap_or_default();
-        name.to_string_lossy().to_lowercase().contains(".ron")
+        self.has_fields || name.to_string_lossy().to_lowercase().contains(".ron")
     }
 }
 
@@ -142,6 +144,7 @@ impl Found<'_> {
             owner,
             signature: signature.unwrap_or(Signature::Own),
             doubts: Vec::new(),
+            has_fields: false,
         });
     }
 
@@ -209,10 +212,15 @@ impl Found<'_> {
         match text_of(bytes) {
             Ok(text) if text.trim().is_empty() => self.refuse(path, "it is empty"),
             Ok(text) if is_task(&text) => self.refuse(path, "it is a task, and not a solution"),
-            Ok(text) => self.push(
-                path,
-                Solution::parse(&text, path).map_err(|error| error.to_string()),
-            ),
+            Ok(text) => {
+                self.push(
+                    path,
+                    Solution::parse(&text, path).map_err(|error| error.to_string()),
+                );
+                if let Some(pushed) = self.submissions.last_mut() {
+                    pushed.has_fields = ["student:", "commands:"].iter().any(|field| text.contains(field));
+                }
+            }
             Err(error) => self.refuse(path, error),
         }
     }
@@ -310,12 +318,13 @@ impl Found<'_> {
         for solution in found.iter().filter(|found| found.script.is_ok()) {
             *solutions.entry(folder_of(solution)).or_insert(0) += 1;
         }
-        // If all solutions are in one folder, that is the folder of the class.
-        let has_students = solutions.len() > 1;
+        // If most solutions share their folders, a folder with a single one is no student's own, but one like `late`.
+        let alone = solutions.values().filter(|count| **count == 1).count();
+        let has_students = alone > 1 && 2 * alone > solutions.values().sum();
         for submission in found {
             let folder = folder_of(&submission);
-            let is_beside =
-                has_students && folder.as_deref() != Some(named) && solutions.get(&folder) == Some(&1);
+            let is_own = has_students || submission.owner.is_some() && solutions.len() > 1;
+            let is_beside = is_own && folder.as_deref() != Some(named) && solutions.get(&folder) == Some(&1);
             if is_beside && submission.script.is_err() && !submission.is_meant_as_solution() {
                 self.skipped
                     .push(format!("{}: its folder has a solution", submission.file));

@@ -2,11 +2,11 @@
 
 use std::fs;
 
-use raft_play::homework::TaskText;
+use raft_play::homework::{Task, TaskText};
 use raft_play::save::script::Script;
 use raft_play::types::VirtualTime;
 
-use crate::common::program::{folder_with, run, utf16};
+use crate::common::program::{Ran, folder_with, run, utf16};
 
 const TASK: &str = r#"(title: "T", start: (nodes: 3), goals: [(reach: "a leader", points: 0.5)],
     questions: [(text: "How many?", right: "2", points: 1.5), (text: "Why?", points: 3)])"#;
@@ -175,7 +175,7 @@ fn marks_survive_a_spreadsheet_and_late_submissions() {
     assert_eq!(column(&ran.out, 2), ["4.50", "3.00", ""], "{}", ran.error);
     assert_eq!(
         column(&ran.out, 4)[0],
-        "4.5 of 5 points. Question 2: 2.5 of 3. a&lt;b"
+        "[4.5 of 5 points. Question 2: 2.5 of 3. a&lt;b]"
     );
 
     let table = fs::read_to_string(path("a.csv")).unwrap();
@@ -228,4 +228,160 @@ fn check_finds_goals_that_need_no_thought() {
             ran.error
         );
     }
+}
+
+const MOODLE: &str = "Identifier,Full name,Grade,Maximum grade,Feedback comments\nP 1,Al,,5,Hello.\n";
+
+/// Returns a class of one student, and a function that marks his open answer and grades again.
+fn appeal(book: &str) -> (tempfile::TempDir, impl Fn(&tempfile::TempDir, &[u8], &str) -> Ran) {
+    let folder = class(book, &[("Al_1@", "Al", ["2", "Quorum"])]);
+    run(&folder, &format!("{GRADE} --answers a.csv"));
+    let key = column(&fs::read_to_string(folder.path().join("a.csv")).unwrap(), 5)[0].to_owned();
+
+    let mark = move |folder: &tempfile::TempDir, mark: &[u8], options: &str| {
+        let table = [format!("key;points;comment\r\n{key};").as_bytes(), mark].concat();
+        fs::write(folder.path().join("a.csv"), table).unwrap();
+        run(folder, &format!("{GRADE} --answers a.csv{options}"))
+    };
+    (folder, mark)
+}
+
+#[test]
+fn an_appeal_replaces_our_grade_and_comment_but_not_those_of_the_teacher() {
+    let (folder, mark) = appeal(MOODLE);
+    let export = |text: String| fs::write(folder.path().join("book.csv"), text).unwrap();
+    let first = mark(&folder, b"1;See [3].", "").out.replace(".]", ".] Bye.");
+    let second = "P 1,Al,5.00,5,Hello. [5 of 5 points. Question 2: 3 of 3. Granted.] Bye.\n";
+
+    for grade in ["3.00", "3", ""] {
+        export(first.replace("3.00", grade));
+        let ran = mark(&folder, b"3;Granted.", "");
+        assert!(ran.out.ends_with(second), "{}{}", ran.out, ran.error);
+        assert_eq!(ran.error.contains("changed the grade"), !grade.is_empty());
+    }
+
+    export(second.replace(
+        "P 1",
+        "Identifier,Full name,Grade,Maximum grade,Feedback comments\nP 1",
+    ));
+    assert!(mark(&folder, b"3;Granted.", "").out.ends_with(second));
+
+    export(first.replace("3.00", "3.50"));
+    assert_eq!(
+        mark(&folder, b"3;Granted.", "").out,
+        first.replace("3.00", "3.50")
+    );
+    assert!(mark(&folder, b"3;Granted.", " --replace").out.ends_with(second));
+
+    // A comment without brackets has no clear end.
+    export(MOODLE.replace("Hello.", "3 of 5 points. Question 2: 1 of 3. No. Bye."));
+    let ran = mark(&folder, b"3;Granted.", " --replace");
+    assert!(
+        ran.code == 3 && !ran.out.contains("5 of 5"),
+        "{}{}",
+        ran.out,
+        ran.error
+    );
+}
+
+#[test]
+fn a_table_in_the_encoding_of_a_language_is_read_and_named() {
+    let (folder, mark) = appeal(MOODLE);
+    for (bytes, text, encoding) in [
+        (
+            &b"Brakuje wi\xeakszo\x9cci, b\xb3\xb9d"[..],
+            "Brakuje większości, błąd",
+            "windows-1250",
+        ),
+        (b"Sch\xf6n begr\xfcndet", "Schön begründet", "windows-1252"),
+        (
+            b"\xcd\xe5\xf2 \xe1\xee\xeb\xfc\xf8\xe8\xed\xf1\xf2\xe2\xe0",
+            "Нет большинства",
+            "windows-1251",
+        ),
+    ] {
+        let ran = mark(&folder, &[b"1;", bytes].concat(), "");
+        assert!(
+            ran.out.contains(text) && ran.error.contains(encoding),
+            "{}{}",
+            ran.out,
+            ran.error
+        );
+    }
+
+    assert!(!mark(&folder, "1;błąd".as_bytes(), "").error.contains("UTF-8"));
+    assert_eq!(
+        mark(&folder, &["1;błąd ".as_bytes(), b"\xc5"].concat(), "").code,
+        2
+    );
+}
+
+#[test]
+fn an_exact_name_chooses_its_column_in_canvas() {
+    let book =
+        "Student,ID,Section,Raft 2 (7),Raft (8),Raft: extra (9)\nPoints Possible,,,10,5,20\nAl,1,A,,,\n";
+    let folder = class(book, &[("al_1_9_", "Al", RIGHT)]);
+    for (name, grade) in [("Raft", "2.00"), ("raft", "2.00"), ("extra", "8.00")] {
+        assert_eq!(
+            column(&run(&folder, &format!("{GRADE} --column {name}")).out, 3)[1],
+            grade
+        );
+    }
+}
+
+#[test]
+fn a_broken_solution_gets_a_row_whatever_its_name_and_folder() {
+    let good = solution("Al", RIGHT);
+    let broken = &good[..good.len() - 9];
+    for (others, dee) in [
+        (["a.ron", "b.ron"], broken),
+        (["a.ron", "b.ron"], "?"),
+        (["a/a.ron", "b/b.ron"], broken),
+    ] {
+        let paths = [others[0], others[1], "late/cy.ron"].map(|path| format!("class/{path}"));
+        let mut files: Vec<_> = paths.iter().map(|path| (&**path, &*good)).collect();
+        files.extend([("t.ron", TASK), ("class/late/dee.txt", dee)]);
+
+        let ran = run(folder_with(&files), "grade t.ron class --format csv");
+        assert_eq!(ran.out.matches("\nclass").count(), 4, "{}{}", ran.out, ran.error);
+    }
+}
+
+#[test]
+#[cfg(unix)]
+fn the_name_of_a_file_brings_no_control_character_into_any_output() {
+    let good = solution("Al", RIGHT);
+    let folder = folder_with(&[
+        ("t.ron", TASK),
+        ("class/a\x1b[2J.ron", &good),
+        ("class/b\x1b[2J.ron", "("),
+    ]);
+    for format in ["csv", "excel", "text", "json", "junit", "gradescope"] {
+        let ran = run(&folder, &format!("grade t.ron class --format {format}"));
+        assert!(!(ran.out + &ran.error).contains('\x1b'), "{format}");
+    }
+}
+
+#[test]
+fn a_handout_has_no_answer_of_a_note() {
+    let notes = r#"variants: {"n": ["2"]}, notes: [
+        (text: "Who wins?", answer: "SECRET {n}"),
+        (answer: Some(r"SECRET, (sure"), text: "And then?", lecture: (show: "Then?", say: ["SECRET"], then: "SECRET")),
+        "Write answer: yes.",
+    ], questions: [(text: "How?", right: Some("SECRET")), "#;
+    let task = TASK.replace("questions: [", notes);
+    let handout = run(folder_with(&[("t.ron", &task)]), "grade t.ron --handout").out;
+    assert!(!handout.contains("SECRET"), "{handout}");
+
+    let [original, copy] = [task, handout].map(|text| TaskText::of(text, "t").task(Some("Al")).unwrap());
+    let texts = |task: &Task| {
+        task.notes
+            .iter()
+            .map(|note| note.text.clone())
+            .collect::<Vec<_>>()
+    };
+    assert_eq!(
+        (texts(&copy), copy.start_hash()),
+        (texts(&original), original.start_hash())
+    );
 }

@@ -2,12 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use html_escape::encode_text;
-
+use super::comment::{self, Earlier};
 use super::{Columns, Gradebook, Maximum};
 use crate::grade::graded::{Graded, Row};
 use crate::grade::line_of;
-use crate::grade::marks::Outcome;
 use crate::grade::roster::{Person, Signature};
 
 /// What the teacher must know after the grades are entered.
@@ -43,6 +41,8 @@ enum Doubt<'a> {
     Unclear,
     #[error("Moodle has locked this grade")]
     Locked,
+    #[error("its comment has other points. Delete these from the comment")]
+    OtherPoints,
 }
 
 /// A submission, and the people who get its grade.
@@ -53,7 +53,8 @@ struct Claim<'a> {
 
 impl Gradebook {
     /// Fills in the points, scaled to the maximum. With `only_final`, a grade waits for all its marks.
-    pub(crate) fn fill(&mut self, rows: &[Row], only_final: bool) -> Filled {
+    /// With `replaces`, it also takes the place of a grade that may be the teacher's.
+    pub(crate) fn fill(&mut self, rows: &[Row], only_final: bool, replaces: bool) -> Filled {
         let mut filled = Filled::default();
         let mut claims = Vec::new();
         for row in rows {
@@ -108,8 +109,13 @@ impl Gradebook {
                 }
             }
             for person in people {
-                self.columns
-                    .enter(&mut self.sheet.rows[person.row], &row.file, graded, &mut filled);
+                self.columns.enter(
+                    &mut self.sheet.rows[person.row],
+                    &row.file,
+                    graded,
+                    replaces,
+                    &mut filled,
+                );
             }
         }
 
@@ -200,7 +206,7 @@ impl<'a> Claim<'a> {
 
 impl Columns {
     /// Enters a grade into the cells of one student.
-    fn enter(&self, cells: &mut [String], file: &str, graded: &Graded, filled: &mut Filled) {
+    fn enter(&self, cells: &mut [String], file: &str, graded: &Graded, replaces: bool, filled: &mut Filled) {
         let file = line_of(file);
         if self.lock.is_some_and(|place| cells[place].trim() == "No") {
             return filled.leave(&format!("{file}: {}", Doubt::Locked));
@@ -216,32 +222,36 @@ impl Columns {
             ));
         };
         let sign = if maximum.contains(',') { "," } else { "." };
-        let scaled = |graded: &Graded| format!("{:.2}", most * graded.points().share()).replace('.', sign);
+        let scaled = |share: f64| format!("{:.2}", most * share).replace('.', sign);
+        let grade = scaled(graded.points().share());
 
-        // A grade from a run without the table is ours to replace, if its comment is still there.
-        let unmarked = graded.unmarked();
-        let earlier = feedback(&unmarked);
-        let given = cells[self.grade].trim();
-        let has_earlier = self.feedback.is_some_and(|place| cells[place].contains(&earlier));
-        let is_ours = has_earlier && number(given) == number(&scaled(&unmarked));
-        let grade = scaled(graded);
-        if !(is_ours || ["", "-"].contains(&given) || number(given) == number(&grade)) {
-            let given = line_of(given);
-            return filled.remarks.push(format!(
-                "kept the grade {given} of {file}. Empty its cell to get {grade}"
-            ));
+        // A grade is ours to replace if it has the points of our comment beside it.
+        let earlier = self
+            .feedback
+            .and_then(|place| Earlier::find(&cells[place], graded));
+        let given = line_of(cells[self.grade].trim());
+        let is_ours = earlier
+            .as_ref()
+            .is_some_and(|own| own.place.is_some() && number(&given) == number(&scaled(own.share)));
+        let differs = !["", "-"].contains(&&*given) && number(&given) != number(&grade);
+        if differs && !is_ours && !replaces {
+            let remark =
+                format!("kept the grade {given} of {file}. Empty its cell, or add --replace, to get {grade}");
+            return filled.remarks.push(remark);
+        }
+        if earlier.as_ref().is_some_and(|own| own.place.is_none()) {
+            return filled.leave(&format!("{file}: {} (grade: {grade})", Doubt::OtherPoints));
+        }
+
+        if differs {
+            filled
+                .remarks
+                .push(format!("changed the grade of {file} from {given} to {grade}"));
         }
         cells[self.grade] = grade;
         filled.entered += 1;
-
-        // The teacher's own comment stays.
-        let text = feedback(graded);
-        match self.feedback.map(|place| &mut cells[place]) {
-            Some(cell) if cell.contains(&text) => {}
-            Some(cell) if has_earlier => *cell = cell.replace(&earlier, &text),
-            Some(cell) if cell.is_empty() => *cell = text,
-            Some(cell) => cell.extend([" ", &text]),
-            None => {}
+        if let Some(place) = self.feedback {
+            cells[place] = comment::entered(&cells[place], graded, earlier.and_then(|own| own.place));
         }
     }
 }
@@ -257,35 +267,4 @@ fn worth(row: &Row) -> String {
     graded
         .map(|graded| format!(" (points: {})", graded.points()))
         .unwrap_or_default()
-}
-
-/// Tells the student the points and what was missed, in HTML. It never names the right answer.
-fn feedback(graded: &Graded) -> String {
-    let grade = &graded.grade;
-    let mut parts = vec![graded.points().for_student()];
-    parts.extend(
-        grade
-            .faults
-            .iter()
-            .map(|fault| format!("No points for the goals: {fault}.")),
-    );
-
-    let missed = grade.goals.iter().filter(|goal| !goal.is_met);
-    parts.extend(missed.map(|goal| format!("Missed: {}.", goal.goal)));
-
-    for (place, mark) in graded.marks()[grade.goals.len()..].iter().enumerate() {
-        if let Some(marked) = graded.marked.get(&place) {
-            let text = format!(
-                "Question {}: {} of {}. {}",
-                place + 1,
-                marked.points,
-                mark.points,
-                marked.comment
-            );
-            parts.push(text.trim_end().to_owned());
-        } else if mark.outcome == Outcome::Failed {
-            parts.push(format!("Missed: {}", mark.name));
-        }
-    }
-    encode_text(&line_of(&parts.join(" "))).into_owned()
 }
