@@ -5,6 +5,7 @@ use std::io::{self, Write};
 use std::path::Path;
 
 use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
+use encoding_rs::Encoding;
 
 use super::line_of;
 use crate::save::TextError;
@@ -112,7 +113,7 @@ fn decoded(bytes: Vec<u8>) -> Result<(String, Option<Guess>), TextError> {
 
     let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
     detector.feed(&bytes, true);
-    let encoding = detector.guess(None, Utf8Detection::Deny);
+    let encoding: &Encoding = detector.guess(None, Utf8Detection::Deny);
     // Damaged UTF-8 must be refused. In other encodings, a few bytes look like UTF-8 by chance.
     let (valid, invalid) = bytes.utf8_chunks().fold((0, 0), |(valid, invalid), chunk| {
         let letters = chunk.valid().chars().filter(|letter| !letter.is_ascii());
