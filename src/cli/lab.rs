@@ -1,6 +1,7 @@
 //! `raft-play lab`: tests a program of the user, stage by stage.
 
 mod starters;
+mod told;
 
 use std::fs;
 use std::io::{self, Write};
@@ -13,7 +14,8 @@ use raft_play_files::__private::Score;
 use serde_json::json;
 
 pub use self::starters::Language;
-use super::fuzz::failure::explanation;
+use self::told::{News, Told};
+use super::fuzz::failure::{EXPLAINED_MAX, explanation};
 use super::{Format, GradeFormat};
 use crate::error::CliError;
 use crate::grade::marks::{self, Mark, Outcome, Points, Sheet};
@@ -167,6 +169,7 @@ pub(super) fn lab(
         args,
         revision: revision.unwrap_or(REVISION),
         interrupted: Arc::default(),
+        told: Told::default(),
         // A student needs one mistake at a time, but points need all tests.
         goes_on: args.stage == Some(ALL) || ![GradeFormat::Text, GradeFormat::Json].contains(&format),
         out: if format == GradeFormat::Text {
@@ -274,6 +277,7 @@ struct Tester<'a> {
     interrupted: Arc<AtomicBool>,
     /// True if a stage continues after a mistake.
     goes_on: bool,
+    told: Told,
     out: Box<dyn Write + 'a>,
 }
 
@@ -379,7 +383,8 @@ impl Tester<'_> {
                     "      but only the rules were checked: this test sets timers, and your program has its own"
                 )?;
             }
-            if let Some(step) = wrong_steps.iter().find(|step| is_told(number, step.rule)) {
+            wrong_steps.retain(|step| applies(number, step.rule));
+            if let Some(step) = wrong_steps.iter().find(|step| self.told.add_warning(step.rule)) {
                 writeln!(self.out, "      but a later stage can fail: {step}")?;
             }
         }
@@ -399,7 +404,9 @@ impl Tester<'_> {
         programs: &Programs,
     ) -> Result<Failure, CliError> {
         programs.check_starts().map_err(CliError::Usage)?;
-        mistake.wrong_steps.retain(|step| is_told(stage, step.rule));
+        mistake.wrong_steps.retain(|step| applies(stage, step.rule));
+        mistake.wrong_steps.truncate(EXPLAINED_MAX);
+
         let printed = programs.last_words().iter().filter(|_| mistake.is_protocol);
         let failure = Failure {
             expected: expected.to_owned(),
@@ -412,15 +419,33 @@ impl Tester<'_> {
             seed: mistake.seed,
             commands: self.args.out.join(file),
         };
-        writeln!(
-            self.out,
-            "FAIL  {expected}\n      {}",
-            failure.lines().join("\n      ")
-        )?;
+
         fs::create_dir_all(&self.args.out)?;
         let text = mistake.script.text_up_to(&failure.sentence, SCRIPT_BYTES_MAX);
         let text = text.map_err(|error| SaveError::Unsavable(error.to_string()))?;
         save::write_text(&failure.commands, &text, Overwrite::Replace)?;
+
+        let news = if mistake.is_protocol {
+            self.told.add_protocol(&failure.sentence, stage)
+        } else {
+            self.told.add_steps(&mistake.wrong_steps, stage)
+        };
+        let lines = match news {
+            News::All => failure.lines(),
+            News::Step(step) => vec![
+                format!("Also wrong, at {} s: {step}", step.at),
+                format!("{}: {}.", step.rule.section(), step.rule.sentence()),
+            ],
+            News::Nothing(earlier) => {
+                writeln!(
+                    self.out,
+                    "FAIL  {expected} (repeats a mistake of stage {earlier})"
+                )?;
+                return Ok(failure);
+            }
+        };
+        writeln!(self.out, "FAIL  {expected}\n      {}", lines.join("\n      "))?;
+
         let (nodes, seed, commands) = (mistake.nodes, failure.seed, failure.commands.display());
         writeln!(
             self.out,
@@ -432,7 +457,7 @@ impl Tester<'_> {
 }
 
 /// True if a broken rule is worth telling in a stage. Early programs have no timers yet.
-fn is_told(stage: usize, rule: StepRule) -> bool {
+fn applies(stage: usize, rule: StepRule) -> bool {
     !matches!(rule, StepRule::RunElectionTimer | StepRule::RunHeartbeatTimer) || stage_of(rule) <= stage
 }
 

@@ -144,6 +144,38 @@ fn all_stages_give_points_and_no_stage_is_an_error() {
     );
 }
 
+#[test]
+fn a_crash_is_told_once() {
+    if lacks_python() {
+        return;
+    }
+    let folder = folder_with(&[("raft.py", "input()\nraise SystemExit('a typing error')")]);
+    let out = run(&folder, &format!("lab all -- {} raft.py", python())).out;
+
+    assert_eq!(out.matches("To see it").count(), 1, "{out}");
+    assert_eq!(out.matches("(repeats a mistake of stage 1)").count(), 56, "{out}");
+}
+
+#[test]
+#[ignore = "minutes; tools/long-tests lab::"]
+fn all_stages_tell_each_of_two_mistakes_once() {
+    if lacks_python() {
+        return;
+    }
+    let names = [
+        "votedFor is not reset in a new term",
+        "a follower accepts commands",
+    ];
+    let mistakes = MISTAKES.iter().filter(|mistake| names.contains(&mistake.name));
+    let changes: Vec<_> = mistakes.flat_map(|mistake| mistake.changes).copied().collect();
+    let folder = folder_with(&[("raft.py", changed(&changes))]);
+    let out = run(&folder, &format!("lab all -- {} raft.py", python())).out;
+
+    assert_eq!(out.matches("because it still has its vote").count(), 1, "{out}");
+    assert_eq!(out.matches("To see it").count(), 2, "{out}");
+    assert!(out.matches("FAIL").count() > 15, "{out}");
+}
+
 /// Freedom that the paper leaves must not fail.
 #[test]
 #[ignore = "minutes; cargo test --test suite -- --ignored other_styles"]

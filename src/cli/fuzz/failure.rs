@@ -76,7 +76,7 @@ pub(super) fn write_down<M: Workload>(
 }
 
 /// Maximum number of wrong steps that explain a failure.
-const EXPLAINED_MAX: usize = 3;
+pub(in crate::cli) const EXPLAINED_MAX: usize = 3;
 
 /// Returns the first steps that break a rule of Figure 2, as sentences. They explain a failure. Leaves
 /// out the step that is the failure itself.
