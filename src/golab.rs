@@ -4,6 +4,8 @@
 //! Go and a patched runtime ([`toolchain`]). The Go files are in `assets/golab`.
 
 pub(crate) mod failure;
+pub(crate) mod finding;
+pub(crate) mod folders;
 pub(crate) mod network;
 pub(crate) mod output;
 pub(crate) mod run;
@@ -18,6 +20,7 @@ use std::sync::atomic::AtomicBool;
 use serde::Deserialize;
 use tempfile::TempDir;
 
+use self::folders::Folders;
 use self::run::{End, Ran};
 use self::solution::{Copied, Solution};
 use self::toolchain::Toolchain;
@@ -27,6 +30,7 @@ pub(crate) struct Lab<'a> {
     folder: TempDir,
     toolchain: Toolchain,
     copy: Copied,
+    folders: Folders,
     interrupted: &'a AtomicBool,
 }
 
@@ -50,6 +54,8 @@ pub(crate) struct Probe {
     pub(crate) remarks: Vec<String>,
     /// Parts that are not understood or not confirmed, although the rest works.
     pub(crate) warnings: Vec<String>,
+    /// The checks that are off in all runs, each with the reason.
+    pub(crate) unchecked: Vec<String>,
     /// The same for the Go side.
     known: String,
 }
@@ -64,11 +70,13 @@ impl<'a> Lab<'a> {
         let folder =
             tempfile::tempdir().map_err(|error| format!("can't create a temporary folder: {error}"))?;
         let toolchain = Toolchain::patched(folder.path(), &solution.folder())?;
+        let folders = Folders::of(solution.home(), &solution.folder());
         let copy = solution.copy_to(&folder.path().join("src"))?;
         let lab = Self {
             folder,
             toolchain,
             copy,
+            folders,
             interrupted,
         };
 
@@ -130,7 +138,11 @@ impl<'a> Lab<'a> {
 
     /// Repeats the run of [`test`](Self::test), with a log. Without a probe, it has no states.
     pub(crate) fn log(&self, test: &str, seed: u64, probe: Option<&Probe>) -> Result<Ran, String> {
-        self.run_as("log", test, seed, probe)
+        let ran = self.run_as("log", test, seed, probe)?;
+        if ran.output.has_unknown_snapshot() {
+            return self.run_as("log without entries", test, seed, probe);
+        }
+        Ok(ran)
     }
 
     fn run_as(&self, mode: &str, test: &str, seed: u64, probe: Option<&Probe>) -> Result<Ran, String> {

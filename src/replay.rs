@@ -78,6 +78,10 @@ pub(crate) struct Run {
     pub(crate) prints: Vec<RecordedPrint>,
     /// True if the text goes on after a violation, because the prints say how the run ended.
     pub(crate) goes_on: bool,
+    /// True if its source has compared the steps with Figure 2. The wrong ones are among the prints.
+    pub(crate) is_compared: bool,
+    /// If it is the run of a test that has failed: the time of the harm, or else its end.
+    pub(crate) fails_at: Option<crate::types::VirtualTime>,
 }
 
 /// Reads a log with one run. `-` means standard input.

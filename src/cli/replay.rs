@@ -173,6 +173,8 @@ impl<'a> Reading<'a> {
             names,
             prints,
             goes_on,
+            is_compared,
+            fails_at,
             ..
         } = read;
         let recording = Arc::new(recording);
@@ -223,8 +225,11 @@ impl<'a> Reading<'a> {
                 .names(),
             disabled_checks: checks(0..1),
             partial_checks: checks(1..recording.steps.len()),
-            compared_with_figure_2: recording.is_complete,
-            servers: Replayed::new(&recording, prints),
+            compared_with_figure_2: recording.is_complete || is_compared,
+            servers: Replayed {
+                fails_at,
+                ..Replayed::new(&recording, prints)
+            },
             recording,
             goes_on,
             suspicion,
@@ -356,6 +361,8 @@ pub(super) struct Replayed {
     pub(super) source: Arc<dyn ProgramSource>,
     count: u64,
     end: VirtualTime,
+    /// See [`Run::fails_at`].
+    pub(super) fails_at: Option<VirtualTime>,
 }
 
 impl Replayed {
@@ -368,6 +375,7 @@ impl Replayed {
             source: RecordedServers(Arc::clone(recording)).printing(prints.into()),
             count: recording.servers,
             end: ends.0.max(ends.1).unwrap_or_default(),
+            fails_at: None,
         }
     }
 

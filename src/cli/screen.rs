@@ -277,8 +277,15 @@ fn screen_of<M: Inspect + Default>(
         app.repeat_script(script);
     }
     if let Some(replayed) = replayed {
+        let until = match replayed.fails_at {
+            Some(at) => {
+                raft_play_screen::__private::show_as_failed(&mut app);
+                at
+            }
+            None => replayed.first_violation()?.0,
+        };
         app.repeat_later(Repeat {
-            until: replayed.first_violation()?.0,
+            until,
             events: u32::MAX,
             ..Repeat::default()
         });

@@ -17,8 +17,6 @@ static PATTERNS: LazyLock<[Regex; 3]> = LazyLock::new(|| {
 });
 /// Folders of Go's own files in a stack. The student's place comes after them.
 const LIBRARY: [&str; 5] = ["runtime/", "internal/", "sync/", "reflect/", "testing/"];
-/// Maximum number of broken rules that explain a failure. Later ones often follow from the first.
-const RULES_MAX: usize = 2;
 /// Maximum length of a sentence, in characters.
 const SENTENCE_MAX: usize = 300;
 
@@ -46,17 +44,6 @@ pub(crate) fn sentence(ran: &Ran) -> String {
         End::TooLarge => format!("stopped: it needs more than {} GiB of memory", MEMORY_MAX >> 30),
         End::Interrupted => "interrupted".to_owned(),
     }
-}
-
-/// Returns what may have led to a failure: the first broken rules, and goroutines that hang.
-pub(crate) fn clues(ran: &Ran) -> Vec<String> {
-    let mut lines = Vec::new();
-    for (at, broken) in ran.output.broken().take(RULES_MAX) {
-        lines.push(format!("At {at} s, {}.", broken.sentence));
-        lines.push(format!("  {}.", broken.demand()));
-    }
-    lines.extend(ran.output.hang());
-    lines
 }
 
 fn cause(lines: &[String]) -> String {

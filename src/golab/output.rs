@@ -1,18 +1,18 @@
 //! The output of a run: frames with a source, a time and a text. `SimFrame` in the runtime makes them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Read};
 use std::sync::LazyLock;
 
 use regex::Regex;
 use serde::Deserialize;
 
-use crate::playground::{RecordedPrint, StepRule};
+use super::finding::Broken;
+use crate::playground::RecordedPrint;
 use crate::types::{NodeId, VirtualTime};
 
 /// Sources of frames, as in `watch.go`. The others are servers, and 0 for the test.
 const NOTE: u8 = 252;
-const NETWORK: u8 = 253;
 const ALIVE: u8 = 254;
 const JSON: u8 = 255;
 
@@ -28,33 +28,16 @@ pub(crate) enum Note {
     Broken(Broken),
     /// The goroutines that have waited for long at this moment.
     Hang(Vec<String>),
-}
-
-/// A step against Figure 2.
-#[derive(Deserialize)]
-pub(crate) struct Broken {
-    /// The name of a [`StepRule`], or `ApplyInOrder`.
-    pub(crate) rule: String,
-    pub(crate) server: u64,
-    pub(crate) sentence: String,
-}
-
-impl Broken {
-    /// `None` for the order on `applyCh`, which is a guarantee.
-    pub(crate) fn step_rule(&self) -> Option<StepRule> {
-        StepRule::ALL
-            .iter()
-            .copied()
-            .find(|rule| rule.name() == self.rule)
-    }
-
-    /// Says what the paper demands.
-    pub(crate) fn demand(&self) -> String {
-        match self.step_rule() {
-            Some(rule) => format!("{} ({})", rule.sentence(), rule.section()),
-            None => "Each entry must arrive once and in order. Let a single goroutine send them".to_owned(),
-        }
-    }
+    /// What has not moved in the seconds before this moment.
+    Stall(Vec<String>),
+    /// The lines of the loops that a goroutine runs without a wait.
+    Loops(Vec<String>),
+    /// A check that is off, with the reason.
+    Unchecked(String),
+    /// For each running server, those that it reaches, with itself. A `NodeId` can't be a key in JSON.
+    Network(BTreeMap<u64, BTreeSet<NodeId>>),
+    /// The run has ended, because its log would be wrong after a snapshot.
+    UnknownSnapshot,
 }
 
 struct Frame {
@@ -89,7 +72,7 @@ impl Output {
             output.now = at;
             match source {
                 ALIVE => return,
-                JSON | NETWORK | NOTE => output.logged += length,
+                JSON | NOTE => output.logged += length,
                 _ => output.printed += length + size_of::<Frame>() as u64,
             }
             output.frames.push(Frame { source, at, text });
@@ -104,8 +87,7 @@ impl Output {
     /// Keeps the last frame, which can say why the test has failed.
     fn drop_earlier_prints(&mut self) {
         let last = self.frames.pop();
-        self.frames
-            .retain(|frame| matches!(frame.source, JSON | NETWORK | NOTE));
+        self.frames.retain(|frame| matches!(frame.source, JSON | NOTE));
         let text = b"(The earlier prints are left out, because there were too many.)\n".to_vec();
         self.frames.push(Frame {
             source: 0,
@@ -139,28 +121,61 @@ impl Output {
         notes
     }
 
-    /// Returns the first step against each rule, in order.
-    pub(crate) fn broken(&self) -> impl Iterator<Item = (VirtualTime, Broken)> {
-        self.notes().into_iter().filter_map(|(at, _, note)| match note {
-            Note::Broken(broken) => Some((at, broken)),
-            Note::Seen(_) | Note::Hang(_) => None,
+    /// Returns what `pick` takes from the notes, in order.
+    fn picked<T>(&self, pick: impl Fn(VirtualTime, Note) -> Option<T>) -> Vec<T> {
+        self.notes()
+            .into_iter()
+            .filter_map(|(at, _, note)| pick(at, note))
+            .collect()
+    }
+
+    /// Returns the first step against each rule, and the first harm of each kind, in order.
+    pub(crate) fn broken(&self) -> Vec<Broken> {
+        self.picked(|_, note| match note {
+            Note::Broken(broken) => Some(broken),
+            _ => None,
         })
     }
 
     /// Describes the goroutines that had waited for long at the end.
     pub(crate) fn hang(&self) -> Vec<String> {
-        let last = self
-            .notes()
-            .into_iter()
-            .rev()
-            .find_map(|(_, _, note)| match note {
-                Note::Hang(lines) => Some(lines),
-                Note::Seen(_) | Note::Broken(_) => None,
-            });
-        last.unwrap_or_default()
+        let mut all = self.picked(|_, note| match note {
+            Note::Hang(lines) => Some(lines),
+            _ => None,
+        });
+        all.pop().unwrap_or_default()
     }
 
-    /// Returns the printed lines, and the changes of the network. A line can be printed in pieces.
+    /// Describes what had not moved at the end.
+    pub(crate) fn stall(&self) -> Vec<String> {
+        let mut all = self.picked(|_, note| match note {
+            Note::Stall(lines) => Some(lines),
+            _ => None,
+        });
+        all.pop().unwrap_or_default()
+    }
+
+    /// Returns the lines of the loops that have run since the clock last moved.
+    pub(crate) fn loops(&self) -> Vec<String> {
+        let mut all = self.picked(|at, note| match note {
+            Note::Loops(lines) if at == self.now => Some(lines),
+            _ => None,
+        });
+        all.pop().unwrap_or_default()
+    }
+
+    pub(crate) fn unchecked(&self) -> Vec<String> {
+        self.picked(|_, note| match note {
+            Note::Unchecked(what) => Some(what),
+            _ => None,
+        })
+    }
+
+    pub(super) fn has_unknown_snapshot(&self) -> bool {
+        matches!(self.notes().last(), Some((.., Note::UnknownSnapshot)))
+    }
+
+    /// Returns the printed lines. A line can be printed in pieces.
     pub(crate) fn lines(&self) -> Vec<RecordedPrint> {
         let (mut lines, mut steps, mut begun) = (Vec::new(), 0, BTreeMap::<u8, Vec<u8>>::new());
         let mut add = |at, steps, source: u8, text: &[u8]| {
@@ -174,7 +189,6 @@ impl Output {
             match *source {
                 JSON => steps += 1,
                 NOTE => {}
-                NETWORK => add(*at, steps, 0, &[b"connected are ", &text[..]].concat()),
                 _ => {
                     let line = begun.entry(*source).or_default();
                     for piece in text.split_inclusive(|byte| *byte == b'\n') {

@@ -5,7 +5,6 @@
     reason = "a message for each print would take longer than the run"
 )]
 
-use std::fs;
 use std::io::{self, BufReader};
 use std::process::{Child, Command, Stdio};
 use std::sync::Mutex;
@@ -16,6 +15,7 @@ use std::time::{Duration, Instant};
 use crossbeam_channel::{RecvTimeoutError, bounded};
 
 use super::Lab;
+use super::folders::Copy;
 use super::output::Output;
 use crate::system::process::memory_of;
 
@@ -53,19 +53,18 @@ impl End {
 pub(crate) struct Ran {
     pub(crate) end: End,
     pub(crate) output: Output,
+    /// Its folders, if it has changed them.
+    pub(crate) changed: Option<Copy>,
 }
 
 impl Lab<'_> {
     pub(super) fn execute(&self, option: &str, seed: u64, variables: &[(&str, &str)]) -> Result<Ran, String> {
         let run = || {
-            // Some solutions create files. The tester of 2026 looks for `src` in its folder's path.
-            let own = tempfile::tempdir_in(self.folder.path())?;
-            let folder = own.path().join("src");
-            fs::create_dir(&folder)?;
+            let copy = self.folders.take(self.folder.path())?;
             let mut child = Command::new(self.tests())
                 .arg(option)
-                .current_dir(&folder)
-                .env("TMPDIR", &folder)
+                .current_dir(self.folders.package_in(&copy))
+                .env("TMPDIR", copy.temporary())
                 .env("VIS_ENABLE", "never")
                 .env("RAFT_PLAY_SEED", seed.to_string())
                 .env("RAFT_PLAY_OWN", &self.copy.own_files)
@@ -74,13 +73,18 @@ impl Lab<'_> {
                 .stdout(Stdio::piped())
                 .stderr(Stdio::null())
                 .spawn()?;
-            self.watch(&mut child)
+            let (end, output) = self.watch(&mut child)?;
+            Ok(Ran {
+                end,
+                output,
+                changed: self.folders.give_back(copy),
+            })
         };
-        run().map_err(|error| format!("can't run the tests in a temporary folder: {error}"))
+        run().map_err(|error: io::Error| format!("can't run the tests in a temporary folder: {error}"))
     }
 
     /// Reads the output until the process ends, or passes a limit.
-    fn watch(&self, child: &mut Child) -> io::Result<Ran> {
+    fn watch(&self, child: &mut Child) -> io::Result<(End, Output)> {
         const LOCK: &str = "neither thread panics with it";
         let mut pipe = BufReader::with_capacity(1 << 16, child.stdout.take().expect("it is piped"));
         let (output, (reading, ended)) = (Mutex::new(Output::default()), bounded::<()>(0));
@@ -120,9 +124,6 @@ impl Lab<'_> {
             End::Failed
         };
         let output = output.into_inner().expect(LOCK);
-        Ok(Ran {
-            end: stopped.unwrap_or(own),
-            output,
-        })
+        Ok((stopped.unwrap_or(own), output))
     }
 }

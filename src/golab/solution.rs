@@ -192,6 +192,12 @@ impl Solution {
         self.root.join(&self.tested)
     }
 
+    /// Returns the outermost folder that a test is likely to use. The module of the labs is in `src`.
+    pub(super) fn home(&self) -> &Path {
+        let above = self.root.parent().filter(|_| self.root.ends_with("src"));
+        above.unwrap_or(&self.root)
+    }
+
     /// Returns the package with `Make`. The first key-value lab has none.
     fn raft(&self) -> Option<String> {
         let make = pattern(MAKE);

@@ -209,6 +209,8 @@ pub(super) fn build(name: &str, events: Vec<Placed>, names: &Names) -> Result<Ru
         sources,
         prints,
         goes_on: false,
+        is_compared: false,
+        fails_at: None,
         recording: Recording {
             name: name.to_owned(),
             servers,

@@ -1,6 +1,7 @@
 //! `raft-play golab`, with a small framework and a Raft of our own. Faults are planted in a copy.
 
 mod mistakes;
+mod reports;
 mod styles;
 
 use std::collections::BTreeMap;
@@ -216,7 +217,7 @@ fn golab_reports_a_panic_a_flood_and_a_hang_and_lets_busy_loops_pass() {
         ),
         (
             "for i := 0; me == 0; i++ {\n}",
-            Some("stopped: the clock stood still for 10 s"),
+            Some("A goroutine runs a loop at raft.go:69, and never waits."),
         ),
         ("for t := time.Now(); time.Since(t) < time.Second; {\n}", None),
         ("go func() {\nfor !r.isKilled {\n}\n}()", None),

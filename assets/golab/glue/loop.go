@@ -3,3 +3,5 @@ package raft
 import "runtime"
 
 func raftPlayLoop() { runtime.SimLoop() }
+
+func raftPlayCount() { runtime.SimCount() }

@@ -5,10 +5,11 @@ package raftplay
 // Checks what arrives on applyCh, and tells it in the Story.
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"runtime"
-	"slices"
+	"strconv"
 	"strings"
 	"unsafe"
 )
@@ -17,61 +18,158 @@ import (
 type feed struct {
 	*server
 	message reflect.Type
-	// The last entry that has arrived. It is -1 after a restart, because a snapshot can precede the first.
+	// The last entry that has arrived, by itself or in a snapshot. It is -1 while that is unclear after a restart.
 	last int
-	// The snapshots that have arrived since. A service can refuse them.
-	snapshots []int
+	// The same in words, for a sentence about the next one.
+	before string
+	// The entry that follows if the service has refused the last snapshots.
+	unrefused int
+	// The lines that have sent the messages which are on their way, by their names.
+	senders map[string][][]uintptr
 	// The first entry that the Story has not told, or 0.
 	untold int
+}
+
+// A delivery is the command that has arrived first for an index.
+type delivery struct {
+	command any
+	server  int
 }
 
 var (
 	feedsByChannel = map[unsafe.Pointer]*feed{}
 	feeds          []*feed
+	deliveries     = map[int]delivery{}
 )
 
 func followApplied(s *server, applyCh reflect.Value) {
-	f := &feed{server: s, message: applyCh.Type().Elem()}
-	if slices.ContainsFunc(feeds, func(earlier *feed) bool { return earlier.id == s.id }) {
+	f := &feed{server: s, message: applyCh.Type().Elem(), before: "before entry 1", senders: map[string][][]uintptr{}}
+	if len(s.saved().Snapshot) > 0 {
 		f.last = -1
 	}
 	feeds = append(feeds, f)
 	feedsByChannel[applyCh.UnsafePointer()] = f
 
-	runtime.SimOnReceipt = func(channel, value unsafe.Pointer) {
-		if f := feedsByChannel[channel]; f != nil && !f.owner.Removed {
-			unnoticed(func() { f.receive(plain(reflect.NewAt(f.message, value))) })
+	_, hasIndex := f.message.FieldByName("CommandIndex")
+	if _, hasOldIndex := f.message.FieldByName("Index"); !hasIndex && !hasOldIndex {
+		unnoticed(func() { skips("the order on applyCh, because its messages have no CommandIndex") })
+	}
+
+	watch := func(handle func(*feed, reflect.Value)) func(channel, value unsafe.Pointer) {
+		return func(channel, value unsafe.Pointer) {
+			if f := feedsByChannel[channel]; f != nil && !f.owner.Removed {
+				unnoticed(func() { handle(f, plain(reflect.NewAt(f.message, value))) })
+			}
 		}
 	}
+	runtime.SimOnSend, runtime.SimOnReceipt = watch((*feed).send), watch((*feed).receive)
+}
+
+// contentOf returns a name for a message, and its index. That is -1 for one that the tester ignores.
+func contentOf(message reflect.Value) (name string, index int, isSnapshot bool) {
+	get := func(name string) int { return number(message.FieldByName(name)) }
+	switch {
+	case get("SnapshotValid") != 0:
+		return "a snapshot through entry " + strconv.Itoa(get("SnapshotIndex")), get("SnapshotIndex"), true
+	case get("CommandValid") != 0:
+		index = get("CommandIndex")
+	case get("Index") > 0: // Older labs have only this field.
+		index = get("Index")
+	default:
+		index = -1
+	}
+	return "entry " + strconv.Itoa(index), index, false
+}
+
+// send is called on the goroutine that sends.
+func (f *feed) send(message reflect.Value) {
+	calls := make([]uintptr, 12)
+	name, _, _ := contentOf(message)
+	f.senders[name] = append(f.senders[name], calls[:runtime.Callers(4, calls)])
+}
+
+// takeSender returns the calls that have sent the oldest message with this name.
+func (f *feed) takeSender(name string) []uintptr {
+	senders := f.senders[name]
+	delete(f.senders, name)
+	if len(senders) == 0 {
+		return nil
+	}
+
+	if len(senders) > 1 {
+		f.senders[name] = senders[1:]
+	}
+	return senders[0]
 }
 
 func (f *feed) receive(message reflect.Value) {
-	get := func(name string) int { return number(message.FieldByName(name)) }
-	if get("SnapshotValid") != 0 {
-		tellApplied()
-		tell("applyCh: S%d snapshot through %d", f.id, get("SnapshotIndex"))
-		f.snapshots = append(f.snapshots, get("SnapshotIndex"))
-		return
-	}
-
-	// Older labs have only the field Index.
-	index := max(get("CommandValid")*get("CommandIndex"), get("Index"))
-	if index <= 0 {
-		return
-	}
-	if f.last >= 0 && index != f.last+1 && !slices.Contains(f.snapshots, index-1) {
-		tellApplied()
-		before := "before entry 1"
-		if f.last > 0 {
-			before = fmt.Sprint("after entry ", f.last)
+	name, index, isSnapshot := contentOf(message)
+	calls := f.takeSender(name)
+	describe := func() string {
+		if line := lineOf(calls); line != "" {
+			return fmt.Sprintf("%s (sent at %s)", name, line)
 		}
-		f.breaks("ApplyInOrder", "delivers entry %d on applyCh %s", index, before)
+		return name
 	}
 
-	f.last, f.snapshots = index, nil
-	if f.untold == 0 {
-		f.untold = index
+	switch {
+	case isSnapshot:
+		tellApplied()
+		tell("applyCh: S%d snapshot through %d", f.id, index)
+		f.last, f.before = index, "after "+describe()
+	case index >= 0:
+		f.checkOrder(index, describe)
+		f.checkCommand(index, message.FieldByName("Command"))
+		f.last, f.before, f.unrefused = index, "", index+1
+		f.untold = cmp.Or(f.untold, index)
 	}
+}
+
+func (f *feed) checkOrder(index int, describe func() string) {
+	if f.last < 0 && known.Snapshots && f.isChecked() {
+		// The tester has read the saved snapshot itself.
+		if _, base, _ := f.layout(); index <= base {
+			f.last, f.before = base, fmt.Sprint("after its restart with a snapshot through entry ", base)
+		}
+	}
+	if f.last < 0 || index == f.last+1 {
+		return
+	}
+
+	tellApplied()
+	harm := f.finding("ApplyInOrder", scope{}, "delivers %s on applyCh %s", describe(), cmp.Or(f.before, fmt.Sprint("after entry ", f.last)))
+
+	// Some testers ignore an entry 0. With CondInstallSnapshot, a service can refuse a snapshot.
+	mayRefuse := f.rf.IsValid() && f.rf.MethodByName("CondInstallSnapshot").IsValid()
+	harm.IsDoubtful = index == 0 || mayRefuse && f.before != "" && f.last > 0 && index >= f.unrefused
+	harm.report()
+}
+
+func (f *feed) checkCommand(index int, command reflect.Value) {
+	if !command.IsValid() || !command.CanInterface() {
+		return
+	}
+
+	first, isKnown := deliveries[index]
+	if !isKnown {
+		deliveries[index] = delivery{command.Interface(), f.id}
+	} else if !broken["SameCommands"] && !reflect.DeepEqual(first.command, command.Interface()) {
+		// Its commit can be newer than the last look at its state.
+		if f.isChecked() {
+			f.checkState()
+		}
+		f.harms("SameCommands", causesInLog(index), "delivers another command as entry %d than S%d has", index, first.server)
+	}
+}
+
+// delivered returns the last entry that has arrived on the applyCh of a server, or -1 if that is unclear.
+func (s *server) delivered() int {
+	for _, f := range feeds {
+		if f.server == s {
+			return f.last
+		}
+	}
+	return -1
 }
 
 // tellApplied writes one line for all entries since the last call.

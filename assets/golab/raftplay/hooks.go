@@ -53,6 +53,7 @@ func init() {
 	if text := cmp.Or(built, os.Getenv("RAFT_PLAY_KNOWN")); text != "" {
 		check(json.Unmarshal(must(base64.StdEncoding.DecodeString(text)), &known))
 	}
+	known.HidesLog = known.HidesLog || mode == "log without entries"
 	if built != "" {
 		awaitStart()
 	}
@@ -71,6 +72,7 @@ func Begin() {
 		driver = selfTest
 	default:
 		followSyncs()
+		followLoops()
 		go driveTests()
 		return
 	}

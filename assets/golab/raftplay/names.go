@@ -191,19 +191,28 @@ func canBe(v reflect.Value, meaning string) bool {
 // ask ends the process with a question about a meaning.
 func ask(v reflect.Value, meaning, doubt string) { fail("%s", question(v, meaning, doubt)) }
 
-func question(v reflect.Value, meaning, doubt string) string {
-	t := pointee(v.Type())
-	var fitting []string
+// candidates returns the fields with which the student can answer a question about a meaning.
+func candidates(t reflect.Type, meaning string) (names []string) {
+	at := place{t, meaning}
+	seen, isSeen := behaving[at]
 	for _, p := range fields(t) {
-		if fits(meaning, p.in) && p.name != "me" && p.name != "dead" {
-			fitting = append(fitting, p.name)
+		isRefuted := paths[at] != nil && paths[at].name == p.name || isSeen && !slices.Contains(seen, p.name)
+		if fits(meaning, p.in) && p.name != "me" && p.name != "dead" && !isRefuted {
+			names = append(names, p.name)
 		}
 	}
-	if fitting == nil {
-		return fmt.Sprintf("%s has no field that can be `%s`. raft-play needs the structs of Figure 2", t.Name(), meaning)
+	return names
+}
+
+// question is a statement if no answer can be right.
+func question(v reflect.Value, meaning, doubt string) string {
+	t := pointee(v.Type())
+	names := candidates(t, meaning)
+	if names == nil {
+		return fmt.Sprintf("%s has no field that behaves like `%s`. raft-play needs the structs of Figure 2", t.Name(), meaning)
 	}
 	return fmt.Sprintf("which field of %s is `%s`? It can't be told, because %s. Add --map %s=FIELD, with one of: %s",
-		t.Name(), meaning, doubt, meaning, strings.Join(fitting, ", "))
+		t.Name(), meaning, doubt, meaning, strings.Join(names, ", "))
 }
 
 func plain(v reflect.Value) reflect.Value {

@@ -41,7 +41,8 @@ type prober struct {
 	begun     int64
 }
 
-var remarks, warnings = []string{}, []string{}
+// The texts of `unchecked` follow "Not checked:".
+var remarks, warnings, unchecked = []string{}, []string{}, []string{}
 
 // isReadable is false if the log has a form that a program can't report.
 var isReadable = true
@@ -62,7 +63,7 @@ func report(question string) {
 	learnt, _ := json.Marshal(known)
 	text, _ := json.Marshal(object{
 		"question": question, "has_log": isReadable, "fields": found, "remarks": remarks, "warnings": slices.Compact(warnings),
-		"known": base64.StdEncoding.EncodeToString(learnt),
+		"unchecked": unchecked, "known": base64.StdEncoding.EncodeToString(learnt),
 	})
 	runtime.SimFrame(jsonFrame, text)
 	os.Exit(0)
@@ -107,6 +108,7 @@ func probe() {
 	commits := p.learnLog(leader)
 	known.Saves = len(leader.saved().State) > 0 && os.Getenv("RAFT_PLAY_UNSAVED") == ""
 	if !known.Saves {
+		unchecked = append(unchecked, "saves, because the Persister is not used")
 		remark("The Persister is not used. In a program, raft-play keeps term, vote and log through a crash")
 	} else if commits {
 		p.learnSnapshots(leader)
@@ -186,6 +188,7 @@ func (p *prober) learnStart(s *server) {
 	p.follower = valueOf(need(s.rf, "role"))
 	known.TermShift = -number(need(s.rf, "currentTerm"))
 	if known.HidesLog = !canBe(s.rf, "log"); known.HidesLog {
+		unchecked = append(unchecked, "handlers, logs and commits, because the log is not a slice of structs")
 		warn("Your log is not a slice of structs, so only roles, terms and votes are shown and checked")
 	} else {
 		known.Dummies = need(s.rf, "log").Len()
@@ -207,7 +210,10 @@ func (p *prober) learnCandidate(s *server, args reflect.Value) {
 		return
 	}
 	if term != s.term() {
-		ask(s.rf, "currentTerm", fmt.Sprintf("a server in term %d asks for votes in term %d. Pre-votes are not supported", s.term(), term))
+		if candidates(pointee(s.rf.Type()), "currentTerm") != nil {
+			ask(s.rf, "currentTerm", "the field with the usual name differs from the term of a candidate's request")
+		}
+		fail("a server in term %d asks for votes in term %d. Pre-votes are not supported", s.term(), term)
 	}
 	if role := valueOf(need(s.rf, "role")); role != p.follower {
 		known.Candidate = role
@@ -335,26 +341,36 @@ func (p *prober) learnSnapshots(s *server) {
 	if known.TermInLog = termOf(term) != lastTerm && known.SnapshotDummies == 1; known.TermInLog {
 		term = field(log.Index(0), "entry.term")
 	}
-	handler := s.rf.MethodByName(known.Handlers[installSnapshot])
-	has := func(meaning string) bool { return field(reflect.New(pointee(handler.Type().In(0))), meaning).IsValid() }
+	known.Snapshots = isNear(named) && known.SnapshotDummies >= 0
+	known.SnapshotShift = index - number(named)
+
+	// The checks need only the index. The screen and a program also need the term and the request.
+	raft := pointee(s.rf.Type())
 	var missing []string
-	for meaning, isFound := range map[string]bool{
-		"snapshotIndex":     isNear(named) && known.SnapshotDummies >= 0,
-		"snapshotTerm":      termOf(term) == lastTerm,
-		"data":              handler.IsValid(),
-		"lastIncludedIndex": !handler.IsValid() || has("lastIncludedIndex"),
-		"lastIncludedTerm":  !handler.IsValid() || has("lastIncludedTerm"),
-	} {
-		if !isFound {
-			missing = append(missing, "--map "+meaning+"=FIELD")
+	require := func(isFound bool, in reflect.Type, meaning string) {
+		if names := candidates(in, meaning); !isFound && names != nil {
+			missing = append(missing, fmt.Sprintf("add --map %s=FIELD, with one of: %s", meaning, strings.Join(names, ", ")))
+		} else if !isFound {
+			missing = append(missing, fmt.Sprintf("%s has no field that behaves like `%s`", in.Name(), meaning))
 		}
 	}
-	if slices.Sort(missing); missing != nil {
-		known.HidesLog = true
-		warn("Snapshots are off, and `show` has no logs, until you add %s", strings.Join(missing, " "))
+	require(known.Snapshots, raft, "snapshotIndex")
+	require(termOf(term) == lastTerm, raft, "snapshotTerm")
+	known.ShowsSnapshots = missing == nil
+
+	if handler := s.rf.MethodByName(known.Handlers[installSnapshot]); handler.IsValid() {
+		args := reflect.New(pointee(handler.Type().In(0)))
+		for _, meaning := range []string{"lastIncludedIndex", "lastIncludedTerm"} {
+			require(field(args, meaning).IsValid(), pointee(args.Type()), meaning)
+		}
+		if known.SendsRest = field(args, "entries").IsValid(); known.SendsRest {
+			warn("Your InstallSnapshot also carries entries. A program can't do that, so it takes no snapshots")
+		}
+	} else {
+		missing = append(missing, "no RPC carries a snapshot")
 	}
-	if known.SendsRest = handler.IsValid() && has("entries"); known.SendsRest {
-		warn("Your InstallSnapshot also carries entries. A program can't do that, so it takes no snapshots")
+
+	if known.Installs = missing == nil; !known.Installs {
+		warn("A program takes no snapshots, and `show` lacks them: %s", strings.Join(missing, "; "))
 	}
-	known.Snapshots, known.SnapshotShift = !known.HidesLog, index-number(named)
 }

@@ -84,7 +84,7 @@ func runProgram() {
 	_, p.applied, _ = p.layout()
 	p.followed = p.term()
 	supports := []string{"clock", "labrpc"}
-	if known.Snapshots && !known.SendsRest {
+	if known.Installs && !known.SendsRest {
 		supports = append(supports, "snapshots")
 	}
 	// No goroutine runs before the first wake, because some servers begin an election at once.

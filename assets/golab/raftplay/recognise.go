@@ -158,6 +158,9 @@ func (r *recogniser) play() {
 	r.findSnapshots(old, oldTerm)
 }
 
+// behaving has the fields that fit all clues for a meaning. It lacks those that the story has not come to.
+var behaving = map[place][]string{}
+
 // A clue says whether a field can have a meaning.
 type clue func(p *path) bool
 
@@ -183,6 +186,7 @@ func (r *recogniser) settle(v reflect.Value, meaning string, clues ...clue) {
 		}
 	}
 
+	behaving[at] = fitting
 	found := search(at)
 	own, _, _ := strings.Cut(known.Mapping[meaning], "=")
 	switch {

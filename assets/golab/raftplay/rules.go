@@ -10,6 +10,7 @@ package raftplay
 import (
 	"bytes"
 	"fmt"
+	"math"
 	"reflect"
 	"runtime"
 )
@@ -33,26 +34,23 @@ var (
 	granted = map[ballot]int{}
 	// The last entry that a follower has acknowledged.
 	acknowledged = map[ballot]int{}
-	broken       = map[string]bool{}
+	// The highest term in which each server has asked for votes.
+	actedIn = map[int]int{}
+	// The number of requests that were handled, and of those whose handlers have waited.
+	handled, interrupted int
 	// True from the first snapshot on that we could misread.
 	areIndicesUnclear bool
 )
-
-// breaks reports each rule once. The sentence follows the name of the server.
-func (s *server) breaks(rule, format string, values ...any) {
-	if !broken[rule] {
-		broken[rule] = true
-		sentence := fmt.Sprintf("S%d ", s.id) + fmt.Sprintf(format, values...)
-		note(object{"Broken": object{"rule": rule, "server": s.id, "sentence": sentence}})
-	}
-}
 
 // isChecked is false while the state can be in the middle of a change.
 func (s *server) isChecked() bool {
 	if !isUnderstood() || known.HidesLog || !s.rf.IsValid() || s.owner.Removed || s.owner.Late > 0 {
 		return false
 	}
-	areIndicesUnclear = areIndicesUnclear || s.hasUnclearSnapshot()
+	if !areIndicesUnclear && s.hasUnclearSnapshot() {
+		areIndicesUnclear = true
+		skips("handlers, logs and commits after the first snapshot, because its index is unclear")
+	}
 	return !areIndicesUnclear
 }
 
@@ -80,11 +78,16 @@ func (s *server) termAt(index int) int {
 	return 0
 }
 
+func (s *server) commitIndex() int {
+	_, base, _ := s.layout()
+	return max(indexOf(need(s.rf, "commitIndex")), base)
+}
+
 // checkState compares the state with that at the last call, and returns it.
 func (s *server) checkState() glance {
 	_, base, _ := s.layout()
 	now := glance{
-		term: s.term(), commit: max(indexOf(need(s.rf, "commitIndex")), base), base: base,
+		term: s.term(), commit: s.commitIndex(), base: base,
 		last: s.lastIndex(), lastTerm: s.termAt(s.lastIndex()),
 		vote: s.vote(), leads: s.role() == "leader", saved: s.saved().State, turn: runtime.SimTurn(),
 	}
@@ -93,16 +96,35 @@ func (s *server) checkState() glance {
 
 	switch {
 	case now.term < before.term:
-		s.breaks("TermIncreases", "goes back from term %d to term %d", before.term, now.term)
+		s.breaks("TermIncreases", scope{term: before.term}, "goes back from term %d to term %d", before.term, now.term)
 	case now.commit < before.commit:
-		s.breaks("CommitIncreases", "reduces commitIndex from %d to %d", before.commit, now.commit)
+		s.breaks("CommitIncreases", scope{}, "reduces commitIndex from %d to %d", before.commit, now.commit)
 	case now.commit > max(before.commit, base) && now.leads && before.leads && now.term == before.term:
-		s.checkCommit(now)
+		s.checkCommit(now, scope{first: before.commit + 1, last: now.commit})
 	}
+
+	if now.leads {
+		s.checkLeader(now.term)
+	}
+	s.checkCommitments(before.commit, now)
 	return now
 }
 
-func (s *server) checkCommit(now glance) {
+// checkRestart must be called when Make has returned.
+func (s *server) checkRestart() {
+	if term := actedIn[s.id]; isUnderstood() && s.term() < term {
+		s.breaks("SaveBeforeSending", scope{term: term}, "restarts in term %d, although it has voted in term %d", s.term(), term)
+	}
+}
+
+func (s *server) describeMatchIndex() string {
+	if matched := field(s.rf, "matchIndex"); matched.IsValid() {
+		return fmt.Sprint(". Its matchIndex is ", matched)
+	}
+	return ""
+}
+
+func (s *server) checkCommit(now glance, entries scope) {
 	term := s.termAt(now.commit)
 	copies := 0
 	for _, other := range newest {
@@ -114,15 +136,11 @@ func (s *server) checkCommit(now glance) {
 	}
 
 	if count := s.peers.Len(); term == 0 {
-		s.breaks("CommitMajority", "commits entry %d, but its log ends with entry %d", now.commit, now.last)
+		s.breaks("CommitMajority", entries, "commits entry %d, but its log ends with entry %d", now.commit, now.last)
 	} else if 2*copies <= count {
-		belief := ""
-		if matched := field(s.rf, "matchIndex"); matched.IsValid() {
-			belief = fmt.Sprint(". Its matchIndex is ", matched)
-		}
-		s.breaks("CommitMajority", "commits entry %d, but only %d of %d servers have it%s", now.commit, copies, count, belief)
+		s.breaks("CommitMajority", entries, "commits entry %d, but only %d of %d servers have it%s", now.commit, copies, count, s.describeMatchIndex())
 	} else if term != now.term && copies < count {
-		s.breaks("CommitOwnTerm", "commits entry %d of term %d by counting its copies in term %d", now.commit, term, now.term)
+		s.breaks("CommitOwnTerm", entries, "commits entry %d of term %d by counting its copies in term %d", now.commit, term, now.term)
 	}
 }
 
@@ -131,6 +149,14 @@ func checkCall(way link, args reflect.Value) func(reply reflect.Value) {
 	s, kind, term := way.from, kindOf(args), termOf(field(args, "term"))
 	if s.isChecked() {
 		s.checkState()
+	}
+
+	isCurrent := term == s.term() && !s.owner.Removed && s.owner.Late == 0
+	if kind == requestVote && isCurrent && int(s.vote()) == s.id {
+		actedIn[s.id] = max(actedIn[s.id], term)
+	} else if kind == requestVote && isCurrent && s.vote() == 0 {
+		// This does no harm if its role keeps a candidate from voting.
+		s.finding("VoteForSelf", scope{term: term}, "asks for votes in term %d, but its votedFor is empty", term).remember()
 	}
 
 	if kind == appendEntries && !s.owner.Removed {
@@ -143,22 +169,29 @@ func checkCall(way link, args reflect.Value) func(reply reflect.Value) {
 		switch count := s.peers.Len(); {
 		case 2*votes > count || term == 0 || broken["VoteOnce"]:
 		case s.role() == "leader":
-			s.breaks("MajorityOfVotes", "sends AppendEntries in term %d, in which only %d of %d servers have voted for it", term, votes, count)
+			s.breaks("MajorityOfVotes", scope{term: term}, "sends AppendEntries in term %d, in which only %d of %d servers have voted for it", term, votes, count)
 		default:
-			s.breaks("OnlyLeadersAppend", "sends AppendEntries with term %d, but has never led that term. It is a %s", term, s.role())
+			s.breaks("OnlyLeadersAppend", overwritten(args), "sends AppendEntries with term %d, but has never led that term. It is a %s", term, s.role())
+		}
+		if isCurrent && s.role() == "leader" {
+			s.checkLeader(term)
 		}
 	}
 
 	return func(reply reflect.Value) {
-		if kind != requestVote || !agrees(kind, reply) {
-			return
+		if kind == requestVote && agrees(kind, reply) {
+			newest[way.to].votes(term, s.id)
 		}
-		voter := ballot{way.to, term}
-		if first := granted[voter]; first != 0 && first != s.id {
-			newest[way.to].breaks("VoteOnce", "votes for both S%d and S%d in term %d", first, s.id, term)
-		}
-		granted[voter] = s.id
 	}
+}
+
+// overwritten returns the entries that AppendEntries can replace or delete. A heartbeat has none.
+func overwritten(args reflect.Value) scope {
+	entries, previous := field(args, "entries"), field(args, "prevLogIndex")
+	if known.HidesLog || !entries.IsValid() || !previous.IsValid() || entries.Len() == 0 {
+		return scope{}
+	}
+	return scope{first: indexOf(previous) + 1, last: math.MaxInt}
 }
 
 // A handling is a request with the state of its receiver before and after the handler.
@@ -209,10 +242,17 @@ func (h *handling) check(reply reflect.Value) {
 	h.after = h.checkState()
 	isAccepted := agrees(h.kind, reply)
 	if isAccepted && h.term < h.before.term {
-		h.breaks("RefuseOldTerm", "accepts %s of term %d, but it is in term %d", h.kind, h.term, h.before.term)
+		h.breaks("RefuseOldTerm", h.spoiled(), "accepts %s of term %d, but it is in term %d", h.kind, h.term, h.before.term)
 		return
 	}
-	if h.before.turn != h.after.turn {
+	if h.kind == appendEntries && h.term == h.after.term {
+		h.noteReply(isAccepted, func() string { return literally(reply) })
+	}
+
+	if handled++; h.before.turn != h.after.turn {
+		if interrupted++; handled > 20 && 2*interrupted > handled {
+			skips("most steps of handlers, because these wait for other goroutines")
+		}
 		return
 	}
 
@@ -220,6 +260,14 @@ func (h *handling) check(reply reflect.Value) {
 	if h.kind == appendEntries && h.term == h.after.term {
 		h.checkEntries(isAccepted)
 	}
+}
+
+// spoiled returns what a request can spoil if it is wrongly accepted.
+func (h *handling) spoiled() scope {
+	if h.kind == requestVote {
+		return scope{term: h.term}
+	}
+	return scope{first: min(h.index, h.before.commit) + 1, last: max(h.end, h.before.last)}
 }
 
 func (h *handling) checkBallot(isAccepted bool) {
@@ -230,14 +278,16 @@ func (h *handling) checkBallot(isAccepted bool) {
 
 	switch {
 	case before.term == after.term && before.vote != 0 && after.vote == 0:
-		h.breaks("RecordVote", "clears its vote for S%d at %s, although it stays in term %d", before.vote, h.kind, after.term)
+		h.breaks("RecordVote", scope{term: after.term}, "clears its vote for S%d at %s, although it stays in term %d", before.vote, h.kind, after.term)
 	case h.kind == requestVote && isAccepted && isNewVote && before.lastTerm > 0 && isOutdated:
-		h.breaks("UpToDateCheck", "votes for a log that ends with entry %d of term %d, but its own ends with entry %d of term %d",
+		h.breaks("UpToDateCheck", scope{term: h.term, first: 1, last: before.last},
+			"votes for a log that ends with entry %d of term %d, but its own ends with entry %d of term %d",
 			h.index, h.indexTerm, before.last, before.lastTerm)
 	case h.kind == requestVote && isUnsaved && isNewVote:
-		h.breaks("SaveBeforeSending", "grants its vote in term %d, but does not save it", after.term)
+		h.breaks("SaveBeforeSending", scope{term: after.term, needsRestart: true}, "grants its vote in term %d, but does not save it", after.term)
 	case isUnsaved && after.last > before.last:
-		h.breaks("SaveBeforeSending", "acknowledges entry %d, but does not save it", after.last)
+		h.breaks("SaveBeforeSending", scope{first: before.last + 1, last: after.last, needsRestart: true},
+			"acknowledges entry %d, but does not save it", after.last)
 	}
 }
 
@@ -245,16 +295,17 @@ func (h *handling) checkEntries(isAccepted bool) {
 	own := ballot{h.id, h.term}
 	isMatch := h.index <= h.before.base || h.ownTerm == h.indexTerm && h.index <= h.before.last
 	if through := min(acknowledged[own], h.before.last); h.after.last < through {
-		h.breaks("DeleteOnlyConflicts", "deletes entry %d, which it has acknowledged to this leader, at a request that ends with entry %d", through, h.end)
+		h.breaks("DeleteOnlyConflicts", scope{first: h.after.last + 1, last: through},
+			"deletes entry %d, which it has acknowledged to this leader, at a request that ends with entry %d", through, h.end)
 	}
 
 	switch {
 	case !isAccepted || h.index < h.before.base:
 		return
 	case !isMatch:
-		h.breaks("ConsistencyCheck", "accepts AppendEntries with %d entries after entry %d of term %d, which its log lacks", h.end-h.index, h.index, h.indexTerm)
+		h.breaks("ConsistencyCheck", h.spoiled(), "accepts AppendEntries with %d entries after entry %d of term %d, which its log lacks", h.end-h.index, h.index, h.indexTerm)
 	case h.end > max(h.index, h.after.base) && h.termAt(h.end) != h.endTerm:
-		h.breaks("StoreEntries", "acknowledges entry %d of term %d, which its log lacks", h.end, h.endTerm)
+		h.breaks("StoreEntries", h.spoiled(), "acknowledges entry %d of term %d, which its log lacks", h.end, h.endTerm)
 	default:
 		acknowledged[own] = max(acknowledged[own], h.end)
 	}
@@ -262,6 +313,6 @@ func (h *handling) checkEntries(isAccepted bool) {
 	// An entry of the current term is from this leader, and so are all before it (§5.3).
 	isOfLeader := h.after.commit <= h.after.last && h.after.lastTerm == h.term
 	if commit := h.after.commit; commit > max(h.before.commit, h.end, acknowledged[own]) && !isOfLeader {
-		h.breaks("CommitWithinRequest", "sets commitIndex to %d, but the request ends with entry %d", commit, h.end)
+		h.breaks("CommitWithinRequest", scope{first: h.end + 1, last: commit}, "sets commitIndex to %d, but the request ends with entry %d", commit, h.end)
 	}
 }

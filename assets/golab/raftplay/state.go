@@ -28,8 +28,10 @@ var known struct {
 	TermShift, IndexShift, LastIndexShift, SnapshotShift int
 	// Entries before the first real one, without and with a snapshot.
 	Dummies, SnapshotDummies int
-	// Snapshots is true if they are taken and understood, HidesLog if the log can't always be read.
+	// Snapshots is true if they are taken and their index is known, HidesLog if the log can't always be read.
 	Snapshots, HidesLog bool
+	// ShowsSnapshots is true if their terms are known, and Installs if their request is understood, too.
+	ShowsSnapshots, Installs bool
 	// These are true if the first entry has the index or the term of the snapshot.
 	IndexInLog, TermInLog bool
 	// SendsRest is true if InstallSnapshot also carries entries, which the protocol does not have.

@@ -8,9 +8,9 @@ package raftplay
 import (
 	"encoding/json"
 	"fmt"
+	"os"
 	"reflect"
 	"runtime"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -18,10 +18,9 @@ import (
 
 // Sources of frames. The others are the servers that print, and 0 for the test.
 const (
-	noteFrame    = 252
-	networkFrame = 253
-	aliveFrame   = 254
-	jsonFrame    = 255
+	noteFrame  = 252
+	aliveFrame = 254
+	jsonFrame  = 255
 )
 
 // A watched server is one that has not crashed.
@@ -33,11 +32,12 @@ type watched struct {
 }
 
 var (
-	isLogged = mode == "log"
+	isLogged = strings.HasPrefix(mode, "log")
 	running  = map[int]*watched{}
 	senders  = map[string]int{} // by the receiver and the text of a request
 	enabled  = map[any]bool{}   // by the name of a ClientEnd
-	network  string
+	// The last network that was written.
+	network string
 	// The last refusal on each link that the Story has told.
 	refusals = map[[2]int]string{}
 	// Whether a link has changed, and whether the tester has connected the servers yet.
@@ -59,6 +59,7 @@ func driveTests() {
 		if next < 0 || next > alive {
 			unnoticed(func() {
 				tellApplied()
+				checkStalls()
 				checkHangs(next < 0)
 			})
 		}
@@ -86,7 +87,7 @@ func unnoticed(look func()) {
 }
 
 // note writes a Note of output.rs.
-func note(value object) { runtime.SimFrame(noteFrame, must(json.Marshal(value))) }
+func note(value any) { runtime.SimFrame(noteFrame, must(json.Marshal(value))) }
 
 // tell adds a line to the Story.
 func tell(format string, values ...any) {
@@ -118,6 +119,11 @@ func (w *watched) look(line object) {
 	}
 	w.receipt = nil
 	if isUnderstood() {
+		if !known.ShowsSnapshots && !known.HidesLog && len(w.saved().Snapshot) > 0 {
+			// The states would be wrong from here on. raft-play repeats the run without the entries.
+			note("UnknownSnapshot")
+			os.Exit(0)
+		}
 		if now, hasLogChanged := w.state(); hasLogChanged || now.facts != w.last || line != nil {
 			if line == nil {
 				line = object{}
@@ -142,6 +148,7 @@ func watchStart(s *server) {
 	s.owner.Low = s.rf.Pointer()
 	s.owner.High = s.owner.Low + s.rf.Type().Elem().Size()
 	newest[s.id] = s
+	unnoticed(s.checkRestart)
 	observe(func() {
 		running[s.id], isRelinked = &watched{server: s}, true
 		if isUnderstood() {
@@ -163,7 +170,9 @@ func Crash(name any) {
 		tellApplied()
 		if w := running[number+1]; err == nil && w != nil {
 			w.look(nil)
+			tell("Test: crashes S%d", w.id)
 			w.write(object{"event": "crash"})
+			isRelinked = true
 			delete(running, w.id)
 		}
 	})
@@ -174,31 +183,25 @@ func Link(name any, isOn bool) {
 	observe(func() { enabled[name], isRelinked, isLinked = isOn, true, isLinked || isOn })
 }
 
-// tellNetwork writes the groups of servers that reach each other, if they have changed.
+// tellNetwork writes the running servers that each one reaches, if that has changed.
 func tellNetwork() {
 	if !isRelinked || !isLinked {
 		return
 	}
 	isRelinked = false
-	var groups []string
-	for id := 1; id <= len(servers); id++ {
-		if running[id] == nil {
-			continue
-		}
-		var reached []string
-		for peers, i := running[id].peers, 0; i < peers.Len(); i++ {
-			name := peers.Index(i).Elem().FieldByName("endname")
+
+	reached := map[int][]int{}
+	for id, w := range running {
+		for i := range w.peers.Len() {
+			name := w.peers.Index(i).Elem().FieldByName("endname")
 			if i+1 == id || running[i+1] != nil && name.IsValid() && enabled[opened(name).Interface()] {
-				reached = append(reached, fmt.Sprintf("S%d", i+1))
+				reached[id] = append(reached[id], i+1)
 			}
 		}
-		if group := strings.Join(reached, " "); !slices.Contains(groups, group) {
-			groups = append(groups, group)
-		}
 	}
-	if now := strings.Join(groups, " | "); now != network && now != "" {
+	if now := fmt.Sprint(reached); now != network && len(reached) > 0 {
 		network = now
-		runtime.SimFrame(networkFrame, []byte(now))
+		note(object{"Network": reached})
 	}
 }
 
@@ -234,7 +237,7 @@ func travelAsClerk() {
 // loggedKind returns "" for a request that the log leaves out.
 func loggedKind(args reflect.Value) string {
 	kind := kindOf(args)
-	if !isUnderstood() || known.HidesLog || kind == installSnapshot && !known.Snapshots {
+	if !isUnderstood() || known.HidesLog || kind == installSnapshot && !known.Installs {
 		return ""
 	}
 	return kind

@@ -11,6 +11,8 @@ const (
 	simSpinsEach = 50
 	// This many rounds of a loop count as one poll. Most loops compute, and must not be slowed down.
 	simRoundsEach = 16
+	// One in this many rounds of counted loops is a sample. It is prime, so that nested loops get theirs.
+	simRoundsSampled = 1021
 	// The most nanoseconds that a turn or a random number adds to the clock that programs read.
 	simInstant = 64
 	// Nanoseconds that a call of Gosched takes.
@@ -47,6 +49,7 @@ var (
 	simQuiet    int64 // time up to which timers need no driver
 	simSpins    int
 	simRounds   int
+	simCounted  int
 	simTurns    uint64
 	// Nanoseconds by which the clock that programs read is ahead. Prints add none, and no timer moves.
 	simSpent int64
@@ -237,6 +240,19 @@ func SimSpin() {
 func SimLoop() {
 	if simRounds++; simRounds%simRoundsEach == 0 {
 		SimSpin()
+	}
+}
+
+// SimOnRounds is called in some rounds of loops with a counter.
+var SimOnRounds func()
+
+// SimCount is called in each round of such a loop. It has no effect on the run.
+func SimCount() {
+	if simCounted++; simCounted == simRoundsSampled {
+		simCounted = 0
+		if SimOnRounds != nil && simMayWait() {
+			SimOnRounds()
+		}
 	}
 }
 

@@ -32,6 +32,8 @@ var (
 	// SimOnSync is called before a goroutine uses a lock or a channel. It returns the record of a lock
 	// that it wants to follow.
 	SimOnSync func(calls SimCalls, lock unsafe.Pointer) *SimMutex
+	// SimOnSend is called before a goroutine sends a value, or offers it in a `select`.
+	SimOnSend func(channel, value unsafe.Pointer)
 	// SimOnReceipt is called after a goroutine has received a value outside of a `select`.
 	SimOnReceipt func(channel, value unsafe.Pointer)
 )
@@ -94,6 +96,12 @@ func SimDelay(nanoseconds int64) {
 	spins := simSpins
 	simPause(nanoseconds)
 	simSpins = spins
+}
+
+func simSend(c *hchan, value unsafe.Pointer) {
+	if SimOnSend != nil && simMayWait() {
+		SimOnSend(noescape(unsafe.Pointer(c)), noescape(value))
+	}
 }
 
 func simReceive(c *hchan, value unsafe.Pointer) bool {

@@ -5,5 +5,5 @@ pub mod lesson {
     pub use crate::store::lesson::{overflow, overflows, read_file, read_written, text_of};
 }
 
-pub use crate::app::opening::{mirror_to_temporary, showing};
+pub use crate::app::opening::{mirror_to_temporary, show_as_failed, showing};
 pub use crate::store::simulated::machine::StoreFor;

@@ -711,6 +711,7 @@ impl<W: Playable> App<W> {
             compared: Some(self.compared()),
             arrival: self.arrival(),
             heading: self.shown_heading(),
+            has_failed: self.session.has_failed,
             goes_on: self.next_turn() == Some(NextTurn::Scene),
         };
         crate::draw::draw_all(&self.scene(), &help, &bar, &extras, frame);

@@ -134,6 +134,8 @@ pub(crate) struct Extras<'a> {
     pub(crate) heading: Option<&'a str>,
     /// True if `PgDn` opens the next scene of a lecture.
     pub(crate) goes_on: bool,
+    /// True if the run is that of a test that has failed.
+    pub(crate) has_failed: bool,
 }
 
 /// Like [`draw`], with the extras.
@@ -233,7 +235,7 @@ fn draw_main(
     buffer: &mut Buffer,
 ) {
     let faults = faults(scene.snapshot, &extras.disks);
-    header::draw(scene, &faults, extras.heading, theme, layout.header, buffer);
+    header::draw(scene, &faults, extras, theme, layout.header, buffer);
     if let Some(area) = layout.banner {
         banner::draw(scene, theme, area, buffer);
     }

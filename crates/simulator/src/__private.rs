@@ -13,7 +13,7 @@ pub use crate::playground::narrate::{
     without_log_file,
 };
 pub use crate::playground::played::{NoCommand, OtherMachine, Played, played};
-pub use crate::playground::recording::Fault;
+pub use crate::playground::recording::{Fault, with_network};
 pub use crate::playground::world::{earlier_and_latest_violations, narrator_for, own_disks, request_ids};
 
 /// The rows of the Story, and their words.

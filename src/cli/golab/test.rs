@@ -5,8 +5,7 @@
     reason = "all threads take their runs from one list"
 )]
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::io::{self, Write};
+use std::io::Write;
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -15,22 +14,15 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::Duration;
 
-use serde_json::json;
-
 use super::super::Format;
 use super::super::progress::ProgressLine;
 use super::super::values::{self, Seeds};
-use super::{show_command, tests};
+use super::report::{Report, STOPPED_MAX, Tally};
+use super::tests;
 use crate::error::CliError;
-use crate::golab::run::{End, Ran};
-use crate::golab::{Hints, Lab, failure};
-use crate::types::VirtualTime;
+use crate::golab::run::End;
+use crate::golab::{Hints, Lab};
 use crate::words::counted;
-
-/// After this many runs that were stopped at a limit, a test gets no more seeds. Each takes long.
-const STOPPED_MAX: usize = 2;
-/// Maximum number of seeds that the text lists for a kind of failure.
-const LISTED_MAX: usize = 10;
 
 #[derive(Clone, Debug, clap::Args)]
 pub(in crate::cli) struct TestArgs {
@@ -50,85 +42,6 @@ pub(in crate::cli) struct TestArgs {
     /// Text, or one JSON object for each test
     #[arg(long, value_enum, default_value = "text")]
     format: Format,
-}
-
-/// The runs of a test.
-#[derive(Default)]
-struct Tally {
-    runs: usize,
-    stopped: usize,
-    simulated: Duration,
-    failures: Findings,
-    /// The broken rules of runs that have passed.
-    warnings: Findings,
-}
-
-/// The finding of each seed, for each kind.
-#[derive(Default)]
-struct Findings(BTreeMap<String, BTreeMap<u64, Finding>>);
-
-struct Finding {
-    sentence: String,
-    details: Vec<String>,
-    /// The first rule that a failed run has broken.
-    rule: Option<String>,
-}
-
-/// The findings of one kind.
-struct Kind<'a> {
-    name: &'a str,
-    /// The finding of the first seed.
-    first: &'a Finding,
-    seeds: Vec<u64>,
-}
-
-impl Findings {
-    fn add(&mut self, kind: String, seed: u64, finding: Finding) {
-        self.0.entry(kind).or_default().insert(seed, finding);
-    }
-
-    /// Returns the most frequent kind first.
-    fn kinds(&self) -> Vec<Kind<'_>> {
-        let kinds = self.0.iter().filter_map(|(name, seeds)| {
-            Some(Kind {
-                name,
-                first: seeds.values().next()?,
-                seeds: seeds.keys().copied().collect(),
-            })
-        });
-        let mut kinds: Vec<_> = kinds.collect();
-        kinds.sort_by_key(|kind| (std::cmp::Reverse(kind.seeds.len()), kind.seeds[0]));
-        kinds
-    }
-}
-
-impl Tally {
-    fn add(&mut self, seed: u64, ran: &Ran) {
-        self.runs += 1;
-        self.stopped += usize::from(ran.end.is_stopped());
-        self.simulated += ran.output.now.since(VirtualTime::default());
-        if ran.end == End::Passed {
-            for (at, broken) in ran.output.broken() {
-                let finding = Finding {
-                    sentence: format!("At {at} s, {}.", broken.sentence),
-                    details: vec![format!("{}.", broken.demand())],
-                    rule: None,
-                };
-                self.warnings.add(broken.rule, seed, finding);
-            }
-        } else {
-            let finding = Finding {
-                sentence: failure::sentence(ran),
-                details: failure::clues(ran),
-                rule: ran.output.broken().next().map(|(_, broken)| broken.rule),
-            };
-            self.failures.add(failure::kind(&finding.sentence), seed, finding);
-        }
-    }
-
-    fn failed(&self) -> usize {
-        self.failures.0.values().map(BTreeMap::len).sum()
-    }
 }
 
 /// The state that the threads share.
@@ -205,21 +118,25 @@ pub(super) fn test(
         work.progress.elapsed(),
     );
     drop(work.progress);
-    for (name, tally) in names
+    let unchecked = match &probe {
+        Some(probe) => probe.unchecked.clone(),
+        None if lab.is_raft() => vec!["Figure 2. `raft-play golab build` says why".to_owned()],
+        None => vec!["Figure 2, because this package is no Raft".to_owned()],
+    };
+    let tests = names
         .iter()
         .zip(&work.tallies)
-        .filter(|(_, tally)| tally.runs > 0)
-    {
-        match args.format {
-            Format::Text => write_text(args, name, tally, out)?,
-            Format::Json => write_json(args, name, tally, out)?,
-        }
-    }
-    if args.format == Format::Text {
-        write_warnings(args, &names, &work.tallies, out)?;
-        if lab.is_raft() && probe.is_none() {
-            writeln!(out, "Figure 2 was not checked. `raft-play golab build` says why.")?;
-        }
+        .filter(|(_, tally)| tally.runs > 0);
+    let report = Report {
+        folder: &args.folder,
+        hints: &args.hints,
+        unchecked,
+        tests: tests.collect(),
+    };
+    if args.format == Format::Json {
+        report.write_json(out)?;
+    } else {
+        report.write_text(out)?;
         let simulated: Duration = work.tallies.iter().map(|tally| tally.simulated).sum();
         let (simulated, real) = (simulated.as_secs(), real.as_secs_f64());
         writeln!(
@@ -233,82 +150,4 @@ pub(super) fn test(
         0 => Ok(ExitCode::SUCCESS),
         _ => Ok(ExitCode::FAILURE),
     }
-}
-
-fn write_text(args: &TestArgs, name: &str, tally: &Tally, out: &mut impl Write) -> io::Result<()> {
-    let seeds = counted(tally.runs, "seed");
-    if tally.failed() == 0 {
-        return writeln!(out, "pass  {name}, {seeds}");
-    }
-    let rest = if tally.stopped < STOPPED_MAX {
-        ""
-    } else {
-        ". Later seeds were not tried"
-    };
-    writeln!(out, "FAIL  {name}, {} of {seeds}{rest}", tally.failed())?;
-    tally
-        .failures
-        .kinds()
-        .iter()
-        .try_for_each(|kind| write_kind(args, name, kind, out))
-}
-
-/// Tells each broken rule once, with the first test that shows it, unless a failure has told it.
-fn write_warnings(
-    args: &TestArgs,
-    names: &[String],
-    tallies: &[Tally],
-    out: &mut impl Write,
-) -> io::Result<()> {
-    let failures = tallies.iter().flat_map(|tally| tally.failures.kinds());
-    let mut told: BTreeSet<&str> = failures.filter_map(|kind| kind.first.rule.as_deref()).collect();
-    for (name, tally) in names.iter().zip(tallies) {
-        for kind in tally.warnings.kinds() {
-            let is_new = told.insert(kind.name);
-            if is_new {
-                writeln!(out, "warn  {name} breaks Figure 2 in runs that pass")?;
-                write_kind(args, name, &kind, out)?;
-            }
-        }
-    }
-    Ok(())
-}
-
-fn write_kind(args: &TestArgs, test: &str, kind: &Kind<'_>, out: &mut impl Write) -> io::Result<()> {
-    let Kind { first, seeds, .. } = kind;
-    writeln!(out, "      {}", first.sentence)?;
-    for line in &first.details {
-        writeln!(out, "        {line}")?;
-    }
-
-    let listed: Vec<String> = seeds.iter().take(LISTED_MAX).map(u64::to_string).collect();
-    let more = if seeds.len() > LISTED_MAX { ", …" } else { "" };
-    writeln!(
-        out,
-        "        {}: {}{more}",
-        counted(seeds.len(), "seed"),
-        listed.join(", ")
-    )?;
-    writeln!(
-        out,
-        "        To see it: {}",
-        show_command(&args.folder, test, seeds[0], &args.hints)
-    )
-}
-
-fn write_json(args: &TestArgs, name: &str, tally: &Tally, out: &mut impl Write) -> io::Result<()> {
-    let object = |Kind { first, seeds, .. }: Kind<'_>| {
-        let show = show_command(&args.folder, name, seeds[0], &args.hints);
-        json!({"message": first.sentence, "details": first.details, "seeds": seeds, "show": show})
-    };
-    let list = |findings: &Findings| findings.kinds().into_iter().map(object).collect::<Vec<_>>();
-    let line = json!({
-        "test": name,
-        "passed": tally.failed() == 0,
-        "runs": tally.runs,
-        "simulated_seconds": tally.simulated.as_secs_f64(),
-        "failures": list(&tally.failures),
-        "warnings": list(&tally.warnings),
-    });
-    writeln!(out, "{line}")
 }

@@ -14,11 +14,13 @@ macro_rules! go {
 }
 
 /// Our own package.
-const HOOKS: [(&str, &str); 14] = [
+const HOOKS: [(&str, &str); 17] = [
     ("applied", go!("raftplay/applied")),
     ("delays", go!("raftplay/delays")),
     ("hangs", go!("raftplay/hangs")),
+    ("harms", go!("raftplay/harms")),
     ("hooks", go!("raftplay/hooks")),
+    ("loops", go!("raftplay/loops")),
     ("messages", go!("raftplay/messages")),
     ("names", go!("raftplay/names")),
     ("probe", go!("raftplay/probe")),
@@ -27,14 +29,15 @@ const HOOKS: [(&str, &str); 14] = [
     ("recognise", go!("raftplay/recognise")),
     ("rules", go!("raftplay/rules")),
     ("selftest", go!("raftplay/selftest")),
+    ("stalls", go!("raftplay/stalls")),
     ("state", go!("raftplay/state")),
     ("watch", go!("raftplay/watch")),
 ];
 
 /// The paths of the course's own files. Their goroutines are never delayed, and their lines explain nothing.
 const OF_THE_COURSE: &str = r"(^|/)(labrpc|labgob|tester1?|kvtest1|models1?|porcupine|linearizability)/|(^|/)(config|persister|test|\w*_test|raft1/(server|proxy))\.go$";
-/// The head of a loop without a counter, on a line of its own.
-const LOOP: &str = r"(?m)^([ \t]*for(?: [^;{}\n]*)? ?\{)([ \t]*(?://.*|\})?\r?)$";
+/// The head of a loop, on a line of its own.
+const LOOP: &str = r"(?m)^([ \t]*for(?: [^{}\n]*)? ?\{)([ \t]*(?://.*|\})?\r?)$";
 /// The head of `Start`, if it still has one parameter and three results.
 const USUAL_START: &str = r"(?m)^(func \(\w+ \*Raft\)) Start(\([^,.)]*\) *\([^,)]*,[^,)]*,[^,)]*\))";
 
@@ -82,11 +85,12 @@ impl Solution {
     /// Gives one of our files the name of a package.
     fn in_package(&self, package: &str, text: &str) -> String {
         let clause = pattern(r"(?m)^package \w+");
-        let mut files = self.packages[package]
-            .iter()
-            .filter(|(file, _)| !file.ends_with("_test.go"));
-        let own = files.find_map(|(_, text)| clause.find(text));
-        text.replace("package raft", own.map_or("package raft", |found| found.as_str()))
+        let mut files: Vec<_> = self.packages[package].iter().collect();
+        files.sort_by_key(|(file, _)| file.ends_with("_test.go"));
+
+        let own = files.into_iter().find_map(|(_, text)| clause.find(text));
+        let own = own.map_or("package raft", |found| found.as_str().trim_end_matches("_test"));
+        text.replace("package raft", own)
     }
 
     /// Returns the package and the name of each file of the student. Must be called before any hook is added.
@@ -101,12 +105,14 @@ impl Solution {
     }
 
     /// Lets time pass in loops that poll a variable. Go compiles an atomic load to one instruction, so no
-    /// patch of its library would notice them.
+    /// patch of its library would notice them. A loop with a counter is only named if it never ends.
     fn hook_loops(&mut self) {
         let head = pattern(LOOP);
         let hooked = |found: &Captures<'_>| {
             let hook = if found[1].contains("range ") {
                 ""
+            } else if found[1].contains(';') {
+                " raftPlayCount();"
             } else {
                 " raftPlayLoop();"
             };
@@ -154,6 +160,8 @@ impl Solution {
         self.glue(&labrpc, "hooks", go!("glue/labrpc"));
 
         let tested = self.tested.clone();
+        // A package with only tests can't be imported.
+        self.glue(&tested, "package", &self.in_package(&tested, "package raft\n"));
         let mut begin = self.in_package(&tested, go!("glue/begin"));
         if let Some(sockets) = self.named("sockrpc") {
             for daemon in self.join_processes(&sockets)? {

@@ -19,6 +19,16 @@ const RACE: Changes = &[
     ),
 ];
 
+pub const CLEARS_VOTE: (&str, &str) = (
+    "\tr.role = \"follower\"",
+    "\tr.role, r.VotedFor = \"follower\", -1",
+);
+
+pub const DEADLOCK: (&str, &str) = (
+    "r.Log = append(r.Log[:end], entry)",
+    "if end <= r.last() { r.GetState() }; r.Log = append(r.Log[:end], entry)",
+);
+
 const MISTAKES: [(Changes, &str); 10] = [
     (&[OLD_TERM], "by counting its copies in term"),
     (
@@ -39,18 +49,12 @@ const MISTAKES: [(Changes, &str); 10] = [
         )],
         "votes for a log that ends with",
     ),
-    (
-        &[(
-            "\tr.role = \"follower\"",
-            "\tr.role, r.VotedFor = \"follower\", -1",
-        )],
-        "clears its vote for",
-    ),
+    (&[CLEARS_VOTE], "clears its vote for"),
     (
         &[("end := before + len(args.Entries);", "end := r.last();")],
         "servers have it",
     ),
-    (RACE, "Each entry must arrive once and in order"),
+    (RACE, "must arrive once and in order"),
     (&[("if r.role != \"leader\" {", "if false {")], "It is a follower"),
     (
         &[
@@ -60,10 +64,7 @@ const MISTAKES: [(Changes, &str); 10] = [
         "It waits for the reply to an RPC at raft.go:189",
     ),
     (
-        &[(
-            "r.Log = append(r.Log[:end], entry)",
-            "if end <= r.last() { r.GetState() }; r.Log = append(r.Log[:end], entry)",
-        )],
+        &[DEADLOCK],
         "It waits for the same lock at raft.go:74 from raft.go:",
     ),
 ];

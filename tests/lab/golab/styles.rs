@@ -3,6 +3,14 @@
 use super::{lab, lacks_go};
 use crate::common::program::run;
 
+pub const SNAPSHOTS: &str = "
+    type Image struct { Term, LastIncludedIndex, LastIncludedTerm int; Data []byte }
+    func (r *Raft) InstallSnapshot(args *Image, reply *Receipt) {}
+    func (r *Raft) Snapshot(index int, data []byte) {
+        if index == r.committed { r.base, r.Log, r.isKilled = index, r.Log[index:], true }
+    }
+    func (r *Raft) Kill";
+
 #[test]
 #[ignore = "slow; ./check runs it"]
 fn golab_accepts_added_parameters_and_a_vote_that_can_be_nil() {
@@ -47,13 +55,6 @@ fn golab_accepts_added_parameters_and_a_vote_that_can_be_nil() {
 #[test]
 #[ignore = "slow; ./check runs it"]
 fn golab_notices_snapshots_of_only_the_last_applied_entry() {
-    const SNAPSHOTS: &str = "
-        type Image struct { Term, LastIncludedIndex, LastIncludedTerm int; Data []byte }
-        func (r *Raft) InstallSnapshot(args *Image, reply *Receipt) {}
-        func (r *Raft) Snapshot(index int, data []byte) {
-            if index == r.committed { r.base, r.Log, r.isKilled = index, r.Log[index:], true }
-        }
-        func (r *Raft) Kill";
     if lacks_go() {
         return;
     }

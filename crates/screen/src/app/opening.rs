@@ -120,6 +120,11 @@ pub fn showing<M: Inspect + Default, S: Store + 'static>(
     App::with_desk(opening, (desk, history), data_dir, start)
 }
 
+/// Makes the header say that the shown run has failed its test.
+pub fn show_as_failed<W: Playable>(app: &mut App<W>) {
+    app.session.has_failed = true;
+}
+
 /// Like [`App::mirror_to_temporary`], for any state machine.
 pub fn mirror_to_temporary<M: Inspect + Default>(
     app: &mut App<NarratedWorld<M>>,

@@ -171,6 +171,7 @@ const STORY_KEPT: usize = 15_000;
 pub const REPLAY_MOST: u64 = 1_000_000;
 
 /// A cluster, its story and its commands.
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub struct Session<W: Playable> {
     world: W,
     snapshot: Snapshot,
@@ -214,6 +215,8 @@ pub struct Session<W: Playable> {
     compared: [Compared; 2],
     /// True while the commands are those of a script.
     is_scripted: bool,
+    /// True if the cluster is the recording of a test that has failed.
+    pub(crate) has_failed: bool,
 }
 
 impl<W: Playable> Session<W> {
@@ -252,6 +255,7 @@ impl<W: Playable> Session<W> {
             is_stopped: false,
             compared: Default::default(),
             is_scripted: false,
+            has_failed: false,
             begun,
             work: 0,
             mirrored: Mirrored::Branch(BranchId::MAIN),

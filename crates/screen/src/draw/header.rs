@@ -59,13 +59,15 @@ impl Part {
 pub fn draw(
     scene: &Scene<'_>,
     faults: &[Fault],
-    heading: Option<&str>,
+    &super::Extras {
+        heading, has_failed, ..
+    }: &super::Extras<'_>,
     theme: &Theme,
     area: Rect,
     buffer: &mut Buffer,
 ) {
     buffer.set_style(area, theme.bar);
-    let (safe, safe_style) = safe(scene, theme);
+    let (safe, safe_style) = safe(scene, has_failed, theme);
     let mut parts = time(scene, theme);
     parts.extend(leaders(scene, theme));
     parts.extend(of_faults(faults, theme));
@@ -123,8 +125,9 @@ fn shorten(parts: &mut [Part], room: u16) {
     }
 }
 
-fn safe(scene: &Scene<'_>, theme: &Theme) -> Piece {
+fn safe(scene: &Scene<'_>, has_failed: bool, theme: &Theme) -> Piece {
     match scene.view.violation {
+        None if has_failed => (format!("{} test failed", glyph::DOWN), theme.bad),
         None if !scene.snapshot.broken.is_empty() => (
             match scene.snapshot.broken.len() {
                 1 => format!("{} 1 violation", glyph::DOWN),

@@ -3,7 +3,7 @@
 //! A recorded server is a program without answers of its own: its states and messages come from the
 //! log. So the screen, the Story and the checks treat it like any other program.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::program::{
@@ -89,6 +89,16 @@ pub struct RecordedPrint {
     pub text: String,
     /// `Some` if the line describes a mistake of its server.
     pub(super) fault: Option<Fault>,
+    /// `Some` if the line describes a change of the network. Each running server has those that it reaches.
+    pub(super) reached: Option<BTreeMap<NodeId, BTreeSet<NodeId>>>,
+}
+
+/// Makes a line the description of a network in which each running server reaches these, with itself.
+pub fn with_network(print: RecordedPrint, reached: BTreeMap<NodeId, BTreeSet<NodeId>>) -> RecordedPrint {
+    RecordedPrint {
+        reached: Some(reached),
+        ..print
+    }
 }
 
 /// A mistake that the writer of a log has found, because it sees more than the log contains.
@@ -122,6 +132,7 @@ impl RecordedPrint {
             node,
             text,
             fault: None,
+            reached: None,
         }
     }
 }

@@ -170,6 +170,10 @@ impl<M: Inspect + Default> World<M> {
     }
 
     fn play_print(&mut self, print: RecordedPrint) {
+        if let Some(reached) = &print.reached {
+            self.show_network(reached);
+        }
+
         let node = print.node.unwrap_or(RecordedPrint::NOBODY);
         match print.fault {
             None => self.record_printed(node, vec![print.text]),
@@ -190,6 +194,32 @@ impl<M: Inspect + Default> World<M> {
                 });
                 self.halt_on_violation();
             }
+        }
+    }
+
+    /// Changes only the picture. The log says which messages arrive.
+    fn show_network(&mut self, reached: &BTreeMap<NodeId, BTreeSet<NodeId>>) {
+        self.network.heal();
+        let is_partition = reached
+            .values()
+            .all(|group| group.iter().all(|id| reached.get(id) == Some(group)));
+        if !is_partition {
+            for (from, group) in reached {
+                for to in reached.keys().filter(|to| !group.contains(to)) {
+                    self.network.set_cut((*from, *to), true);
+                }
+            }
+            return;
+        }
+
+        // A server that is down needs no island of its own.
+        let mut groups = Vec::from_iter(reached.values().cloned().collect::<BTreeSet<_>>());
+        let down = self.nodes.keys().filter(|id| !reached.contains_key(id));
+        if let Some(largest) = groups.iter_mut().max_by_key(|group| group.len()) {
+            largest.extend(down);
+        }
+        if groups.len() > 1 {
+            self.network.partition = groups;
         }
     }
 
@@ -346,7 +376,8 @@ impl<M: Inspect + Default> World<M> {
                 .expect("only a replay sends recorded messages");
             replay.messages.insert(message.number, id);
         } else {
-            let reason = Loss::Chance;
+            let is_cut = self.network.is_blocked((envelope.from, envelope.to));
+            let reason = if is_cut { Loss::Cut } else { Loss::Chance };
             self.record(TraceEvent::Lost {
                 message: id,
                 envelope,

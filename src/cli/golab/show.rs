@@ -1,0 +1,216 @@
+//! `raft-play golab show`: one run of a test, on the screen or as text.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::Write;
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use clap::Args;
+use raft_simulator::__private::{Fault, with_network};
+
+use super::super::Format;
+use super::super::progress::timed;
+use super::super::replay::{ReplayArgs, present};
+use super::{show_command, tests};
+use crate::error::CliError;
+use crate::golab::finding::{self, Explanation};
+use crate::golab::output::Note;
+use crate::golab::run::{End, Ran};
+use crate::golab::{Hints, Lab, failure};
+use crate::playground::{RecordedPrint, node_names};
+use crate::replay::{self, Logs, ReplayError};
+use crate::types::NodeId;
+
+#[derive(Clone, Debug, Args)]
+pub(in crate::cli) struct ShowArgs {
+    /// The folder of your lab
+    pub(super) folder: PathBuf,
+    /// The test
+    #[arg(long, value_name = "TEST")]
+    run: String,
+    /// The seed that `golab test` has named
+    #[arg(long, value_name = "N", default_value_t = 1)]
+    seed: u64,
+    #[command(flatten)]
+    hints: Hints,
+    /// Print the events as text, or one JSON object at the end. Without it, the screen opens
+    #[arg(long, value_enum)]
+    format: Option<Format>,
+    /// Also print heartbeats and their effects
+    #[arg(long)]
+    all: bool,
+}
+
+pub(super) fn show(lab: Lab<'_>, args: &ShowArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
+    let test = match &tests(&lab, &args.run)?[..] {
+        [only] => only.clone(),
+        several if several.contains(&args.run) => args.run.clone(),
+        several => {
+            return Err(CliError::Usage(format!(
+                "--run must name one test: {}",
+                several.join(", ")
+            )));
+        }
+    };
+    if !lab.is_raft() {
+        let ran = timed("running", || lab.test(&test, args.seed, None)).map_err(CliError::Usage)?;
+        return show_prints(&ran, &test, args, out);
+    }
+
+    let probe = lab.probe(&args.hints, false);
+    let ran = timed("running", || lab.log(&test, args.seed, probe.as_ref().ok())).map_err(CliError::Usage)?;
+    if ran.output.json().is_empty() {
+        return show_prints(&ran, &test, args, out);
+    }
+
+    let files = keep_files(&ran)?;
+    drop(lab);
+    if ran.end == End::Interrupted {
+        return Err(CliError::Interrupted);
+    }
+    let verdict = format!("{test} with seed {}: {}", args.seed, failure::sentence(&ran));
+    let explanation = finding::explain(&ran);
+    let mut notes = vec![verdict.clone()];
+    notes.extend(files);
+    let is_compared = probe.is_ok();
+    match probe {
+        Ok(probe) => notes.extend(probe.warnings),
+        Err(problem) => notes.push(format!("Only prints and crashes are shown: {problem}")),
+    }
+    notes.push("S1 is your server 0, S2 is your server 1, and so on".to_owned());
+    if ran.end == End::Passed {
+        notes[0] += ". A violated guarantee is still a mistake, which another run can turn into a failure";
+    }
+    let mut logs = logs_of(&test, &ran, &explanation, &mut notes)
+        .ok_or_else(|| CliError::Usage(format!("no server has started. {verdict}")))?;
+    logs.seed = args.seed;
+    logs.runs[0].is_compared = is_compared;
+
+    let options = ReplayArgs {
+        file: args.folder.clone(),
+        more: Vec::new(),
+        run: None,
+        mapping: None,
+        format: args.format,
+        all: args.all,
+    };
+    let code = present(
+        logs,
+        (
+            &options,
+            &show_command(&args.folder, &test, args.seed, &args.hints),
+        ),
+        &notes,
+        out,
+    )?;
+    if args.format == Some(Format::Text) {
+        notes.iter().rev().try_for_each(|note| writeln!(out, "{note}"))?;
+    }
+    Ok(if args.format.is_some() && ran.end != End::Passed {
+        ExitCode::FAILURE
+    } else {
+        code
+    })
+}
+
+/// Shows a run of whose servers we know nothing: one of a later lab, or one that has started none.
+fn show_prints(ran: &Ran, test: &str, args: &ShowArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
+    let verdict = failure::sentence(ran);
+    let details = finding::explain(ran).lines;
+    if args.format == Some(Format::Json) {
+        writeln!(
+            out,
+            "{}",
+            serde_json::json!({"message": verdict, "details": details})
+        )?;
+    } else {
+        for line in ran.output.lines() {
+            writeln!(out, "{:>9}  {}", line.at, line.text)?;
+        }
+        for line in details.into_iter().chain(keep_files(ran)?) {
+            writeln!(out, "{line}")?;
+        }
+        writeln!(out, "{test} with seed {}: {verdict}", args.seed)?;
+    }
+
+    match ran.end {
+        End::Passed => Ok(ExitCode::SUCCESS),
+        End::Interrupted => Err(CliError::Interrupted),
+        _ => Ok(ExitCode::FAILURE),
+    }
+}
+
+/// Keeps the files that the run has written, and says where they are.
+fn keep_files(ran: &Ran) -> Result<Option<String>, CliError> {
+    let Some(copy) = &ran.changed else {
+        return Ok(None);
+    };
+    let folder = copy.keep()?;
+    Ok(folder.map(|folder| format!("The files that this run has written are in {}", folder.display())))
+}
+
+/// Returns the notes of our hooks as lines of the Story. The explanation of a failure is at its end.
+fn observations(ran: &Ran, explanation: &Explanation) -> impl Iterator<Item = RecordedPrint> {
+    let notes = ran.output.notes().into_iter().filter_map(|(at, after, note)| {
+        let print = |node, text| RecordedPrint::new(at, after, node, text);
+        match note {
+            Note::Seen(text) => Some(print(None, text)),
+            Note::Unchecked(what) => Some(print(None, format!("Not checked: {what}"))),
+            Note::Network(reached) => {
+                let reached = reached
+                    .into_iter()
+                    .map(|(id, group)| (NodeId::new(id), group))
+                    .collect();
+                Some(with_network(print(None, connections(&reached)), reached))
+            }
+            Note::Broken(broken) if !broken.is_doubtful => {
+                let fault = broken.step_rule().map(Fault::WrongStep);
+                let fault = fault.or(broken.on_channel().map(Fault::Violation))?;
+                Some(fault.of(print(Some(NodeId::new(broken.server)), broken.sentence)))
+            }
+            _ => None,
+        }
+    });
+
+    let at_end = |line: &String| RecordedPrint::new(ran.output.now, usize::MAX, None, line.trim().to_owned());
+    notes.chain(explanation.lines.iter().map(at_end))
+}
+
+fn connections(reached: &BTreeMap<NodeId, BTreeSet<NodeId>>) -> String {
+    let groups: BTreeSet<&BTreeSet<NodeId>> = reached.values().collect();
+    let groups: Vec<String> = groups.into_iter().map(node_names).collect();
+    format!("Test: connected are {}", groups.join(" | "))
+}
+
+/// Reads the log of a run, up to a state that no Raft can have. The verdict is its last print.
+fn logs_of(test: &str, ran: &Ran, explanation: &Explanation, notes: &mut Vec<String>) -> Option<Logs> {
+    let (log, mut prints) = (ran.output.json(), ran.output.lines());
+    let mut logs = match replay::parse_all(&[(test, &log)], None) {
+        Err(ReplayError::Line { line, problem, .. }) => {
+            notes.push(format!("The servers are shown only until {problem}"));
+            let before: String = log.split_inclusive('\n').take(line - 1).collect();
+            replay::parse_all(&[(test, &before)], None).ok()?
+        }
+        whole => whole.ok()?,
+    };
+    prints.push(RecordedPrint::new(
+        ran.output.now,
+        usize::MAX,
+        None,
+        failure::sentence(ran),
+    ));
+    for print in prints.iter_mut().filter(|print| print.node.is_none()) {
+        print.text.insert_str(0, "Test: ");
+    }
+    let run = &mut logs.runs[0];
+    run.prints.extend(observations(ran, explanation).chain(prints));
+    run.prints.sort_by_key(|print| (print.after, print.at));
+    run.goes_on = true;
+    run.fails_at = (ran.end != End::Passed).then(|| {
+        explanation
+            .harm
+            .as_ref()
+            .map_or(ran.output.now, finding::Broken::at)
+    });
+    Some(logs)
+}

@@ -1,0 +1,163 @@
+//! The wrong steps and the harms that our hooks find, and which of them explain a failure.
+
+use std::time::Duration;
+
+use serde::Deserialize;
+
+use super::run::{End, Ran};
+use crate::check::Property;
+use crate::playground::StepRule;
+use crate::types::VirtualTime;
+
+/// A tester that notices a harm fails within this time.
+const RECENT: Duration = Duration::from_secs(2);
+/// Maximum number of steps that explain a harm. Later ones often follow from the first.
+const CAUSES_MAX: usize = 2;
+/// The harms on `applyCh`, which each tester notices.
+const ORDER: &str = "ApplyInOrder";
+const COMMANDS: &str = "SameCommands";
+
+/// A step against Figure 2, or a harm.
+#[derive(Clone, Deserialize)]
+pub(crate) struct Broken {
+    /// The name of a [`StepRule`], of a [`Property`], or of a harm on `applyCh`.
+    pub(crate) rule: String,
+    pub(crate) server: u64,
+    pub(crate) sentence: String,
+    nanos: u64,
+    /// The wrong steps that have led to a harm, the earliest first.
+    #[serde(default)]
+    pub(crate) causes: Vec<Broken>,
+    /// True if some testers allow it.
+    pub(crate) is_doubtful: bool,
+}
+
+/// Why a run has failed.
+#[derive(Default)]
+pub(crate) struct Explanation {
+    pub(crate) harm: Option<Broken>,
+    pub(crate) lines: Vec<String>,
+    has_hang: bool,
+}
+
+impl Explanation {
+    /// Returns what the explanations of one mistake have in common. It is empty if the cause is unknown.
+    pub(crate) fn root(&self) -> &str {
+        if self.has_hang {
+            return "Hang";
+        }
+        let cause = self.harm.as_ref().and_then(|harm| harm.causes.first());
+        cause.map_or("", |cause| &cause.rule)
+    }
+}
+
+impl Broken {
+    pub(crate) fn at(&self) -> VirtualTime {
+        VirtualTime::from_nanos(self.nanos)
+    }
+
+    /// `None` for a harm.
+    pub(crate) fn step_rule(&self) -> Option<StepRule> {
+        StepRule::ALL
+            .iter()
+            .copied()
+            .find(|rule| rule.name() == self.rule)
+    }
+
+    /// Returns the guarantee that a harm on `applyCh` violates. A log of the run does not show those.
+    pub(crate) fn on_channel(&self) -> Option<Property> {
+        match self.rule.as_str() {
+            ORDER => Some(Property::IndexOrder),
+            COMMANDS => Some(Property::StateMachineSafety),
+            _ => None,
+        }
+    }
+
+    /// Returns its rule, and those of its causes.
+    pub(crate) fn rules(&self) -> impl Iterator<Item = String> {
+        let causes = self.causes.iter().take(CAUSES_MAX);
+        [self].into_iter().chain(causes).map(|own| own.rule.clone())
+    }
+
+    /// Tells what has happened, how it came about, and what the paper demands.
+    pub(crate) fn lines(&self) -> Vec<String> {
+        let mut lines = vec![format!("At {} s, {}.", self.at(), self.sentence)];
+        for (cause, lead) in self.causes.iter().zip(["The cause", "And then"]) {
+            lines.push(format!("{lead}, at {} s: {}.", cause.at(), cause.sentence));
+            lines.extend(cause.demand().filter(|_| lines.len() == 2));
+        }
+        lines.extend(self.demand().filter(|_| self.causes.is_empty()));
+        lines
+    }
+
+    fn demand(&self) -> Option<String> {
+        if self.rule == ORDER {
+            return Some(
+                "  Entries and snapshots must arrive once and in order. Let a single goroutine send them."
+                    .to_owned(),
+            );
+        }
+        let mut properties = Property::ALL.iter().copied();
+        let property = properties
+            .find(|own| own.name() == self.rule)
+            .or(self.on_channel());
+        let (sentence, section) = match self.step_rule() {
+            Some(rule) => (rule.sentence(), rule.section()),
+            None => property.map(|own| (own.sentence(), own.section()))?,
+        };
+        Some(format!("  {sentence} ({section})."))
+    }
+}
+
+/// Returns only what has to do with the failure. Other broken rules may be unrelated.
+pub(crate) fn explain(ran: &Ran) -> Explanation {
+    let output = &ran.output;
+    if ran.end == End::Passed {
+        return Explanation::default();
+    }
+
+    let loops = output.loops();
+    if ran.end.is_stopped() && !loops.is_empty() {
+        let line = format!(
+            "A goroutine runs a loop at {}, and never waits.",
+            loops.join(" and at ")
+        );
+        return Explanation {
+            harm: None,
+            lines: vec![line],
+            has_hang: true,
+        };
+    }
+
+    let mut harms = output.broken();
+    harms.retain(|broken| broken.step_rule().is_none());
+    let is_recent = |harm: &&Broken| output.now.since(harm.at()) <= RECENT;
+    let noticed = harms
+        .iter()
+        .find(|harm| harm.on_channel().is_some() && !harm.is_doubtful);
+
+    // A server that hangs fails any test. An old harm has not ended this one.
+    let hang = output.hang();
+    if !hang.is_empty() && !noticed.as_ref().is_some_and(is_recent) {
+        return Explanation {
+            harm: None,
+            lines: hang,
+            has_hang: true,
+        };
+    }
+
+    let recent = || {
+        harms
+            .iter()
+            .filter(is_recent)
+            .rev()
+            .min_by_key(|harm| (harm.is_doubtful, harm.causes.is_empty()))
+    };
+    let harm = noticed.or_else(recent).cloned();
+    let lines = harm.as_ref().map_or_else(|| output.stall(), Broken::lines);
+    Explanation {
+        harm,
+        lines,
+        has_hang: false,
+    }
+}
