@@ -296,7 +296,7 @@ const CRATES: &[Crate] = &[
             },
             Layer {
                 module: "golab",
-                may_use: &["types", "playground", "system"],
+                may_use: &["types", "check", "playground", "system"],
                 never: SCREENS,
             },
             Layer {
