@@ -191,6 +191,9 @@ impl<'a> Reading<'a> {
                 && !recording.is_complete
                 && matches!(check, Property::TermMonotonic | Property::VoteUnique)
         };
+        // The source's comparison with Figure 2 includes the saves.
+        let is_of_saves =
+            |check| matches!(check, Property::DurableBeforeSent | Property::AcknowledgedDurable);
         let checked = CHECKS.map(|check| {
             (
                 check,
@@ -204,7 +207,7 @@ impl<'a> Reading<'a> {
         let checks = |counts: std::ops::Range<usize>| {
             checked
                 .iter()
-                .filter(|(_, count)| counts.contains(count))
+                .filter(|(check, count)| counts.contains(count) && !(is_compared && is_of_saves(*check)))
                 .map(|(check, _)| *check)
                 .collect()
         };

@@ -92,10 +92,7 @@ impl Broken {
 
     fn demand(&self) -> Option<String> {
         if self.rule == ORDER {
-            return Some(
-                "  Entries and snapshots must arrive once and in order. Let a single goroutine send them."
-                    .to_owned(),
-            );
+            return Some("  Entries and snapshots must arrive once and in order.".to_owned());
         }
         let mut properties = Property::ALL.iter().copied();
         let property = properties

@@ -63,7 +63,14 @@ impl Person {
     /// Types a line into a shell, in a folder that is also the home directory.
     pub fn types_command(home: &Rc<TempDir>, path: &str, line: &str) -> Self {
         let arguments = ["-c", &format!("exec {line}")];
-        Self::at(Rc::clone(home), "/bin/sh".as_ref(), &[("PATH", path)], &arguments)
+
+        // With an empty cache, Go would need most of our patience to compile its library.
+        let go = std::process::Command::new("go").args(["env", "GOCACHE"]).output();
+        let cache = go
+            .map(|go| String::from_utf8(go.stdout).unwrap())
+            .unwrap_or_default();
+        let environment = [("PATH", path), ("GOCACHE", cache.trim())];
+        Self::at(Rc::clone(home), "/bin/sh".as_ref(), &environment, &arguments)
     }
 
     /// Runs an ignored test of this binary.

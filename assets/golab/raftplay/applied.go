@@ -137,12 +137,29 @@ func (f *feed) checkOrder(index int, describe func() string) {
 	}
 
 	tellApplied()
-	harm := f.finding("ApplyInOrder", scope{}, "delivers %s on applyCh %s", describe(), cmp.Or(f.before, fmt.Sprint("after entry ", f.last)))
+	before := cmp.Or(f.before, fmt.Sprint("after entry ", f.last))
+	harm := f.finding("ApplyInOrder", scope{}, "delivers %s on applyCh %s%s", describe(), before, f.describeGap(index))
 
 	// Some testers ignore an entry 0. With CondInstallSnapshot, a service can refuse a snapshot.
 	mayRefuse := f.rf.IsValid() && f.rf.MethodByName("CondInstallSnapshot").IsValid()
 	harm.IsDoubtful = index == 0 || mayRefuse && f.before != "" && f.last > 0 && index >= f.unrefused
 	harm.report()
+}
+
+// describeGap tells of a snapshot that should have come before this entry.
+func (f *feed) describeGap(index int) string {
+	if !known.Snapshots || !f.isChecked() || index < f.last {
+		return ""
+	}
+
+	switch _, base, _ := f.layout(); {
+	case base <= f.last:
+		return ""
+	case len(f.saved().Snapshot) == 0:
+		return fmt.Sprintf(". Its log begins after entry %d, but it has no saved snapshot", base)
+	default:
+		return fmt.Sprintf(". It has not delivered its snapshot through entry %d", base)
+	}
 }
 
 func (f *feed) checkCommand(index int, command reflect.Value) {
@@ -158,7 +175,11 @@ func (f *feed) checkCommand(index int, command reflect.Value) {
 		if f.isChecked() {
 			f.checkState()
 		}
-		f.harms("SameCommands", causesInLog(index), "delivers another command as entry %d than S%d has", index, first.server)
+		other := fmt.Sprintf("S%d has", first.server)
+		if first.server == f.id {
+			other = "it has before"
+		}
+		f.harms("SameCommands", causesInLog(index), "delivers another command as entry %d than %s", index, other)
 	}
 }
 

@@ -8,6 +8,8 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/gob"
+	"encoding/json"
+	"fmt"
 	"reflect"
 	"strconv"
 	"strings"
@@ -192,4 +194,33 @@ func (s *server) invoke(method string, m *message, from int) reflect.Value {
 // handleDirectly is a whole call without a network.
 func (s *server) handleDirectly(method string, args, reply any) {
 	decode(encode(s.handle(method, &message{Gob: encode(args)}, s.id).Interface()), reflect.ValueOf(reply))
+}
+
+var (
+	// The numbers of the messages that have not arrived, by their way and their text.
+	underWay = map[string][]int{}
+	posted   int
+)
+
+// post numbers a message. Otherwise its arrival would be taken for that of an equal one that was lost.
+func post(from, to int, message object) object {
+	key := fmt.Sprint(from, to, string(must(json.Marshal(message))))
+	posted++
+	underWay[key], message["number"] = append(underWay[key], posted), posted
+	return message
+}
+
+// collect gives a message that arrives the number of the latest equal one.
+func collect(from, to int, message object) object {
+	key := fmt.Sprint(from, to, string(must(json.Marshal(message))))
+	numbers := underWay[key]
+	delete(underWay, key)
+
+	if last := len(numbers) - 1; last >= 0 {
+		message["number"] = numbers[last]
+		if last > 0 {
+			underWay[key] = numbers[:last]
+		}
+	}
+	return message
 }

@@ -111,7 +111,13 @@ func (s *server) checkState() glance {
 }
 
 // checkRestart must be called when Make has returned.
-func (s *server) checkRestart() {
+func (s *server) checkRestart(earlier *server) {
+	// This is no warning, because a leader may commit an entry before it has saved it.
+	if earlier != nil && s.isChecked() && s.lastIndex() < earlier.glanced.commit {
+		lost := scope{first: s.lastIndex() + 1, last: earlier.glanced.commit}
+		s.finding("SaveBeforeSending", lost, "restarts without entry %d, which it has committed", lost.first).remember()
+	}
+
 	if term := actedIn[s.id]; isUnderstood() && s.term() < term {
 		s.breaks("SaveBeforeSending", scope{term: term}, "restarts in term %d, although it has voted in term %d", s.term(), term)
 	}
@@ -250,7 +256,8 @@ func (h *handling) check(reply reflect.Value) {
 	}
 
 	if handled++; h.before.turn != h.after.turn {
-		if interrupted++; handled > 20 && 2*interrupted > handled {
+		// Our own delays interrupt some handlers of any solution.
+		if interrupted++; handled > 30 && 5*interrupted > 4*handled {
 			skips("most steps of handlers, because these wait for other goroutines")
 		}
 		return

@@ -13,6 +13,8 @@ import (
 const (
 	// A correct cluster with a connected majority is never stuck for this long.
 	stuckLong = int64(2 * time.Second)
+	// Some tests wait only two seconds for a command, so its delay must be seen before that.
+	waitLong, lookInterval = int64(time.Second), int64(400 * time.Millisecond)
 	// This many refusals of one follower, or leaders within churnTime, are remarkable.
 	refusalsMin, leadersMin = 10, 4
 	churnTime               = int64(5 * time.Second)
@@ -60,13 +62,13 @@ func (h *handling) noteReply(isAccepted bool, reply func() string) {
 	own.count, own.repeats, own.reply, own.at = own.count+1, own.repeats+1, reply(), runtime.SimNow()
 }
 
-// checkStalls must be called while all other goroutines wait. It looks once in a second.
+// checkStalls must be called while all other goroutines wait.
 func checkStalls() {
 	now := runtime.SimNow()
 	if now < nextLook || !isUnderstood() {
 		return
 	}
-	nextLook = now + int64(time.Second)
+	nextLook = now + lookInterval
 
 	var running []*server
 	for id := 1; newest[id] != nil; id++ {
@@ -106,7 +108,7 @@ func (l *stallLook) lasts(condition ...any) int64 {
 	}
 
 	l.since[name] = since
-	if l.now-since < stuckLong {
+	if l.now-since < waitLong {
 		return 0
 	}
 	return (l.now - since) / int64(time.Second)

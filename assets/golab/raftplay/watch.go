@@ -147,8 +147,9 @@ func (w *watched) write(line object) {
 func watchStart(s *server) {
 	s.owner.Low = s.rf.Pointer()
 	s.owner.High = s.owner.Low + s.rf.Type().Elem().Size()
+	earlier := newest[s.id]
 	newest[s.id] = s
-	unnoticed(s.checkRestart)
+	unnoticed(func() { s.checkRestart(earlier) })
 	observe(func() {
 		running[s.id], isRelinked = &watched{server: s}, true
 		if isUnderstood() {
@@ -256,7 +257,7 @@ func watchCall(way link, args, reply reflect.Value, call func() bool) bool {
 		if w := watching(way.from); w != nil && way.to != w.id && loggedKind(args) != "" {
 			kind = loggedKind(args)
 			senders[identity(kind, args, way.to)] = w.id
-			w.look(object{"send": []object{{"to": way.to, "message": describeRequest(kind, args, w.id)}}})
+			w.look(object{"send": []object{{"to": way.to, "message": post(w.id, way.to, describeRequest(kind, args, w.id))}}})
 		}
 	})
 	checkReply := func(reflect.Value) {}
@@ -272,7 +273,7 @@ func watchCall(way link, args, reply reflect.Value, call func() bool) bool {
 	observe(func() {
 		if w := watching(way.from); w != nil && kind != "" && isAnswered {
 			w.look(nil)
-			w.receipt = object{"event": "receive", "from": way.to, "message": describeResponse(kind, reply)}
+			w.receipt = object{"event": "receive", "from": way.to, "message": collect(way.to, w.id, describeResponse(kind, reply))}
 		}
 	})
 	return isAnswered
@@ -307,8 +308,8 @@ func Handle(handler reflect.Value, values []reflect.Value) {
 		if kind != requestVote && request["term"] == s.term() {
 			s.followed = s.term()
 		}
-		response := object{"to": from, "message": describeResponse(kind, values[2])}
-		watching(s).look(object{"event": "receive", "from": from, "message": request, "send": []object{response}})
+		response := object{"to": from, "message": post(s.id, from, describeResponse(kind, values[2]))}
+		watching(s).look(object{"event": "receive", "from": from, "message": collect(from, s.id, request), "send": []object{response}})
 		if kind == appendEntries && !agrees(kind, values[2]) {
 			tellRefusal(s.id, from, literally(values[2]))
 		}

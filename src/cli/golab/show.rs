@@ -71,15 +71,18 @@ pub(super) fn show(lab: Lab<'_>, args: &ShowArgs, out: &mut impl Write) -> Resul
     let verdict = format!("{test} with seed {}: {}", args.seed, failure::sentence(&ran));
     let explanation = finding::explain(&ran);
     let mut notes = vec![verdict.clone()];
-    notes.extend(files);
+    notes.extend(files.clone());
     let is_compared = probe.is_ok();
     match probe {
-        Ok(probe) => notes.extend(probe.warnings),
+        Ok(probe) => {
+            notes.extend(probe.warnings);
+            notes.extend(probe.unchecked.iter().map(|what| format!("Not checked: {what}")));
+        }
         Err(problem) => notes.push(format!("Only prints and crashes are shown: {problem}")),
     }
     notes.push("S1 is your server 0, S2 is your server 1, and so on".to_owned());
-    if ran.end == End::Passed {
-        notes[0] += ". A violated guarantee is still a mistake, which another run can turn into a failure";
+    if ran.end == End::Passed && ran.output.broken().iter().any(|broken| !broken.is_doubtful) {
+        notes[0] += ". A broken rule is still a mistake, which another run can turn into a failure";
     }
     let mut logs = logs_of(&test, &ran, &explanation, &mut notes)
         .ok_or_else(|| CliError::Usage(format!("no server has started. {verdict}")))?;
@@ -105,6 +108,8 @@ pub(super) fn show(lab: Lab<'_>, args: &ShowArgs, out: &mut impl Write) -> Resul
     )?;
     if args.format == Some(Format::Text) {
         notes.iter().rev().try_for_each(|note| writeln!(out, "{note}"))?;
+    } else if let (None, Some(files)) = (args.format, files) {
+        writeln!(out, "{files}")?;
     }
     Ok(if args.format.is_some() && ran.end != End::Passed {
         ExitCode::FAILURE

@@ -53,6 +53,28 @@ fn golab_says_what_a_pass_has_not_checked() {
         json!([])
     );
 
+    // Our own delays are no reason.
+    assert!(
+        !run(&clean, "golab test . --seeds 1..201")
+            .out
+            .contains("Not checked")
+    );
+
+    let waiting = lab(&[
+        (
+            "reply *Receipt) {",
+            "reply *Receipt) { time.Sleep(time.Millisecond)",
+        ),
+        (
+            "reply *Ballot) {",
+            "reply *Ballot) { time.Sleep(time.Millisecond)",
+        ),
+    ]);
+    assert_has(
+        &run(&waiting, "golab test . --seed 1").out,
+        &["Not checked: most steps of handlers"],
+    );
+
     let forgetful = lab(&[
         ("r.disk.raftstate = labrpc.Marshall(r.Durable)", ""),
         ("labrpc.Unmarshall(disk.raftstate, &r.Durable)", ""),
@@ -109,6 +131,10 @@ fn golab_puts_the_cause_before_a_harmless_mistake() {
     for (mistake, cause) in [
         (OLD_TERM, "by counting its copies"),
         (CLEARS_VOTE, "clears its vote for"),
+        (
+            ("&r.Durable)", "&r.Durable); r.Log = r.Log[:1]"),
+            "restarts without entry 1",
+        ),
         (DEADLOCK, "It waits for the same lock"),
     ] {
         let folder = lab(&[mistake, HARMLESS[0], HARMLESS[1], MOST]);
@@ -246,10 +272,38 @@ fn golab_shows_each_partition_and_each_crash() {
         &out,
         &["Test: connected are S1 | S2 S3", "Test: connected are S1 S2 S3"],
     );
-    assert!(!out.contains("the steps of Figure 2"), "{out}");
+    assert!(
+        !out.contains("not checked") && out.ends_with(": passed\n"),
+        "{out}"
+    );
 
     let starts = out.matches(" restarts").count() + out.matches(" starts again").count();
     assert_eq!((out.matches("Test: crashes").count(), starts), (3, 3), "{out}");
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn golab_shows_no_loss_on_a_reliable_network() {
+    if lacks_go() {
+        return;
+    }
+    let mut files = source("threads");
+    for (file, old, new) in [
+        ("labrpc/labrpc.go", " || rand.Intn(10) == 0", ""),
+        ("labrpc/labrpc.go", "rand.Intn(5000)", "rand.Intn(1)"),
+        ("raft/raft_test.go", "rand.Intn(4) == 0", "false"),
+    ] {
+        let text = files.get_mut(file).unwrap();
+        *text = text.replace(old, new);
+    }
+    let out = run(
+        folder_of(files).path(),
+        "golab show . --run Churn --all --format text",
+    )
+    .out;
+
+    assert_has(&out, &["the link is cut"]);
+    assert_eq!(out.matches("the network lost it").count(), 0);
 }
 
 #[test]

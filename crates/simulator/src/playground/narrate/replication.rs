@@ -305,6 +305,12 @@ pub(super) fn check_failed(
 ) -> Telling {
     let at = previous.index;
     let (short, long, value) = match its {
+        // Only a program of the user does that.
+        Some(term) if term == previous.term => (
+            format!("{own} rejects, although entry {at} matches"),
+            format!("{own} rejects {leader}'s entries, although entry {at} has term {term} in both logs"),
+            format!("{own}'s entry {at}: term {term}"),
+        ),
         Some(term) => (
             format!("{own} rejects: entry {at} has term {term}"),
             format!(
