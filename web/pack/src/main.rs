@@ -113,11 +113,32 @@ fn with_scripts_and_styles(files: &Files, opening: &Value) -> Result<String, Box
     for (name, source) in of_kind(files, ".js").filter(|(name, _)| *name != WORKER) {
         imports.insert(
             name.trim_end_matches(".js"),
-            module_url(name, str::from_utf8(source)?),
+            module_url(name, &without_jsdoc(str::from_utf8(source)?)),
         );
     }
     let html = html.replacen("{opening}", &in_script(opening), 1);
     Ok(html.replacen("{modules}", &in_script(&json!({ "imports": imports })), 1))
+}
+
+/// Empties the lines that have only JSDoc, which a browser does not need. The others keep their numbers.
+fn without_jsdoc(source: &str) -> String {
+    let mut kept = String::new();
+    let mut rest = source;
+    while let Some(line) = rest.split_inclusive('\n').next() {
+        let comment = line
+            .trim_start()
+            .starts_with("/**")
+            .then(|| rest.split_once("*/"))
+            .flatten();
+        if let Some((comment, after)) = comment.filter(|(_, after)| after.starts_with('\n')) {
+            kept.extend(comment.matches('\n'));
+            rest = after;
+        } else {
+            kept.push_str(line);
+            rest = &rest[line.len()..];
+        }
+    }
+    kept
 }
 
 /// Returns an address that contains a module. It compresses much better than Base64.
