@@ -148,6 +148,18 @@ export class Board {
     }
 
     /**
+     * Returns the server that is gliding away from a point. A quick hand still aims there.
+     * @param {number} x
+     * @param {number} y
+     */
+    serverLeaving(x, y) {
+        return this.#islands.flatMap(({ servers }) => servers).find((id) => {
+            const seat = this.#motion.origin(`seat${id}`, performance.now());
+            return seat !== null && Math.hypot(x - seat.x, y - seat.y) <= seat.r;
+        });
+    }
+
+    /**
      * Returns where the servers and their islands are in this frame.
      * @param {Stage} stage
      * @param {Box | null} area

@@ -59,6 +59,12 @@ function marksOf({ picture: { deciding } }) {
 }
 
 /**
+ * Returns what a move in a level can change.
+ * @param {Stage} stage
+ */
+export const effectsOf = (stage) => [...networkOf(stage), ...clientOf(stage)].map((sentence) => `${sentence}.`).join(" ");
+
+/**
  * @param {HTMLElement} element a list
  * @param {Stage} stage
  */

@@ -50,8 +50,12 @@ export function listen(svg, board, on) {
 
     svg.addEventListener("pointerdown", ({ target, button, clientX, clientY, pointerId }) => {
         svg.setPointerCapture(pointerId);
-        const data = { .../** @type {SVGElement} */ (target).dataset };
-        press = button === 0 && !data.message ? { data, x: clientX, y: clientY, corner: svg.getBoundingClientRect(), hasMoved: false } : null;
+        const corner = svg.getBoundingClientRect();
+        const hit = /** @type {SVGElement} */ (target).dataset;
+        const leaving = hit.server ? undefined : board.serverLeaving(clientX - corner.x, clientY - corner.y);
+        /** @type {DOMStringMap} */
+        const data = leaving === undefined ? { ...hit } : { server: `${leaving}` };
+        press = button === 0 && !data.message ? { data, x: clientX, y: clientY, corner, hasMoved: false } : null;
         // A message has moved on before the button is released.
         if (button === 0 && data.message) {
             on.message(Number(data.message));

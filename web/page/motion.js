@@ -44,6 +44,16 @@ export class Motion {
     }
 
     /**
+     * Returns the place that a shape has left, if it is still on its way.
+     * @param {string} name
+     * @param {number} at the time of the screen
+     */
+    origin(name, at) {
+        const glide = this.#glides.get(name);
+        return glide && at - glide.since < GLIDE ? glide.from : null;
+    }
+
+    /**
      * Returns the place of a shape that glides to a goal.
      * @template {Record<string, number>} Place
      * @param {string} name

@@ -8,7 +8,7 @@
 import { Board } from "board";
 import { Branches } from "branches";
 import { CoursePanel } from "course";
-import { drawDescription } from "description";
+import { drawDescription, effectsOf } from "description";
 import { Dialog } from "dialog";
 import { perform, say, set, show } from "dom";
 import { EDIT_HINT, drawEditor, isEditing } from "editor";
@@ -471,7 +471,9 @@ export class Surface {
         const row = outcomes.rows.findLast(({ isFuture }) => !isFuture);
         const latest = runs ? textOf(row?.sentence ?? []) : (story[here ?? -1]?.headline ?? "");
         const news = this.#verdict ? `${this.#verdict.headline} ${this.#verdict.reason}` : `${textOf(headlineOf(stage))} ${latest}`;
-        say(this.#news, course ? "" : news);
+        // A lesson is read out by itself.
+        const inCourse = course?.level ? `${textOf(headlineOf(stage))} ${effectsOf(stage)}` : "";
+        say(this.#news, course ? inCourse : news);
     }
 
     /** Returns the picture as the text of an SVG file. */

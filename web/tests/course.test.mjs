@@ -179,6 +179,39 @@ test("a screen reader is told of a win", async () => {
     await person.leaves();
 });
 
+test("a screen reader is told of a move in a level", async () => {
+    const person = await open("#learn=majority", { reducedMotion: "reduce" });
+    await (await person.press("p")).frame();
+    assert.match(await person.page.locator("#news").textContent(), /Partition, group of S1/);
+    await person.leaves();
+});
+
+test("a click reaches a server that has just begun to glide away", async () => {
+    const person = await open("#learn=who-may-win", LAPTOP);
+    const { page } = person;
+    const centre = async () => {
+        const { x, y, width, height } = await page.locator('.board [data-server="2"]').first().boundingBox();
+        return [x + width / 2, y + height / 2];
+    };
+    await (await person.press("3")).frame();
+    const before = await centre();
+
+    // The clock stands still near the end of the glide, however slow this machine is.
+    await page.evaluate(() => {
+        window.now = performance.now();
+        performance.now = () => window.now;
+    });
+    await (await person.press("p")).frame();
+    await page.evaluate(() => (window.now += 400));
+    await person.frame();
+    const after = await centre();
+    assert.ok(Math.hypot(after[0] - before[0], after[1] - before[1]) > 100, `${before} ${after}`);
+
+    await page.mouse.click(...before);
+    assert.equal((await person.stage()).selected[0], 2);
+    await person.leaves();
+});
+
 test("a double tap acts once", async () => {
     const person = await open("#without=up-to-date-check");
     await person.press("Enter");

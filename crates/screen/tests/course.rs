@@ -630,6 +630,7 @@ fn a_failed_try_says_what_has_happened() {
         ("snapshots", "c1 g2", "S1 is down, and S3 is down"),
         ("disk", "g1 C3 r3", "knows no vote"),
         ("disk", "g1 g2", "S3 has voted for S1"),
+        ("partition", "p1 g2", "S3 is still in term 1"),
         (
             "who-may-win",
             "c3 n1 r3",

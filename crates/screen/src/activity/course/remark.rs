@@ -68,6 +68,7 @@ fn no_vote(voter: &NodeView, candidate: &NodeView, snapshot: &Snapshot) -> Strin
     match voter.vote {
         _ if !voter.is_up() => format!("{id} is down"),
         _ if snapshot.cut.contains(&(candidate.id, id)) => format!("{id} is out of reach"),
+        _ if voter.term < candidate.term => format!("{id} is still in term {}", voter.term),
         Some(other) if other != candidate.id && rules.keeps(Rule::OneVotePerTerm) => {
             format!("{id} has voted for {other}")
         }
