@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use serde::Deserialize;
 
+use super::output::Output;
 use super::run::{End, Ran};
 use crate::check::Property;
 use crate::playground::StepRule;
@@ -11,6 +12,8 @@ use crate::types::VirtualTime;
 
 /// A tester that notices a harm fails within this time.
 const RECENT: Duration = Duration::from_secs(2);
+/// A tester that expects no commit waits for two seconds, and then looks.
+const AWAITED: Duration = Duration::from_secs(3);
 /// Maximum number of steps that explain a harm. Later ones often follow from the first.
 const CAUSES_MAX: usize = 2;
 /// The harms on `applyCh`, which each tester notices.
@@ -150,11 +153,21 @@ pub(crate) fn explain(ran: &Ran) -> Explanation {
             .rev()
             .min_by_key(|harm| (harm.is_doubtful, harm.causes.is_empty()))
     };
+    let stall = output.stall();
     let harm = noticed.or_else(recent).cloned();
-    let lines = harm.as_ref().map_or_else(|| output.stall(), Broken::lines);
+    let harm = harm.or_else(|| commit_without_majority(output).filter(|_| stall.is_empty()));
+    let lines = harm.as_ref().map_or(stall, Broken::lines);
     Explanation {
         harm,
         lines,
         has_hang: false,
     }
+}
+
+/// Testers notice this wrong step by itself, before it has done any harm.
+fn commit_without_majority(output: &Output) -> Option<Broken> {
+    let mut steps = output.broken().into_iter();
+    steps.find(|step| {
+        step.step_rule() == Some(StepRule::CommitMajority) && output.now.since(step.at()) <= AWAITED
+    })
 }

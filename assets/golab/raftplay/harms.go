@@ -98,7 +98,7 @@ func causesOf(fits func(step finding) bool) []finding {
 	latest := map[string]finding{}
 	for _, step := range steps {
 		if fits(step) && (!step.needsRestart || newest[step.Server] != step.by) {
-			latest[step.Rule] = step
+			latest[fmt.Sprint(step.Rule, step.needsRestart)] = step
 		}
 	}
 

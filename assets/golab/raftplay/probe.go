@@ -108,7 +108,7 @@ func probe() {
 	commits := p.learnLog(leader)
 	known.Saves = len(leader.saved().State) > 0 && os.Getenv("RAFT_PLAY_UNSAVED") == ""
 	if !known.Saves {
-		unchecked = append(unchecked, "saves, because the Persister is not used")
+		unchecked = append(unchecked, "saves, because a leader with entries has saved nothing")
 		remark("The Persister is not used. In a program, raft-play keeps term, vote and log through a crash")
 	} else if commits {
 		p.learnSnapshots(leader)
@@ -253,7 +253,7 @@ func (p *prober) learnLeader() *server {
 			}
 		}
 	}
-	fail("three servers elect no leader that sends heartbeats. `raft-play golab test` shows which tests fail")
+	fail("three servers were kept apart for some elections. Since they are connected, none has won one and sent heartbeats")
 	return nil
 }
 

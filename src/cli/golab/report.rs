@@ -168,6 +168,14 @@ impl Report<'_> {
                 self.write_kind(name, &kind, out)?;
             }
         }
+        // This says why a failure has no explanation.
+        let lost: BTreeSet<&str> = failed
+            .iter()
+            .flat_map(|(_, tally)| self.unchecked(tally))
+            .collect();
+        for what in lost {
+            writeln!(out, "      Not checked: {what}")?;
+        }
         if let Some(file) = failed.iter().find_map(|(_, tally)| tally.written.as_ref()) {
             writeln!(
                 out,

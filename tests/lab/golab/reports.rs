@@ -79,7 +79,7 @@ fn golab_says_what_a_pass_has_not_checked() {
         ("r.disk.raftstate = labrpc.Marshall(r.Durable)", ""),
         ("labrpc.Unmarshall(disk.raftstate, &r.Durable)", ""),
     ]);
-    let reason = "saves, because the Persister is not used";
+    let reason = "saves, because a leader with entries has saved nothing";
     let out = run(&forgetful, "golab test . --seed 3").out;
     assert_has(
         &out,
@@ -163,6 +163,35 @@ fn golab_tells_two_causes_of_one_message_apart() {
 
     let (failures, _) = ran.out.split_once("\nwarn").unwrap_or((&ran.out, ""));
     assert_has(failures, &["by counting its copies", "clears its vote for"]);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn golab_explains_a_commit_without_a_majority_or_says_why_it_can_not() {
+    if lacks_go() {
+        return;
+    }
+    let mut files = source("threads");
+    for (file, old, new) in [
+        ("raft/raft.go", "sorted[(len(sorted)-1)/2]", "r.last()"),
+        (
+            "raft/raft_test.go",
+            "lock.Lock()\n\t\t\t\tif earlier",
+            "lock.Lock(); if len(chosen) == 3 { panic(\"too early\") }\nif earlier",
+        ),
+    ] {
+        let text = files.get_mut(file).unwrap();
+        *text = text.replace(old, new);
+    }
+    let ran = run(folder_of(files).path(), "golab test . --format json");
+    assert_has(
+        &ran.json()[0]["failures"].to_string(),
+        &["too early", "only 1 of 3 servers have it"],
+    );
+
+    let keeps_vote = lab(&[("r.Term, r.VotedFor, r.role = term, -1,", "r.Term, r.role = term,")]);
+    let out = run(&keeps_vote, "golab test .").out;
+    assert_has(&out, &["FAIL", "Not checked: Figure 2"]);
 }
 
 #[test]
