@@ -120,7 +120,7 @@ fn with_scripts_and_styles(files: &Files, opening: &Value) -> Result<String, Box
     Ok(html.replacen("{modules}", &in_script(&json!({ "imports": imports })), 1))
 }
 
-/// Empties the lines that have only JSDoc, which a browser does not need. The others keep their numbers.
+/// Empties the lines that have only a doc comment, which a browser does not need. The others keep their numbers.
 fn without_jsdoc(source: &str) -> String {
     let mut kept = String::new();
     let mut rest = source;
