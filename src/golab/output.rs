@@ -28,7 +28,7 @@ pub(crate) enum Note {
     Broken(Broken),
     /// The goroutines that have waited for long at this moment.
     Hang(Vec<String>),
-    /// What has not moved in the seconds before this moment.
+    /// The facts of a stall in the seconds before this moment.
     Stall(Vec<String>),
     /// The lines of the loops that a goroutine runs without a wait.
     Loops(Vec<String>),

@@ -106,7 +106,9 @@ func causesOf(fits func(step finding) bool) []finding {
 	for _, step := range latest {
 		causes = append(causes, step)
 	}
-	slices.SortFunc(causes, func(a, b finding) int { return cmp.Or(cmp.Compare(a.Nanos, b.Nanos), cmp.Compare(a.Rule, b.Rule)) })
+	slices.SortFunc(causes, func(a, b finding) int {
+		return cmp.Or(cmp.Compare(a.Nanos, b.Nanos), cmp.Compare(a.Rule, b.Rule), cmp.Compare(a.Sentence, b.Sentence))
+	})
 	return causes
 }
 

@@ -4,7 +4,7 @@ use std::slice;
 
 use crate::playground::{StepRule, WrongStep};
 
-/// What all failures of one mistake have in common.
+/// The feature that all failures of one mistake share.
 #[derive(PartialEq)]
 enum Sign {
     Step(StepRule),

@@ -304,7 +304,7 @@ impl Panel {
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Score {
     pub(crate) rule: String,
-    /// What wins the level, with true if it has happened.
+    /// The harm that wins the level, with true if it has happened.
     pub(crate) parts: Vec<(String, bool)>,
     pub(crate) moves: usize,
     pub(crate) best: usize,

@@ -100,7 +100,11 @@ mod tests {
     fn each_released_step_opens_its_level_or_the_core() {
         let course = Course::included();
         let mut count = 0;
-        for line in include_str!("../../../tests/course_steps.txt").lines() {
+        let releases = [
+            include_str!("../../../tests/course_steps.txt"),
+            include_str!("../../../tests/course_steps_794a0aa5.txt"),
+        ];
+        for line in releases.into_iter().flat_map(str::lines) {
             let (chapter, steps) = line.split_once(' ').unwrap();
             for step in steps.split(' ') {
                 let place = course.find(&format!("{chapter}.{step}")).unwrap();
@@ -112,7 +116,11 @@ mod tests {
                 count += 1;
             }
         }
-        assert_eq!(count, 142);
+        assert_eq!(count, 142 + 50);
+        assert_eq!(
+            name_at(&course, course.find("core-log.catch-up").unwrap()),
+            "core-check.retry"
+        );
         assert!(course.find("log.nothing").is_err());
     }
 
