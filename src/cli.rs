@@ -82,7 +82,9 @@ Examples:
   raft-play --load last                      continue where you left
   raft-play --task lost-value --student anna   an exercise
   raft-play --lecture 45-minutes             a lecture: PgDn goes through everything
-  raft-play --nodes 3 --program \"python3 raft.py\"   your own Raft server";
+  raft-play --nodes 3 --program \"python3 raft.py\"   your own Raft server
+
+Manual: manual/index.html in the archive, or docs/SUMMARY.md in the source.";
 
 /// The subcommands and options of release 0.1.2. [`CommandLine`] has all.
 #[derive(Clone, Debug, Parser)]

@@ -2,6 +2,12 @@
 //!
 //! A copy of the student's packages gets a few hooks ([`solution`]), and is built with the student's own
 //! Go and a patched runtime ([`toolchain`]). The Go files are in `assets/golab`.
+//!
+//! `assets/golab/patches.ron` has each patch with its reason. `testing/synctest` would not do: its time
+//! stands still while a goroutine waits for a mutex whose holder sleeps.
+//!
+//! Most solutions encode their whole log at each change. So the overlay gives `encoding/gob` a shortcut for
+//! entries, which writes the same bytes.
 
 pub(crate) mod failure;
 pub(crate) mod finding;

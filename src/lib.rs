@@ -75,9 +75,12 @@ pub mod consensus {
     pub use crate::renamed::Switch;
 }
 
-/// Compiles and runs the examples of the documentation.
+/// Compiles and runs the program in the manual, and the examples that check their own result.
 #[cfg(doctest)]
 #[doc = include_str!("../docs/LIBRARY.md")]
-#[doc = include_str!("../docs/MACHINE.md")]
-#[doc = include_str!("../docs/OPERATIONS.md")]
+#[doc = concat!("```\n", include_str!("../examples/awaiting.rs"), "```")]
+#[doc = concat!("```\n", include_str!("../examples/membership.rs"), "```")]
+#[doc = concat!("```\n", include_str!("../examples/on_disk.rs"), "```")]
+#[doc = concat!("```standalone_crate\n", include_str!("../examples/own_store.rs"), "```")]
+#[doc = concat!("```\n", include_str!("../examples/simulation.rs"), "```")]
 struct Documentation;

@@ -39,6 +39,7 @@ Teach:
 Colours and signs: --theme light, --theme mono, --ascii
 
 raft-play --help lists everything. Each command has a --help of its own.
+Manual: manual/index.html in the archive, or docs/SUMMARY.md in the source.
 ";
 
 fn main() -> ExitCode {

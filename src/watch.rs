@@ -1,4 +1,12 @@
 //! Follows a cluster of real servers, and sends it the requests of the user.
+//!
+//! While an observer reads it, a server keeps a journal (`crates/server/src/reporting/journal.rs`): each
+//! batch of inputs with its write and its events. Without an observer, no event is created. The journal is
+//! bounded. An observer that is too slow gets the whole state again.
+//!
+//! The checks get the same facts as in the simulator. If the screen loses a server, they forget it until
+//! its state is known again. If the servers have different clocks, only those checks run that don't need
+//! the order of events on different servers.
 
 mod added;
 pub(crate) mod collector;

@@ -30,9 +30,10 @@ def start_from_the_archive(readme: Path, target: str) -> None:
     program = ".\\raft-play" if "windows" in target else "./raft-play"
     start = (
         f"```console\n$ {program} --nodes 5\n```\n\n"
-        "Type this in a terminal with at least 80 × 24 characters, in the folder of this file. It starts\n"
+        "Type this in a terminal with at least 80 × 24 characters, in the folder of the program. It starts\n"
         f"five servers. Where the manual says `raft-play`, type `{program}`.\n"
-        "[Installation](docs/INSTALL.md) helps if your system refuses to start the program.\n"
+        "[Installation](docs/INSTALL.md) helps if your system refuses to start the program.\n\n"
+        "In a browser, `raft-play.html` has the same cluster, and `manual/index.html` has this manual.\n"
     )
     text, count = FROM_SOURCE.subn(lambda _: start, readme.read_text(encoding="utf-8"), count=1)
     text = FROM_SOURCE.sub("", text)

@@ -25,6 +25,9 @@ jobs:
       - if: runner.os == 'Linux'
         run: sudo apt-get install --yes musl-tools
       - run: rustup target add wasm32-unknown-unknown "$TARGET"
+      - uses: taiki-e/install-action@v2
+        with:
+          tool: mdbook@0.5
       - run: tools/archive "$TARGET"
       - name: Test the unpacked archive
         run: |

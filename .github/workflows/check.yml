@@ -26,6 +26,9 @@ jobs:
           go-version: "1.26"
           cache: false
       - run: sudo apt-get update && sudo apt-get install --yes fonts-liberation nlohmann-json3-dev
+      - uses: taiki-e/install-action@v2
+        with:
+          tool: mdbook@0.5
       - run: cargo test --locked
       - run: tools/lint
       - run: ./check

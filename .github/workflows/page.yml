@@ -1,4 +1,4 @@
-# Publishes the web page on GitHub Pages. Settings, Pages, Source: "GitHub Actions".
+# Publishes the web page and the manual on GitHub Pages. Settings, Pages, Source: "GitHub Actions".
 name: Page
 
 on:
@@ -26,6 +26,10 @@ jobs:
       - run: rustup target add wasm32-unknown-unknown
       - uses: Swatinem/rust-cache@v2
       - run: SITE="https://$GITHUB_REPOSITORY_OWNER.github.io/${GITHUB_REPOSITORY#*/}" web/build
+      - uses: taiki-e/install-action@v2
+        with:
+          tool: mdbook@0.5
+      - run: tools/book.py
       - uses: actions/upload-pages-artifact@v5
         with:
           path: web/dist

@@ -108,7 +108,7 @@ enum AnyTask {
     /// Be the server for twelve messages, or ask about one
     #[command(after_help = drill::EXAMPLES)]
     Drill(drill::DrillArgs),
-    /// See what goes wrong without a rule of Raft, in a short story
+    /// See what goes wrong without a rule of Raft, in a counterexample
     #[command(after_help = without::EXAMPLES)]
     Without(without::WithoutArgs),
     /// Play a lesson, a scene, a script or a task, and name what fails

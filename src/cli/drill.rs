@@ -13,7 +13,7 @@ use crate::error::CliError;
 pub(super) const EXAMPLES: &str = "\
 Examples:
   raft-play drill                                   twelve messages, on the screen
-  raft-play quiz --forms server --sheet exam.html   the same on paper, with a key
+  raft-play quiz --forms server --sheet exam.html   the same on paper, with the answers
   raft-play drill \"S3 follower currentTerm=3 log=1,1,3\" timeout
 
 Servers. A log lists terms. votedFor, commitIndex, votes, nextIndex and matchIndex are optional:

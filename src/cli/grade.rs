@@ -46,7 +46,7 @@ count-too-much, second-vote. To write your own:
       questions: [\"How did you do it?\"],
   )
 
-Exit codes: 0 every goal is met; 1 a goal is not met; 2 a file can't be read; 3 a person must decide.";
+Exit codes: 0 every solution passes; 1 a goal is missed, or an answer is missing or wrong; 2 a file can't be read; 3 a person must decide.";
 
 /// Options for grading.
 #[derive(Clone, Debug, clap::Args)]

@@ -24,7 +24,7 @@ Examples:
 #[derive(Clone, Debug, Args)]
 #[non_exhaustive]
 pub struct QuizArgs {
-    /// The same seed and number give the same questions: g4-7, as on a key. A plain number has only
+    /// The same seed and number give the same questions: g4-7, as on an answer sheet. A plain number has only
     /// four forms, unless --forms or --level is given [default: random]
     #[arg(long, value_name = "S")]
     seed: Option<Plan>,

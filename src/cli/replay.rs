@@ -52,7 +52,7 @@ pub struct ReplayArgs {
 pub(super) const EXAMPLES: &str = "\
 Examples:
   raft-play replay trace.ndjson                    on the screen
-  raft-play replay trace.ndjson --format text      as text: the story, and what is wrong
+  raft-play replay trace.ndjson --format text      as text: the events, and what is wrong
   raft-play replay n1.log n2.log n3.log            plain logs of etcd, hashicorp/raft or raft-rs
   raft-play replay test.log --mapping dprintf.ron  any other log, with regular expressions
 
@@ -82,7 +82,7 @@ const CHECKS: [Property; 12] = [
 /// Minimum number of events with a known term, for a verdict on the text log of a library.
 const TERMS_MIN: usize = 3;
 
-/// Shows a log on the screen, or prints its story.
+/// Shows a log on the screen, or prints its events.
 pub(super) fn replay(args: &ReplayArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
     let mapping = args.mapping.as_deref().map(Mapping::read).transpose()?;
     let paths = [std::slice::from_ref(&args.file), &args.more].concat();
@@ -520,7 +520,7 @@ fn show((again, seed): (&str, u64), runs: &[Reading<'_>], notes: &[String]) -> R
     };
     super::screen::show_replay(&screen, &run.servers).map_err(|error| match error {
         CliError::Screen(_) => CliError::Usage(format!(
-            "{error}\nTo print the story instead: {again} --format text"
+            "{error}\nTo print the events instead: {again} --format text"
         )),
         other => other,
     })

@@ -1,26 +1,20 @@
-//! `raft-play web`: serves the web page, which is built into the program.
+//! `raft-play web`: serves the web page, which is built into the program, and the manual beside it.
 
-use std::io::{self, Write};
+mod site;
+
+use std::io::Write;
 use std::net::SocketAddr;
 use std::process::ExitCode;
 
-use bytes::Bytes;
 use clap::Args;
-use flate2::{Compression, write::GzEncoder};
-use headers::{ETag, HeaderMapExt, IfNoneMatch};
-use http_body_util::Full;
-use hyper::header::{ACCEPT_ENCODING, ALLOW, CACHE_CONTROL, CONTENT_ENCODING, CONTENT_TYPE, VARY};
-use hyper::{HeaderMap, Method, Request, Response, StatusCode};
 use qrcode::QrCode;
 use qrcode::render::unicode::Dense1x2;
 use tokio::sync::{mpsc, watch};
 
+use self::site::Site;
 use crate::error::CliError;
 use crate::http_server;
 use crate::network::own_address;
-
-/// `web/build` creates this file.
-const PAGE: &[u8] = include_bytes!("../../web/dist/raft-play.html");
 
 pub(super) const EXAMPLES: &str = "\
 Examples:
@@ -51,7 +45,7 @@ pub(super) fn serve(args: &WebArgs, out: &mut impl Write) -> Result<ExitCode, Cl
             SocketAddr::new(listen.ip(), listen.port().saturating_add(1))
         ))
     })?;
-    let page = Page::new()?;
+    let site = Site::new(&std::env::current_exe().unwrap_or_default())?;
     write!(out, "{}", invitation(listener.local_addr()?))?;
     out.flush()?;
     let runtime = tokio::runtime::Builder::new_current_thread()
@@ -60,7 +54,7 @@ pub(super) fn serve(args: &WebArgs, out: &mut impl Write) -> Result<ExitCode, Cl
     runtime.block_on(async {
         let listener = tokio::net::TcpListener::from_std(listener)?;
         let (_running, stop) = watch::channel(false);
-        let answer = move |request, _| std::future::ready(Ok(page.answer(&request)));
+        let answer = move |request, _| std::future::ready(Ok(site.answer(&request)));
         http_server::serve(listener, mpsc::unbounded_channel().1, stop, answer).await;
         Ok(ExitCode::SUCCESS)
     })
@@ -91,77 +85,6 @@ fn invitation(address: SocketAddr) -> String {
     format!(
         "{code}\n\nEverybody in this network can open {link}\nEach browser runs its own cluster. Ctrl-C ends the program.\n"
     )
-}
-
-/// Both forms of the page. All visitors share their bytes.
-#[derive(Clone)]
-struct Page {
-    plain: (ETag, Bytes),
-    compressed: (ETag, Bytes),
-}
-
-impl Page {
-    fn new() -> io::Result<Self> {
-        let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
-        encoder.write_all(PAGE)?;
-        let tagged = |bytes: Bytes| {
-            let tag = format!("\"{:x}-{:x}\"", bytes.len(), crc32c::crc32c(&bytes));
-            (tag.parse().expect("digits in quotes are a tag"), bytes)
-        };
-        Ok(Self {
-            plain: tagged(PAGE.into()),
-            compressed: tagged(encoder.finish()?.into()),
-        })
-    }
-
-    fn answer<B>(&self, request: &Request<B>) -> Response<Full<Bytes>> {
-        let response = Response::builder();
-        let response = if !matches!(request.uri().path(), "/" | "/index.html" | "/raft-play.html") {
-            response
-                .status(StatusCode::NOT_FOUND)
-                .body("There is only one page: /\n".into())
-        } else if matches!(*request.method(), Method::GET | Method::HEAD) {
-            self.get(request.headers())
-        } else {
-            response
-                .status(StatusCode::METHOD_NOT_ALLOWED)
-                .header(ALLOW, "GET, HEAD")
-                .body(Full::default())
-        };
-        response.expect("the headers are constants")
-    }
-
-    fn get(&self, headers: &HeaderMap) -> hyper::http::Result<Response<Full<Bytes>>> {
-        let mut response = Response::builder()
-            .header(CONTENT_TYPE, "text/html; charset=utf-8")
-            .header(VARY, "Accept-Encoding")
-            .header(CACHE_CONTROL, "no-cache");
-        let (tag, bytes) = if accepts_gzip(headers) {
-            response = response.header(CONTENT_ENCODING, "gzip");
-            &self.compressed
-        } else {
-            &self.plain
-        };
-        let mut response = match headers.typed_get::<IfNoneMatch>() {
-            Some(known) if !known.precondition_passes(tag) => {
-                response.status(StatusCode::NOT_MODIFIED).body(Full::default())?
-            }
-            Some(_) | None => response.body(bytes.clone().into())?,
-        };
-        response.headers_mut().typed_insert(tag.clone());
-        Ok(response)
-    }
-}
-
-fn accepts_gzip(headers: &HeaderMap) -> bool {
-    let lines = headers
-        .get_all(ACCEPT_ENCODING)
-        .iter()
-        .filter_map(|line| line.to_str().ok());
-    lines.flat_map(|line| line.split(',')).any(|choice| {
-        let (name, weight) = choice.split_once(';').unwrap_or((choice, "q=1"));
-        name.trim().eq_ignore_ascii_case("gzip") && weight.contains(|digit| ('1'..='9').contains(&digit))
-    })
 }
 
 #[cfg(test)]

@@ -16,7 +16,7 @@ pub(super) const EXAMPLES: &str = "\
 Examples:
   raft-play without                                     all rules, each with its harm
   raft-play without commit-own-term-only                Figure 8, on the screen
-  raft-play without up-to-date-check --format text      the story as text
+  raft-play without up-to-date-check --format text      the same as text
   raft-play without one-vote-per-term --save vote.ron   as a scene, with both branches";
 
 /// Options of a story.
@@ -25,10 +25,10 @@ pub(super) struct WithoutArgs {
     /// The rule to break [default: list all rules]
     #[arg(value_parser = any_rule_named)]
     rule: Option<AnyRule>,
-    /// Print the story instead of opening the screen
+    /// Print the counterexample instead of opening the screen
     #[arg(long, value_enum)]
     format: Option<Format>,
-    /// Write the story as a scene instead of opening the screen
+    /// Write the counterexample as a scene instead of opening the screen
     #[arg(long, value_name = "OUT.ron", requires = "rule")]
     save: Option<PathBuf>,
     #[cfg(feature = "tui")]

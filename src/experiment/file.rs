@@ -23,7 +23,7 @@ const EXAMPLE: &str = "(title: \"…\", start: (nodes: 3), measure: Time(until: 
 const DEFAULT_TRIALS: u32 = 100;
 /// Default time limit of a trial, in virtual time.
 const DEFAULT_TIME: Duration = Duration::from_secs(10);
-/// Upper bound for the time limit of a trial, in virtual time.
+/// Maximum value of `time`.
 const TIME_MAX: Duration = Duration::from_secs(3600);
 /// Maximum number of properties that vary.
 const AXES_MAX: usize = 3;

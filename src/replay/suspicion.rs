@@ -2,6 +2,14 @@
 //!
 //! Such a file can be in any order, and can mix clusters in ways that no list of spellings covers. So a
 //! violation needs evidence for the order and the cluster of its two lines. Without that, it is a suspicion.
+//!
+//! Two lines prove a violation only if all of this is true:
+//!
+//! - The times of their servers never go back. Two lines of one server have different times.
+//! - Apart from the event, the server and the time, both lines have the same words. Another word could name
+//!   another product or Raft group.
+//! - Two servers mention each other or a common third one, name the same group, or have separate files.
+//! - Neither server starts from nothing between the two lines.
 
 use std::collections::BTreeSet;
 

@@ -112,7 +112,10 @@ fn each_answer_of_a_sheet_is_that_of_its_command() {
 fn a_story_is_printed_as_the_manual_has_it_and_saved_as_a_scene() {
     let folder = tempfile::tempdir().unwrap();
     let run = |line: &str| raft_play(folder.path(), &line.split(' ').collect::<Vec<_>>());
-    let manual = include_str!("../../docs/POSSIBLE.md");
+    let manual = concat!(
+        include_str!("../../docs/COURSE.md"),
+        include_str!("../../docs/POSSIBLE.md")
+    );
     assert!(manual.contains(&run("without up-to-date-check --format text").1));
     let logs = ["possible", "--logs", "1 2 4 / 1 2 / 1 2 / 1 / 1 3", "--all"];
     assert!(manual.contains(&raft_play(folder.path(), &logs).1));

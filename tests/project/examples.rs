@@ -47,6 +47,6 @@ fn nothing_is_lost_with_a_server_that_stops_and_starts() {
 fn the_manual_shows_the_short_example_as_it_is() {
     let example = include_str!("../../examples/seats.rs");
     let (_, code) = example.split_once("\n\n").expect("a comment comes first");
-    assert!(include_str!("../../docs/MACHINE.md").contains(code));
+    assert!(include_str!("../../docs/LIBRARY.md").contains(code));
     assert!(example.lines().count() <= 80);
 }

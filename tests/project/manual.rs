@@ -14,8 +14,10 @@ use raft_play::ui::palette;
 
 use crate::common::program::{ROOT, run};
 
+const CONTENTS: &str = include_str!("../../docs/SUMMARY.md");
+
 fn pages() -> Vec<(PathBuf, String)> {
-    let folders = ["", "docs", "docs/design", "docs/reference"].into_iter();
+    let folders = ["", "docs", "docs/reference"].into_iter();
     let files = folders.flat_map(|folder| fs::read_dir(Path::new(ROOT).join(folder)).unwrap());
     let pages = files
         .map(|file| file.unwrap().path())
@@ -23,6 +25,23 @@ fn pages() -> Vec<(PathBuf, String)> {
     pages
         .map(|page| (page.clone(), fs::read_to_string(page).unwrap()))
         .collect()
+}
+
+/// Returns the targets of the links and pictures in a text.
+fn links(text: &str) -> impl Iterator<Item = &str> {
+    text.split("](").skip(1).filter_map(|rest| rest.split(')').next())
+}
+
+/// Returns the name and the text of each chapter in `docs` that comes before the reference.
+fn guides() -> impl Iterator<Item = (&'static str, String)> {
+    let (guides, _) = CONTENTS.split_once("# Reference").unwrap();
+    let names = links(guides).filter(|name| !name.starts_with("../"));
+    names.map(|name| {
+        (
+            name,
+            fs::read_to_string(Path::new(ROOT).join("docs").join(name)).unwrap(),
+        )
+    })
 }
 
 /// Checks that `faults` finds nothing in any page.
@@ -64,7 +83,6 @@ fn has_anchor(text: &str, anchor: &str) -> bool {
 #[test]
 fn links_lead_to_pages_and_headings_that_exist() {
     assert_none(|page, text| {
-        let links = text.split("](").skip(1).filter_map(|rest| rest.split(')').next());
         let is_broken = |link: &&str| {
             let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
             let target = if file.is_empty() {
@@ -75,7 +93,7 @@ fn links_lead_to_pages_and_headings_that_exist() {
             !target.exists()
                 || !anchor.is_empty() && !has_anchor(&fs::read_to_string(target).unwrap(), anchor)
         };
-        links
+        links(text)
             .filter(|link| !link.contains("://"))
             .filter(is_broken)
             .map(str::to_owned)
@@ -84,14 +102,43 @@ fn links_lead_to_pages_and_headings_that_exist() {
 }
 
 #[test]
-fn every_page_is_at_most_two_clicks_from_the_readme() {
-    let map = include_str!("../../README.md").to_owned() + include_str!("../../docs/ARCHITECTURE.md");
-    assert_none(|page, _| {
-        let name = page
-            .strip_prefix(Path::new(ROOT).join("docs"))
-            .map(|name| name.display().to_string().replace('\\', "/"));
-        name.into_iter().filter(|name| !map.contains(name)).collect()
-    });
+fn every_page_for_users_is_a_chapter_of_the_book() {
+    let docs = Path::new(ROOT).join("docs");
+    let outside = ["SUMMARY.md", "ARCHITECTURE.md", "WIRE.md"];
+    let known: Vec<PathBuf> = links(CONTENTS)
+        .chain(outside)
+        .map(|name| docs.join(name))
+        .collect();
+
+    for (page, _) in pages() {
+        assert!(!page.starts_with(&docs) || known.contains(&page), "{page:?}");
+    }
+}
+
+#[test]
+fn the_readme_and_the_guides_stay_short() {
+    let words = |text: &str| text.split_whitespace().count();
+
+    let readme = words(include_str!("../../README.md"));
+    assert!(readme <= 800, "the README has {readme} words");
+
+    let guides: usize = guides().map(|(_, text)| words(&text)).sum();
+    assert!((1..=19_000).contains(&guides), "the guides have {guides} words");
+}
+
+/// Help texts, errors and starters of the releases name these pages, and the heading "Snapshots".
+#[test]
+fn paths_that_releases_print_lead_to_their_subject() {
+    for (name, subject) in [
+        ("EXPERIMENTS.md", "## Write an experiment"),
+        ("GOLAB.md", "`--map MEANING=FIELD`"),
+        ("PROTOCOL.md", "### Snapshots"),
+        ("REPLAY.md", "--mapping"),
+        ("TEACHING.md", "(EXPERIMENTS.md)"),
+    ] {
+        let (_, text) = guides().find(|(guide, _)| *guide == name).expect(name);
+        assert!(text.contains(subject), "{name} lacks {subject}");
+    }
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Checks that the README and the guides match the program: keys, settings and lists.
+//! Checks that the guides match the program: keys, settings and lists.
 //!
 //! The Rust examples in `docs/LIBRARY.md` are doctests of the library.
 
@@ -7,11 +7,10 @@ use raft_play::save;
 use raft_play::ui::draw::KeyHint;
 use raft_play::ui::keymap;
 
-const README: &str = include_str!("../../README.md");
-const FILES: &str = include_str!("../../docs/FILES.md");
+const GUIDE: &str = include_str!("../../docs/GUIDE.md");
+const FILES: &str = include_str!("../../docs/reference/files.md");
 const TEACHING: &str = concat!(
-    include_str!("../../docs/TEACHING.md"),
-    include_str!("../../docs/SCENES.md"),
+    include_str!("../../docs/GUIDE.md"),
     include_str!("../../docs/HOMEWORK.md"),
     include_str!("../../docs/EXPERIMENTS.md"),
 );
@@ -19,7 +18,7 @@ const TEACHING: &str = concat!(
 #[test]
 fn the_keys_are_those_of_the_program() {
     let help = keymap::help();
-    let table = README.split_once("\n## Keys\n").expect("a section").1.lines();
+    let table = GUIDE.split_once("\n| key |").expect("a table").1.lines();
     let rows = table
         .skip_while(|row| !row.starts_with("| `"))
         .take_while(|row| !row.is_empty());

@@ -13,8 +13,7 @@ use raft_play::save::script::Script;
 use raft_play::ui::keymap::{self, Mode};
 use raft_play::ui::palette;
 use raft_play_files::__private::language::{SIGNS, verbs};
-use raft_play_files::__private::{AnyRule, all_stories, rule_of, story_of};
-use raft_play_files::without::Story;
+use raft_play_files::__private::{AnyRule, story_of};
 
 use self::declarations::{fields_in, limits_in, source};
 
@@ -88,14 +87,14 @@ fn keys() {
     others.sort_by(|left, right| left[0].cmp(&right[0]));
     let body = [
         "A digit selects a server, and a letter acts on it. The [configuration](configuration.md) changes keys.\n".to_owned(),
-        section("The main screen", &table(["keys", "effect", "commands"], main)),
-        section("Windows and prompts", &table(["window", "keys", "effect"], others)),
+        section("Keys", &table(["keys", "effect", "commands"], main)),
+        section("Commands", &commands()),
+        section("Keys in windows and prompts", &table(["window", "keys", "effect"], others)),
     ];
-    assert_current("keys", "Keys", &body.concat());
+    assert_current("keys", "Keys and commands", &body.concat());
 }
 
-#[test]
-fn commands() {
+fn commands() -> String {
     let mut body =
         "Press `:` and type a command, or a unique beginning of it. `N` is a server: `3`, `S3` or `leader`.\n\
         `1-4` is a link, and `1>4` one direction of it. So `:latency 1>4 99` delays one link by 99 ms.\n"
@@ -103,78 +102,47 @@ fn commands() {
     for (topic, rows) in palette::reference() {
         let rows = rows
             .into_iter()
-            .map(|[usage, what, key, names]| [format!("`:{usage}`"), what, code(&key), names]);
-        body += &section(topic, &table(["command", "effect", "key", "also"], rows));
+            .map(|[usage, what, _, names]| [format!("`:{usage}`"), what, names]);
+        body += &format!("\n### {topic}\n\n{}", table(["command", "effect", "also"], rows));
     }
-    assert_current("commands", "Commands of the palette", &body);
+    body
 }
 
 #[test]
 fn rules() {
     let rows = AnyRule::all().map(|rule| {
-        let (name, label) = (
-            code(rule.name()),
-            format!("{:?}", rule.whole().label()).to_lowercase(),
-        );
         [
             code(rule.word()),
-            name,
-            rule.sentence().to_owned(),
-            label,
-            rule.section().to_owned(),
-            format!("[{}](stories.md#{rule})", story_of(rule).harm.words()),
+            format!("{} ({})", rule.sentence(), rule.section()),
+            story_of(rule).harm.words().to_owned(),
         ]
     });
-    let body =
-        "`:break RULE` makes all servers ignore a rule, and `:keep RULE` restores it. Time stops when that\n\
-        violates a [guarantee](guarantees.md). The last four can be off only from the start of a run: in\n\
-        their stories, with `fuzz --break`, or with `settings: (broken: […])` in a save.\n\n"
+    let rules =
+        "`:break RULE` makes all servers ignore a rule, and `:keep RULE` restores it. `raft-play without RULE`\n\
+        shows the harm. The last four rules can be off only from the start of a run: with `without`, with\n\
+        `fuzz --break`, or with `settings: (broken: […])` in a save. Files write `one-vote-per-term` as\n\
+        `OneVotePerTerm`.\n\n"
             .to_owned()
-            + &table(
-                [
-                    "rule",
-                    "in files",
-                    "what correct servers do",
-                    "protects",
-                    "source",
-                    "without it",
-                ],
-                rows,
-            );
-    assert_current("rules", "Rules that you can break", &body);
-}
+            + &table(["rule", "what correct servers do", "without it"], rows);
 
-#[test]
-fn stories() {
-    let story = |story: &Story| {
-        let text = story.notes().join("\n\n");
-        section(rule_of(story).word(), &format!("{text}\n"))
-    };
-    let body =
-        "`raft-play without RULE`, `:without RULE` and `#without=RULE` in the page play these stories.\n";
-    let stories: String = all_stories().iter().map(story).collect();
-    assert_current(
-        "stories",
-        "What goes wrong without a rule",
-        &(body.to_owned() + &stories),
-    );
-}
+    for rule in AnyRule::all() {
+        assert_eq!(rule.name().to_lowercase(), rule.word().replace('-', ""));
+    }
 
-#[test]
-fn guarantees() {
     let rows = Property::ALL.iter().map(|it| {
         [
-            it.title().to_owned(),
-            code(it.name()),
-            it.sentence().to_owned(),
-            it.section().to_owned(),
+            format!("{}<br>{}", it.title(), code(it.name())),
+            format!("{} ({})", it.sentence(), it.section()),
         ]
     });
-    let body = "The simulator checks these after every event. `--expect violation:NAME` and the condition\n\
-        `violation NAME` use the name.\n\n"
-        .to_owned()
-        + &table(["guarantee", "name", "meaning", "source"], rows);
-    assert_current("guarantees", "Guarantees", &body);
+    let guarantees =
+        "The simulator checks these after every event. `--expect violation:NAME` and the condition\n\
+        `violation NAME` take the second name.\n\n"
+            .to_owned()
+            + &table(["guarantee", "meaning"], rows);
+
+    let body = section("Rules", &rules) + &section("Guarantees", &guarantees);
+    assert_current("rules", "Rules and guarantees", &body);
 }
 
 #[test]
@@ -186,15 +154,15 @@ fn conditions() {
         )
     };
     let body = format!(
-        "For `until` in lessons and notes, and for the goals of tasks.\n\n{}{}",
+        "Conditions follow `until` in lessons and notes, and state the goals of tasks.\n\n{}{}",
         rows(CONDITIONS),
         section("Combined", &rows(COMBINED)) + &section("Only in lessons and after `:until`", &rows(SIGNS))
     );
-    assert_current("conditions", "Conditions", &body);
+    let body = body + &section("Commands in files", &script_commands());
+    assert_current("conditions", "Conditions and commands in files", &body);
 }
 
-#[test]
-fn script_commands() {
+fn script_commands() -> String {
     let kinds = CommandKind::ALL.iter().map(|kind| {
         let names = verbs()
             .filter(|verb| verb.kind == *kind)
@@ -209,8 +177,7 @@ fn script_commands() {
             code(&CommandKind::of(&script.commands[0].command).to_string()),
         ]
     });
-    let body =
-        "`do` in scripts, scenes and experiments takes [the commands](commands.md) for a cluster, in quotation\n\
+    "`do` in scripts, scenes and experiments takes [the commands](keys.md#commands) for a cluster, in quotation\n\
         marks: `do: \"isolate leader\"`. `permit` in a task, and conditions such as `you crash`, take their names.\n\
         Each name means all commands of its kind.\n\n"
             .to_owned()
@@ -219,14 +186,15 @@ fn script_commands() {
                 "The spelling that the program writes",
                 &("These are valid, too, without quotation marks.\n\n".to_owned()
                     + &table(["command", "effect", "kind"], rows)),
-            );
-    assert_current("script-commands", "Commands in files", &body);
+            )
 }
 
 #[test]
 fn fields_of_a_scene() {
-    let mut body = "A scene is a [save](../FILES.md#saves). Only `nodes` is required. Times are in seconds, unless their\n\
-        name ends with `_ms`. The program writes the fields for an exact continuation by itself.\n".to_owned();
+    let mut body =
+        "A scene is a [save](files.md#saves). Only `nodes` is required. Times are in seconds, unless their\n\
+        name ends with `_ms`. The program writes the fields for an exact continuation by itself.\n"
+            .to_owned();
     let files = "save/format save/format/settings save/format/node lesson/step lesson/lecture_note save/format/entry \
         save/format/snapshot save/format/link save/format/message save/format/leader save/format/client";
     for file in files.split(' ') {
@@ -268,7 +236,7 @@ fn limits() {
             "crates/files/src/save.rs crates/simulator/src/playground/world/start.rs crates/screen/src/cluster/session/past.rs",
         ),
         (
-            "The history of your work",
+            "Automatic saves",
             "crates/screen/src/store/history.rs crates/screen/src/hosts/slots.rs web/src/store.rs",
         ),
         ("Scripts", "crates/files/src/save/script.rs"),
@@ -300,7 +268,7 @@ fn limits() {
             "src/replay.rs src/replay/mapping.rs",
         ),
     ];
-    let mut body = "[The HTTP interface](../HTTP.md#limits) has the limits of the service.\n".to_owned();
+    let mut body = "[The HTTP interface](http.md#limits) has the limits of the service.\n".to_owned();
     for (topic, files) in topics {
         body += &section(
             topic,
@@ -313,7 +281,9 @@ fn limits() {
 /// That table also says what happens beyond each limit, so it is not generated.
 #[test]
 fn limits_of_the_service_are_those_of_its_page() {
-    let page = source("docs/HTTP.md").replace(',', "").replace("4 KiB", "4096");
+    let page = source("docs/reference/http.md")
+        .replace(',', "")
+        .replace("4 KiB", "4096");
     let table = page.split_once("## Limits").unwrap().1;
     let words = format!(" {} ", table.split_whitespace().collect::<Vec<_>>().join(" "));
     let files = "src/http_server.rs src/service/http.rs src/service/keys.rs src/service/members.rs";
@@ -326,7 +296,7 @@ fn limits_of_the_service_are_those_of_its_page() {
 }
 
 #[test]
-fn routes() {
+fn routes_are_those_of_the_page() {
     let source = source("src/service/http.rs");
     let help = source
         .split("const HELP: &str = \"\\\n")
@@ -335,11 +305,11 @@ fn routes() {
         .split("\";")
         .next()
         .unwrap();
-    let body = format!(
-        "`GET /` prints this. [The HTTP interface](../HTTP.md) explains it.\n\n```text\n{}```",
-        help.replace("\\\"", "\"")
+    let block = format!("```text\n{}```", help.replace("\\\"", "\""));
+    assert!(
+        include_str!("../../docs/reference/http.md").contains(&block),
+        "{block}"
     );
-    assert_current("routes", "HTTP routes", &body);
 }
 
 #[test]
@@ -376,9 +346,11 @@ fn cargo_features() {
 
 #[cfg(all(unix, feature = "serve", feature = "web"))]
 #[test]
-fn options_and_exit_codes() {
+fn options() {
     use clap::CommandFactory as _;
-    let (mut options, mut codes) = (String::new(), Vec::new());
+    let mut options = "Unless a command lists its exit codes, it ends with 0 after success, with 2 for a wrong command line\n\
+        or file, and otherwise with 1.\n"
+        .to_owned();
     let program = raft_play::cli::CommandLine::command();
     let names = program
         .get_subcommands()
@@ -388,21 +360,6 @@ fn options_and_exit_codes() {
         let help = printed(&[name, "--help"][usize::from(name.is_empty())..]);
         let title = format!("raft-play {name}");
         options += &section(title.trim(), &format!("```text\n{help}\n```\n"));
-        let listed = help
-            .split_once("Exit codes: ")
-            .map_or("", |(_, rest)| rest)
-            .replace('\n', " ");
-        let listed = listed
-            .trim_end_matches('.')
-            .split("; ")
-            .filter_map(|part| part.split_once(' '));
-        codes.extend(listed.map(|(number, meaning)| [code(name), number.to_owned(), meaning.to_owned()]));
     }
-    assert_current("options", "Options of the command line", &options);
-    let body = "Other commands end with 0 after success, with 2 for a wrong command line or file, and otherwise with 1.\n\n".to_owned();
-    assert_current(
-        "exit-codes",
-        "Exit codes",
-        &(body + &table(["command", "code", "meaning"], codes)),
-    );
+    assert_current("options", "Command line", &options);
 }

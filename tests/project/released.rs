@@ -430,7 +430,7 @@ fn todays_formats_are_stored() {
         };
         assert!(
             stored(kind, "ron").any(has_it),
-            "store {kind} of version {version}: see docs/COMPATIBILITY.md"
+            "store {kind} of version {version}: see CONTRIBUTING.md"
         );
     }
 }

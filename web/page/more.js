@@ -95,6 +95,7 @@ function itemsOf({ selected, servers, mayAsk, otherBranch, hidesNotes, note, pic
             { label: "Text screen", page: "text", key: "v", also: "terminal" },
             { label: "Keys", does: "?", also: "help" },
             { label: "Type a command …", does: ":" },
+            { label: "Manual", page: "manual", also: "help guide documentation" },
             { label: "The Raft paper", page: "paper" },
         ]],
     ];

@@ -20,6 +20,7 @@ import { huesOf } from "hues";
 import { Inspector } from "inspector";
 import { drawDrill } from "drill";
 import { drawMembers } from "members";
+import { openManual } from "manual";
 import { More } from "more";
 import { useNames } from "names";
 import { drawNote, wordsOfPage } from "notes";
@@ -266,6 +267,8 @@ export class Surface {
             dataset.theme = dataset.theme === "dark" ? "light" : "dark";
         } else if (page === "wide") {
             this.element.classList.toggle("wide");
+        } else if (page === "manual") {
+            openManual(() => this.#host.say("This page was copied without its manual. The archive of raft-play has it.", 8000));
         } else if (page === "paper") {
             window.open(PAPER, "_blank", "noopener");
         } else if (page === "speaker" && !openNotes()) {

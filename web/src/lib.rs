@@ -39,6 +39,9 @@
 //! lab.takeRequest()          a request to the page as JSON, see `Request`. Call it after each `tick`,
 //!                            `command`, `key` and `pointer`, until it returns `undefined`
 //! ```
+//!
+//! The crate is separate because the code that wasm-bindgen generates is unsafe, which the other crates
+//! forbid.
 
 mod browser;
 mod keys;

@@ -226,7 +226,7 @@ impl Store for BrowserStore {
     }
 }
 
-/// Maximum size of the history in a browser, in bytes. Browsers give a site about 5 MB.
+/// Maximum size of all automatic saves in a browser, in bytes. Browsers give a site about 5 MB.
 const HISTORY_BYTES_MAX: u64 = 2 << 20;
 
 /// The history of the user's work in the browser's storage.

@@ -30,6 +30,12 @@
 //! A proof covers a *prefix*: all writes of this incarnation of this server up to a given one are
 //! durable. It refers to writes and not to log indices. Otherwise the completed write of an entry
 //! could count for another entry that has replaced it.
+//!
+//! A message that depends on nothing waits for write 0, which recovery has made durable. So all messages
+//! take the same path.
+//!
+//! A store hears of syncs in the order of its writes. After a failed sync, a later one can succeed without
+//! the lost data. So a sync that ends early waits until the earlier ones have succeeded.
 
 #[cfg(feature = "simulation")]
 mod simulation;

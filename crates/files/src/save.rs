@@ -40,6 +40,11 @@
 //! A save is written to a temporary file and then renamed, so there is always a complete file. A
 //! save can come from anyone. So the reader limits its size, lists, numbers and texts, and creates
 //! a [`World`](crate::playground::World) from it to check that it is possible.
+//!
+//! Writers check the limits of the readers, so the program never writes a file that it can't read.
+//!
+//! A save does not contain the memory of the checks. Without its past, they trust the state that they find.
+//! With broken rules, they can miss a violation that began before the save.
 
 pub(crate) mod board;
 #[doc(hidden)]

@@ -5,6 +5,14 @@
 //! operations before the contradiction. So if the search makes no progress for some time,
 //! [`window`] checks if the calls around that place contradict each other, for any value at their
 //! beginning. Only if they don't, all orders are tried.
+//!
+//! These ideas make the search fast:
+//!
+//! - A search state is the number of answered operations, the set of open operations that were used, and
+//!   the value, as an index into the values that some client saw.
+//! - An operation that can't prevent any later answer is placed at once. An order that can't produce a
+//!   later answer is abandoned at once.
+//! - Equal operations with an unknown outcome are used in the order of their calls.
 
 use super::blame;
 use super::depth_first::{AvoidWaste, DepthFirst, End};

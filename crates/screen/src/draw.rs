@@ -2,6 +2,15 @@
 //!
 //! A frame depends only on its [`Scene`], so the screen always matches the state. The functions
 //! that place things on the screen also find what is under the mouse.
+//!
+//! - Places depend only on the groups and the size, so cards stay still. A group is one frame, because no
+//!   line can separate servers that alternate on a ring.
+//! - The logs get their rows first, because they alone show every server. The cards shrink or go.
+//! - Nothing covers anything, except a window that the user has opened, or a message to the user.
+//! - Marks come from the events of the algorithm. The steps of the drill would need the state before a
+//!   message, and assume that all rules are kept.
+//! - A lecturer's names replace `S1` in the finished frame. They are cut to the same width, so no pane
+//!   knows of them.
 
 mod banner;
 mod cluster;

@@ -138,7 +138,8 @@ fn a_question_of_the_drill() {
 
 #[test]
 fn a_refusal_on_the_blackboard() {
-    let page = include_str!("../../../docs/BOARD.md");
+    let page = include_str!("../../../docs/TEACHING.md");
+    let (_, page) = page.split_once("$ raft-play --figure-2").unwrap();
     let logs = page.split('"').nth(1).unwrap();
 
     let state = format!("figure-2 {logs}").parse().unwrap();
@@ -180,7 +181,7 @@ fn the_lesson_of_the_manual() {
 
 #[test]
 fn the_first_scene_of_the_manual() {
-    let page = include_str!("../../../docs/FILES.md");
+    let page = include_str!("../../../docs/SCENES.md");
     let (_, rest) = page.split_once("first.ron -->\n```ron\n").unwrap();
     let (scene, _) = rest.split_once("```").unwrap();
     let folder = tempfile::tempdir().unwrap();

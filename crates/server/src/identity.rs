@@ -1,4 +1,20 @@
 //! Which server is this, and of which cluster? The answers are stored beside the log.
+//!
+//! A server with an empty directory is either new or has lost its data. The directory can't tell, so the
+//! caller states it with `Begin`. Small files support this:
+//!
+//! - `origin` holds the founding configuration. It is written after the empty log and before the first
+//!   start. So a directory with `origin` and without a log has lost its log.
+//! - `founding` holds the number of the cluster, and `addresses` the addresses of the other servers.
+//!   `has-founding` tells a lost `founding` from an old folder without one.
+//! - `owner` holds the ID of a server with a store of the application. Our own log has it in its headers.
+//! - `newest-segment` names the newest segment of the log, and how much of it was synced when the log was
+//!   last closed. It is written before the first batch of a segment, so that a write needs no additional
+//!   sync. After a crash, damage to the last batches can still look like a torn write.
+//! - `cluster`, in the directory of a `Cluster`, records that all its servers were founded.
+//!
+//! A server that joined does not vote before it knows a configuration. If its ID had belonged to a voter
+//! that lost its disk, its vote could undo what that voter had acknowledged.
 
 pub(crate) mod addresses;
 pub(crate) mod adoption;

@@ -1,4 +1,21 @@
 //! The simulator: nodes in a world with virtual time and a simulated network, disks and faults.
+//!
+//! The same seed and the same commands produce exactly the same run, message for message:
+//!
+//! - A random value is a pure function of the seed and of its event. No generator has a state.
+//! - An election timeout depends on the server, the term, and how many timeouts it had in that term. A
+//!   follower restarts its timer with the same length during a term.
+//! - Events are ordered by time, then by the order in which they were scheduled. Saves keep both.
+//! - The trace is hashed record by record. Two runs are equal if their hashes are. `TRACE_VERSION` is the
+//!   version of the records.
+//! - The checks are not part of the hash. Neither they nor the recording of the trace change a run. Both
+//!   can be switched off, for example for benchmarks.
+//! - Links keep the order of messages, like TCP, except for messages that are delayed on purpose. Cutting a
+//!   link loses the messages on it.
+//! - A disk performs one sync after the other.
+//!
+//! A message has a number that a replay assigns again. So dropping or holding it is a command like any
+//! other. A held message keeps its remaining travel time until it is released.
 
 #[cfg(any(test, feature = "proptest"))]
 pub mod any;

@@ -1,7 +1,7 @@
 //! Tests of the fuzzer: it reports no false alarms, it detects all broken rules, and all runs are
 //! repeatable.
 //!
-//! These tests only run a few seconds. `docs/TESTING.md` describes long runs.
+//! These tests only run a few seconds. `CONTRIBUTING.md` describes long runs.
 
 use raft_consensus::__private::with_plain_figure_2;
 use raft_consensus::{Rule, RuleSet};

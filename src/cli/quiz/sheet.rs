@@ -70,7 +70,7 @@ pub(super) fn key(exercises: &[Item], seed: Plan, address: &str) -> String {
                 let rule = rule.map_or("", Rule::word);
                 (
                     format!("without={rule}"),
-                    "Open the story",
+                    "Open the counterexample",
                     format!("without {rule}"),
                 )
             }
@@ -146,7 +146,7 @@ fn explained(exercise: &Exercise, right: &str, address: &str) -> String {
     };
     let steps: Vec<String> = exercise.steps.iter().map(step).collect();
     let address = encode_double_quoted_attribute(address);
-    let link = exercise.story.map(|rule| format!("<p><a href=\"{address}#without={rule}\">Open the story</a>, or <code>raft-play without {rule}</code></p>"));
+    let link = exercise.story.map(|rule| format!("<p><a href=\"{address}#without={rule}\">Open the counterexample</a>, or <code>raft-play without {rule}</code></p>"));
     format!(
         "<p>{right}. {}</p><ol>{}</ol>{}",
         exercise.lesson,

@@ -1,6 +1,6 @@
 //! The blocks of code in a page, with the comments that say how to run them.
 //!
-//! `docs/TESTING.md` lists these comments.
+//! `CONTRIBUTING.md` lists these comments.
 
 use std::ops::Range;
 

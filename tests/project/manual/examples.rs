@@ -7,8 +7,8 @@ use std::process::Command;
 use clap::CommandFactory as _;
 
 use super::blocks::{Block, blocks};
-use super::pages;
 use super::reader::Reader;
+use super::{guides, pages};
 use crate::common::program::ROOT;
 use crate::common::tools::skip;
 
@@ -31,24 +31,15 @@ macro_rules! pages {
 
 pages! {
     fn readme() reads "README.md";
-    fn board() reads "docs/BOARD.md";
-    fn compatibility() reads "docs/COMPATIBILITY.md";
+    fn contributing() reads "CONTRIBUTING.md";
     fn course() reads "docs/COURSE.md";
-    fn drill() reads "docs/DRILL.md";
-    fn files() reads "docs/FILES.md";
-    fn fuzzing() reads "docs/FUZZING.md";
+    fn files() reads "docs/reference/files.md";
     fn guide() reads "docs/GUIDE.md";
-    fn histories() reads "docs/HISTORIES.md";
-    fn http() reads "docs/HTTP.md";
     fn install() reads "docs/INSTALL.md";
     fn operations() reads "docs/OPERATIONS.md";
-    fn page() reads "docs/PAGE.md";
     fn possible() reads "docs/POSSIBLE.md";
-    fn protocol() reads "docs/PROTOCOL.md";
     fn replay() reads "docs/REPLAY.md";
-    fn scenes() reads "docs/SCENES.md";
     fn teaching() reads "docs/TEACHING.md";
-    fn watch() reads "docs/WATCH.md";
     #[ignore = "slow; ./check runs it"]
     fn manual_of_experiments() reads "docs/EXPERIMENTS.md";
     #[ignore = "slow; ./check runs it"]
@@ -56,9 +47,11 @@ pages! {
     #[ignore = "slow; ./check runs it"]
     fn manual_of_homework() reads "docs/HOMEWORK.md";
     #[ignore = "slow; ./check runs it"]
-    fn manual_of_lab() reads "docs/LAB.md";
-    #[ignore = "slow; ./check runs it"]
     fn manual_of_performance() reads "docs/PERFORMANCE.md";
+    #[ignore = "slow; ./check runs it"]
+    fn manual_of_protocol() reads "docs/PROTOCOL.md";
+    #[ignore = "slow; ./check runs it"]
+    fn manual_of_scenes() reads "docs/SCENES.md";
 }
 
 /// Does what a page says, from top to bottom.
@@ -179,16 +172,9 @@ fn each_subcommand_has_an_example_that_runs() {
 }
 
 #[test]
-fn each_page_for_users_begins_with_an_output_or_a_picture() {
-    let rows = include_str!("../../../README.md").lines();
-    let topics = ["| learn ", "| teach ", "| write your own Raft ", "| run servers "];
-    let rows = rows.filter(|row| topics.iter().any(|topic| row.starts_with(topic)));
-    let links = rows.flat_map(|row| row.split("](").skip(1));
-    let names: Vec<&str> = links.filter_map(|rest| rest.split(')').next()).collect();
-    assert!(names.len() > 15, "{names:?}");
-
-    for name in names.into_iter().filter(|name| !name.ends_with("GLOSSARY.md")) {
-        let page = fs::read_to_string(Path::new(ROOT).join(name)).unwrap();
+fn each_guide_begins_with_an_output_or_a_picture() {
+    // This one has three subjects, and each has its own example.
+    for (name, page) in guides().filter(|(name, _)| *name != "SCENES.md") {
         let beginning = page.split("\n## ").next().unwrap();
         let mut examples = console_blocks(beginning).flat_map(|block| block.examples());
         let shows = beginning.contains("![") || examples.any(|example| !example.output.is_empty());

@@ -97,6 +97,11 @@ pub fn limits_in(file: &str) -> Vec<[String; 2]> {
                 .replace(" << 20", " MiB")
                 .replace(" << 30", " GiB"),
         );
+        // The value has its unit, and the manual says "simulated".
+        let meaning = meaning
+            .replace(", in bytes", "")
+            .replace(" in bytes", "")
+            .replace("virtual", "simulated");
         (name.ends_with("_MAX") || name.ends_with("_MOST")).then(|| [meaning, value.replace('_', ",")])
     });
     limits.collect()

@@ -23,6 +23,9 @@
 //!
 //! While the connection from the leader is closed, new requests are not sent. They wait for the next
 //! leader, or for the same one if it connects again.
+//!
+//! If an earlier leader may have accepted a command in a session, a later refusal does not prove that it
+//! had no effect. The caller then hears "unknown".
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -1,4 +1,14 @@
 //! A follower that has lost entries from its disk.
+//!
+//! A leader can find out that a follower lost data: the follower rejects an entry that it had acknowledged.
+//! One rejection proves nothing, because responses can be delayed and duplicated. So the leader remembers
+//! the current round of heartbeats. Only a rejection in a *later* round is proof, because that request was
+//! sent after the acknowledgement had arrived. The leader then
+//!
+//! - sets the match index of the follower to 0, so that lost copies do not count for new commits,
+//! - ignores acknowledgements of earlier rounds,
+//! - sends the entries again. Until the follower has them, it could vote for a leader without them, so
+//!   refusing to send would be less safe.
 
 use crate::event::{Event, Observer, emit};
 use crate::raft::Raft;

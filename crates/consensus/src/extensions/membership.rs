@@ -9,6 +9,23 @@
 //! A change must wait until the previous one and an entry of the leader's own term are committed.
 //! Otherwise a leader that returns from a partition could win an election with a configuration that
 //! no other server knows (thesis §4.1, corrected in 2015).
+//!
+//! An entry contains the complete configuration, so truncation restores the previous one.
+//!
+//! - Servers accept requests from any server, because the sender can know a newer configuration (§6). They
+//!   accept responses only from servers that they asked.
+//! - A leader keeps sending to a removed server until the removal is committed. Its last heartbeat tells
+//!   the server of the removal.
+//! - A server that is not in its latest configuration still starts elections until that configuration is
+//!   committed. The others might need its vote (thesis §4.2.2).
+//! - A new voter must have answered the leader within an election timeout and must keep up with the log.
+//!   The leader refuses other servers, because they would raise the majority without helping to commit. The
+//!   `Force…` changes skip this.
+//! - A leader appends nothing during a leadership transfer, because voters refuse a target with a shorter
+//!   log. So a joint configuration that is committed during a transfer ends only afterwards.
+//! - A leader that is removed or demoted commits all its entries first, then asks the voter with the
+//!   longest matching log to take over, and steps down. It gives up after an election timeout.
+//! - IDs are never reused, because the configuration contains the highest one ever assigned.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;

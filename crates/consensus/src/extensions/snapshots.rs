@@ -13,6 +13,9 @@
 //! Small snapshots are in memory. A host with large snapshots stores them in files: it reads the
 //! chunks that a leader sends, and stores those that a follower receives. Then the snapshot is
 //! installed when the host has restored the state machine from it.
+//!
+//! A server takes no snapshot while a follower receives the current one, unless that follower has made no
+//! progress for four election timeouts.
 
 use std::sync::Arc;
 

@@ -13,7 +13,7 @@ pub fn rule_named(text: &str) -> Result<Rule, String> {
     match any_rule_named(text)? {
         AnyRule::Whole(rule) => Ok(rule),
         part @ AnyRule::Part(_) => Err(format!(
-            "`{part}` can be off only from the start of a run. Its story does that: without {part}"
+            "`{part}` can be off only from the start of a run. To see the harm, type: without {part}"
         )),
     }
 }

@@ -104,7 +104,7 @@ mod tests {
         let changed: Vec<_> = stored.difference(&found).collect();
         assert!(
             changed.is_empty(),
-            "make a new revision, see docs/COMPATIBILITY.md: {changed:?}"
+            "make a new revision, see CONTRIBUTING.md: {changed:?}"
         );
         let new: Vec<_> = found.difference(&stored).copied().collect();
         assert!(

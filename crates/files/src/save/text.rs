@@ -1,4 +1,6 @@
 //! Reads text files for all commands.
+//!
+//! Damaged UTF-8 is not taken for Windows-1252, because that encoding accepts any bytes.
 
 use std::fs::File;
 use std::io::{self, Read};

@@ -9,6 +9,12 @@
 //! | What can happen next? | `future` | `proof` |
 //!
 //! `play` repeats each "yes" in the simulator.
+//!
+//! Tests compare the search with a separate model of single steps, for all states of three servers with up
+//! to three terms and two entries. An ignored test does that for four terms and three entries. Random runs
+//! of the simulator have snapshots, learners, crashes and extensions. A test asks questions during these
+//! runs. It fails if a reached state is called impossible, or if a "never" happens later. It also plays
+//! each "yes" again.
 
 mod future;
 mod happens;

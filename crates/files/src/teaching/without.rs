@@ -1,4 +1,5 @@
-//! "What goes wrong without this rule?": a short story for each rule, from `assets/without.ron`.
+//! "What goes wrong without this rule?": a counterexample for each rule, from `assets/without.ron`.
+//! Its released type is called `Story`.
 //!
 //! A story is a list of actions. They are played once to find their times, and then become a scene with a
 //! note for each. A second branch has the same actions with the rule. `steps` turns that scene into

@@ -19,7 +19,7 @@ use crate::store::open::Starts;
 use crate::store::open::lecture::open_part;
 use crate::types::VirtualTime;
 
-/// Maximum virtual time for what a note waits for.
+/// Maximum simulated time for which a note waits.
 const PLAY_MOST: Duration = Duration::from_secs(60);
 
 /// Scenes with their notes, and a position in them.

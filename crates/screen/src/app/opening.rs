@@ -1,4 +1,8 @@
 //! The one way in which something replaces the cluster on the screen, and the way back.
+//!
+//! The command line, a link and the palette only build an `Opening`. `Files::find` turns it into a cluster,
+//! and `App::open` keeps the work that is left, changes the `Activity`, and tells the page its address. An
+//! activity sees only a `Context`, never the `App`. A new kind of exercise is one variant of each enum.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -610,7 +614,7 @@ impl<W: Playable> App<W> {
         (self.activity, self.view.course, self.view.notes) = (Activity::default(), None, Notes::default());
         self.view.violation = self.session.violation();
         if is_story {
-            return self.tell("This is the playground, with the cluster of the story.");
+            return self.tell("This is the playground, with the cluster of the counterexample.");
         }
         if is_disguised {
             self.try_open(Opening::New(Some(3), None));

@@ -1,4 +1,7 @@
 //! Progress of long work. The screen shows how far the work is, and `Esc` or a signal stops it.
+//!
+//! Some work can't be divided into frames, such as a jump or a comparison. It asks a `Watcher` after each
+//! portion of events whether to go on. The playground itself has no clock, so it only counts events.
 
 use std::cell::RefCell;
 use std::fmt;

@@ -13,7 +13,7 @@ use crate::save::{self, Overwrite, SaveError, Shelf};
 use crate::store::history::Slots;
 use crate::store::simulated::Store;
 
-/// Maximum size of the history on a disk, in bytes.
+/// Maximum size of all automatic saves on a disk, in bytes.
 const HISTORY_BYTES_MAX: u64 = 512 << 20;
 /// Number of tries to lock the history. A window that is stopped while it saves must not stop the others.
 const LOCK_TRIES: u32 = 500;

@@ -3,6 +3,9 @@
 //! An automatic save replaces only the version that it continues, and saves without work. Other work in
 //! `last` moves into the history. The first line of each save is a comment with its label, so that
 //! none of this reads a whole save.
+//!
+//! A version is named by the hash of its text. So two windows need no identity, and never replace each
+//! other's work.
 
 use std::any::Any;
 
@@ -15,7 +18,7 @@ use crate::save::shelf::{LAST, PREVIOUS, SPARE};
 use crate::save::{SavedRun, ron_options};
 use crate::state::view::OpenRow;
 
-/// Maximum number of pieces of work in the history, besides `last`.
+/// Maximum number of automatic saves, besides `last`.
 pub(crate) const PIECES_MAX: usize = 100;
 /// Number of bytes that are read to find a label.
 const LABEL_BYTES: usize = 4 << 10;

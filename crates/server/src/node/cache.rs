@@ -2,6 +2,9 @@
 //!
 //! Applied entries leave memory without a snapshot. The host reads them again on another thread: for a
 //! follower that lags, and for the state machine after a restart.
+//!
+//! The log store knows where each 256 KiB of entries begin. Its files have no index, because the start
+//! reads them all anyway.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;

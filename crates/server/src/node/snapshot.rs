@@ -7,6 +7,21 @@
 //! A host with threads does the slow work on them: a [`SnapshotJob`] writes the snapshot of the
 //! state machine, and a [`PieceJob`] writes a piece of the leader's snapshot. The node waits for
 //! neither.
+//!
+//! The state can be larger than the free memory. So a server never has a whole snapshot in memory, and its
+//! own thread never waits for one (`Node::set_hosted`):
+//!
+//! - **Taking.** The apply thread has the state machine begin its snapshot. The snapshot thread reads it in
+//!   parts and writes the file. To the core, a snapshot is a length and pieces.
+//! - **Sending.** The core says which piece a follower needs next. The node reads it from the file.
+//! - **Receiving.** The core counts the pieces, and the snapshot thread writes them. At most 8 MiB wait to
+//!   be written. Further pieces are dropped, and the leader sends them again.
+//! - **Installing.** When the file is durable, the apply thread restores the state machine from it. Then
+//!   the core replaces the log in one write (`Input::SnapshotRestored`). Until then the follower answers
+//!   heartbeats and takes entries, but does not campaign.
+//!
+//! In the playground, which has small states, the core keeps the pieces in its state, and the log store
+//! writes the file. The same code writes it, in the same order.
 
 use std::future::Future;
 use std::io::{self, BufRead, BufReader, ErrorKind, Read};

@@ -1,5 +1,7 @@
 //! Statistics of the events in all runs. They show if the generator no longer produces some kind of
 //! event.
+//!
+//! With a thousand seeds or more, each count must reach a minimum.
 
 use std::time::Duration;
 

@@ -4,6 +4,10 @@
 //! the time never completes a change of its configuration. So each seed has only some of the
 //! faults, each with its own rate (swarm testing: Groce, Zhang, Eide, Chen, Regehr, "Swarm
 //! testing", 2012).
+//!
+//! A quarter of the seeds test old leaders. They cut off a leader, elect another as soon as the followers
+//! may vote, and read at the old leader when the new one has acknowledged a write. In many seeds, single
+//! messages are held until their receiver starts, campaigns or leads again. Some arrive twice.
 
 use std::time::Duration;
 

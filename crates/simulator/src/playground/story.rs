@@ -2,6 +2,13 @@
 //!
 //! The narrator turns each event into a line. The modules here sort the lines into rows of outcomes,
 //! which the screen, the comparison, the diagram and `run --story` all show.
+//!
+//! Each line has a `Meaning`, and rows are found by identities such as the index and term of an entry. No
+//! code reads a sentence.
+//!
+//! A row is true at its place. A command that is no request, a failure, and a change of the leaders or the
+//! members close all rows above them. A closed row never changes, so `run` prints it and drops it. On the
+//! screen, a row keeps its states, so a frame in the past only looks them up.
 
 pub(crate) mod chronicle;
 pub(crate) mod outcome;

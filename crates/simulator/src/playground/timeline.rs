@@ -8,6 +8,9 @@
 //! A command in the past begins a new [`Branch`], and the previous one is kept. Random values
 //! depend only on the seed and their event. So two branches differ only in the consequences of the
 //! command.
+//!
+//! A replay runs all nodes on one thread, which is much faster than threads that wait for each other. If
+//! the checkpoints use too much memory, every second one is dropped.
 
 mod branch;
 mod world;

@@ -1,4 +1,14 @@
 //! Solutions that students hand in, and how they fit a task that may have been edited since.
+//!
+//! A solution records the values of its variant, with hashes of the start and the goals that do not depend
+//! on any text. The hash of the start includes the values, so a student can't take those of another file.
+//!
+//! Released solutions have only a hash of the rendered start. `Task::start_hash` must keep giving it. It
+//! also tells whether the variant came from the name as it was typed, or from its normal form.
+//!
+//! A save of a task contains the solution so far, and the text of the task unless it is an included one.
+//! Its past begins at the start of the task. If that past can't be repeated, the state opens without the
+//! task, because grading could not repeat it either.
 
 use std::collections::BTreeMap;
 use std::path::Path;

@@ -26,11 +26,11 @@ use crate::save::{self, DocumentError, SCENES, Save, SyntaxError, Template, revi
 const EXAMPLE: &str = "(title: \"…\", start: (nodes: 3), goals: [\"a leader\"])";
 /// Default of the maximum number of commands.
 const DEFAULT_COMMANDS: u32 = 100;
-/// Upper bound for the maximum number of commands.
+/// Maximum value of `most`.
 const COMMANDS_MAX: u32 = 1_000;
 /// Default time limit, in virtual time.
 const DEFAULT_TIME: Duration = Duration::from_secs(60);
-/// Upper bound for the time limit, in virtual time.
+/// Maximum value of `time`.
 const TIME_MAX: Duration = Duration::from_secs(600);
 /// Maximum length of a proposed file name, in characters.
 const NAME_MAX: usize = 80;

@@ -115,7 +115,7 @@ impl Plan {
         } else {
             let forms = Form::ALL.map(Form::name).join(", ");
             return Err(format!(
-                "A quiz has no `{}`. The levels are easy, medium, hard. The forms are {forms}",
+                "A quiz has no `{}`. The difficulties are easy, medium, hard. The forms are {forms}",
                 brief(word)
             ));
         }
@@ -183,9 +183,10 @@ impl FromStr for Plan {
             (Ok(later @ 5..), _) => Err(format!(
                 "This seed needs generator {later}, but this program has up to 4. Use a newer raft-play"
             )),
-            _ => {
-                Err("The seed of a quiz is a number, or as a key prints it: g2-7, g2-7-hard-votes".to_owned())
-            }
+            _ => Err(
+                "The seed of a quiz is a number, or as an answer sheet prints it: g4-7, g4-7-hard-votes"
+                    .to_owned(),
+            ),
         }
     }
 }

@@ -188,7 +188,7 @@ fn buttons(learning: &Learning, is_paused: bool) -> Vec<Button> {
     buttons.push(("w", "Words"));
     buttons.extend(learning.is_course().then_some(("o", "Map")));
     let is_aside = learning.is_story() && learning.course().quiz.is_some();
-    buttons.push(("x", if is_aside { "Skip the story" } else { "Leave" }));
+    buttons.push(("x", if is_aside { "Skip this" } else { "Leave" }));
     buttons
         .into_iter()
         .map(|(key, label)| Button::new(key, label))

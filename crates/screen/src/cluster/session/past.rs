@@ -9,7 +9,7 @@ use crate::save::past::{PastBranch, Pose, Position};
 use crate::save::{Fingerprint, Past};
 use crate::types::VirtualTime;
 
-/// Maximum length of a branch that is recovered, in trace records. It takes some minutes.
+/// Maximum number of events in a branch of a save. Repeating them takes some minutes.
 const RECOVERED_MOST: u64 = 100_000_000;
 const OTHER_RUN: &str = "here its commands lead to another state";
 

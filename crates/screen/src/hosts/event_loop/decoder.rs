@@ -2,6 +2,9 @@
 //!
 //! crossterm's own reader decides by the end of a read. So it takes an arrow in two reads for `Esc`,
 //! `[` and `C`, and the last of them cuts the leader's power.
+//!
+//! `Esc` waits 100 ms for the rest of a sequence. If the rest comes within a second after that, it still
+//! makes one key, and never a row of letters.
 
 use std::io::{self, ErrorKind, Read};
 use std::thread;

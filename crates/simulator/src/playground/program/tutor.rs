@@ -5,6 +5,9 @@
 //! rules compare a result with everything that the paper allows, and not with our result.
 //!
 //! The tutor only observes. It never changes a run.
+//!
+//! The rules use only facts that the program could know, so they never call a correct program wrong. Our
+//! algorithm reads the whole log first, so logs of more than 2,000 entries get only the rules.
 
 mod elections;
 mod evidence;

@@ -3,6 +3,9 @@
 //! Raft gives all servers the same commands. So they can differ only if the state machine is not
 //! deterministic, or if a snapshot or a restart changes its state. The examiner tries each of these with
 //! copies of its own. The run does not depend on it, so saves and checkpoints need not contain it.
+//!
+//! `Property` is released and can't grow, so its findings count as `StateMachineSafety` or
+//! `SnapshotEqualsPrefix`.
 
 mod difference;
 mod restarts;

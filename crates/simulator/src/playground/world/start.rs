@@ -31,7 +31,7 @@ use crate::types::{Configuration, Incarnation, LocalTime, NodeId, ProposalId, Te
 /// Maximum clock drift that leases allow for, in parts per million.
 const DRIFT_PPM: u32 = 100_000;
 
-/// Maximum number of nodes in a world.
+/// Maximum number of simulated servers.
 pub const NODES_MAX: u64 = 25;
 
 /// Initial state of a world.

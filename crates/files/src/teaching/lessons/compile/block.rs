@@ -72,7 +72,7 @@ impl Compiler<'_> {
         let beginning = (head > 0).then(|| self.stage.beginning());
         if let (Tale::Story(rule), Some((line, _))) = (&tale, rest.first()) {
             let problem =
-                format!("Nothing can follow a story in its block. `break {rule}` acts on your own cluster");
+                format!("Nothing can follow `without` in its block. `break {rule}` acts on your own cluster");
             self.refuse_line(line, problem);
         }
 
@@ -157,7 +157,7 @@ impl Compiler<'_> {
             match meaning {
                 Meaning::Story(rule) if count == 1 => return self.start_story(rule, line),
                 Meaning::Story(_) => {
-                    self.refuse_line(line, "A story has its own cluster. Give it its own block");
+                    self.refuse_line(line, "`without` has its own cluster. Give it its own block");
                 }
                 Meaning::Origin(origin) if recipe.is_none() => recipe = Some(origin.into()),
                 Meaning::Seed(own) => seed = Some(own),

@@ -136,9 +136,10 @@ pub(super) fn kept_rules(context: &Context<'_>) -> Vec<(String, String)> {
                 format!("{} ({})", rule.sentence(), rule.section()),
             )
         });
-        breaks
-            .into_iter()
-            .chain([(format!("{rule}{STORY}"), format!("story: {}", story.harm.words()))])
+        breaks.into_iter().chain([(
+            format!("{rule}{STORY}"),
+            format!("see the harm: {}", story.harm.words()),
+        )])
     };
     all_stories().into_iter().flat_map(rows).collect()
 }

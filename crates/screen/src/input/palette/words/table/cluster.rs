@@ -38,7 +38,7 @@ pub(super) fn words() -> Vec<Word> {
         intent(
             "without",
             "without RULE",
-            "a short story of what goes wrong without a rule",
+            "see what goes wrong without a rule",
             |text, _| story(required(text)?),
         )
         .with(stories),

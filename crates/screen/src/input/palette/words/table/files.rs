@@ -140,7 +140,7 @@ fn of_teaching() -> Vec<Word> {
         intent(
             "quiz",
             "quiz",
-            "questions about logs; the same again: quiz g2-7",
+            "questions about logs; the same again: quiz g4-7",
             |text, _| {
                 Ok(match optional(text) {
                     None => Intent::Released(Action::Learn(Learn::Quiz(None))),
