@@ -48,8 +48,8 @@ class Book:
             return path.removeprefix("docs/")
         if path.endswith((".svg", ".png")):
             return path
-        # Browsers show a text file, but would download a program.
-        return f"source/{path}.txt"
+        # Browsers show a text file, but would download a program. mdBook takes any `.md` in a link for a chapter.
+        return f"source/{path.removesuffix('.md')}.txt"
 
     def add(self, path: str, content: bytes) -> None:
         file = self.folder / self.place(path)

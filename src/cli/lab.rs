@@ -59,7 +59,7 @@ pub struct LabArgs {
 // A doc comment would replace the description of the subcommand.
 #[derive(Clone, Copy, Debug, Default, clap::Args)]
 pub(super) struct Revision {
-    /// Use the tests and points of this revision, so that a scale lasts for a term [default: the latest]
+    /// Use the tests and points of this revision, so that the scale stays [default: the latest]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..=i64::from(REVISION)))]
     revision: Option<u8>,
 }

@@ -304,7 +304,8 @@ fn the_manual_has_the_goal_and_the_rule_of_each_level() {
     let manual = include_str!("../../../docs/COURSE.md");
     for (chapter, level) in levels(&Course::included()) {
         let row = format!(
-            "| `{}` | {}. | {}. |",
+            "| {}, `{}` | {}. | {}. |",
+            chapter.title,
             chapter.name,
             level.promise.aim(),
             chapter.rule

@@ -123,7 +123,7 @@ pub const COMMANDS: &[(&str, &str)] = &[
     ),
     ("CutOnly([(1, 4)])", "the same, and all other links are restored"),
     ("LoseRoute(at: 1, of: 4)", "S1 forgets the address of S4"),
-    ("Heal", "every link works again"),
+    ("Heal", "all cut links are restored"),
     ("Restore(from: 1, to: 4)", "this link works again"),
     ("RestoreOneWay(from: 1, to: 4)", "in this direction"),
     (
