@@ -34,7 +34,8 @@ impl StateMachine for Counter {
     fn restore(&mut self, reader: &mut dyn std::io::Read) -> Result<(), RestoreError> {
         let mut bytes = [0; 8];
         reader.read_exact(&mut bytes)?;
-        Ok(self.0.store(u64::from_be_bytes(bytes), SeqCst))
+        self.0.store(u64::from_be_bytes(bytes), SeqCst);
+        Ok(())
     }
 }
 

@@ -10,7 +10,7 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use bytes::Bytes;
-use raft_server::consensus::durable::{GroupSync, Metadata, Store, Write};
+use raft_server::consensus::durable::{GroupSync, Metadata, Store, Write, WriteSequence};
 use raft_server::consensus::{Log, Persistent};
 use raft_server::machine::KeyValue;
 use raft_server::types::{Address, Configuration, Entries, Entry, LogPosition, NodeId, Snapshot};
@@ -74,7 +74,7 @@ fn open(folder: &Path, founders: &Configuration) -> io::Result<(Lines, Persisten
         });
         let append = Entries::new(first, entries);
         content.apply(&Write {
-            sequence: Default::default(),
+            sequence: WriteSequence::default(),
             metadata,
             snapshot,
             compact,

@@ -103,7 +103,7 @@ fn commands() -> String {
         let rows = rows
             .into_iter()
             .map(|[usage, what, _, names]| [format!("`:{usage}`"), what, names]);
-        body += &format!("\n### {topic}\n\n{}", table(["command", "effect", "also"], rows));
+        body += &section(topic, &table(["command", "effect", "also"], rows)).replacen("##", "###", 1);
     }
     body
 }

@@ -2,7 +2,7 @@
 //!
 //! All of them are read at the start, so no request can name a file on the disk.
 
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 use std::fs;
 use std::io::{self, Write as _};
 use std::path::Path;
@@ -21,14 +21,14 @@ const HTML: &str = "text/html; charset=utf-8";
 
 /// The files by their addresses. All visitors share their bytes.
 #[derive(Clone)]
-pub(super) struct Site(Arc<HashMap<String, File>>);
+pub(super) struct Site(Arc<BTreeMap<String, File>>);
 
 impl Site {
     /// Returns the page, and the manual if it lies beside the program, as in an archive.
     pub(super) fn new(program: &Path) -> io::Result<Self> {
         let page = File::new(HTML, PAGE.into())?;
         let addresses = ["/", "/index.html", "/raft-play.html"];
-        let mut files = HashMap::from(addresses.map(|address| (address.to_owned(), page.clone())));
+        let mut files = BTreeMap::from(addresses.map(|address| (address.to_owned(), page.clone())));
 
         // A program that was moved can lie beside a private folder of the same name.
         let manual = program.with_file_name("manual");
@@ -56,7 +56,7 @@ impl Site {
 }
 
 /// Adds the files of a folder below an address. Symbolic links are left out.
-fn add_folder(files: &mut HashMap<String, File>, folder: &Path, address: &str) -> io::Result<()> {
+fn add_folder(files: &mut BTreeMap<String, File>, folder: &Path, address: &str) -> io::Result<()> {
     for entry in fs::read_dir(folder)? {
         let entry = entry?;
         let path = entry.path();

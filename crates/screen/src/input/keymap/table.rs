@@ -393,7 +393,7 @@ fn rest() -> Vec<Row> {
     vec![
         key(
             "b",
-            "break or restore a rule",
+            "break a rule",
             &[Key::Char('b')],
             Action::Ask(Question::Palette("break ")),
             "break",
