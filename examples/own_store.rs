@@ -10,10 +10,12 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use bytes::Bytes;
-use raft_server::consensus::durable::{GroupSync, Metadata, Store, Write, WriteSequence};
+use raft_server::consensus::durable::{GroupSync, Metadata, Store, Write};
 use raft_server::consensus::{Log, Persistent};
 use raft_server::machine::KeyValue;
-use raft_server::types::{Address, Configuration, Entries, Entry, LogPosition, NodeId, Snapshot};
+use raft_server::types::{
+    Address, Configuration, Entries, Entry, LogPosition, NodeId, Snapshot, WriteSequence,
+};
 use raft_server::{Server, ServerOptions, SessionClient, TcpLinks};
 
 struct Lines(File);
