@@ -2,9 +2,10 @@
 
 mod site;
 
-use std::io::Write;
+use std::io::{self, Write};
 use std::net::SocketAddr;
 use std::process::ExitCode;
+use std::sync::Arc;
 
 use clap::Args;
 use qrcode::QrCode;
@@ -45,7 +46,7 @@ pub(super) fn serve(args: &WebArgs, out: &mut impl Write) -> Result<ExitCode, Cl
             SocketAddr::new(listen.ip(), listen.port().saturating_add(1))
         ))
     })?;
-    let site = Site::new(&std::env::current_exe().unwrap_or_default())?;
+    let site = Arc::new(site()?);
     write!(out, "{}", invitation(listener.local_addr()?))?;
     out.flush()?;
     let runtime = tokio::runtime::Builder::new_current_thread()
@@ -58,6 +59,25 @@ pub(super) fn serve(args: &WebArgs, out: &mut impl Write) -> Result<ExitCode, Cl
         http_server::serve(listener, mpsc::unbounded_channel().1, stop, answer).await;
         Ok(ExitCode::SUCCESS)
     })
+}
+
+/// Returns the page, and the manual if it lies beside the program, as in an archive.
+fn site() -> io::Result<Site> {
+    let mut site = Site::of_page()?;
+    let Ok(program) = std::env::current_exe() else {
+        return Ok(site);
+    };
+
+    // The class needs the page more than the manual.
+    let manual = program.with_file_name("manual");
+    if let Err(error) = site.add_manual(&manual) {
+        let manual = manual.display();
+        writeln!(
+            io::stderr(),
+            "warning: {manual} is not served: {error}. Unpack it again from the archive."
+        )?;
+    }
+    Ok(site)
 }
 
 /// Returns the text that shows where the page is. It contains a QR code for phones.

@@ -1,7 +1,7 @@
 //! The threads of a server, and what they wait for.
 //!
 //! A server runs its `Node` on a thread in real time. The thread takes everything that has arrived
-//! (messages, requests, finished syncs, timers), processes it as one batch, and acts once. So many commands
+//! (messages, requests, finished syncs, timers), processes it as one batch, and acts once. Many commands then
 //! share one write, one sync and one message to each follower. A second thread syncs; one sync covers all
 //! writes before it. A follower syncs small writes on its own thread, but only while its last 32 syncs took
 //! less than 20 ms each. A long write, and one that begins a new segment, is left to the sync thread as a

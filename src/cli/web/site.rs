@@ -6,7 +6,6 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::io::{self, Write as _};
 use std::path::Path;
-use std::sync::Arc;
 
 use bytes::Bytes;
 use flate2::{Compression, write::GzEncoder};
@@ -18,24 +17,33 @@ use hyper::{HeaderMap, Method, Request, Response, StatusCode};
 /// `web/build` creates this file.
 const PAGE: &[u8] = include_bytes!("../../../web/dist/raft-play.html");
 const HTML: &str = "text/html; charset=utf-8";
+/// Maximum size of the manual, in bytes. Ours has about 5 MB, and all of it stays in memory.
+const MANUAL_MAX: u64 = 64 << 20;
 
 /// The files by their addresses. All visitors share their bytes.
-#[derive(Clone)]
-pub(super) struct Site(Arc<BTreeMap<String, File>>);
+pub(super) struct Site(BTreeMap<String, File>);
 
 impl Site {
-    /// Returns the page, and the manual if it lies beside the program, as in an archive.
-    pub(super) fn new(program: &Path) -> io::Result<Self> {
+    pub(super) fn of_page() -> io::Result<Self> {
         let page = File::new(HTML, PAGE.into())?;
         let addresses = ["/", "/index.html", "/raft-play.html"];
-        let mut files = BTreeMap::from(addresses.map(|address| (address.to_owned(), page.clone())));
+        Ok(Self(
+            addresses.map(|address| (address.to_owned(), page.clone())).into(),
+        ))
+    }
 
+    /// Adds the manual if this folder contains it. After an error, the site is unchanged.
+    pub(super) fn add_manual(&mut self, folder: &Path) -> io::Result<()> {
         // A program that was moved can lie beside a private folder of the same name.
-        let manual = program.with_file_name("manual");
-        if manual.join("GOLAB.html").is_file() {
-            add_folder(&mut files, &manual, "/manual")?;
+        if !folder.join("GOLAB.html").is_file() {
+            return Ok(());
         }
-        Ok(Self(Arc::new(files)))
+
+        let mut files = BTreeMap::new();
+        let mut room = MANUAL_MAX;
+        add_folder(&mut files, &mut room, folder, "/manual")?;
+        self.0.append(&mut files);
+        Ok(())
     }
 
     pub(super) fn answer<B>(&self, request: &Request<B>) -> Response<Full<Bytes>> {
@@ -55,8 +63,13 @@ impl Site {
     }
 }
 
-/// Adds the files of a folder below an address. Symbolic links are left out.
-fn add_folder(files: &mut BTreeMap<String, File>, folder: &Path, address: &str) -> io::Result<()> {
+/// Adds the files of a folder below an address, and takes their sizes from `room`. Symbolic links are left out.
+fn add_folder(
+    files: &mut BTreeMap<String, File>,
+    room: &mut u64,
+    folder: &Path,
+    address: &str,
+) -> io::Result<()> {
     for entry in fs::read_dir(folder)? {
         let entry = entry?;
         let path = entry.path();
@@ -64,8 +77,10 @@ fn add_folder(files: &mut BTreeMap<String, File>, folder: &Path, address: &str) 
 
         let kind = entry.file_type()?;
         if kind.is_dir() {
-            add_folder(files, &path, &address)?;
+            add_folder(files, room, &path, &address)?;
         } else if kind.is_file() {
+            let too_large = || io::Error::other(format!("it has more than {} MiB", MANUAL_MAX >> 20));
+            *room = room.checked_sub(entry.metadata()?.len()).ok_or_else(too_large)?;
             files.insert(address, File::new(media_type(&path), fs::read(&path)?.into())?);
         }
     }
@@ -148,7 +163,8 @@ mod tests {
     fn only_our_own_manual_is_served() {
         let folder = tempfile::tempdir().unwrap();
         let status = |address| {
-            let site = Site::new(&folder.path().join("raft-play")).unwrap();
+            let mut site = Site::of_page().unwrap();
+            site.add_manual(&folder.path().join("manual")).unwrap();
             site.answer(&Request::get(address).body(()).unwrap()).status()
         };
         fs::create_dir_all(folder.path().join("manual/reference")).unwrap();
@@ -159,5 +175,20 @@ mod tests {
         fs::write(folder.path().join("manual/GOLAB.html"), "Go").unwrap();
         assert_eq!(status("/manual/reference/keys.html"), StatusCode::OK);
         assert_eq!(status("/manual/../secret"), StatusCode::NOT_FOUND);
+    }
+
+    #[test]
+    fn the_page_is_served_without_a_manual_that_is_too_large() {
+        let folder = tempfile::tempdir().unwrap();
+        fs::write(folder.path().join("GOLAB.html"), "Go").unwrap();
+        let film = fs::File::create(folder.path().join("lecture.mp4")).unwrap();
+        film.set_len(MANUAL_MAX - 1).unwrap();
+
+        let mut site = Site::of_page().unwrap();
+        assert!(site.add_manual(folder.path()).is_err());
+        assert_eq!(
+            site.0.keys().collect::<Vec<_>>(),
+            ["/", "/index.html", "/raft-play.html"]
+        );
     }
 }

@@ -173,8 +173,7 @@ fn each_subcommand_has_an_example_that_runs() {
 
 #[test]
 fn each_guide_begins_with_an_output_or_a_picture() {
-    // This one has three subjects, and each has its own example.
-    for (name, page) in guides().filter(|(name, _)| *name != "SCENES.md") {
+    for (name, page) in guides() {
         let beginning = page.split("\n## ").next().unwrap();
         let mut examples = console_blocks(beginning).flat_map(|block| block.examples());
         let shows = beginning.contains("![") || examples.any(|example| !example.output.is_empty());

@@ -6,7 +6,7 @@
 //! Each line has a `Meaning`, and rows are found by identities such as the index and term of an entry. No
 //! code reads a sentence.
 //!
-//! A row is true at its place. A command that is no request, a failure, and a change of the leaders or the
+//! A row says what was true at its time. Any command but a request, a failure, and a change of the leaders or the
 //! members close all rows above them. A closed row never changes, so `run` prints it and drops it. On the
 //! screen, a row keeps its states, so a frame in the past only looks them up.
 
