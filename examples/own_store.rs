@@ -18,7 +18,8 @@ use raft_server::types::{
 };
 use raft_server::{Server, ServerOptions, SessionClient, TcpLinks};
 
-struct Lines(File);
+/// The store: a file with one line for each write.
+pub struct Lines(File);
 
 /// One sync of the file covers all earlier writes.
 impl GroupSync for Lines {}
@@ -49,7 +50,7 @@ impl Store for Lines {
 }
 
 /// A real store also cuts off a torn line, syncs its folder, and frees what a snapshot has replaced.
-fn open(folder: &Path, founders: &Configuration) -> io::Result<(Lines, Persistent)> {
+pub fn open(folder: &Path, founders: &Configuration) -> io::Result<(Lines, Persistent)> {
     let file = File::options()
         .create(true)
         .append(true)

@@ -3,3 +3,5 @@
 mod on_disk;
 #[cfg(all(unix, feature = "tui"))]
 mod played;
+#[cfg(feature = "tui")]
+mod released;

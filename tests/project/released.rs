@@ -2,6 +2,7 @@
 
 mod answers;
 mod interfaces;
+mod own_store;
 mod teaching;
 
 use std::fs;
@@ -98,6 +99,15 @@ fn assert_broken(screen: &mut Screen, folder: &Path, expected: &Value) {
     }
 }
 
+/// Checks that these texts are in the file if the screen saves the run again.
+fn assert_keeps(screen: &mut Screen, folder: &Path, expected: &Value) {
+    for text in each(&expected["keeps"]).filter_map(Value::as_str) {
+        shown(screen, folder);
+        let saved = fs::read_to_string(folder.join("shown.ron")).unwrap();
+        assert!(saved.contains(text), "{text}");
+    }
+}
+
 /// Checks that a run has kept its branches, bookmarks and undo.
 fn assert_past(screen: &mut Screen, folder: &Path, expected: &Value) {
     for step in each(&expected["past"]) {
@@ -143,6 +153,7 @@ fn saves_and_scenes_open_with_their_messages() {
             assert_eq!(screen.0.runs(), is_running, "{file}");
         }
         assert_broken(&mut screen, folder.path(), &expected);
+        assert_keeps(&mut screen, folder.path(), &expected);
         assert_past(&mut screen, folder.path(), &expected);
     }
 }
@@ -160,6 +171,14 @@ fn scripts_lead_to_the_same_violations() {
             .collect();
         let found = report(folder_of(&file), &arguments);
         assert_shows(&found["violations"], &expected["shows"]["violations"], "");
+
+        if expected["logs_stay"] == true {
+            for (found, expected) in each(&found["nodes"]).zip(each(&expected["shows"]["nodes"])) {
+                for field in ["term", "log", "commit"] {
+                    assert_eq!(found[field], expected[field], "{field}");
+                }
+            }
+        }
 
         for node in each(&found["nodes"]) {
             let count = usize::try_from(node["commit"].as_u64().unwrap()).unwrap();
@@ -193,6 +212,7 @@ fn codes_show_the_same_or_say_so() {
             assert_shows(&shown(&mut screen, folder.path()), &expected["shows"], "");
         }
         assert_broken(&mut screen, folder.path(), &expected);
+        assert_keeps(&mut screen, folder.path(), &expected);
         assert_past(&mut screen, folder.path(), &expected);
     }
 }
@@ -203,7 +223,10 @@ fn solutions_keep_their_grades() {
         // These solutions name their task by the file that the student had.
         let folder = tempfile::tempdir().unwrap();
         let mut task = expected["task"].as_str().unwrap().to_owned();
-        if task.ends_with(".task.ron") && ["7a663fb6", "794a0aa5"].iter().any(|name| file.contains(name)) {
+        let is_renamed = ["7a663fb6", "794a0aa5", "6b9bcba0"]
+            .iter()
+            .any(|name| file.contains(name));
+        if task.ends_with(".task.ron") && is_renamed {
             write_files(folder.path(), &expected);
             fs::copy(folder_of(&file).join(task), folder.path().join("task.ron")).unwrap();
             task = folder.path().join("task.ron").display().to_string();

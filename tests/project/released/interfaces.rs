@@ -202,6 +202,8 @@ fn gradebooks_get_the_same_points() {
         if let Some(marks) = &marks {
             write_files(folder.path(), &expected);
             fs::write(folder.path().join("answers.csv"), marks).unwrap();
+        }
+        if task.ends_with(".task.ron") {
             fs::copy(folder_of(&file).join(task), folder.path().join("task.ron")).unwrap();
             task = "task.ron";
         }
@@ -212,6 +214,9 @@ fn gradebooks_get_the_same_points() {
         assert_eq!(fs::read_to_string(folder.path().join("answers.csv")).ok(), marks);
         for comment in each(&expected["comments"]) {
             assert!(found.contains(comment.as_str().unwrap()), "{comment}");
+        }
+        for comment in each(&expected["replaced"]) {
+            assert!(!found.contains(comment.as_str().unwrap()), "{comment}");
         }
 
         let imported = fs::read_to_string(file.replace(".zip", ".import.csv")).unwrap();
@@ -301,6 +306,11 @@ fn drills_keep_their_answers() {
             let found = report(".", &[vec!["drill"], texts(&case["arguments"])].concat());
             for field in ["reply", "restartsTimer", "state"] {
                 assert_shows(&found[field], &case["shows"][field], field);
+            }
+            for field in ["requests", "names"] {
+                if let Some(expected) = case["shows"].get(field) {
+                    assert_shows(&found[field], expected, field);
+                }
             }
             for field in case["shows"]["steps"][0].as_object().unwrap().keys() {
                 assert!(found["steps"][0].get(field).is_some(), "{field}");

@@ -1,11 +1,12 @@
-//! The material of a class: exams with their keys, and progress in the course.
+//! The material of a class: exams with their keys, lessons, and progress in the course.
 
 use std::collections::BTreeMap;
 use std::fs;
 
+use raft_play_screen::state::opening::Opening;
 use serde_json::Value;
 
-use super::{each, raft_play, report, texts};
+use super::{assert_shows, each, raft_play, report, texts};
 use crate::common::screen::Screen;
 use crate::common::stored::{stored, unpacked};
 
@@ -67,12 +68,14 @@ fn the_course_continues_at_its_step() {
     let moved: BTreeMap<String, String> =
         serde_json::from_str(include_str!("../../released/moved.json")).unwrap();
     for (file, expected) in stored("course", "tar.gz") {
-        let folder = unpacked(file);
+        let folder = unpacked(&file);
         let mut screen = Screen::new(folder.path(), 0);
         #[expect(deprecated, reason = "the released way must keep working")]
         screen.0.begin_course(None).unwrap();
         let panel = screen.0.scene().view.course.clone().unwrap();
-        assert_eq!(panel.title, expected["title"]);
+        if let Some(title) = expected.get("title") {
+            assert_eq!(panel.title, *title);
+        }
         let text = expected["text"].as_str().unwrap();
         let today = moved.iter().find(|(old, _)| text.starts_with(*old));
         let shown = panel.paragraphs[0].text.replace(['*', '`'], "");
@@ -83,7 +86,11 @@ fn the_course_continues_at_its_step() {
 
         // Opening the step has stored the progress again.
         let progress = fs::read_to_string(folder.path().join("raft-play/course.ron")).unwrap();
-        let step = if today.is_some() { "puzzle" } else { "entries" };
+        let step = match today {
+            Some(_) => "puzzle",
+            None if file.contains("6b9bcba0") => "retry",
+            None => "entries",
+        };
         assert!(progress.contains(&format!("name:{step:?}")), "{progress}");
         for list in ["finished", "solved"] {
             for chapter in each(&expected[list]) {
@@ -92,5 +99,33 @@ fn the_course_continues_at_its_step() {
                 assert!(chapters.contains(&chapter.to_string()), "{progress}");
             }
         }
+    }
+}
+
+#[test]
+fn lessons_keep_their_slides() {
+    let assert_slide = |opening, slide: &Value| {
+        let folder = tempfile::tempdir().unwrap();
+        let mut screen = Screen::of_today(folder.path(), 1);
+        screen.0.open(opening).unwrap();
+        screen.0.catch_up();
+
+        let notes = &screen.0.scene().view.notes;
+        let text = notes.steps[notes.current].shown(false);
+        assert!(text.contains(slide["text"].as_str().unwrap()), "{text}");
+        assert_shows(&super::shown(&mut screen, folder.path()), &slide["shows"], "");
+    };
+
+    for (file, expected) in stored("lessons", "md") {
+        assert_eq!(raft_play(".", &["check", &file]).0, 0);
+        for slide in each(&expected["slides"]) {
+            let (scene, note) = slide["from"].as_str().unwrap().split_once('.').unwrap();
+            let from = (scene.parse().unwrap(), note.parse().unwrap());
+            assert_slide(Opening::Lecture(file.clone(), from), slide);
+        }
+
+        let link = fs::read_to_string(file.replace(".md", ".txt")).unwrap();
+        let code = link.trim().strip_prefix("#share=").unwrap();
+        assert_slide(Opening::Code(code.to_owned()), &expected["slides"][0]);
     }
 }

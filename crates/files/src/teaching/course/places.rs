@@ -103,6 +103,7 @@ mod tests {
         let releases = [
             include_str!("../../../tests/course_steps.txt"),
             include_str!("../../../tests/course_steps_794a0aa5.txt"),
+            include_str!("../../../tests/course_steps_6b9bcba0.txt"),
         ];
         for line in releases.into_iter().flat_map(str::lines) {
             let (chapter, steps) = line.split_once(' ').unwrap();
@@ -116,7 +117,7 @@ mod tests {
                 count += 1;
             }
         }
-        assert_eq!(count, 142 + 50);
+        assert_eq!(count, 142 + 50 + 5);
         assert_eq!(
             name_at(&course, course.find("core-log.catch-up").unwrap()),
             "core-check.retry"
