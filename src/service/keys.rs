@@ -329,7 +329,7 @@ fn is_disk_short(shared: &Shared) -> bool {
 fn full(shared: &Shared) -> Failure {
     if is_disk_short(shared) {
         let reason = format!(
-            "at {}, {}; enlarge it, or delete keys and POST /snapshot",
+            "at {}, {}; if that lasts, enlarge it or delete keys",
             shared.server.id(),
             Shortage::Disk
         );

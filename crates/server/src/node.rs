@@ -242,7 +242,9 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         self.end_stalled_waits(now, effects, observer);
         self.correct_repeated(effects);
         self.evict();
+        self.free_short_disk(now);
         self.begin_due_snapshot(now);
+        self.report_failing_follower(effects);
         self.throttle_leader();
         effects.taking = self.taking();
         Ok(())

@@ -1,9 +1,11 @@
 //! Precautions of real servers. Raft is safe without them, and lessons show what happens then.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use crate::batch::DurabilityRequirement;
+use crate::extensions::setbacks::Setbacks;
 use crate::extensions::throttle::Throttle;
 use crate::io::{Input, TimerChange};
 use crate::progress::ReplicationState;
@@ -25,6 +27,7 @@ pub(crate) struct Safeguards {
     /// The servers that lack entries of this leader: the last one that each has stored, and since when.
     stalls: BTreeMap<NodeId, (LogIndex, LocalTime)>,
     pub(super) throttle: Throttle,
+    pub(super) setbacks: Setbacks,
     /// Maximum weight of the entries that stay behind a snapshot because a follower needs them, in bytes.
     kept_weight: u64,
     /// True if no other entries stay there.
@@ -57,6 +60,7 @@ impl Raft {
     /// - Reads that wait at the end of a leadership transfer go to the next leader.
     /// - Forwarded requests get another second for each MiB that is on its way to the leader.
     /// - A follower answers heartbeats without waiting for its disk.
+    /// - A leader pauses a snapshot that a follower does not store.
     pub fn enable_safeguards(&mut self) {
         self.safeguards.get_or_insert_default();
     }
@@ -75,6 +79,14 @@ impl Raft {
     pub fn __private_note_short_disk(&mut self, is_short: bool) {
         if let Some(safeguards) = &mut self.safeguards {
             safeguards.is_disk_short = is_short;
+        }
+    }
+
+    /// Removes all entries that the snapshot covers, even if a follower needs them. This is no API.
+    #[doc(hidden)]
+    pub fn __private_compact_through_snapshot(&mut self) {
+        if let Some(snapshot) = &self.state.persistent.snapshot {
+            self.compact_log(snapshot.last, Arc::clone(&snapshot.configuration));
         }
     }
 
@@ -185,6 +197,7 @@ impl Raft {
     pub(crate) fn forget_stalls(&mut self) {
         if let Some(safeguards) = &mut self.safeguards {
             safeguards.stalls.clear();
+            safeguards.setbacks = Setbacks::default();
         }
     }
 

@@ -41,7 +41,7 @@ pub(crate) const MAX_LOG_INDEX: LogIndex = LogIndex::new(u64::MAX / 4 * 3);
 
 /// While a follower receives a snapshot, the leader does not take a newer one. This exception ends
 /// this many election timeouts after the follower last received more data.
-const PROGRESS_LIMIT: u32 = 4;
+pub(super) const PROGRESS_LIMIT: u32 = 4;
 
 /// The same limit while the follower has all chunks and restores its state machine.
 const RESTORE_LIMIT: u32 = 60;
@@ -210,6 +210,10 @@ impl Raft {
 
     /// Returns the next chunk for a follower, or `None` if none may be sent now.
     pub(crate) fn next_chunk(&mut self, peer: NodeId) -> Option<InstallSnapshot> {
+        if self.is_snapshot_paused(peer) {
+            return None;
+        }
+
         let limit = self.settings.limits.chunk_bytes;
         let snapshot = self.state.persistent.snapshot.as_ref()?;
         let Role::Leader(leader) = &mut self.state.role else {
@@ -287,6 +291,7 @@ impl Raft {
             ReplicationState::Snapshot(sending)
                 if sending.last == last && total > 0 && bytes == total && sending.received == total => {}
             ReplicationState::Snapshot(sending) if sending.last == last && bytes <= total => {
+                let (before, matched) = (*sending, progress.matched);
                 match sending.note(bytes, round, now) {
                     ChunkOutcome::Nothing => {}
                     ChunkOutcome::More => emit(observer, || Event::SnapshotProgressed {
@@ -295,12 +300,15 @@ impl Raft {
                         bytes,
                         total,
                     }),
-                    ChunkOutcome::Lost => emit(observer, || Event::SnapshotResumed {
-                        follower: from,
-                        last,
-                        bytes,
-                        total,
-                    }),
+                    ChunkOutcome::Lost => {
+                        self.note_lost_chunk(from, matched, before, bytes);
+                        emit(observer, || Event::SnapshotResumed {
+                            follower: from,
+                            last,
+                            bytes,
+                            total,
+                        });
+                    }
                 }
             }
             ReplicationState::Snapshot(sending) if sending.last == last => ignore(IgnoreReason::Malformed),

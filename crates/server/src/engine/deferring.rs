@@ -127,12 +127,16 @@ impl<D: Disk> Shared<D> {
             last = Some(wal.begin(&write)?);
             self.deferred_bytes
                 .fetch_sub(write.append.weight(), Ordering::Relaxed);
-            if write.snapshot.is_some() {
+            if replaces_files(&write) {
                 wal.free_replaced_files(self.volume.space())?;
             }
         }
         Ok(last)
     }
+}
+
+fn replaces_files(write: &Write) -> bool {
+    write.snapshot.is_some() || write.compact.is_some()
 }
 
 impl<D: Disk + 'static> GroupSync for DeferringWal<D> {}
@@ -145,7 +149,7 @@ impl<D: Disk + 'static> Store for DeferringWal<D> {
 
     fn begin(&mut self, write: &Write) -> Result<Rest<D>, WalError> {
         let is_quick =
-            |wal: &Wal<D>| wal.is_ready() && write.append.weight() <= QUICK_BYTES && write.snapshot.is_none();
+            |wal: &Wal<D>| wal.is_ready() && write.append.weight() <= QUICK_BYTES && !replaces_files(write);
         match self.shared.wal.try_lock() {
             Ok(mut wal) if self.deferred.is_empty() && is_quick(&wal) => wal.begin(write).map(Rest::Sync),
             Ok(_) | Err(_) => {

@@ -2,11 +2,12 @@
 //!
 //! The playground's fuzzer runs the algorithm without limits and without threads. This simulation adds the
 //! budget, the safeguards, the cache and the real log store, with tiny limits. Clients never pause. A run has
-//! three phases:
+//! four phases:
 //!
 //! 1. Faults come and go.
 //! 2. All faults end. Each server must catch up. With a cache, it may need at most two restores.
-//! 3. Some faults come for ever. The healthy majority must serve.
+//! 3. The disks have room for the state, but hardly for the log. Writes must resume without an operator.
+//! 4. Some faults come for ever. The healthy majority must serve.
 //!
 //! No server may exceed its memory limit, stop by itself, or give a wrong answer.
 
@@ -57,6 +58,8 @@ enum Violation {
     NoProgress(Vec<NodeId>),
     #[error("{0} takes no further snapshot")]
     NoSnapshot(NodeId),
+    #[error("the state fits on the disks, but the writes at {0:?} do not resume")]
+    DiskStaysShort(Vec<NodeId>),
     #[error("no server answers reads")]
     NoReads,
 }
@@ -69,6 +72,8 @@ struct Simulation {
     network: BTreeMap<u64, Vec<Envelope>>,
     clients: Clients,
     has_cache: bool,
+    /// Clients do not write while one of these servers reports a short disk, as the manual asks.
+    heeded: BTreeSet<NodeId>,
 }
 
 impl Simulation {
@@ -95,6 +100,7 @@ impl Simulation {
             network: BTreeMap::new(),
             clients,
             has_cache,
+            heeded: BTreeSet::new(),
         }
     }
 
@@ -105,7 +111,8 @@ impl Simulation {
         }
 
         let server = self.any_server();
-        let request = self.clients.request(server, self.now, self.random.u8(..4) > 0);
+        let is_write = self.random.u8(..4) > 0 && self.short_disks().is_empty();
+        let request = self.clients.request(server, self.now, is_write);
         self.hosts.get_mut(&server).unwrap().submit(request);
 
         for host in self.hosts.values_mut() {
@@ -114,6 +121,11 @@ impl Simulation {
             self.clients.check(answers, self.now)?;
         }
         Ok(())
+    }
+
+    fn short_disks(&self) -> Vec<NodeId> {
+        let is_short = |id: &&NodeId| self.hosts[id].is_disk_short(self.now);
+        self.heeded.iter().filter(is_short).copied().collect()
     }
 
     fn run_for(&mut self, ticks: u64) -> Result<(), Violation> {
@@ -212,6 +224,31 @@ impl Simulation {
         Ok(())
     }
 
+    /// The servers' own logs fill their disks. A follower with a fault can make the leader keep its entries.
+    fn fill_disks(&mut self) -> Result<(), Violation> {
+        self.hosts.values_mut().for_each(Host::tighten_disk);
+        let mut healthy: BTreeSet<NodeId> = self.hosts.keys().copied().collect();
+        let server = self.any_server();
+        if self.leader() != Some(server) {
+            let fault = self
+                .random
+                .choice([Fault::HangingDisk, Fault::HangingSnapshots, Fault::FullDisk]);
+            self.host(server).cause(fault.unwrap());
+            healthy.remove(&server);
+        }
+
+        self.heeded.clone_from(&healthy);
+        self.run_for(40 * TIMEOUT)?;
+        self.await_service(&healthy)
+            .map_err(|violation| match self.short_disks() {
+                short if short.is_empty() => violation,
+                short => Violation::DiskStaysShort(short),
+            })?;
+
+        self.heeded.clear();
+        self.catch_up()
+    }
+
     /// A minority has faults for ever, and an operator tries to remove any server.
     fn lose_minority(&mut self) -> Result<(), Violation> {
         let mut healthy: BTreeSet<NodeId> = self.hosts.keys().copied().collect();
@@ -279,6 +316,7 @@ impl Simulation {
         self.pass_through_faults()?;
         self.catch_up()?;
         self.await_snapshots()?;
+        self.fill_disks()?;
         if self.random.u8(..3) == 0 {
             self.fill_followers()
         } else {
@@ -305,6 +343,29 @@ fn run_seeds(seeds: std::ops::RangeInclusive<u64>) {
 #[test]
 fn a_healthy_majority_serves() {
     run_seeds(1..=20);
+}
+
+#[test]
+fn a_leader_pauses_a_snapshot_that_a_follower_cannot_store_and_warns_once() {
+    let mut simulation = Simulation::new(1);
+    simulation.catch_up().unwrap();
+    let leader = simulation.leader().unwrap();
+    let follower = *simulation.hosts.keys().find(|id| **id != leader).unwrap();
+    simulation.host(follower).cause(Fault::Down);
+    simulation.run_for(20 * TIMEOUT).unwrap();
+
+    simulation.host(follower).mend();
+    simulation.host(follower).cause(Fault::FullDisk);
+    simulation.run_for(60 * TIMEOUT).unwrap();
+
+    let attempts = simulation.host(follower).snapshot_failures().len();
+    assert!((3..=8).contains(&attempts), "{attempts} attempts");
+    let warnings = simulation.host(leader).snapshot_failures();
+    assert!(
+        matches!(warnings, [one] if one.contains(&follower.to_string())),
+        "{warnings:?}"
+    );
+    simulation.catch_up().unwrap();
 }
 
 #[test]

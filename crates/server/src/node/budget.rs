@@ -256,22 +256,16 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             return self.log_bytes() >= self.share(Share::OVERDUE_LOG) && is_worth_it();
         }
 
-        // The old snapshot stays until the new one is complete. So the new one must come while it fits.
-        let longest_command = self.settings.raft.limits.command_bytes;
-        let most = if self
-            .volume
-            .space
-            .has_room_for(self.snapshot_bytes() + longest_command)
-        {
-            self.kept_for_followers()
-        } else {
+        let most = if self.is_disk_tight() {
             self.volume.space.reserve() / 2
+        } else {
+            self.kept_for_followers()
         };
         persistent.log.weight() >= most && self.weight_of_applied() >= most
     }
 
     /// Returns the weight of the entries that a snapshot would replace now, in bytes.
-    fn weight_of_applied(&self) -> u64 {
+    pub(super) fn weight_of_applied(&self) -> u64 {
         let State {
             persistent, volatile, ..
         } = self.state();

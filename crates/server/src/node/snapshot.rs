@@ -437,7 +437,8 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             return;
         }
         let is_full = |error: &io::Error| error.kind() == ErrorKind::StorageFull;
-        self.raft.__private_note_short_disk(self.volume.is_short());
+        self.raft
+            .__private_note_short_disk(self.volume.is_short() || self.is_disk_tight());
         self.volume.lacks_room_for_snapshot = result.as_ref().is_err_and(is_full);
         match result {
             Ok(data) => {
@@ -516,6 +517,17 @@ impl<M: StateMachine, S: Store> Node<M, S> {
                     effects.snapshot_failure = Some(error.to_string());
                 }
             }
+        }
+    }
+
+    /// Tells the host of a follower that does not store this leader's snapshot.
+    pub(super) fn report_failing_follower(&mut self, effects: &mut Effects<S>) {
+        if effects.snapshot_failure.is_none()
+            && let Some(follower) = self.raft.__private_take_failing_follower()
+        {
+            effects.snapshot_failure = Some(format!(
+                "{follower} does not store the snapshot that it needs. Check if its disk is full or hangs"
+            ));
         }
     }
 

@@ -1,10 +1,10 @@
 //! Limits for the writes of a node to [its volume](crate::storage::space).
 
-use super::Node;
+use super::{Backoff, Node};
 use crate::consensus::durable::Store;
 use crate::machine::StateMachine;
 use crate::storage::space::Space;
-use crate::types::{LogIndex, Message, ProposalRefusal};
+use crate::types::{LocalTime, LogIndex, Message, ProposalRefusal};
 
 /// The last known state of the log's volume.
 #[derive(Debug)]
@@ -15,6 +15,8 @@ pub(super) struct VolumeState {
     measured: LogIndex,
     /// True if the last snapshot did not fit.
     pub(super) lacks_room_for_snapshot: bool,
+    /// When to free the log again, if the volume stays short.
+    retry: Backoff,
 }
 
 impl Default for VolumeState {
@@ -23,6 +25,7 @@ impl Default for VolumeState {
             space: Space::UNKNOWN,
             measured: LogIndex::GENESIS,
             lacks_room_for_snapshot: false,
+            retry: Backoff::default(),
         }
     }
 }
@@ -37,6 +40,45 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     pub(crate) fn set_space(&mut self, space: Space) {
         self.volume.space = space;
         self.volume.measured = self.state().volatile.durability.through;
+    }
+
+    /// True if the next snapshot must come soon. The old one stays until it is complete, so it must still
+    /// fit. A state that grows can become as large as the entries since.
+    pub(super) fn is_disk_tight(&self) -> bool {
+        let longest_command = self.settings.raft.limits.command_bytes;
+        let fits = |snapshot: u64| self.volume.space.has_room_for(snapshot + longest_command);
+
+        // The weight of the whole log is known without a search.
+        let whole_log = self.state().persistent.log.weight();
+        !(fits(self.snapshot_bytes()) && (fits(whole_log) || fits(self.weight_of_applied())))
+    }
+
+    /// Replaces all applied entries by a snapshot while the volume is short.
+    ///
+    /// Writers stop at such a volume. So no rule that waits for further entries would ever free it, and the
+    /// deletions of an operator weigh almost nothing.
+    pub(super) fn free_short_disk(&mut self, now: LocalTime) {
+        if !self.volume.is_short() {
+            self.volume.retry = Backoff::default();
+            return;
+        }
+        if !self.volume.retry.is_over(now) || self.taking.is_some() || !self.can_compact() {
+            return;
+        }
+
+        // Nothing is freed until the disk has finished its earlier writes.
+        let state = self.state();
+        let is_disk_behind = state.volatile.durability.through < self.snapshot_index();
+        if is_disk_behind || state.persistent.log.base().index == state.volatile.applied {
+            return;
+        }
+
+        // The entries behind the old snapshot need no new one, which may not fit while they are there.
+        self.raft.__private_compact_through_snapshot();
+        if !self.snapshot_retry.has_failed() {
+            self.begin_snapshot();
+        }
+        self.volume.retry.fail();
     }
 
     /// True if commands of this length fit on the disk.

@@ -19,6 +19,7 @@ use crate::consensus::{Compaction, NoopObserver, Role, State, TimerChange};
 use crate::engine::admission::{self, Admission, Verdict};
 use crate::engine::deferring::DeferringWal;
 use crate::engine::transfer::Successor;
+use crate::node::budget::Shortage;
 use crate::node::cache::{Cache, bytes_in_memory};
 use crate::node::snapshot::{PieceJob, PieceKeeper, SnapshotJob};
 use crate::node::{Applying, ClientAnswer, Effects, Node, NodeInput, Worked, first_nodes};
@@ -72,6 +73,7 @@ pub(super) struct Host {
     disk: SimulatedDisk,
     free_bytes: Arc<AtomicU64>,
     restores: u64,
+    snapshot_failures: Vec<String>,
     process: Option<Process>,
 }
 
@@ -135,6 +137,7 @@ impl Host {
             disk: SimulatedDisk::new(),
             free_bytes: Arc::new(AtomicU64::new(VOLUME_BYTES)),
             restores: 0,
+            snapshot_failures: Vec::new(),
             process: None,
         }
     }
@@ -150,6 +153,19 @@ impl Host {
     /// Returns how often the state machine has begun to restore a snapshot of a leader.
     pub(super) fn restores(&self) -> u64 {
         self.restores
+    }
+
+    /// Returns what a real server would have logged about its snapshots.
+    pub(super) fn snapshot_failures(&self) -> &[String] {
+        &self.snapshot_failures
+    }
+
+    pub(super) fn is_disk_short(&self, now: u64) -> bool {
+        let shortage = self
+            .process
+            .as_ref()
+            .and_then(|process| process.node.shortage(local(now)));
+        shortage == Some(Shortage::Disk)
     }
 
     fn has(&self, fault: Fault) -> bool {
@@ -173,6 +189,12 @@ impl Host {
             let left = VOLUME_BYTES / 32 + self.random.u64(..4 << 10);
             self.with_disk(|disk| disk.set_capacity(Some(disk.used() + left)));
         }
+    }
+
+    /// Leaves the server its reserve, room for the state, and less room for the log than it would take.
+    pub(super) fn tighten_disk(&mut self) {
+        let room = 1 << self.random.u8(13..18);
+        self.with_disk(|disk| disk.set_capacity(Some(VOLUME_BYTES / 8 + room)));
     }
 
     pub(super) fn mend(&mut self) {
@@ -297,6 +319,7 @@ impl Host {
             .extend(effects.write.take().map(|(_, pending)| pending));
         process.jobs.extend(effects.pieces.drain(..).map(Job::Piece));
         process.reads.extend(process.node.take_reads());
+        self.snapshot_failures.extend(effects.snapshot_failure.take());
         effects.commit = None;
         effects.routes.clear();
         self.set_timers(process, now);
