@@ -4,13 +4,14 @@ use std::path::Path;
 use std::time::Duration;
 
 use crate::consensus::RoleName;
-use crate::handle::{Server, ServerError};
+use crate::handle::{Server, ServerError, ServerFailure};
 use crate::identity::begin::{Begin, Origin};
 use crate::identity::{side_file, starts};
 use crate::machine::StateMachine;
 use crate::network::transport::LocalNetwork;
 use crate::node::first_nodes;
 use crate::options::ServerOptions;
+use crate::reporting::status::Status;
 use crate::storage::real::RealDisk;
 use crate::types::{Address, Configuration, NodeId};
 
@@ -110,8 +111,11 @@ impl Cluster {
         &self.servers
     }
 
-    /// Blocks until a server is the leader, and returns it. Never returns if a majority of the
-    /// servers has stopped.
+    /// Blocks until a server is the leader, and returns it.
+    ///
+    /// # Panics
+    ///
+    /// Panics with their reason if so many servers have failed that there can be no leader.
     pub fn wait_for_leader(&self) -> &Server {
         loop {
             let leads = |server: &&Server| {
@@ -122,8 +126,24 @@ impl Cluster {
             if let Some(leader) = self.servers.iter().find(leads) {
                 return leader;
             }
+            if let Some(failure) = self.fatal_failure() {
+                panic!("the cluster can't elect a leader, because its servers have stopped: {failure}");
+            }
             std::thread::sleep(LEADER_CHECK_INTERVAL);
         }
+    }
+
+    /// Returns the failure of a server, if no running server can still get a majority.
+    fn fatal_failure(&self) -> Option<ServerFailure> {
+        let failure = self.servers.iter().find_map(|server| server.ended()?.err())?;
+
+        let has_stopped = |id: NodeId| self.servers.iter().any(|own| own.id() == id && !own.is_running());
+        let can_win = |status: Status| {
+            let running = status.configuration.voters.iter().filter(|id| !has_stopped(**id));
+            running.count() >= status.configuration.majority()
+        };
+        let mut statuses = self.servers.iter().filter_map(|server| server.status().ok());
+        (!statuses.any(can_win)).then_some(failure)
     }
 
     /// Stops all servers, and blocks until they have stopped.

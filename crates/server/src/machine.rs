@@ -49,10 +49,22 @@ pub trait StateMachine: Send + 'static {
     ///
     /// # Errors
     ///
-    /// Fails if this computer can't apply the command, for example with a full disk. The server then
-    /// stops, and applies the command again at its next start. An invalid command is no such failure.
+    /// Fails if this server can't apply the command although others may, for example with a full disk or
+    /// with an older program. The server then stops, and applies the command again at its next start.
     fn try_apply(&mut self, index: LogIndex, command: &[u8]) -> io::Result<Bytes> {
         Ok(self.apply_at(index, command))
+    }
+
+    /// Returns what the log gets in place of a client's command, or `None` to take the command itself.
+    ///
+    /// Override it if [`try_apply`](Self::try_apply) fails for commands that it does not understand.
+    /// Otherwise one bad client could stop all servers. The substitute must be a command that changes
+    /// nothing, and whose answer tells the client why. The asked server and the leader both call this.
+    fn substitute_for(_command: &[u8]) -> Option<Bytes>
+    where
+        Self: Sized,
+    {
+        None
     }
 
     /// Returns the last index that is contained in the state. A state
@@ -118,7 +130,7 @@ pub trait Inspect: StateMachine {
     /// Returns the name that saves contain. `raft_play::play` needs one.
     ///
     /// With a name, the simulator also compares the [`contents`](Self::contents) of several copies after each
-    /// command, calls [`check_invariant`](Self::check_invariant), and uses [`open_in`](Self::open_in).
+    /// command.
     fn machine_name() -> Option<&'static str> {
         None
     }

@@ -16,6 +16,7 @@ mod proposals;
 mod routes;
 pub mod snapshot;
 mod start;
+mod substitutes;
 mod volume;
 mod work;
 
@@ -150,10 +151,11 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     pub fn absorb(
         &mut self,
         now: LocalTime,
-        input: NodeInput<S>,
+        mut input: NodeInput<S>,
         effects: &mut Effects<S>,
         observer: &mut impl Observer,
     ) -> Result<(), NodeError<S::Error>> {
+        self.substitute_commands(&mut input);
         let input = match input {
             NodeInput::Receive { cluster, message } if cluster != self.settings.cluster => {
                 effects.routes.push(foreign(cluster, message.get()));

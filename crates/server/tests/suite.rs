@@ -15,3 +15,4 @@ mod proposals;
 mod server;
 mod storage_suite;
 mod tcp;
+mod typed;

@@ -43,7 +43,7 @@ const PAUSE: Duration = Duration::from_millis(20);
 /// ```
 #[derive(Debug)]
 pub struct SessionClient {
-    servers: Vec<Client>,
+    pub(super) servers: Vec<Client>,
     /// Position of the server that is asked next.
     current: usize,
     patience: Duration,
@@ -175,6 +175,11 @@ impl SessionClient {
                 return Err(Failed { error, is_uncertain });
             }
             is_uncertain |= !error.had_no_effect();
+            // A server that starts again gets a new client.
+            if self.servers.iter().all(|server| server.ended().is_some()) {
+                return Err(Failed { error, is_uncertain });
+            }
+
             self.current = (self.current + 1) % self.servers.len().max(1);
             Delay::new(PAUSE).await;
         }

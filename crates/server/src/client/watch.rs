@@ -40,6 +40,8 @@ struct Watched {
     health: Health,
     /// `None` while the server runs.
     ended: Option<Ended>,
+    /// True if its state machine has stopped the server.
+    has_machine_failed: bool,
     /// Woken by every change.
     waiting: Vec<Waker>,
 }
@@ -72,6 +74,7 @@ impl Watch {
             status,
             health,
             ended: None,
+            has_machine_failed: false,
             waiting: Vec::new(),
         };
         Self {
@@ -153,6 +156,21 @@ impl Watch {
 
     pub(crate) fn publish(&self, status: Status, health: Health) {
         self.change(|watched| (watched.status, watched.health) = (status, health));
+    }
+
+    /// Call this before [`end`](Self::end).
+    pub(crate) fn note_machine_failure(&self) {
+        self.lock().has_machine_failed = true;
+    }
+
+    /// Returns the reason if the state machine has refused an entry or a snapshot, and so stopped the server.
+    pub(crate) fn machine_failure(&self) -> Option<ServerFailure> {
+        let watched = self.lock();
+        watched
+            .ended
+            .clone()
+            .filter(|_| watched.has_machine_failed)?
+            .err()
     }
 
     /// Records the end of the server. Later calls change nothing.

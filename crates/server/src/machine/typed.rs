@@ -1,23 +1,35 @@
 //! The usual state machine: a struct and one function, with serde for everything else.
 
+mod encoding;
 mod fields;
+mod ignored;
+mod ordered;
 
+use std::collections::BTreeSet;
 use std::error::Error;
-use std::fmt::Debug;
+use std::fmt::{Debug, Display};
 use std::io::{self, Read};
 
 use bytes::Bytes;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+pub use self::encoding::EncodingError;
+use self::encoding::{Mismatch, decoded, decoded_whole, encoded, encoded_for_storage, text_of};
 use super::{Inspect, MachineSnapshot, RestoreError, SnapshotTask, Snapshots, StateMachine};
-use super::{read_all, readable};
+use super::{plain, read_all, readable};
 use crate::types::LogIndex;
 
 /// The query for the whole state. It is no text, so it can't be the name of a field.
 pub(crate) const WHOLE_STATE: &[u8] = b"\xff";
 /// Begins the reason why there is no answer. No value in RON begins with it.
+///
+/// A refusal also takes the place of its command in the log. Applying it changes nothing in any release.
 const REFUSAL: &[u8] = b"!";
+/// The most characters of a reason in a refusal. The reason can quote a long command.
+const REASON_MAX: usize = 300;
+/// The most characters of a command in a message.
+const QUOTED_MAX: usize = 100;
 
 /// A state in memory, and the function that changes it. [`Typed`] makes a [`StateMachine`] of it.
 ///
@@ -65,12 +77,12 @@ pub trait Machine: Debug + Default + Serialize + DeserializeOwned + Send + 'stat
 
     /// Describes a command in a few characters, for a log cell. The default is RON.
     fn describe(command: &Self::Command) -> String {
-        ron::to_string(command).unwrap_or_default()
+        text_of(command).unwrap_or_default()
     }
 
     /// Describes an answer. The default is RON.
     fn describe_answer(answer: &Self::Answer) -> String {
-        ron::to_string(answer).unwrap_or_default()
+        text_of(answer).unwrap_or_default()
     }
 
     /// Returns the state as pairs of names and values. The playground shows and compares them. The default
@@ -97,44 +109,106 @@ pub trait Machine: Debug + Default + Serialize + DeserializeOwned + Send + 'stat
 /// The [`StateMachine`] for a [`Machine`]. Commands, answers and snapshots are encoded in RON.
 ///
 /// A query is a name from [`Machine::contents`], or `state` for all. The empty query has an empty answer.
+///
+/// A server refuses a client's command that it can't decode. If such a command is committed, for example
+/// because its type has changed since, the server stops before that entry. It also stops at a field that
+/// the type of a command or of the state lacks.
 #[derive(Debug, Default)]
 pub struct Typed<T> {
     state: T,
     snapshots: Snapshots,
+    /// The entries that need not be decodable.
+    skipped: BTreeSet<LogIndex>,
 }
 
-/// Why bytes and a typed value do not fit together.
+/// Stored bytes that this version of the application does not understand.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
-pub enum EncodingError {
-    /// A value can't be encoded or decoded here.
-    #[error("a value does not have the types of this state machine: {0}")]
-    Value(#[source] Box<dyn Error + Send + Sync>),
-    /// The server can't decode the command, or can't encode its answer.
-    #[error("the server says: {0}")]
-    Refused(String),
+enum Incompatible {
+    #[error(
+        "its command is `{command}`, but {mismatch}. Nothing is lost. Start a version of your program that \
+         reads this command: a new field needs `#[serde(default)]`, and an old one must stay. If no server \
+         has ever executed it, skip it with `Typed::default().skipping(LogIndex::new({index}))`"
+    )]
+    Command {
+        index: LogIndex,
+        command: String,
+        mismatch: Mismatch,
+    },
+    #[error(
+        "{0}. Start a version of your program that reads this state: a new field needs `#[serde(default)]`, \
+         and an old one must stay"
+    )]
+    Snapshot(Mismatch),
 }
 
 impl<T: Machine> Typed<T> {
-    /// Encodes a command, for any method that proposes bytes.
+    /// Skips the command of this entry if it can't be decoded, instead of stopping the server.
+    ///
+    /// Use it only for a command that no server has executed, and give all servers the same entries.
+    /// Otherwise an acknowledged write is lost, or the servers differ.
+    #[must_use]
+    pub fn skipping(mut self, entry: LogIndex) -> Self {
+        self.skipped.insert(entry);
+        self
+    }
+
+    /// Encodes a command, for any method that proposes bytes. Fails if it could not be decoded again.
     pub fn encode(command: &T::Command) -> Result<Bytes, EncodingError> {
-        encoded(command)
+        Ok(encoded_for_storage(command)?)
     }
 
     /// Decodes the answer to a command.
     pub fn decode(answer: &[u8]) -> Result<T::Answer, EncodingError> {
         answered(answer)
     }
+
+    /// Applies a command, unless it can't be decoded.
+    fn execute(&mut self, command: &[u8]) -> Result<Bytes, Mismatch> {
+        if is_refusal(command) {
+            return Ok(Bytes::copy_from_slice(command));
+        }
+
+        let answer = self.state.apply(decoded_whole(command)?);
+        let unsent = |mismatch| {
+            refusal(format_args!(
+                "the command was executed, but its answer {mismatch}"
+            ))
+        };
+        Ok(encoded(&answer).unwrap_or_else(unsent))
+    }
 }
 
 impl<T: Machine> StateMachine for Typed<T> {
     fn apply(&mut self, command: &[u8]) -> Bytes {
-        or_refusal(decoded(command).and_then(|command| encoded(&self.state.apply(command))))
+        self.execute(command)
+            .unwrap_or_else(|mismatch| refusal_of_command(&mismatch))
+    }
+
+    fn try_apply(&mut self, index: LogIndex, command: &[u8]) -> io::Result<Bytes> {
+        if self.skipped.contains(&index) {
+            return Ok(self.apply(command));
+        }
+
+        self.execute(command).map_err(|mismatch| {
+            io::Error::other(Incompatible::Command {
+                index,
+                command: shortened(&String::from_utf8_lossy(command), QUOTED_MAX),
+                mismatch,
+            })
+        })
+    }
+
+    fn substitute_for(command: &[u8]) -> Option<Bytes> {
+        if is_refusal(command) {
+            return None;
+        }
+        let mismatch = decoded_whole::<T::Command>(command).err()?;
+        Some(refusal_of_command(&mismatch))
     }
 
     fn query(&self, query: &[u8]) -> Bytes {
         match query {
-            WHOLE_STATE => or_refusal(encoded(&self.state)),
+            WHOLE_STATE => encoded(&self.state).unwrap_or_else(refusal),
             b"" => Bytes::new(),
             name => fields::named(&self.state.contents(), &String::from_utf8_lossy(name)).into(),
         }
@@ -145,12 +219,14 @@ impl<T: Machine> StateMachine for Typed<T> {
     }
 
     fn restore(&mut self, reader: &mut dyn Read) -> Result<(), RestoreError> {
-        self.state = decoded(&read_all(reader)?).map_err(io::Error::other)?;
+        let state = decoded_whole(&read_all(reader)?);
+        self.state = state.map_err(|mismatch| io::Error::other(Incompatible::Snapshot(mismatch)))?;
         Ok(())
     }
 
     fn perform_snapshot(&mut self, index: LogIndex) -> SnapshotTask {
-        match encoded(&self.state) {
+        // The server drops its log for this snapshot.
+        match encoded_for_storage(&self.state) {
             Ok(bytes) => self.snapshots.keep(index, bytes),
             Err(error) => SnapshotTask::ready(Err(io::Error::other(error).into())),
         }
@@ -185,7 +261,7 @@ impl<T: Machine> Inspect for Typed<T> {
     }
 
     fn parse_command(line: &str) -> Result<Bytes, Box<dyn Error>> {
-        Ok(encoded(&T::parse_command(line)?)?)
+        Ok(Self::encode(&T::parse_command(line)?)?)
     }
 
     fn describe_answer(answer: &[u8]) -> String {
@@ -197,22 +273,33 @@ impl<T: Machine> Inspect for Typed<T> {
     }
 }
 
-fn encoded(value: &impl Serialize) -> Result<Bytes, EncodingError> {
-    let text = ron::to_string(value).map_err(|error| EncodingError::Value(error.into()))?;
-    Ok(text.into())
+fn refusal_of_command(mismatch: &Mismatch) -> Bytes {
+    refusal(format_args!("the command was refused, because {mismatch}"))
 }
 
-fn decoded<V: DeserializeOwned>(bytes: &[u8]) -> Result<V, EncodingError> {
-    ron::de::from_bytes(bytes).map_err(|error| EncodingError::Value(error.into()))
+fn refusal(reason: impl Display) -> Bytes {
+    let reason = shortened(&reason.to_string(), REASON_MAX);
+    [REFUSAL, reason.as_bytes()].concat().into()
 }
 
-fn or_refusal(answer: Result<Bytes, EncodingError>) -> Bytes {
-    answer.unwrap_or_else(|error| [REFUSAL, error.to_string().as_bytes()].concat().into())
+/// The limit keeps a client from storing any bytes in the log.
+fn is_refusal(command: &[u8]) -> bool {
+    const BYTES_PER_CHARACTER: usize = 4;
+    command.starts_with(REFUSAL) && command.len() <= REFUSAL.len() + (REASON_MAX + 1) * BYTES_PER_CHARACTER
+}
+
+/// Returns a text as one line, with up to `most` characters and an ellipsis.
+fn shortened(text: &str, most: usize) -> String {
+    let text = plain(text);
+    match text.char_indices().nth(most) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text,
+    }
 }
 
 pub(crate) fn answered<V: DeserializeOwned>(answer: &[u8]) -> Result<V, EncodingError> {
     match answer.strip_prefix(REFUSAL) {
-        Some(reason) => Err(EncodingError::Refused(readable(reason))),
-        None => decoded(answer),
+        Some(reason) => Err(EncodingError::Refused(plain(&String::from_utf8_lossy(reason)))),
+        None => Ok(decoded(answer)?),
     }
 }

@@ -1,0 +1,184 @@
+//! Finds the fields that a type ignores while it is deserialized.
+//!
+//! The crate `serde_ignored` does the same, but it fails on a map whose keys are tuples or structs.
+
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+use std::fmt;
+
+use serde::de::{
+    Deserialize, DeserializeSeed, Deserializer, EnumAccess, Error, MapAccess, SeqAccess, VariantAccess,
+    Visitor,
+};
+
+/// Returns a value, and the names of the fields that its type has ignored.
+pub(super) fn deserialize<'de, V: Deserialize<'de>, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<(V, BTreeSet<String>), D::Error> {
+    let notes = RefCell::default();
+    let value = V::deserialize(Watched(deserializer, &notes))?;
+    Ok((value, notes.into_inner().ignored))
+}
+
+#[derive(Default)]
+struct Notes {
+    /// When a value is ignored, this is the name of its field.
+    last_text: String,
+    ignored: BTreeSet<String>,
+}
+
+/// A deserializer, a visitor or one of their helpers. It wraps all that it passes on.
+struct Watched<'notes, X>(X, &'notes RefCell<Notes>);
+
+impl<X> Watched<'_, X> {
+    fn note(&self, text: &str) {
+        text.clone_into(&mut self.1.borrow_mut().last_text);
+    }
+}
+
+/// Forwards methods whose last argument is a visitor.
+macro_rules! forward_visitor {
+    ($($method:ident($($argument:ident: $type:ty),*))*) => {
+        $(fn $method<V: Visitor<'de>>(self, $($argument: $type,)* visitor: V) -> Result<V::Value, X::Error> {
+            self.0.$method($($argument,)* Watched(visitor, self.1))
+        })*
+    };
+}
+
+/// Forwards methods of a visitor that get no nested value.
+macro_rules! forward_value {
+    ($($method:ident($($argument:ident: $type:ty)?))*) => {
+        $(fn $method<E: Error>(self, $($argument: $type)?) -> Result<X::Value, E> {
+            self.0.$method($($argument)?)
+        })*
+    };
+}
+
+/// Forwards methods of a visitor that get access to nested values.
+macro_rules! forward_access {
+    ($($method:ident($access:ident))*) => {
+        $(fn $method<A: $access<'de>>(self, access: A) -> Result<X::Value, A::Error> {
+            self.0.$method(Watched(access, self.1))
+        })*
+    };
+}
+
+type Name = &'static str;
+type Names = &'static [Name];
+
+impl<'de, X: Deserializer<'de>> Deserializer<'de> for Watched<'_, X> {
+    type Error = X::Error;
+
+    forward_visitor! {
+        deserialize_any() deserialize_identifier() deserialize_bool() deserialize_char()
+        deserialize_i8() deserialize_i16() deserialize_i32() deserialize_i64() deserialize_i128()
+        deserialize_u8() deserialize_u16() deserialize_u32() deserialize_u64() deserialize_u128()
+        deserialize_f32() deserialize_f64()
+        deserialize_str() deserialize_string() deserialize_bytes() deserialize_byte_buf()
+        deserialize_option() deserialize_unit() deserialize_seq() deserialize_map()
+        deserialize_unit_struct(name: Name)
+        deserialize_newtype_struct(name: Name)
+        deserialize_tuple(length: usize)
+        deserialize_tuple_struct(name: Name, length: usize)
+        deserialize_struct(name: Name, fields: Names)
+        deserialize_enum(name: Name, variants: Names)
+    }
+
+    fn deserialize_ignored_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, X::Error> {
+        let Notes { last_text, ignored } = &mut *self.1.borrow_mut();
+        ignored.insert(std::mem::take(last_text));
+        self.0.deserialize_ignored_any(visitor)
+    }
+}
+
+impl<'de, X: Visitor<'de>> Visitor<'de> for Watched<'_, X> {
+    type Value = X::Value;
+
+    fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.expecting(formatter)
+    }
+
+    forward_value! {
+        visit_bool(value: bool) visit_char(value: char) visit_f32(value: f32) visit_f64(value: f64)
+        visit_i8(value: i8) visit_i16(value: i16) visit_i32(value: i32) visit_i64(value: i64)
+        visit_u8(value: u8) visit_u16(value: u16) visit_u32(value: u32) visit_u64(value: u64)
+        visit_i128(value: i128) visit_u128(value: u128)
+        visit_bytes(value: &[u8]) visit_borrowed_bytes(value: &'de [u8]) visit_byte_buf(value: Vec<u8>)
+        visit_none() visit_unit()
+    }
+
+    forward_access! {
+        visit_some(Deserializer) visit_newtype_struct(Deserializer)
+        visit_seq(SeqAccess) visit_map(MapAccess) visit_enum(EnumAccess)
+    }
+
+    fn visit_str<E: Error>(self, text: &str) -> Result<X::Value, E> {
+        self.note(text);
+        self.0.visit_str(text)
+    }
+
+    fn visit_borrowed_str<E: Error>(self, text: &'de str) -> Result<X::Value, E> {
+        self.note(text);
+        self.0.visit_borrowed_str(text)
+    }
+
+    fn visit_string<E: Error>(self, text: String) -> Result<X::Value, E> {
+        self.note(&text);
+        self.0.visit_string(text)
+    }
+}
+
+impl<'de, X: DeserializeSeed<'de>> DeserializeSeed<'de> for Watched<'_, X> {
+    type Value = X::Value;
+
+    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<X::Value, D::Error> {
+        self.0.deserialize(Watched(deserializer, self.1))
+    }
+}
+
+impl<'de, X: SeqAccess<'de>> SeqAccess<'de> for Watched<'_, X> {
+    type Error = X::Error;
+
+    fn next_element_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>, X::Error> {
+        self.0.next_element_seed(Watched(seed, self.1))
+    }
+}
+
+impl<'de, X: MapAccess<'de>> MapAccess<'de> for Watched<'_, X> {
+    type Error = X::Error;
+
+    fn next_key_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>, X::Error> {
+        self.0.next_key_seed(Watched(seed, self.1))
+    }
+
+    fn next_value_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<S::Value, X::Error> {
+        self.0.next_value_seed(Watched(seed, self.1))
+    }
+}
+
+impl<'de, 'notes, X: EnumAccess<'de>> EnumAccess<'de> for Watched<'notes, X> {
+    type Error = X::Error;
+    type Variant = Watched<'notes, X::Variant>;
+
+    fn variant_seed<S: DeserializeSeed<'de>>(self, seed: S) -> Result<(S::Value, Self::Variant), X::Error> {
+        let (name, variant) = self.0.variant_seed(seed)?;
+        Ok((name, Watched(variant, self.1)))
+    }
+}
+
+impl<'de, X: VariantAccess<'de>> VariantAccess<'de> for Watched<'_, X> {
+    type Error = X::Error;
+
+    forward_visitor! {
+        tuple_variant(length: usize)
+        struct_variant(fields: Names)
+    }
+
+    fn unit_variant(self) -> Result<(), X::Error> {
+        self.0.unit_variant()
+    }
+
+    fn newtype_variant_seed<S: DeserializeSeed<'de>>(self, seed: S) -> Result<S::Value, X::Error> {
+        self.0.newtype_variant_seed(Watched(seed, self.1))
+    }
+}

@@ -1,0 +1,186 @@
+//! A `Typed` state machine never loses a write silently, whatever its types are and however they change.
+
+mod encoding;
+mod upgrade;
+
+use std::path::Path;
+use std::time::Duration;
+
+use raft_server::machine::{EncodingError, KeyValue, Machine, StateMachine, Typed};
+use raft_server::types::LogIndex;
+use raft_server::{Cluster, Server, SessionClient};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+/// Adds up commands of one version.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(bound = "")]
+struct Sum<C> {
+    total: u64,
+    #[serde(skip)]
+    version: std::marker::PhantomData<C>,
+}
+
+trait Version: std::fmt::Debug + Default + Serialize + DeserializeOwned + Send + 'static {
+    fn amount(self) -> u64;
+}
+
+impl<C: Version> Machine for Sum<C> {
+    type Command = C;
+    type Answer = u64;
+
+    fn apply(&mut self, command: C) -> u64 {
+        self.total += command.amount();
+        self.total
+    }
+}
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+struct Old {
+    add: u64,
+}
+
+/// It can't read the commands of [`Old`].
+#[derive(Debug, Default, Serialize, Deserialize)]
+struct Careless {
+    add: u64,
+    tip: u64,
+}
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+struct Careful {
+    add: u64,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    tip: Option<u64>,
+}
+
+impl Version for Old {
+    fn amount(self) -> u64 {
+        self.add
+    }
+}
+
+impl Version for Careless {
+    fn amount(self) -> u64 {
+        self.add + self.tip
+    }
+}
+
+impl Version for Careful {
+    fn amount(self) -> u64 {
+        self.add + self.tip.unwrap_or(0)
+    }
+}
+
+fn client_of(cluster: &Cluster) -> SessionClient {
+    let servers = cluster.servers().iter().map(Server::client).collect();
+    SessionClient::new(servers, Duration::from_secs(10))
+}
+
+/// Writes a log as 0.1.5 did, which took any bytes. Returns the index of each command.
+fn write_log(folder: &Path, commands: &[&'static str]) -> Vec<LogIndex> {
+    let cluster = Cluster::in_directory(1, folder, KeyValue::default).unwrap();
+    let leader = cluster.wait_for_leader();
+    let write = |command: &&'static str| leader.propose_command(*command).wait().unwrap().index;
+    commands.iter().map(write).collect()
+}
+
+fn total_after_restart<C: Version>(
+    folder: &Path,
+    machine: impl Fn() -> Typed<Sum<C>>,
+) -> Result<u64, String> {
+    let cluster = Cluster::in_directory(1, folder, machine).unwrap();
+    let state = client_of(&cluster).state::<Sum<C>>();
+    state.map(|sum| sum.total).map_err(|error| error.to_string())
+}
+
+#[test]
+fn a_server_stops_before_a_command_of_another_type_and_loses_nothing() {
+    let folder = tempfile::tempdir().unwrap();
+    let entries = write_log(folder.path(), &["(add:1)", "(add:100)"]);
+
+    let reason = total_after_restart::<Careless>(folder.path(), Typed::default).unwrap_err();
+    for part in [
+        &format!("entry {}", entries[0]),
+        "(add:1)",
+        "`tip`",
+        "serde(default)",
+    ] {
+        assert!(reason.contains(part), "{part}: {reason}");
+    }
+
+    assert_eq!(
+        total_after_restart::<Careful>(folder.path(), Typed::default),
+        Ok(101)
+    );
+}
+
+#[test]
+fn only_a_named_entry_is_skipped() {
+    let folder = tempfile::tempdir().unwrap();
+    let entries = write_log(
+        folder.path(),
+        &["(add:1)", "nonsense", "(add:10)", "more", "(add:100)"],
+    );
+    let total_without = |skipped: &[LogIndex]| {
+        let machine = || skipped.iter().copied().fold(Typed::default(), Typed::skipping);
+        total_after_restart::<Old>(folder.path(), machine)
+    };
+
+    let reason = total_without(&entries[1..2]).unwrap_err();
+    assert!(
+        reason.contains(&format!("skipping(LogIndex::new({}))", entries[3])),
+        "{reason}"
+    );
+    assert_eq!(total_without(&entries), Ok(111));
+}
+
+#[test]
+#[should_panic(expected = "its command is `nonsense`")]
+fn the_wait_for_a_leader_ends_if_the_servers_have_stopped() {
+    let folder = tempfile::tempdir().unwrap();
+    write_log(folder.path(), &["nonsense"]);
+    let cluster = Cluster::in_directory(1, folder.path(), Typed::<Sum<Old>>::default).unwrap();
+    cluster.servers()[0]
+        .watch()
+        .wait_for(|_| false, Duration::from_secs(30));
+    cluster.wait_for_leader();
+}
+
+#[test]
+fn a_field_that_the_type_lacks_is_not_dropped() {
+    let mut machine = Typed::<Sum<Old>>::default();
+    let error = machine
+        .try_apply(LogIndex::new(2), b"(add:1,tip:Some(100))")
+        .unwrap_err();
+    assert!(error.to_string().contains("`tip`"), "{error}");
+
+    let error = machine.restore(&mut &b"(total:1,tips:100)"[..]).unwrap_err();
+    assert!(error.to_string().contains("`tips`"), "{error}");
+}
+
+#[test]
+fn other_bytes_are_refused_and_never_stop_a_restart() {
+    let folder = tempfile::tempdir().unwrap();
+    let cluster = Cluster::in_directory(3, folder.path(), Typed::<Sum<Old>>::default).unwrap();
+    let mut client = client_of(&cluster);
+    assert_eq!(client.execute::<Sum<Old>>(&Old { add: 1 }).unwrap(), 1);
+
+    let long = "(".repeat(100_000);
+    for bytes in ["", "nonsense", "(add:1,tip:2)", &long, &format!("!{long}")].map(str::to_owned) {
+        let mut answers = vec![client.propose(bytes.clone()).unwrap().answer];
+        for server in cluster.servers() {
+            answers.push(server.propose_command(bytes.clone()).wait().unwrap().answer);
+        }
+        for answer in answers {
+            let decoded = Typed::<Sum<Old>>::decode(&answer);
+            assert!(matches!(decoded, Err(EncodingError::Refused(_))), "{decoded:?}");
+        }
+    }
+    let logged = cluster.wait_for_leader().status().unwrap().log_weight;
+    assert!(logged < long.len() as u64, "the log has {logged} bytes");
+    cluster.shutdown();
+
+    let cluster = Cluster::in_directory(3, folder.path(), Typed::<Sum<Old>>::default).unwrap();
+    assert_eq!(client_of(&cluster).state::<Sum<Old>>().unwrap().total, 1);
+}

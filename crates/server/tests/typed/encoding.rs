@@ -1,0 +1,205 @@
+//! Ordinary serde types work, or are refused by name.
+
+#![expect(clippy::disallowed_types, reason = "users have them in their states")]
+
+use std::collections::{BTreeMap, HashMap, HashSet};
+use std::fmt::Debug;
+
+use raft_server::machine::{Machine, StateMachine, Typed};
+use raft_server::types::LogIndex;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+trait Value: Clone + Debug + PartialEq + Serialize + DeserializeOwned + Send + 'static {}
+
+impl<V: Clone + Debug + PartialEq + Serialize + DeserializeOwned + Send + 'static> Value for V {}
+
+/// Has the same type as its command, its answer and its state.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(transparent)]
+struct Cell<V>(Option<V>);
+
+impl<V> Default for Cell<V> {
+    fn default() -> Self {
+        Self(None)
+    }
+}
+
+impl<V: Value> Machine for Cell<V> {
+    type Command = V;
+    type Answer = V;
+
+    fn apply(&mut self, value: V) -> V {
+        self.0.insert(value).clone()
+    }
+}
+
+fn snapshot_of(machine: &mut impl StateMachine) -> Result<Vec<u8>, String> {
+    let task = machine.perform_snapshot(LogIndex::new(1));
+    task.wait().map_err(|error| error.to_string())?;
+    Ok(machine.snapshot().unwrap().into_bytes().unwrap().into())
+}
+
+/// Sends a value through a command, an answer and a snapshot. Returns the snapshot, or the refusal.
+fn round_trip<V: Value>(value: &V) -> Result<Vec<u8>, String> {
+    let command = Typed::<Cell<V>>::encode(value).map_err(|error| error.to_string())?;
+    let mut machine = Typed::<Cell<V>>::default();
+    let answer = machine.try_apply(LogIndex::new(1), &command).unwrap();
+    assert_eq!(Typed::<Cell<V>>::decode(&answer).unwrap(), *value);
+
+    let snapshot = snapshot_of(&mut machine)?;
+    let mut restored = Typed::<Cell<V>>::default();
+    restored.restore(&mut &snapshot[..]).unwrap();
+    assert_eq!(restored.query(b"state"), machine.query(b"state"));
+    Ok(snapshot)
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+enum Tree {
+    Leaf,
+    Newtype(Box<Tree>),
+    Tuple(u8, Box<Tree>),
+    Struct { children: Vec<Tree> },
+    Map(BTreeMap<u8, Tree>),
+    Node(Node),
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+struct Node {
+    next: Option<Box<Tree>>,
+}
+
+#[test]
+fn every_tree_that_the_last_release_could_write_is_read() {
+    let shapes: [fn(Tree) -> Tree; 5] = [
+        |tree| Tree::Newtype(tree.into()),
+        |tree| Tree::Tuple(1, tree.into()),
+        |tree| Tree::Struct { children: vec![tree] },
+        |tree| Tree::Map([(1, tree)].into()),
+        |tree| {
+            Tree::Node(Node {
+                next: Some(tree.into()),
+            })
+        },
+    ];
+    for grow in shapes {
+        let mut tree = Tree::Leaf;
+        while let Ok(released) = ron::to_string(&Some(&tree)) {
+            assert_eq!(round_trip(&tree), Ok(released.into_bytes()));
+            tree = grow(tree);
+        }
+
+        let refusal = round_trip(&tree).unwrap_err();
+        assert!(
+            refusal.contains("Tree") && refusal.contains("nested"),
+            "{refusal}"
+        );
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(tag = "type")]
+enum Tagged {
+    Unit,
+    Fields { key: String, value: Option<f64> },
+    Wide { number: u128 },
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(tag = "type", content = "content")]
+enum Adjacent {
+    Pair(u8, char),
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(untagged)]
+enum Untagged {
+    Number(i64),
+    Fields { list: Vec<Tagged> },
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+struct Flattened {
+    #[serde(rename = "the-name")]
+    name: String,
+    #[serde(flatten)]
+    rest: BTreeMap<String, u8>,
+}
+
+#[test]
+fn ordinary_types_keep_their_encoding() {
+    fn check(value: &impl Value) {
+        let released = ron::to_string(&Some(value)).unwrap();
+        assert_eq!(round_trip(value), Ok(released.into_bytes()));
+    }
+
+    let fields = Tagged::Fields {
+        key: "\"ä\"\n".to_owned(),
+        value: Some(0.1),
+    };
+    check(&(u128::MAX, i128::MIN, f32::INFINITY, '\'', (), Some(None::<u8>)));
+    check(&(std::time::Duration::MAX, std::net::Ipv6Addr::LOCALHOST, 1..2));
+    check(&(
+        bytes::Bytes::from_static(b"\xff\0"),
+        BTreeMap::from([((2, 1), [0; 2])]),
+    ));
+    check(&BTreeMap::from([(Some(vec![Ok::<_, u8>(true)]), 1), (None, 2)]));
+    check(&(Tagged::Unit, fields.clone(), Adjacent::Pair(1, 'x')));
+    check(&(Untagged::Number(-1), Untagged::Fields { list: vec![fields] }));
+    check(&Flattened {
+        name: "x".to_owned(),
+        rest: [("y".to_owned(), 1)].into(),
+    });
+}
+
+#[test]
+fn a_command_that_cannot_be_read_back_is_refused_by_name() {
+    let refusal = round_trip(&Tagged::Wide { number: u128::MAX }).unwrap_err();
+    assert!(refusal.contains("Tagged"), "{refusal}");
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(tag = "kind")]
+struct WriteOnly {
+    #[serde(skip_deserializing)]
+    derived: u8,
+}
+
+#[test]
+fn a_type_may_ignore_fields_that_it_writes_itself() {
+    let snapshot = round_trip(&WriteOnly { derived: 0 }).unwrap();
+    assert_eq!(snapshot, br#"Some((kind:"WriteOnly",derived:0))"#);
+}
+
+/// Its snapshot lacks a field that a restore needs.
+#[derive(Debug, Default, Serialize, Deserialize)]
+struct Forgetful {
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    list: Vec<u8>,
+}
+
+impl Machine for Forgetful {
+    type Command = ();
+    type Answer = ();
+
+    fn apply(&mut self, (): ()) {}
+}
+
+#[test]
+fn a_state_that_cannot_be_restored_gets_no_snapshot() {
+    let refusal = snapshot_of(&mut Typed::<Forgetful>::default()).unwrap_err();
+    assert!(
+        refusal.contains("Forgetful") && refusal.contains("`list`"),
+        "{refusal}"
+    );
+}
+
+#[test]
+fn equal_maps_and_sets_have_equal_bytes() {
+    let bytes = || {
+        let set = || (0..20).collect::<HashSet<u8>>();
+        let map: HashMap<_, _> = (0..20).map(|key| (key.to_string(), vec![set()])).collect();
+        round_trip(&(map, vec![2, 1])).unwrap()
+    };
+    assert_eq!(bytes(), bytes());
+}
