@@ -1,5 +1,6 @@
 //! Users' own state machines, with the usual mistakes planted in them.
 
+mod fuzzed;
 mod on_disk;
 #[cfg(all(unix, feature = "tui"))]
 mod played;

@@ -13,7 +13,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use raft_simulator::__private::played;
+use raft_simulator::__private::{Examined, examined_in, played};
 
 use super::progress::ProgressLine;
 use super::values::{self, Seeds};
@@ -172,7 +172,7 @@ pub(super) fn fuzz<M: Workload>(
     Ok(if is_interrupted {
         writeln!(out, "Ctrl-C ended the run")?;
         ExitCode::from(INTERRUPTED)
-    } else if tally.failed.is_empty() && silent.is_empty() {
+    } else if tally.failed.is_empty() && silent.is_empty() && !tally.has_tested_nothing() {
         ExitCode::SUCCESS
     } else {
         ExitCode::FAILURE
@@ -303,6 +303,11 @@ impl Tally {
         }
     }
 
+    /// True if no command has reached the user's state machine.
+    fn has_tested_nothing(&self) -> bool {
+        played().is_own() && examined_in(&self.coverage).commands == 0
+    }
+
     #[expect(clippy::cast_precision_loss, reason = "a rate for people")]
     fn seeds_a_minute(&self) -> f64 {
         self.seeds as f64 / self.minutes()
@@ -383,9 +388,51 @@ fn print_summary(
             out,
             "no guarantee was violated, and no server broke a rule of Figure 2"
         ),
-        0 => writeln!(out, "no guarantee was violated"),
+        0 if tally.has_tested_nothing() => writeln!(
+            out,
+            "nothing was tested, because no command reached `apply`. Try more --seeds, and a longer --for"
+        ),
+        0 => {
+            if played().is_own() {
+                print_checks(examined_in(&tally.coverage), out)?;
+            }
+            writeln!(out, "no guarantee was violated")
+        }
         1 => writeln!(out, "1 run failed"),
         failed => writeln!(out, "{failed} runs failed"),
+    }
+}
+
+/// Says what a pass means for the user's state machine.
+fn print_checks(examined: Examined, out: &mut impl Write) -> io::Result<()> {
+    let Examined {
+        commands,
+        states,
+        snapshots,
+        restarts,
+    } = examined;
+    writeln!(
+        out,
+        "{commands:>12}  commands reached `apply`, and all copies gave the same answer"
+    )?;
+    writeln!(
+        out,
+        "{states:>12}  states were equal in all copies, and passed `check_invariant`"
+    )?;
+
+    match snapshots {
+        0 => writeln!(out, "not checked: snapshots, because the state machine took none")?,
+        _ => writeln!(out, "{snapshots:>12}  snapshots restored the same state")?,
+    }
+    match restarts {
+        0 => writeln!(
+            out,
+            "not checked: restarts from a disk. Only a state machine with its own files needs that"
+        ),
+        _ => writeln!(
+            out,
+            "{restarts:>12}  restarts from the state machine's disk gave the same state"
+        ),
     }
 }
 

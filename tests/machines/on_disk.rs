@@ -22,6 +22,7 @@ enum Mistake {
 
 thread_local! {
     static MISTAKE: Cell<Option<Mistake>> = const { Cell::new(None) };
+    static NAME: Cell<Option<&'static str>> = const { Cell::new(Some("account")) };
 }
 
 struct Account {
@@ -138,7 +139,7 @@ impl Inspect for Account {
     }
 
     fn machine_name() -> Option<&'static str> {
-        Some("account")
+        NAME.get()
     }
 
     fn open_in(folder: &Path) -> Option<io::Result<Self>> {
@@ -181,6 +182,14 @@ fn the_fuzzer_finds_each_mistake_about_restarts() {
         );
     }
     assert_eq!(first_failure(None, 5), None);
+}
+
+#[test]
+fn restarts_are_tried_without_a_name() {
+    NAME.set(None);
+    let detail = first_failure(Some(Mistake::ForgetsItsIndex), 10).unwrap_or_default();
+    assert!(detail.contains("on its disk: "), "{detail}");
+    assert_eq!(first_failure(None, 2), None);
 }
 
 /// Real servers are the oracle for the fuzzer's restarts.

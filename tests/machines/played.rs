@@ -201,6 +201,18 @@ fn fuzz_accepts_maps_sets_and_a_cache() {
         "{}",
         ran.out
     );
+    for checked in ["commands reached `apply`", "snapshots", "not checked: restarts"] {
+        assert!(ran.out.contains(checked), "{}", ran.out);
+    }
+}
+
+#[test]
+fn fuzz_does_not_pass_without_a_command() {
+    let folder = tempfile::tempdir().unwrap();
+    let ran = desk(&folder, "", "fuzz --seed 1 --for 0s");
+    assert_eq!(ran.code, 1, "{}", ran.out);
+    assert!(ran.out.contains("no command reached `apply`"), "{}", ran.out);
+    assert!(!ran.out.contains("no guarantee was violated"), "{}", ran.out);
 }
 
 #[test]

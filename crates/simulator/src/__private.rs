@@ -1,6 +1,7 @@
 //! Items for the other crates of raft-play. This module is no API: it can change in any release.
 
 pub use crate::fuzz::brink::brink_under;
+pub use crate::fuzz::coverage::examined_in;
 pub use crate::fuzz::plan::unusual_start;
 pub use crate::playground::caught::{Panic, caught, note_if_caught};
 pub use crate::playground::history::history_in;
@@ -14,7 +15,9 @@ pub use crate::playground::narrate::{
 };
 pub use crate::playground::played::{NoCommand, OtherMachine, Played, played};
 pub use crate::playground::recording::{Fault, with_network};
-pub use crate::playground::world::{earlier_and_latest_violations, narrator_for, own_disks, request_ids};
+pub use crate::playground::world::{
+    Examined, earlier_and_latest_violations, narrator_for, own_disks, request_ids,
+};
 
 /// The rows of the Story, and their words.
 pub mod story {

@@ -13,7 +13,7 @@
 
 pub(crate) mod brink;
 mod campaign;
-mod coverage;
+pub(crate) mod coverage;
 mod generator;
 mod mutants;
 pub(crate) mod plan;

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use crate::consensus::Event;
 use crate::machine::Execution;
+use crate::playground::world::Examined;
 use crate::playground::{ClientAnswer, Command, Loss, Stop, TraceEvent};
 use crate::types::{Payload, VirtualTime};
 
@@ -85,12 +86,19 @@ counters! {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Coverage {
     counts: Vec<u64>,
+    pub(super) examined: Examined,
+}
+
+/// Returns the number of checks of a user's state machine.
+pub fn examined_in(coverage: &Coverage) -> Examined {
+    coverage.examined
 }
 
 impl Default for Coverage {
     fn default() -> Self {
         Self {
             counts: vec![0; Counter::ALL.len()],
+            examined: Examined::default(),
         }
     }
 }
@@ -118,6 +126,7 @@ impl Coverage {
         for (count, more) in self.counts.iter_mut().zip(&other.counts) {
             *count += more;
         }
+        self.examined += other.examined;
     }
 
     /// Returns the kinds of events that occurred too rarely in this number of seeds. Returns none

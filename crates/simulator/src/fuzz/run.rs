@@ -15,7 +15,7 @@ use super::recovery::Demand;
 use super::twin::RepeatMethod;
 use crate::check::Property;
 use crate::consensus::{RuleLabel, RuleSet};
-use crate::machine::Inspect;
+use crate::machine::{Inspect, plain};
 use crate::playground::{HostKind, ProgramSource, StepRule, World, WrongStep};
 use crate::types::VirtualTime;
 
@@ -23,6 +23,10 @@ use crate::types::VirtualTime;
 const PROFILE: u64 = 1;
 const ACTIONS: u64 = 2;
 pub(super) const RECOVERY: u64 = 3;
+const SAMPLES: u64 = 4;
+
+/// The number of commands with which each run tests its workload.
+const SAMPLE_COUNT: usize = 8;
 
 /// Approximate duration of the recovery phase.
 const RECOVERY_DURATION: Duration = Duration::from_secs(3);
@@ -193,7 +197,9 @@ pub fn run<M: Workload>(seed: u64, options: &Options) -> Run {
         let must_progress = options.demands_progress() && !profile.has(ActionKind::Routes);
         let failure = judge(&mut generator, must_progress.then(|| Random::new(seed, RECOVERY)));
         let failure = failure.or_else(|| generator.world.wrong_steps().first().map(Failure::of));
-        let (coverage, end) = (generator.coverage, Moment::of(&world));
+        let failure = failure.or_else(|| refused_sample::<M>(seed));
+        let (mut coverage, end) = (generator.coverage, Moment::of(&world));
+        coverage.examined = world.examined();
         (
             failure,
             (faults, calm_from),
@@ -224,6 +230,24 @@ pub fn run<M: Workload>(seed: u64, options: &Options) -> Run {
             run
         }
     }
+}
+
+/// Returns a failure if the workload has commands that never reach the state machine. They test nothing.
+fn refused_sample<M: Workload>(seed: u64) -> Option<Failure> {
+    let mut random = Random::new(seed, SAMPLES);
+    let mut lines = (0..SAMPLE_COUNT).map(|_| M::command(&mut random));
+    lines.find_map(|line| {
+        let refusal = M::substitute_for(&World::<M>::bytes_of(&line))?;
+        let reason = match M::parse_command(&line) {
+            Ok(_) => M::describe(&refusal),
+            Err(error) => error.to_string(),
+        };
+        Some(Failure {
+            broken: Broken::NodeFailed,
+            at: VirtualTime::default(),
+            detail: plain(&format!("The command `{line}` never reaches `apply`: {reason}")),
+        })
+    })
 }
 
 /// Returns the fault profile of a seed.

@@ -40,6 +40,7 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use self::event_queue::EventQueue;
+pub use self::examiner::Examined;
 use self::load::WorkloadState;
 use self::recorded::Replay;
 use self::reference_machine::ReferenceMachine;
@@ -289,6 +290,11 @@ impl<M: Inspect + Default> World<M> {
     /// Returns the first steps of programs that break a rule of Figure 2.
     pub fn wrong_steps(&self) -> &[WrongStep] {
         self.watch.wrong_steps()
+    }
+
+    /// Returns the number of checks of a user's state machine.
+    pub(crate) fn examined(&self) -> Examined {
+        self.reference_machine.examined
     }
 
     /// Turns all checks off, for benchmarks. The events and their hash stay the same.

@@ -25,7 +25,7 @@ use request::change_of;
 impl<M: Inspect + Default> World<M> {
     /// Returns the command for a typed line. Only a wrong sample of the workload was not checked before. The
     /// state machine gets its text, and answers with an error.
-    pub(super) fn bytes_of(line: &str) -> Bytes {
+    pub(crate) fn bytes_of(line: &str) -> Bytes {
         M::parse_command(line).unwrap_or_else(|_| Bytes::copy_from_slice(line.as_bytes()))
     }
 

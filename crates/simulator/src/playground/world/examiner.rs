@@ -13,6 +13,7 @@ mod restarts;
 use std::collections::VecDeque;
 use std::error::Error;
 use std::io;
+use std::ops::AddAssign;
 
 use bytes::Bytes;
 
@@ -41,6 +42,8 @@ pub(super) enum Mistake {
     Random(Difference),
     #[error("your invariant breaks: {reason}. Before: {}. After: {}", .change.sides()[0], .change.sides()[1])]
     Invariant { reason: String, change: Difference },
+    #[error("your invariant breaks: {0}")]
+    BareInvariant(String),
     #[error(
         "a server would differ from one that restores its snapshot: {0}. The snapshot must have the whole state"
     )]
@@ -81,6 +84,28 @@ impl Mistake {
     }
 }
 
+/// The number of checks that an examiner has made.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Examined {
+    /// The commands that it has applied.
+    pub commands: u64,
+    /// The states that it has compared, and whose invariant it has checked.
+    pub states: u64,
+    /// The snapshots that it has restored.
+    pub snapshots: u64,
+    /// The restarts of a state machine on disk.
+    pub restarts: u64,
+}
+
+impl AddAssign for Examined {
+    fn add_assign(&mut self, more: Self) {
+        self.commands += more.commands;
+        self.states += more.states;
+        self.snapshots += more.snapshots;
+        self.restarts += more.restarts;
+    }
+}
+
 /// Two copies of a state machine that get the committed commands.
 pub(super) struct Examiner<M> {
     first: M,
@@ -94,12 +119,14 @@ pub(super) struct Examiner<M> {
     next_comparison: usize,
     /// The count from which restarts are tried again. It doubles, because they use real files.
     next_restart: usize,
+    /// The checks since the last call of [`take_examined`](Self::take_examined).
+    examined: Examined,
 }
 
 impl<M: Inspect + Default> Examiner<M> {
-    /// Returns `None` for a state machine without a name, which has not asked for these checks.
+    /// Returns `None` for a state machine that has not asked for these checks, by a name or by a disk.
     pub(super) fn new() -> Option<Self> {
-        M::machine_name().map(|_| Self {
+        (M::machine_name().is_some() || restarts::has_disk::<M>()).then(|| Self {
             first: M::default(),
             second: M::default(),
             applied: LogIndex::GENESIS,
@@ -107,6 +134,7 @@ impl<M: Inspect + Default> Examiner<M> {
             count: 0,
             next_comparison: 0,
             next_restart: 1,
+            examined: Examined::default(),
         })
     }
 
@@ -146,7 +174,13 @@ impl<M: Inspect + Default> Examiner<M> {
         let entries = &*self.recent.make_contiguous();
         let result = caught(|| restarts::try_all::<M>(entries));
         let result = result.unwrap_or_else(|panic| Err(Mistake::Panic(panic)));
-        result.map_err(|mistake| mistake.at::<M>(node, &entries[entries.len() - 1]))
+        self.examined.restarts +=
+            result.map_err(|mistake| mistake.at::<M>(node, &entries[entries.len() - 1]))?;
+        Ok(())
+    }
+
+    pub(super) fn take_examined(&mut self) -> Examined {
+        std::mem::take(&mut self.examined)
     }
 
     fn note(&mut self, entry: Entry) {
@@ -158,6 +192,7 @@ impl<M: Inspect + Default> Examiner<M> {
     }
 
     fn apply(&mut self, &(index, ref command): &Entry) -> Result<(), Mistake> {
+        self.examined.commands += 1;
         if self.count < self.next_comparison {
             let answer = self.first.try_apply(index, command)?;
             let other = self.second.try_apply(index, command)?;
@@ -182,12 +217,14 @@ impl<M: Inspect + Default> Examiner<M> {
             change: Difference::whole(&earlier, &contents),
         };
         self.first.check_invariant().map_err(broken)?;
+        self.examined.states += 1;
 
         let Some(after) = snapshot_of(&mut self.first, index)? else {
             return Ok(());
         };
         self.next_comparison = self.count + 1 + after.len() / BYTES_PER_COMMAND;
         compare(&restored(Some(&after))?).map_err(Mistake::Lacking)?;
+        self.examined.snapshots += 1;
 
         let mut lagging: M = restored(before.as_ref())?;
         lagging.restore(&mut &after[..])?;

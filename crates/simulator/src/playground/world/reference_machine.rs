@@ -15,7 +15,7 @@ use std::hash::{BuildHasher, Hash, Hasher};
 use bytes::Bytes;
 use foldhash::quality::FixedState;
 
-use super::examiner::Examiner;
+use super::examiner::{Examined, Examiner, Mistake};
 use crate::check::{Violation, WrongAnswer};
 use crate::consensus::Persistent;
 use crate::machine::{Execution, Inspect, SerialCheck, Sessions, StateMachine, readable};
@@ -46,6 +46,10 @@ pub(super) struct ReferenceMachine<M> {
     asked: BTreeMap<ProposalId, Bytes>,
     /// It gets the same commands as `latest`, up to its first finding.
     examiner: Option<Box<Examiner<M>>>,
+    /// The checks of all examiners so far.
+    pub(super) examined: Examined,
+    /// True if a state machine without an examiner has broken its invariant.
+    has_broken_invariant: bool,
     /// True if the check is off.
     is_off: bool,
 }
@@ -125,6 +129,8 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
             behind: BTreeMap::new(),
             asked: BTreeMap::new(),
             examiner: Examiner::new().map(Box::new),
+            examined: Examined::default(),
+            has_broken_invariant: false,
             is_off: false,
         }
     }
@@ -207,8 +213,22 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
             return None;
         }
         let index = applied.position.index;
-        let command = self.replay(index, &applied.payload)?;
-        self.examine(|examiner| examiner.examine(node, &(index, command)))
+        let is_new = index == self.latest.applied.next();
+        match self.replay(index, &applied.payload) {
+            Some(command) => self.examine(|examiner| examiner.examine(node, &(index, command))),
+            None if is_new && M::machine_name().is_none() => self.check_invariant(node, applied),
+            None => None,
+        }
+    }
+
+    /// Reports the first command that breaks the invariant of a state machine without a name.
+    fn check_invariant(&mut self, node: NodeId, applied: &Applied) -> Option<Violation> {
+        let reason = self.latest.machine.machine().check_invariant().err()?;
+        let command = Bytes::copy_from_slice(applied.payload.command()?);
+        if std::mem::replace(&mut self.has_broken_invariant, true) {
+            return None;
+        }
+        Some(Mistake::BareInvariant(reason.to_string()).at::<M>(node, &(applied.position.index, command)))
     }
 
     /// Returns a mistake that the state machine would make at this restart of a node, if it had its own disk.
@@ -220,7 +240,11 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
         &mut self,
         check: impl FnOnce(&mut Examiner<M>) -> Result<(), Violation>,
     ) -> Option<Violation> {
-        let violation = check(self.examiner.as_mut()?).err()?;
+        let examiner = self.examiner.as_mut()?;
+        let checked = check(examiner);
+        self.examined += examiner.take_examined();
+
+        let violation = checked.err()?;
         self.examiner = None;
         Some(violation)
     }

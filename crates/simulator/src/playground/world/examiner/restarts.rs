@@ -12,6 +12,7 @@ use tempfile::TempDir;
 use super::difference::Difference;
 use super::{Entry, Mistake, restored, snapshot_of};
 use crate::machine::Inspect;
+use crate::playground::caught::caught;
 use crate::types::LogIndex;
 
 /// The last steps of a state machine that went wrong.
@@ -70,17 +71,25 @@ struct OnDisk<M> {
     folder: TempDir,
 }
 
+/// True if the state machine implements [`Inspect::open_in`].
+///
+/// This needs no temporary folder, which a state machine in memory must be able to do without.
+pub(super) fn has_disk<M: Inspect>() -> bool {
+    // No file can have this path. A state machine with a disk fails, or even panics.
+    let opened = caught(|| M::open_in(Path::new("\0")).is_some());
+    opened.unwrap_or(true)
+}
+
 /// Crashes after each entry, and restarts with and without a snapshot. That can be older or newer than the
-/// state. Does nothing if the state machine has no disk.
-pub(super) fn try_all<M: Inspect + Default>(entries: &[Entry]) -> Result<(), Mistake> {
+/// state. Returns the number of restarts, which is 0 if the state machine has no disk.
+pub(super) fn try_all<M: Inspect + Default>(entries: &[Entry]) -> Result<u64, Mistake> {
     let folder = match TempDir::new() {
         Ok(folder) => folder,
-        // A state machine in memory must also work without temporary files. No file can have this path.
-        Err(_) if M::open_in(Path::new("\0")).is_none() => return Ok(()),
+        Err(_) if !has_disk::<M>() => return Ok(0),
         Err(error) => return Err(error.into()),
     };
     let Some(mut running) = OnDisk::<M>::open(folder)? else {
-        return Ok(());
+        return Ok(0);
     };
 
     let (mut steady, mut snapshot) = (M::default(), None);
@@ -98,6 +107,7 @@ pub(super) fn try_all<M: Inspect + Default>(entries: &[Entry]) -> Result<(), Mis
         running.machine.try_apply(*index, command)?;
         crashed.push((*index, running.crash()?));
     }
+    let mut restarts = 0;
     for snapshot in [None].into_iter().chain(snapshot.iter().map(Some)) {
         for (stored, before) in crashed.iter().rev() {
             let check = |machine: &M, sequel| {
@@ -115,13 +125,14 @@ pub(super) fn try_all<M: Inspect + Default>(entries: &[Entry]) -> Result<(), Mis
 
             let mut twice = once.crash()?.start(snapshot, entries)?;
             check(&twice.machine, Sequel::SecondCrash)?;
+            restarts += 2;
 
             if let Some(state) = snapshot_of(&mut twice.machine, entries[entries.len() - 1].0)? {
                 check(&restored(Some(&state))?, Sequel::OwnSnapshot)?;
             }
         }
     }
-    Ok(())
+    Ok(restarts)
 }
 
 impl<M: Inspect> OnDisk<M> {
