@@ -56,7 +56,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     // Replace S3, whose disk has failed. The cluster gives the new server its id.
     third.shutdown()?;
     retry(|| first.remove(NodeId::new(3)).wait())?;
-    let token = JoinToken::new(7); // a random number, the same in every retry
+    let token = JoinToken::new(fastrand::u64(..)); // new for each server, and the same in every retry
     let id = retry(|| first.add_server(token))?;
     let fourth = start(id, Begin::Join, home.path(), &network)?;
     retry(|| first.promote(id).wait())?; // when it has caught up

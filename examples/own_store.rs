@@ -49,19 +49,36 @@ impl Store for Lines {
     fn settle(&mut self, (): ()) {}
 }
 
-/// A real store also cuts off a torn line, syncs its folder, and frees what a snapshot has replaced.
+/// Opens or creates the store. A real one also has checksums, and frees what a snapshot has replaced.
 pub fn open(folder: &Path, founders: &Configuration) -> io::Result<(Lines, Persistent)> {
-    let file = File::options()
-        .create(true)
-        .append(true)
-        .open(folder.join("log"))?;
-    file.sync_data()?;
+    let path = folder.join("log");
+    let file = File::options().create(true).append(true).open(&path)?;
+
+    // A power failure can tear the last line. No server has acknowledged that write.
+    let mut bytes = fs::read(&path)?;
+    bytes.truncate(
+        bytes
+            .iter()
+            .rposition(|byte| *byte == b'\n')
+            .map_or(0, |end| end + 1),
+    );
+    File::options()
+        .write(true)
+        .open(&path)?
+        .set_len(bytes.len() as u64)?;
+
+    // The server will count on all that it finds here, and on the name of the file.
+    file.sync_all()?;
+    if cfg!(unix) {
+        File::open(folder)?.sync_all()?;
+    }
+
     let log = Log::after(LogPosition::GENESIS, founders.clone().into());
     let mut content = Persistent {
         log,
         ..Persistent::default()
     };
-    for line in fs::read_to_string(folder.join("log"))?.lines() {
+    for line in String::from_utf8(bytes).map_err(io::Error::other)?.lines() {
         let (metadata, snapshot, compact, truncate, (first, entries)): (
             Option<_>,
             Option<(_, _, Bytes)>,
@@ -89,7 +106,14 @@ pub fn open(folder: &Path, founders: &Configuration) -> io::Result<(Lines, Persi
 }
 
 /// Prints the server's address, and reads those of all three. Then it executes a command for each line.
-fn serve(id: NodeId, folder: &Path) -> Result<(), Box<dyn Error>> {
+fn serve(id: NodeId, folder: &Path, is_new: bool) -> Result<(), Box<dyn Error>> {
+    // A server that has lost its store must not start with an empty one. It could erase committed entries.
+    if is_new {
+        fs::create_dir(folder)?;
+    } else if !folder.join("log").exists() {
+        return Err("the log is missing. Replace this server, or add --found if the cluster is new".into());
+    }
+
     let links = TcpLinks::bind("127.0.0.1:0")?;
     let address = links.local_address().to_string();
     println!("{address}");
@@ -102,7 +126,6 @@ fn serve(id: NodeId, folder: &Path) -> Result<(), Box<dyn Error>> {
             .push((peer, Address::new(&line?).ok_or("no address")?));
     }
 
-    fs::create_dir_all(folder)?;
     let (store, content) = open(folder, &Configuration::of_voters(ids))?;
     let connect = |mailbox| links.open(mailbox);
     let server = Server::start_with_store(&options, store, content, folder, KeyValue::default(), connect)?;
@@ -116,8 +139,12 @@ fn serve(id: NodeId, folder: &Path) -> Result<(), Box<dyn Error>> {
 }
 
 fn main() -> Result<(), Box<dyn Error>> {
-    if let [_, id, folder] = &std::env::args().collect::<Vec<_>>()[..] {
-        return serve(NodeId::new(id.parse()?), Path::new(folder));
+    if let [_, id, folder, options @ ..] = &std::env::args().collect::<Vec<_>>()[..] {
+        return serve(
+            NodeId::new(id.parse()?),
+            Path::new(folder),
+            options == ["--found"],
+        );
     }
     raft_server::check_store(tempfile::tempdir()?.path(), open)?;
 
@@ -129,6 +156,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         let mut process = command
             .arg(id)
             .arg(home.path().join(id))
+            .arg("--found")
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .spawn()?;

@@ -63,7 +63,7 @@ mod lab {
 /// The structure, the manual and the promises of the project.
 mod project {
     mod architecture;
-    mod examples;
+    pub mod examples;
     #[cfg(feature = "tui")]
     mod fuzz_bodies;
     #[cfg(feature = "tui")]

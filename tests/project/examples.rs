@@ -1,11 +1,20 @@
 //! Runs the examples and checks their output.
 
+use raft_server::machine::StateMachine;
+use raft_server::types::{Configuration, LogIndex, NodeId};
+
 #[expect(dead_code, reason = "an example's `main` prints what its test reads")]
 #[path = "../../examples/bank.rs"]
 mod bank;
 #[expect(dead_code, reason = "an example's `main` prints what its test reads")]
 #[path = "../../examples/kv_server.rs"]
 mod kv_server;
+#[expect(dead_code, reason = "the test needs only the store")]
+#[path = "../../examples/own_store.rs"]
+pub mod own_store;
+#[expect(dead_code, reason = "the test starts only one server")]
+#[path = "../../examples/three_processes.rs"]
+mod three_processes;
 
 #[test]
 fn no_money_is_lost_with_a_leader() {
@@ -41,6 +50,41 @@ fn nothing_is_lost_with_a_server_that_stops_and_starts() {
             "S1 is back: key-9=99",
         ]
     );
+}
+
+#[test]
+fn a_server_that_has_lost_its_folder_founds_no_cluster() {
+    let _ports = crate::common::program::usual_ports();
+    let home = tempfile::tempdir().unwrap();
+    let start = |arguments: &[&str]| match three_processes::start(arguments, home.path()) {
+        Ok(server) => server.shutdown().map_err(|error| error.to_string()),
+        Err(error) => Err(error.to_string()),
+    };
+
+    assert_eq!((start(&["3", "--found"]), start(&["3"])), (Ok(()), Ok(())));
+    std::fs::remove_dir_all(home.path().join("data-3")).unwrap();
+    assert!(start(&["3"]).unwrap_err().contains("has no data"));
+}
+
+#[test]
+fn no_name_damages_the_snapshot_of_the_bank() {
+    let mut bank = bank::Bank::default();
+    for command in ["open a\nb 1", "open x 18446744073709551615", "open y 1"] {
+        bank.apply(command.as_bytes());
+    }
+    bank.perform_snapshot(LogIndex::new(3)).wait().unwrap();
+
+    let mut restored = bank::Bank::default();
+    restored.restore(&mut bank.snapshot().unwrap().reader).unwrap();
+    assert_eq!(restored.query(b""), "18446744073709551616");
+}
+
+#[test]
+fn the_store_of_lines_cuts_off_a_torn_write() {
+    let folder = crate::common::program::folder_with(&[("log", b"(None,No\xc3")]);
+    let founders = Configuration::of_voters([NodeId::new(1)]);
+    own_store::open(folder.path(), &founders).unwrap();
+    assert_eq!(std::fs::read(folder.path().join("log")).unwrap(), b"");
 }
 
 #[test]

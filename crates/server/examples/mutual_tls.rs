@@ -99,6 +99,7 @@ fn start(
     }
     let founders = Configuration::of_voters(ids().map(|(id, _)| id));
     let directory = directory.join(id.to_string());
+    // This cluster is always new. A server that has run before needs `Begin::Continue`.
     let server = Server::start(
         &options,
         Begin::Found(founders),

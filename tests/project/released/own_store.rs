@@ -5,10 +5,7 @@ use raft_server::types::{Address, Configuration, NodeId};
 use raft_server::{LocalNetwork, Server, ServerOptions};
 
 use crate::common::stored::{stored, unpacked};
-
-#[expect(dead_code, reason = "the test needs only the store")]
-#[path = "../../../examples/own_store.rs"]
-mod example;
+use crate::project::examples::own_store as example;
 
 #[test]
 fn only_the_owner_continues_from_its_folder() {
