@@ -17,7 +17,7 @@ use std::time::{Duration, Instant};
 
 use self::stored::Stored;
 use crate::error::CliError;
-use crate::server::MutualTls;
+use crate::server::{BeginError, MutualTls, ServerError};
 use crate::types::Address;
 
 /// Base port for links between servers. The port of S1 is one higher.
@@ -165,4 +165,30 @@ fn retry<T>(
             result => return result,
         }
     }
+}
+
+/// Says why a server does not start. The library's own advice is for programmers.
+fn not_started(error: &ServerError) -> CliError {
+    let ServerError::Begin { directory, source } = error else {
+        return CliError::Serve(error.to_string());
+    };
+    let reason = match source {
+        BeginError::Empty(node) => format!(
+            "there is no data of {node} to continue from. Remove {node} from its cluster, and start a new \
+             server with --join and an empty folder. If it was the only one, use --found, and --restore \
+             for a backup"
+        ),
+        BeginError::OtherOrigin { node, stored, asked } => format!(
+            "{node} is {stored}, not {asked}. Start it with the options of its first start, or use an empty folder"
+        ),
+        BeginError::Configuration {
+            node, configuration, ..
+        } => {
+            format!("{node} can't found the cluster {configuration}. Check --id and --peer, or use --join")
+        }
+        BeginError::Io(_) | BeginError::Log(_) | BeginError::Exists(_) | BeginError::Lost { .. } => {
+            source.to_string()
+        }
+    };
+    CliError::Serve(format!("{}: {reason}", directory.display()))
 }

@@ -17,6 +17,7 @@ mod members;
 mod metrics;
 mod refusals;
 mod store;
+mod tags;
 mod waiters;
 
 pub(crate) use backup::read_backup;

@@ -71,7 +71,8 @@ pub(crate) fn run(
     let mut stored = stored
         .ok_or_else(|| CliError::Usage(format!("{} contains no server that has run", directory.display())))?;
     let options = stored.server_options()?;
-    let recovery = Recovery::open(&options, &directory.join(DATA)).map_err(failed)?;
+    let recovery =
+        Recovery::open(&options, &directory.join(DATA)).map_err(|error| super::not_started(&error))?;
     let (id, last) = (stored.id, recovery.last());
     writeln!(
         out,

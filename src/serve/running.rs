@@ -267,5 +267,5 @@ fn start<L: StreamLayer>(
         }
         started => started,
     };
-    started.map_err(|error| CliError::Serve(error.to_string()))
+    started.map_err(|error| super::not_started(&error))
 }

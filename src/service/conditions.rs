@@ -6,74 +6,71 @@ use headers::{ETag, Header, HeaderMapExt, IfMatch, IfNoneMatch};
 
 use super::failure::Failure;
 use super::store::Condition;
+use super::tags::Tags;
 use crate::types::LogIndex;
 
-/// Returns the `ETag` of the value that this entry wrote.
-pub(super) fn tag(written: LogIndex) -> String {
-    format!("\"{written}\"")
-}
-
-fn typed_tag(written: LogIndex) -> ETag {
-    tag(written).parse().expect("digits in quotes are a tag")
+fn typed(tag: &str) -> ETag {
+    tag.parse().expect("digits in quotes are a tag")
 }
 
 /// The conditions of a request.
 pub(super) struct Conditions {
     required: Option<IfMatch>,
     excluded: Option<IfNoneMatch>,
-    /// The same as a condition of the store, if there is one.
-    pub(super) direct: Option<Condition>,
+    /// The number in `If-Match`, if that is all it has.
+    number: Option<u64>,
 }
 
 impl Conditions {
     pub(super) fn of(headers: &HeaderMap) -> Result<Self, Failure> {
         let (required, excluded) = (read::<IfMatch>(headers)?, read::<IfNoneMatch>(headers)?);
-        let direct = match (&required, &excluded) {
-            (None, None) => Some(Condition::None),
-            (None, Some(tags)) if *tags == IfNoneMatch::any() => Some(Condition::Missing),
-            (Some(tags), None) if tags.is_any() => Some(Condition::Exists),
-            (Some(tags), None) => {
-                let first = headers[IF_MATCH]
-                    .to_str()
-                    .ok()
-                    .and_then(|text| text.trim_matches('"').parse().ok());
-                first
-                    .map(LogIndex::new)
-                    .filter(|index| *tags == typed_tag(*index).into())
-                    .map(Condition::Written)
-            }
-            (_, Some(_)) => None,
-        };
+        let number = headers
+            .get(IF_MATCH)
+            .and_then(|value| value.to_str().ok()?.trim_matches('"').parse().ok())
+            .filter(|number| required == Some(typed(&format!("\"{number}\"")).into()));
         Ok(Self {
             required,
             excluded,
-            direct,
+            number,
         })
     }
 
-    pub(super) fn passes_if_match(&self, written: LogIndex) -> bool {
-        self.required
-            .as_ref()
-            .is_none_or(|tags| tags.precondition_passes(&typed_tag(written)))
+    /// Returns the same as a condition of the store, if there is one.
+    pub(super) fn direct(&self, tags: Tags) -> Option<Condition> {
+        match (&self.required, &self.excluded) {
+            (None, None) => Some(Condition::None),
+            (None, Some(excluded)) if *excluded == IfNoneMatch::any() => Some(Condition::Missing),
+            (Some(required), None) if required.is_any() => Some(Condition::Exists),
+            (Some(_), None) => tags.index(self.number?).map(Condition::Written),
+            (_, Some(_)) => None,
+        }
     }
 
-    pub(super) fn passes_if_none_match(&self, written: LogIndex) -> bool {
+    /// A program can also name the index itself. A cache never does that.
+    pub(super) fn passes_if_match(&self, tags: Tags, written: LogIndex) -> bool {
+        let names = [tags, Tags::default()].map(|tags| typed(&tags.tag(written)));
+        self.required
+            .as_ref()
+            .is_none_or(|required| names.iter().any(|name| required.precondition_passes(name)))
+    }
+
+    pub(super) fn passes_if_none_match(&self, tags: Tags, written: LogIndex) -> bool {
         self.excluded
             .as_ref()
-            .is_none_or(|tags| tags.precondition_passes(&typed_tag(written)))
+            .is_none_or(|excluded| excluded.precondition_passes(&typed(&tags.tag(written))))
     }
 
     /// True if a key may be changed. `written` is `None` if it has no value.
-    fn allow(&self, written: Option<LogIndex>) -> bool {
+    fn allow(&self, tags: Tags, written: Option<LogIndex>) -> bool {
         written.map_or(self.required.is_none(), |written| {
-            self.passes_if_match(written) && self.passes_if_none_match(written)
+            self.passes_if_match(tags, written) && self.passes_if_none_match(tags, written)
         })
     }
 
     /// Returns the same as a condition of the store. `written` must be from a linearizable read after the
     /// request has arrived. Each later value gets a new tag, which the client can't have named.
-    pub(super) fn assuming(&self, written: Option<LogIndex>) -> Condition {
-        if !self.allow(written) {
+    pub(super) fn assuming(&self, tags: Tags, written: Option<LogIndex>) -> Condition {
+        if !self.allow(tags, written) {
             // No value has this index.
             return Condition::Written(LogIndex::GENESIS);
         }

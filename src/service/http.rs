@@ -27,6 +27,7 @@ use super::downloads::Downloads;
 use super::failure::Failure;
 use super::members::{add_member, demote, members, promote, remove_member, step_down, transfer};
 use super::metrics::Metrics;
+use super::tags::KnownTags;
 use super::waiters::{self, Waiters};
 use super::{backup, journal, keys, refusals};
 use crate::consensus::RoleName;
@@ -91,6 +92,7 @@ pub(super) struct Shared {
     /// Where other servers reach this one.
     pub(super) address: Address,
     pub(super) waiters: Waiters,
+    pub(super) known_tags: KnownTags,
     /// One permit for each byte.
     pub(super) uploads: Semaphore,
     pub(super) downloads: Downloads,
@@ -152,6 +154,7 @@ impl Service {
             is_encrypted: options.is_encrypted,
             address: options.server_address,
             waiters: Waiters::new(http_server::connections_max() / 2, stop.clone()),
+            known_tags: KnownTags::default(),
             uploads: Semaphore::new(UPLOAD_BYTES_MAX),
             backups: Arc::new(Semaphore::new(1)),
             store_bytes: AtomicU64::new(0),
@@ -253,7 +256,7 @@ A key-value store, replicated by Raft. Every server accepts every request.
 
 GET    /kv/KEY                    read; ?read=linearizable, lease or local
 GET    /kv/KEY?after=INDEX        wait until the key is changed after this log index; ?wait=SECONDS
-PUT    /kv/KEY                    write the body; If-Match: \"INDEX\" or If-None-Match: * for a condition
+PUT    /kv/KEY                    write the body; If-Match: \"ETAG\" or If-None-Match: * for a condition
 DELETE /kv/KEY                    delete
 GET    /kv?prefix=TEXT            list keys; ?limit=NUMBER, and ?start=KEY with the `next` of the last page
 GET    /backup                    all keys and values, for `raft-play serve --found --restore FILE`

@@ -75,6 +75,9 @@ fn words(command: &Bytes) -> Bytes {
     let Some(Change { key, value, .. }) = Change::decode(command) else {
         return Bytes::from_static("…".as_bytes());
     };
+    if key == super::tags::BASE_KEY {
+        return Bytes::from_static(b"base of the ETags");
+    }
     let key = calls::text(&key);
     match value {
         Some(value) => format!("{key}={}", calls::text(&value)).into(),

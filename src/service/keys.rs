@@ -19,7 +19,7 @@ use serde_json::json;
 use tokio::sync::SemaphorePermit;
 
 use super::calls;
-use super::conditions::{Conditions, tag};
+use super::conditions::Conditions;
 use super::failure::Failure;
 use super::http::Shared;
 use super::store::{Change, Listed, Outcome, Question, Value, size_of_pair};
@@ -186,18 +186,18 @@ async fn read(shared: &Shared, key: Bytes, head: &request::Parts) -> Result<Resp
     let Query(options) = Query::<ReadOptions>::try_from_uri(&head.uri)?;
     let conditions = Conditions::of(&head.headers)?;
     let wait = Duration::from_secs(options.wait.unwrap_or(60)).min(WAIT_MAX);
-    let Some(after) = options.after.map(LogIndex::new) else {
+    let Some(after) = options.after else {
         let (applied, value) = read_now(shared, key.clone(), options.read).await?;
-        return Ok(answer(shared, key, applied, value, &conditions));
+        return answer(shared, key, applied, value, &conditions).await;
     };
-    Ok(
-        match waiters::next_change(shared, &key, (after, options.read), wait, head.extensions.get()).await? {
-            Waited::Changed(applied, value) => answer(shared, key, applied, value, &conditions),
-            Waited::Unchanged(applied) => {
-                (StatusCode::NOT_MODIFIED, [(APPLIED, applied.to_string())]).into_response()
-            }
-        },
-    )
+
+    let after = shared.index_to_wait_after(after, options.read).await?;
+    match waiters::next_change(shared, &key, (after, options.read), wait, head.extensions.get()).await? {
+        Waited::Changed(applied, value) => answer(shared, key, applied, value, &conditions).await,
+        Waited::Unchanged(applied) => {
+            Ok((StatusCode::NOT_MODIFIED, [(APPLIED, applied.to_string())]).into_response())
+        }
+    }
 }
 
 /// Reads a key without waiting for a change.
@@ -224,35 +224,33 @@ async fn read_now(
 /// The index up to which the state that was read contains the log.
 const APPLIED: &str = "raft-applied";
 
-fn answer(
+async fn answer(
     shared: &Shared,
     key: Bytes,
     applied: LogIndex,
     value: Option<Value>,
     conditions: &Conditions,
-) -> Response {
+) -> Result<Response, Failure> {
     let applied = (APPLIED, applied.to_string());
     let Some(value) = value else {
         let failure = Failure::new(StatusCode::NOT_FOUND, "the key has no value");
-        return ([applied], failure).into_response();
+        return Ok(([applied], failure).into_response());
     };
-    let tag = (ETAG, tag(value.written));
-    if !conditions.passes_if_match(value.written) {
-        return ([applied], [tag], unmet(Some(value.written))).into_response();
+
+    // This server has applied the value, and so also a base that was drawn before it.
+    let tags = shared.tags(ReadLevel::Local).await?;
+    let tag = (ETAG, tags.tag(value.written));
+    if !conditions.passes_if_match(tags, value.written) {
+        return Ok(([applied], [tag], unmet(Some(value.written))).into_response());
     }
-    if !conditions.passes_if_none_match(value.written) {
-        return (StatusCode::NOT_MODIFIED, [applied], [tag]).into_response();
+    if !conditions.passes_if_none_match(tags, value.written) {
+        return Ok((StatusCode::NOT_MODIFIED, [applied], [tag]).into_response());
     }
+
     let content = (CONTENT_TYPE, "application/octet-stream");
     let length = (CONTENT_LENGTH, value.bytes.len());
-    (
-        [applied],
-        [tag],
-        [content],
-        [length],
-        shared.downloads.body_of(key, value),
-    )
-        .into_response()
+    let body = shared.downloads.body_of(key, value);
+    Ok(([applied], [tag], [content], [length], body).into_response())
 }
 
 fn checked(key: Bytes) -> Result<Bytes, Failure> {
@@ -363,15 +361,16 @@ async fn change(
     if !has_room && session.is_none() {
         return Err(full(shared));
     }
-    let condition = match conditions.direct {
-        Some(condition) => condition,
-        None => conditions.assuming(
-            shared
-                .read(&key, ReadLevel::Linearizable)
-                .await?
-                .1
-                .map(|value| value.written),
-        ),
+    let tags = if is_write && has_room {
+        shared.tags_for_write().await?
+    } else {
+        shared.tags(ReadLevel::Linearizable).await?
+    };
+    let condition = if let Some(condition) = conditions.direct(tags) {
+        condition
+    } else {
+        let (_, value) = shared.read(&key, ReadLevel::Linearizable).await?;
+        conditions.assuming(tags, value.map(|value| value.written))
     };
     let change = Change {
         key,
@@ -397,7 +396,7 @@ async fn change(
     let done = done?;
     let written = Outcome::index_in(&done.answer)
         .filter(|_| is_write)
-        .map(|index| (ETAG, tag(index)));
+        .map(|index| (ETAG, tags.tag(index)));
     match Outcome::decode(&done.answer) {
         Outcome::Changed { existed } if is_write || existed => {
             let status = if existed {

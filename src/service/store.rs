@@ -13,6 +13,7 @@ use tokio::sync::watch;
 pub(super) use self::question::{Listed, Question};
 use self::recent::Recent;
 pub(super) use self::recent::{BUCKETS, Deletion, News, bucket_of};
+use super::tags::BASE_KEY;
 use crate::machine::{MachineSnapshot, RestoreError, SnapshotTask, StateMachine};
 use crate::types::LogIndex;
 
@@ -165,6 +166,9 @@ const INDEX_BYTES: usize = 8;
 
 /// Returns what a key and its value count towards the size of the store, with their place in the map.
 pub(super) fn size_of_pair(key: &[u8], value: &[u8]) -> u64 {
+    if key == BASE_KEY {
+        return 0;
+    }
     (128 + key.len() + value.len()) as u64
 }
 

@@ -53,6 +53,8 @@ pub(super) async fn follow_store(shared: Arc<Shared>, mut applied: watch::Receiv
             continue;
         };
         seen = count;
+        // If this fails, the next request asks again.
+        drop(shared.look_for_base(ReadLevel::Local).await);
         // This size can be older than a write that was answered, so it must not lower the estimate.
         shared.store_bytes.fetch_max(size, Ordering::Relaxed);
         match buckets {

@@ -249,3 +249,19 @@ fn other_writers_do_not_fail_a_condition_that_no_value_breaks() {
         }
     });
 }
+
+#[test]
+fn a_server_without_its_data_gives_advice_for_the_command_line() {
+    let Single { server, folder, .. } = Single::with(&[]);
+    drop(server);
+    std::fs::remove_dir_all(folder.path().join("raft")).unwrap();
+    for options in [&[][..], &["--recover"]] {
+        let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_raft-play"));
+        let output = command
+            .args(["serve", "--data-dir"])
+            .arg(folder.path())
+            .args(options);
+        let error = String::from_utf8(output.output().unwrap().stderr).unwrap();
+        assert!(error.contains("--join") && !error.contains("::"), "{error}");
+    }
+}

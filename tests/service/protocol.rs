@@ -217,3 +217,31 @@ fn a_stop_answers_the_clients_that_wait() {
         "{answers}"
     );
 }
+
+#[test]
+fn no_tag_of_another_cluster_matches() {
+    let [(old, _), (new, server)] = ["old", "new"].map(|value| {
+        let server = Single::with(&[]);
+        (server.ask("PUT /kv/x", &[], value).1.unwrap(), server)
+    });
+    let server = server.restart();
+
+    let read = server.ask("GET /kv/x", &[("If-None-Match", &old)], "");
+    assert_eq!(read, (200, Some(new.clone()), "new".to_owned()));
+    assert_eq!(server.ask("PUT /kv/x", &[("If-Match", &old)], "").0, 412);
+    let wait = format!("GET /kv/x?wait=0&after={}", old.trim_matches('"'));
+    assert_eq!(server.ask(&wait, &[], ""), read);
+    assert_eq!(
+        server.json("GET /kv")["keys"],
+        serde_json::json!([{"key": "x", "etag": new, "bytes": 3}])
+    );
+}
+
+#[test]
+fn a_log_index_still_names_the_value_that_it_wrote() {
+    let server = Single::with(&[]);
+    server.ask("PUT /kv/x", &[], "1");
+    let tag = format!("\"{}\"", server.json("GET /status")["last_index"]);
+    assert_eq!(server.ask("PUT /kv/x", &[("If-Match", &tag)], "2").0, 204);
+    assert_eq!(server.ask("PUT /kv/x", &[("If-Match", &tag)], "3").0, 412);
+}

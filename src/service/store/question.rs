@@ -6,7 +6,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use super::{Records, Store, Value};
-use crate::service::conditions::tag;
+use crate::service::tags::{BASE_KEY, Tags};
 
 /// No key from HTTP begins like this, because it is not UTF-8.
 const PREFIX: &[u8] = b"\xffraft-play question\xff";
@@ -21,6 +21,8 @@ pub(in crate::service) enum Question {
     News {
         seen: u64,
     },
+    /// The [`Tags`] if the cluster has drawn a base, and true if it has any value.
+    Tags,
     /// The last [`Deletion`](super::Deletion) of a key.
     Deletion(Vec<u8>),
     /// [`Listed`] keys in ascending order, from `start` on.
@@ -56,17 +58,20 @@ impl Question {
         match self {
             Self::Size => json(&store.size),
             Self::News { seen } => json(&(store.size, store.recent.news(seen))),
+            Self::Tags => json(&(tags_of(store), !store.values.is_empty())),
             Self::Deletion(key) => json(&store.recent.deletion(&key)),
             Self::List { prefix, start, count } => {
                 let pairs = store.values.range(Bytes::from(start.max(prefix.clone()))..);
                 let pairs = pairs
                     .take_while(|(key, _)| key.starts_with(prefix.as_bytes()))
+                    .filter(|(key, _)| **key != BASE_KEY)
                     .take(count);
+                let tags = tags_of(store).unwrap_or_default();
                 let listed = pairs.filter_map(|(key, value)| {
                     let value = Value::decode(value.clone())?;
                     Some(Listed {
                         key: String::from_utf8_lossy(key).into_owned(),
-                        etag: tag(value.written),
+                        etag: tags.tag(value.written),
                         bytes: value.bytes.len(),
                     })
                 });
@@ -92,6 +97,10 @@ impl Question {
             }
         }
     }
+}
+
+fn tags_of(store: &Store) -> Option<Tags> {
+    Tags::of(&Value::decode(store.values.get(BASE_KEY)?.clone())?)
 }
 
 fn json(value: &impl Serialize) -> Bytes {
