@@ -6,7 +6,7 @@ use std::process::ExitCode;
 
 use clap::Args;
 use raft_play_files::__private::typed::{Asked, asked_of, remarks_on, with_labels, with_names};
-use raft_play_files::possible::{Answer, Question, State, ask, ask_of_logs};
+use raft_play_files::possible::{Answer, Question, State, Verdict, ask, ask_of_logs};
 
 use super::progress::ProgressLine;
 use super::{Format, start};
@@ -26,7 +26,8 @@ A log is the terms of its entries, `-` is an empty one, and `?` an unknown one.
 t4 adds a current term, and c2 a commit index.
 `down` and `leader` can follow. Without terms, the answer that exams expect comes first.
 
-Exit codes: 0 for each answer: yes, no, never or unknown; 2 a wrong command line or file.";
+Exit codes: 0 for each answer: yes, no, never or unknown; 2 a wrong command line or file, or a question
+that is not understood.";
 
 /// Options of a question.
 #[derive(Clone, Debug, Args)]
@@ -104,9 +105,13 @@ pub(super) fn possible(args: &PossibleArgs, out: &mut impl Write) -> Result<Exit
         ask_of_logs(&state, question, &mut goes_on)
     };
     drop(line);
-    let answer = answer.map_err(CliError::Usage)?;
+    let mut answer = answer.map_err(CliError::Usage)?;
     match args.format {
         Format::Json => {
+            if !asked.is_understood {
+                // The table's verdict is about the logs, and not about this question.
+                answer.answer = Verdict::Unknown;
+            }
             let question = state.named(&question.sentence());
             let json = serde_json::to_string(&Json {
                 answer: &answer,
@@ -140,7 +145,7 @@ pub(super) fn possible(args: &PossibleArgs, out: &mut impl Write) -> Result<Exit
         )),
         (None, _) => {}
     }
-    Ok(ExitCode::SUCCESS)
+    Ok(ExitCode::from(if asked.is_understood { 0 } else { 2 }))
 }
 
 fn question_of(args: &PossibleArgs, state: &State) -> Result<Asked, String> {

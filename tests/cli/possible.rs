@@ -58,14 +58,32 @@ fn the_answer_is_json_and_its_run_can_be_played() {
 }
 
 #[test]
-fn a_question_that_is_not_understood_gets_all_answers() {
+fn a_question_that_is_not_understood_gets_all_answers_but_is_no_success() {
     let folder = tempfile::tempdir().unwrap();
-    let ask = |question| raft_play(folder.path(), &["possible", "--logs", "1 2 / 1 2 / 1", question]);
-    let ((code, told, _), (_, all, _)) = (ask("which entries are safe?"), ask("all"));
+    let ask = |question, format| {
+        let arguments = [
+            "possible",
+            "--logs",
+            "1 2 / 1 2 / 1",
+            question,
+            "--format",
+            format,
+        ];
+        raft_play(folder.path(), &arguments)
+    };
+    let ((code, told, _), (_, all, _)) = (ask("which entries are safe?", "text"), ask("all", "text"));
 
     let (remarks, rest): (Vec<&str>, Vec<&str>) =
         told.lines().partition(|line| line.contains("not understood"));
-    assert_eq!((code, remarks.len(), rest), (Some(0), 1, all.lines().collect()));
+    assert_eq!((code, remarks.len(), rest), (Some(2), 1, all.lines().collect()));
+
+    let (code, told, _) = ask("S3 leds next", "json");
+    let told: serde_json::Value = serde_json::from_str(&told).unwrap();
+    assert_eq!((code, &told["answer"]), (Some(2), &"unknown".into()));
+    assert!(
+        told["reason"].as_str().unwrap().contains("S3 can't lead"),
+        "{told}"
+    );
 }
 
 #[test]
