@@ -1,9 +1,10 @@
 //! Logs as people write them on a board: `1 1 2 / 1 / 1 3`, or a table from a slide.
 //!
 //! This is the only reader of such logs. It finds the [`rows`] of a text, takes away a row of
-//! [`indices`], and reads each other [`row`] as a server. It decides by the shape of the text. If a text has
-//! two readings, it says which one it took.
+//! [`indices`] and those of [`indexed`] entries, and reads each other [`row`] as a server. It decides by the
+//! shape of the text. If a text has two readings, it says which one it took.
 
+mod indexed;
 mod indices;
 mod label;
 mod names;
@@ -59,6 +60,7 @@ pub struct Labels {
 pub(crate) enum Doubt {
     ReadAsIndices,
     ReadAsLog,
+    ReadAsIndexAndTerm,
     LeaderIsOnlyAName,
 }
 
@@ -70,6 +72,9 @@ impl fmt::Display for Doubt {
             }
             Self::ReadAsLog => {
                 "The first row is read as a log. Write `index:` before it if it has the indices, or else add the row `index: 1`."
+            }
+            Self::ReadAsIndexAndTerm => {
+                "Entries such as 2:T3 are read as an index and a term. To be sure, write 2:t3 for that, or 2:\"T3\" for a term and a command."
             }
             Self::LeaderIsOnlyAName => "`Leader:` is only a name. To make it lead, write `leader` after its log.",
         })
@@ -85,7 +90,7 @@ pub(crate) enum BoardError {
     Row { server: String, problem: RowError },
     #[error("The first row can be the indices or a log. Write `index:` or `S1:` before it")]
     TwoReadings,
-    #[error("The row of indices begins at {0}. It must begin at 1 to {ENTRIES_MAX}, as in Figure 2")]
+    #[error("The index begins at {0}. It must begin at 1 to {ENTRIES_MAX}, as in Figure 2")]
     FirstIndex(u64),
     #[error(
         "Write spaces between the terms: 1 1 2. If a log has only one entry, of a high term, add the server's current term: 12 t12"
@@ -93,6 +98,13 @@ pub(crate) enum BoardError {
     NoSpaces,
     #[error("Two logs have the name `{0}`. Write each log once, as its terms: 1 1 2")]
     SameName(String),
+}
+
+impl BoardError {
+    fn in_row(text: &str, id: u64, problem: RowError) -> Self {
+        let server = label::name_in(text).unwrap_or_else(|| format!("S{id}"));
+        Self::Row { server, problem }
+    }
 }
 
 impl FromStr for Board {
@@ -105,16 +117,14 @@ impl FromStr for Board {
         if texts.len() as u64 > NODES_MAX {
             return Err(BoardError::TooManyLogs(texts.len()));
         }
+        let header = indexed::take(&mut texts, header)?;
 
         let limits = row::Limits {
             term: TERM_MAX,
             entries: ENTRIES_MAX - header.unwritten,
         };
         let read = |(text, id): (&String, u64)| {
-            Row::read(text, limits).map_err(|problem| BoardError::Row {
-                server: label::name_in(text).unwrap_or_else(|| format!("S{id}")),
-                problem,
-            })
+            Row::read(text, limits).map_err(|problem| BoardError::in_row(text, id, problem))
         };
         let mut rows = texts.iter().zip(1..).map(read).collect::<Result<Vec<_>, _>>()?;
         check_commands(&rows)?;
@@ -153,7 +163,14 @@ pub(crate) fn terms_of_log(text: &str) -> Option<Vec<u64>> {
         Some((header, log)) => (indices::unwritten_before(header)?, log),
         None => (0, text),
     };
-    let row = Row::read(text, row::Limits::NONE)
+    let mut texts = [text.to_owned()];
+    let header = indices::Header {
+        unwritten,
+        doubt: None,
+    };
+    let unwritten = indexed::take(&mut texts, header).ok()?.unwritten;
+
+    let row = Row::read(&texts[0], row::Limits::NONE)
         .ok()
         .filter(Row::is_only_a_log)?;
     let entries = unwritten_entries(unwritten).chain(row.entries);

@@ -51,8 +51,12 @@ pub(crate) enum RowError {
     Pairs,
     #[error("`{0}` can mean index and term. Write only the term, or quote the command, as in 1:\"100\"")]
     NumberAfterColon(String),
-    #[error("entries such as 3(t2) have an index and a term. Write only the terms")]
-    IndicesWithTerms,
+    #[error(
+        "`{0}` is an index and a term, but the indices must count up from the same one in all logs. If it has a command, quote that, as in 1:\"t2\""
+    )]
+    MisplacedIndex(String),
+    #[error("`{0}` has no index, but other entries have one. Write all entries alike")]
+    MissingIndex(String),
     #[error("`{0}` is not a name. Write one word, as in `A: 1 1 2`")]
     Name(String),
     #[error("`{0}` must be a number from {1} to {2}")]
@@ -81,9 +85,6 @@ impl Row {
         }
         if has_pairs(log) {
             return Err(RowError::Pairs);
-        }
-        if has_terms_in_brackets(log) {
-            return Err(RowError::IndicesWithTerms);
         }
 
         let mut reader = Reader {
@@ -328,12 +329,6 @@ fn with_equals_for_arrows(text: &str) -> String {
         }
     }
     written
-}
-
-/// True for `1(t1) 2(t1)`. A single such word is an entry and a current term.
-fn has_terms_in_brackets(text: &str) -> bool {
-    let is_term = |rest: &&str| rest.split(')').next().is_some_and(is_number);
-    text.split("(t").skip(1).filter(is_term).count() > 1
 }
 
 /// True if a log has its entries as pairs of numbers in brackets, with or without a command.

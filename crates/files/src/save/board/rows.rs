@@ -1,5 +1,6 @@
 //! Finds the rows of a text, however slides and forums separate them.
 
+use super::indexed;
 use super::pieces::{self, is_number};
 
 /// Takes a word out of a text, with its row if it stands alone. Returns true if it was there.
@@ -91,6 +92,8 @@ fn of_one_line(line: &str) -> Vec<String> {
         owned(line.split('|').collect())
     } else if let Some(rows) = after_each_name(line) {
         rows
+    } else if indexed::is_one_log(line) {
+        vec![line.to_owned()]
     } else if line.matches(']').count() > 1 {
         let inner = line.strip_prefix("[[").and_then(|rest| rest.strip_suffix(']'));
         let lists = inner.map_or_else(|| line.to_owned(), |inner| format!("[{inner}"));
@@ -116,11 +119,12 @@ fn after_each_name(line: &str) -> Option<Vec<String>> {
             let is_entry = is_number(name)
                 && !rest.is_empty()
                 && (!are_numbers || rest.starts_with(char::is_alphabetic));
-            !is_entry && !name.contains('(')
+            !is_entry && !name.contains(['(', '[', '{']) && !indexed::is_entry(word)
         })
     };
 
-    let words: Vec<&str> = line.split_whitespace().collect();
+    let mut words = pieces::split(line, char::is_whitespace);
+    words.retain(|word| !word.is_empty());
     let begins_with_entry = is_number(words.first()?);
     if words.iter().filter(|word| begins_row(word)).count() < 2 || (sign == '=' && begins_with_entry) {
         return None;

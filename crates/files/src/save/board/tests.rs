@@ -86,6 +86,54 @@ fn entries_can_have_commands() {
 }
 
 #[test]
+fn entries_can_have_indices() {
+    for entry in [
+        "[I:tT]",
+        "I:tT",
+        "I:termT",
+        "I(tT)",
+        "I@tT",
+        "(I,tT)",
+        "(tT, I)",
+        "[I tT]",
+        "iI:tT",
+        "[idx=I term=T]",
+        "{index: I, term: T}",
+        "(term T, index I)",
+    ] {
+        let entry = |index: &str, term| entry.replace('I', index).replace('T', term);
+        let (first, second, other) = (entry("1", "1"), entry("2", "1"), entry("2", "3"));
+        for (text, expected) in [
+            (
+                format!("{first} {second} / {first} / {first} {other} t4 c1"),
+                "S1: 1 1 / S2: 1 / S3: 1 3 t4 c1",
+            ),
+            (format!("{first} {other}"), "S1: 1 3"),
+            (format!("A: [{first}, {other}]\nB: -"), "A: 1 3 / B:"),
+            (
+                format!("A: {other} {} / B: {other}", entry("3", "3")),
+                "A: 1 3 3 / B: 1 3",
+            ),
+        ] {
+            assert_eq!(read(&text), expected, "{text}");
+        }
+        assert_eq!(terms_of_log(&format!("{first} {second}")), Some(vec![1, 1]));
+    }
+
+    for (text, expected) in [
+        ("[1:t2 x=3] 2:t2:add / [1:t2]", "S1: 2<x=3> 2<add> / S2: 2<x=3>"),
+        ("S1: [1:t1] [2:t3] S2: [1:t1]", "S1: 1 3 / S2: 1"),
+        ("[1:T1] [2:T1] / [1:T1]", "S1: 1 1 / S2: 1 (ReadAsIndexAndTerm)"),
+        ("1:T1 2:T2 / 1:T1", "S1: 1<T1> 2<T2> / S2: 1<T1>"),
+        ("1:T1 1:T2 2:T3", "S1: 1<T1> 1<T2> 2<T3>"),
+        ("1(t2) / [1 t3]", "S1: 1 t2 / S2: 1 t3"),
+        ("1:\"t2\" / 1", "S1: 1<t2> / S2: 1<t2>"),
+    ] {
+        assert_eq!(read(text), expected, "{text}");
+    }
+}
+
+#[test]
 fn names_and_roles_can_stand_before_a_log() {
     for (text, expected) in [
         ("S0: 1 / S1: 1 1", "S0: 1 / S1: 1 1"),
@@ -119,7 +167,18 @@ fn typos_and_limits_are_refused() {
         ("put(k,v) | put(k,w)", "must be a number"),
         ("0 1 2\nS1: 1 1 1", "begins at 0"),
         ("A: 1:1 2:1 3:2", "`1:1` can mean index and term"),
-        ("1(t1) 2(t1) / 1(t1)", "have an index and a term"),
+        (
+            "[1:t1] [3:t2] / [1:t1]",
+            "S1: `[3:t2]` is an index and a term, but",
+        ),
+        ("[1:t1] 2 / [1:t1]", "S1: `2` has no index"),
+        ("[1:t1] / 1 1", "S2: `1` has no index"),
+        ("[4:t1] / [5:t1]", "S2: `[5:t1]` is an index and a term, but"),
+        (
+            "index: 2 / [1:t1] / [1:t1]",
+            "S1: `[1:t1]` is an index and a term, but",
+        ),
+        ("[0:t1] [1:t1] / -", "begins at 0"),
         ("index: 201 / 1", "begins at 201"),
         ("| S1 | 1 | | 2 |\n| S2 | 1 |", "no gaps"),
         (&long, "up to 200 entries"),
