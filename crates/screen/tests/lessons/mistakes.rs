@@ -143,3 +143,15 @@ fn a_link_opens_no_file_and_a_text_has_no_keys() {
     let teacher = presents(folder.path(), "`:save x` \\`q\\` <b>x</b> &#27;[2J");
     assert_eq!(seen(&teacher).0, ":save x 'q' <b>x</b> \u{fffd}[2J");
 }
+
+#[test]
+fn only_the_first_lines_of_a_lesson_are_its_header() {
+    let slides = "One\n\n---\n## Two\n\n```raft\ncrash 9\n```\n\n---\n## Three\n\nText\n";
+    for line_end in ["\n", "\r\n"] {
+        let with = |header| findings(&format!("{header}{slides}").replace('\n', line_end));
+        let (found, expected) = (with("---\nmarp: true\n---\n"), with("\n\n\n"));
+        assert!(found[0].contains("The header"), "{found:?}");
+        assert!(expected.iter().any(|it| it.contains("S9")), "{expected:?}");
+        assert_eq!(found[1..], expected);
+    }
+}

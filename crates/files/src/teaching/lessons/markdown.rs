@@ -50,23 +50,37 @@ struct Piece {
 }
 
 pub(super) fn outline(text: &str) -> Outline {
-    // Tables and a header are recognised only so that they are not shown as paragraphs.
-    let mut options = Options::ENABLE_TASKLISTS | Options::ENABLE_TABLES | Options::ENABLE_GFM;
-    options.set(
-        Options::ENABLE_YAML_STYLE_METADATA_BLOCKS,
-        text.starts_with("---"),
-    );
+    // Blanks replace the header, so that all lines keep their numbers.
+    let (header, rest) = text.split_at(header_end(text).unwrap_or(0));
+    let text = &(header.replace(|letter| letter != '\n', " ") + rest);
 
+    // Tables are recognised only so that they are not shown as paragraphs.
+    let options = Options::ENABLE_TASKLISTS | Options::ENABLE_TABLES | Options::ENABLE_GFM;
     let mut reader = Reader {
         text,
         line_ends: text.match_indices('\n').map(|(place, _)| place).collect(),
         events: Parser::new_ext(text, options).into_offset_iter(),
         outline: Outline::default(),
     };
+    if !header.is_empty() {
+        reader.hide(1, "The header between the `---` is not shown");
+    }
     while let Some((event, range)) = reader.events.next() {
         reader.read(event, &range);
     }
     reader.outline
+}
+
+/// Finds the YAML at the beginning of a text. The parser would take any slide between two `---` for that.
+fn header_end(text: &str) -> Option<usize> {
+    let parser = Parser::new_ext(text, Options::ENABLE_YAML_STYLE_METADATA_BLOCKS);
+    let (Event::Start(Tag::MetadataBlock(_)), range) = parser.into_offset_iter().next()? else {
+        return None;
+    };
+
+    let mut lines = text[range.clone()].lines().skip(1).map(str::trim);
+    let first = lines.find(|line| !line.is_empty() && !line.starts_with('#'))?;
+    first.contains(':').then_some(range.end)
 }
 
 impl Reader<'_> {
@@ -98,7 +112,6 @@ impl Reader<'_> {
                         "This block is neither shown nor played. ```raft begins one that plays"
                     }
                     Tag::Table(_) => "A table is not shown",
-                    Tag::MetadataBlock(_) => "The header between the `---` is not shown",
                     _ => "HTML is not shown",
                 })
             }
