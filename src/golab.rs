@@ -186,7 +186,7 @@ impl<'a> Lab<'a> {
     /// Writes the program for one server.
     pub(crate) fn write_program(&self, probe: &Probe, path: &Path) -> Result<(), String> {
         if !probe.has_log {
-            return Err("a program needs a log that is a slice of structs, in `Raft` or in a struct in it. `golab test` and `golab show` work with yours".to_owned());
+            return Err("a program needs a log that is a slice of structs, in `Raft` or in a struct in it, and the RPCs of Figure 2 with all their fields. `golab test` and `golab show` already work with your solution".to_owned());
         }
         let path = std::path::absolute(path).map_err(|error| format!("{}: {error}", path.display()))?;
         let flags = format!("-X {}.built={}", self.copy.hooks, probe.known);

@@ -1,5 +1,6 @@
 //! `raft-play golab`, with a small framework and a Raft of our own. Faults are planted in a copy.
 
+mod elections;
 mod mistakes;
 mod reports;
 mod styles;
@@ -61,7 +62,10 @@ fn folder_of(files: BTreeMap<String, String>) -> TempDir {
 
 /// Returns a lab whose Raft has these changes.
 fn lab(changes: &[(&str, &str)]) -> TempDir {
-    let mut files = source("threads");
+    changed(source("threads"), changes)
+}
+
+fn changed(mut files: BTreeMap<String, String>, changes: &[(&str, &str)]) -> TempDir {
     let raft = files.get_mut(RAFT).unwrap();
     for (old, new) in changes {
         assert!(raft.contains(old), "{old}");

@@ -42,6 +42,8 @@ type message struct {
 // kindOf recognises a request by its fields. It returns "" if Figure 2 has no such request.
 func kindOf(args reflect.Value) string {
 	switch has := func(meaning string) bool { return field(args, meaning).IsValid() }; {
+	case known.MissingLog != "":
+		return known.Kinds[pointee(args.Type()).Name()]
 	case has("prevLogIndex"):
 		return appendEntries
 	case has("data"):
@@ -75,10 +77,10 @@ func describeRequest(kind string, args reflect.Value, from int) object {
 	return m
 }
 
-func describeResponse(kind string, reply reflect.Value) object {
+func describeResponse(kind string, args, reply reflect.Value) object {
 	m := object{"type": kind + "Response", "term": termOf(field(reply, "term"))}
 	if meaning := verdictOf(kind); meaning != "" {
-		m[meaning] = agrees(kind, reply)
+		m[meaning] = obeys(kind, args, reply)
 	}
 	return m
 }

@@ -148,6 +148,9 @@ func field(v reflect.Value, meaning string) reflect.Value {
 	if v = plain(v); v.Kind() != reflect.Struct {
 		return reflect.Value{}
 	}
+	if empty := emptyLog(meaning); empty.IsValid() {
+		return empty
+	}
 	at := place{v.Type(), meaning}
 	p, isSearched := paths[at]
 	if !isSearched {

@@ -101,7 +101,7 @@ func probe() {
 	}
 	p.learnTimeouts()
 	leader := p.learnLeader()
-	if known.HidesLog {
+	if known.HidesLog || known.MissingLog != "" {
 		isReadable = false
 		report("")
 	}
@@ -187,7 +187,9 @@ func (p *prober) carry(way link, method string, args, reply any) bool {
 func (p *prober) learnStart(s *server) {
 	p.follower = valueOf(need(s.rf, "role"))
 	known.TermShift = -number(need(s.rf, "currentTerm"))
-	if known.HidesLog = !canBe(s.rf, "log"); known.HidesLog {
+	if known.MissingLog != "" {
+		unchecked = append(unchecked, "logs, commits and saves, because "+known.MissingLog)
+	} else if known.HidesLog = !canBe(s.rf, "log"); known.HidesLog {
 		unchecked = append(unchecked, "handlers, logs and commits, because the log is not a slice of structs")
 		warn("Your log is not a slice of structs, so only roles, terms and votes are shown and checked")
 	} else {
@@ -265,10 +267,16 @@ func (p *prober) checkLeader(s *server, term int) {
 	if s.term() != term {
 		ask(s.rf, "currentTerm", "the field with the usual name differs from GetState")
 	}
+	if reply := p.samples[appendEntries].reply; known.MissingLog != "" {
+		known.LacksSuccess = !field(reply, "success").IsValid() || !agrees(appendEntries, reply)
+	}
 	for _, kind := range []string{requestVote, appendEntries} {
 		call, meaning := p.samples[kind], verdictOf(kind)
 		if !known.HidesLog {
 			describeRequest(kind, call.args, s.id)
+		}
+		if lacksVerdict(kind) {
+			continue
 		}
 		if flag := need(call.reply, meaning); flag.Kind() != reflect.Bool && known.Yes[meaning] == "" && !strings.Contains(known.Mapping[meaning], "=") {
 			name := paths[place{plain(call.reply).Type(), meaning}].name

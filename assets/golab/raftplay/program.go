@@ -150,7 +150,8 @@ func (p *program) receive(e *event) {
 	if e.Request == nil {
 		go func() {
 			reply := p.handle(cmp.Or(e.Message.Method, known.Handlers[e.Message.Type]), e.Message, e.From)
-			response := describeResponse(e.Message.Type, reply)
+			// A program's replies have all their fields, so the request is not needed.
+			response := describeResponse(e.Message.Type, reflect.Value{}, reply)
 			response["gob"] = encode(reply.Interface())
 			p.sends = append(p.sends, object{"to": e.From, "reply_to": e.RequestID, "message": response})
 		}()

@@ -42,6 +42,11 @@ type recogniser struct {
 	follower, candidate map[string]string
 	candidateID         int
 	questions           []string
+	// The first request for a vote, and the last other call.
+	firstVote reflect.Value
+	heartbeat exchange
+	// False if nothing has arrived on applyCh. Then the values can't tell the fields of the log.
+	hasApplied bool
 }
 
 // recognise fills known.Found, and asks all open questions. An unfinished solution plays only a part of the story.
@@ -52,6 +57,7 @@ func recognise() {
 	for id := 1; id <= 3; id++ {
 		r.cluster = append(r.cluster, startServer(id, 3, disk{}, func(applyCh reflect.Value) {
 			for _, isOpen := applyCh.Recv(); isOpen; _, isOpen = applyCh.Recv() {
+				r.hasApplied = true
 			}
 		}))
 		if id == 1 {
@@ -60,6 +66,9 @@ func recognise() {
 	}
 
 	r.play()
+	if !r.hasApplied {
+		r.findMissingLog()
+	}
 	for _, s := range r.cluster {
 		s.owner.Dead = true
 	}
@@ -70,10 +79,13 @@ func recognise() {
 }
 
 func (r *recogniser) carry(way link, method string, args, reply any) bool {
+	sent := copyOf(reflect.ValueOf(args))
 	if r.voteMethod == "" && way.from.rf.IsValid() {
 		r.voteMethod, r.candidate, r.candidateID = method, valuesOf(way.from.rf), way.from.id
+		r.firstVote = sent
+	} else if r.voteMethod != "" && method != r.voteMethod {
+		r.heartbeat = exchange{args: sent, reply: reflect.ValueOf(reply)}
 	}
-	sent := copyOf(reflect.ValueOf(args))
 	time.Sleep(time.Millisecond)
 	if !r.isConnected || r.isCut && (way.from == r.unheard || way.to == r.unheard.id) {
 		return false
@@ -199,11 +211,12 @@ func (r *recogniser) settle(v reflect.Value, meaning string, clues ...clue) {
 	}
 }
 
-// demand is like settle, but asks the student if that fails.
+// demand is like settle, but asks the student if that fails. The fields for the log can come later.
 func (r *recogniser) demand(v reflect.Value, meaning string, clues ...clue) bool {
 	r.settle(v, meaning, clues...)
 	isFound := field(v, meaning).IsValid()
-	if !isFound && canBe(v, meaning) {
+	canWait := !r.hasApplied && (slices.Contains(ofLog, meaning) || meaning == "success" || strings.HasPrefix(meaning, "entry."))
+	if !isFound && !canWait && canBe(v, meaning) {
 		r.questions = append(r.questions, question(v, meaning, "neither the names nor the values decide it"))
 	}
 	return isFound

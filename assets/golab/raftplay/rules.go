@@ -240,14 +240,14 @@ func beginHandling(s *server, args reflect.Value) *handling {
 	return h
 }
 
-func (h *handling) check(reply reflect.Value) {
+func (h *handling) check(args, reply reflect.Value) {
 	if h == nil || !h.isChecked() {
 		return
 	}
 
 	h.after = h.checkState()
-	isAccepted := agrees(h.kind, reply)
-	if isAccepted && h.term < h.before.term {
+	isAccepted := obeys(h.kind, args, reply)
+	if isAccepted && h.term < h.before.term && !lacksVerdict(h.kind) {
 		h.breaks("RefuseOldTerm", h.spoiled(), "accepts %s of term %d, but it is in term %d", h.kind, h.term, h.before.term)
 		return
 	}

@@ -30,6 +30,11 @@ var known struct {
 	Dummies, SnapshotDummies int
 	// Snapshots is true if they are taken and their index is known, HidesLog if the log can't always be read.
 	Snapshots, HidesLog bool
+	// MissingLog names a field that the log still lacks. Then Kinds has the kind of each type of request,
+	// and LacksSuccess is true if the reply to a heartbeat does not say yes.
+	MissingLog   string
+	Kinds        map[string]string
+	LacksSuccess bool
 	// ShowsSnapshots is true if their terms are known, and Installs if their request is understood, too.
 	ShowsSnapshots, Installs bool
 	// These are true if the first entry has the index or the term of the snapshot.

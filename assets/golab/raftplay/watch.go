@@ -273,7 +273,7 @@ func watchCall(way link, args, reply reflect.Value, call func() bool) bool {
 	observe(func() {
 		if w := watching(way.from); w != nil && kind != "" && isAnswered {
 			w.look(nil)
-			w.receipt = object{"event": "receive", "from": way.to, "message": collect(way.to, w.id, describeResponse(kind, reply))}
+			w.receipt = object{"event": "receive", "from": way.to, "message": collect(way.to, w.id, describeResponse(kind, args, reply))}
 		}
 	})
 	return isAnswered
@@ -308,13 +308,13 @@ func Handle(handler reflect.Value, values []reflect.Value) {
 		if kind != requestVote && request["term"] == s.term() {
 			s.followed = s.term()
 		}
-		response := object{"to": from, "message": post(s.id, from, describeResponse(kind, values[2]))}
+		response := object{"to": from, "message": post(s.id, from, describeResponse(kind, values[1], values[2]))}
 		watching(s).look(object{"event": "receive", "from": from, "message": collect(from, s.id, request), "send": []object{response}})
-		if kind == appendEntries && !agrees(kind, values[2]) {
+		if kind == appendEntries && !obeys(kind, values[1], values[2]) {
 			tellRefusal(s.id, from, literally(values[2]))
 		}
 	})
-	unnoticed(func() { checked.check(values[2]) })
+	unnoticed(func() { checked.check(values[1], values[2]) })
 }
 
 // tellRefusal shows the student's own hints, which Figure 2 does not have.

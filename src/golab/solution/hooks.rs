@@ -14,9 +14,10 @@ macro_rules! go {
 }
 
 /// Our own package.
-const HOOKS: [(&str, &str); 17] = [
+const HOOKS: [(&str, &str); 18] = [
     ("applied", go!("raftplay/applied")),
     ("delays", go!("raftplay/delays")),
+    ("elections", go!("raftplay/elections")),
     ("hangs", go!("raftplay/hangs")),
     ("harms", go!("raftplay/harms")),
     ("hooks", go!("raftplay/hooks")),
