@@ -182,7 +182,18 @@ pub(super) fn lab(
     let stages = numbers
         .clone()
         .map(|number| tester.stage(number, &STAGES[number - 1]))
-        .collect::<Result<Vec<_>, _>>()?;
+        .collect::<Result<Vec<_>, _>>();
+    let stages = match stages {
+        Ok(stages) => stages,
+        // An autograder needs a score, also for a program that can't start.
+        Err(CliError::Usage(reason)) => {
+            let sheets = numbers.map(|number| tester.sheet(number, &reason)).collect();
+            drop(tester);
+            report_marks(sheets, format, out)?;
+            return Err(CliError::Usage(reason));
+        }
+        Err(error) => return Err(error),
+    };
     let has_passed = stages.iter().all(|stage| stage.failure.is_none());
     if args.stage == Some(ALL) {
         writeln!(
@@ -220,7 +231,12 @@ fn report(stages: Vec<Tested>, format: GradeFormat, out: &mut impl Write) -> io:
             .iter()
             .try_for_each(|stage| writeln!(out, "{}", json_of(stage)));
     }
-    let sheets: Vec<Sheet> = stages.into_iter().map(|stage| stage.sheet).collect();
+    let sheets = stages.into_iter().map(|stage| stage.sheet).collect();
+    report_marks(sheets, format, out)
+}
+
+/// Writes the results for a grader.
+fn report_marks(sheets: Vec<Sheet>, format: GradeFormat, out: &mut impl Write) -> io::Result<()> {
     match format {
         GradeFormat::Text | GradeFormat::Json => Ok(()),
         GradeFormat::Gradescope => marks::write_gradescope(&sheets, None, out),
@@ -231,7 +247,7 @@ fn report(stages: Vec<Tested>, format: GradeFormat, out: &mut impl Write) -> io:
                     .map(str::to_owned)
                     .to_vec(),
             ];
-            for Sheet { name, marks } in &sheets {
+            for Sheet { name, marks } in sheets {
                 rows.extend(marks.iter().map(|mark| {
                     vec![
                         name.clone(),
@@ -282,36 +298,47 @@ struct Tester<'a> {
 }
 
 impl Tester<'_> {
+    /// Returns the tests of a stage. `None` means the random runs.
+    fn tests<'s>(&self, stage: &'s Stage) -> impl Iterator<Item = Option<&'s Situation>> + use<'s> {
+        let revision = self.revision;
+        let situations = stage.situations.iter();
+        situations
+            .filter(move |situation| situation.since <= revision)
+            .map(Some)
+            .chain((stage.random_runs > 0).then_some(None))
+    }
+
+    /// Returns the marks of a stage if no test is run, for this reason.
+    fn sheet(&self, number: usize, reason: &str) -> Sheet {
+        let stage = &STAGES[number - 1];
+        let random = || {
+            format!(
+                "No rule is broken in {} runs with random faults",
+                stage.random_runs
+            )
+        };
+        let marks = self.tests(stage).map(|situation| Mark {
+            name: situation.map_or_else(random, |situation| situation.expected.to_owned()),
+            points: Score::whole(1),
+            outcome: Outcome::Failed,
+            output: reason.to_owned(),
+        });
+        Sheet {
+            name: format!("Stage {number}: {}", stage.title),
+            marks: marks.collect(),
+        }
+    }
+
     fn stage(&mut self, number: usize, stage: &Stage) -> Result<Tested, CliError> {
-        let name = format!("Stage {number}: {}", stage.title);
+        let mut sheet = self.sheet(number, "Not run, because of an earlier mistake");
         writeln!(
             self.out,
-            "{name}\n{}\n\nTesting with {SEEDS} seeds. This can take a minute.",
-            stage.task
+            "{}\n{}\n\nTesting with {SEEDS} seeds. This can take a minute.",
+            sheet.name, stage.task
         )?;
-        let (mut marks, mut first, mut is_over) = (Vec::new(), None, false);
-        let revision = self.revision;
-        // `None` means the random runs.
-        let situations = stage
-            .situations
-            .iter()
-            .filter(|situation| situation.since <= revision)
-            .map(Some)
-            .chain((stage.random_runs > 0).then_some(None));
-        for situation in situations {
-            let random = || {
-                format!(
-                    "No rule is broken in {} runs with random faults",
-                    stage.random_runs
-                )
-            };
-            let name = situation.map_or_else(random, |situation| situation.expected.to_owned());
-            let mut mark = Mark {
-                name,
-                points: Score::whole(1),
-                outcome: Outcome::Failed,
-                output: "Not run, because of an earlier mistake".to_owned(),
-            };
+
+        let (mut first, mut is_over) = (None, false);
+        for ((situation, mark), place) in self.tests(stage).zip(&mut sheet.marks).zip(1..) {
             if is_over && self.goes_on {
                 writeln!(self.out, "skip  {}", mark.name)?;
             } else if !is_over {
@@ -326,7 +353,7 @@ impl Tester<'_> {
                     // A program that hangs would use up its time limit in each test.
                     is_over = !self.goes_on || mistake.is_protocol && programs.last_words().is_empty();
                     let file = first.as_ref().map_or(format!("stage-{number}.ron"), |_| {
-                        format!("stage-{number}-{}.ron", marks.len() + 1)
+                        format!("stage-{number}-{place}.ron")
                     });
                     let rule = situation.map_or(random::RULE, |situation| situation.rule);
                     let failure = self.explain((number, &file), (&mark.name, rule), mistake, &programs)?;
@@ -336,13 +363,12 @@ impl Tester<'_> {
                     (mark.outcome, mark.output) = (Outcome::Passed, String::new());
                 }
             }
-            marks.push(mark);
         }
         writeln!(self.out)?;
         Ok(Tested {
             number,
-            revision,
-            sheet: Sheet { name, marks },
+            revision: self.revision,
+            sheet,
             failure: first,
         })
     }

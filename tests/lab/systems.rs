@@ -110,3 +110,20 @@ fn subcommands_of_missing_features_say_how_to_get_them() {
         );
     }
 }
+
+#[test]
+fn a_grader_gets_a_score_if_the_program_is_missing() {
+    let folder = tempfile::tempdir().unwrap();
+    let grade = |format| {
+        let command = format!("lab all --format {format} -- ./missing");
+        let ran = crate::common::program::run(&folder, &command);
+        assert!(ran.code == 2 && ran.out.contains("can't start"), "{}", ran.out);
+        ran
+    };
+
+    let results = &grade("gradescope").json()[0];
+    let tests = results["tests"].as_array().unwrap();
+    assert!(results["score"] == 0 && tests.iter().all(|test| test["max_score"] == 1));
+    assert_eq!(grade("csv").out.lines().count(), 1 + tests.len());
+    assert_eq!(grade("junit").out.matches("<failure").count(), tests.len());
+}

@@ -235,6 +235,8 @@ impl Columns {
             .is_some_and(|own| own.place.is_some() && number(&given) == number(&scaled(own.share)));
         let differs = !["", "-"].contains(&&*given) && number(&given) != number(&grade);
         if differs && !is_ours && !replaces {
+            // Without comments, as in Canvas, nothing tells the teacher's grade from an earlier one of ours.
+            filled.needs_person |= self.feedback.is_none();
             let remark =
                 format!("kept the grade {given} of {file}. Empty its cell, or add --replace, to get {grade}");
             return filled.remarks.push(remark);

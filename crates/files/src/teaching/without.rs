@@ -163,6 +163,13 @@ impl Story {
         any::story_of(AnyRule::Whole(rule))
     }
 
+    /// True if the leader answers reads with a lease.
+    pub(crate) fn has_lease(&self) -> bool {
+        self.setup
+            .iter()
+            .any(|command| matches!(command, Command::Lease(_)))
+    }
+
     /// Returns the number of actions.
     pub fn actions(&self) -> usize {
         self.actions.len()

@@ -10,6 +10,9 @@ use crate::possible::{self, Answer, Fate, Question, State, Verdict};
 use crate::teaching::drill::kind::Kind;
 use crate::without::{Harm, Level, Story};
 
+/// An assumption that the first printed questions lack.
+const LEASE: &str = " The leader answers reads with a lease.";
+
 /// A kind of question.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -281,6 +284,11 @@ impl Try<'_> {
                 "",
                 " This assumes that the server ignores such a message. If it obeys it in its old term, Raft is not safe, so a worse harm is a right answer, too.",
             ),
+            // The sentences of the other rules with such a story mention the lease themselves.
+            Rule::PromiseRunOut | Rule::RestartedVoterQuiet => (
+                LEASE,
+                " This assumes reads with a lease. Without them, Raft stays safe, so a printed question that does not mention the lease has another right answer, too.",
+            ),
             _ => ("", ""),
         };
         Item {
@@ -324,7 +332,7 @@ mod tests {
                 .unwrap_or_default();
             format!(
                 "{logs}\n  {}\n  {:?}: {}\n",
-                item.text,
+                item.text.replace(LEASE, ""),
                 item.choices,
                 item.right + 1
             )
@@ -344,6 +352,19 @@ mod tests {
         let texts: std::collections::BTreeSet<_> = items.iter().map(|item| &item.text).collect();
         assert_eq!(texts.len(), 10);
         assert!(texts.iter().any(|text| text.contains("Instead, it ignores")));
+    }
+
+    #[test]
+    fn a_question_mentions_the_lease_on_which_its_answer_relies() {
+        let items = "g4-1-hard-without".parse::<Plan>().unwrap().items(20);
+        let with_lease: Vec<&Item> = items
+            .iter()
+            .filter(|item| Story::of(item.rule.unwrap()).has_lease())
+            .collect();
+        assert_eq!(with_lease.len(), 6);
+        for item in with_lease {
+            assert!(item.text.contains("lease"), "{}", item.text);
+        }
     }
 
     #[test]

@@ -2,7 +2,6 @@
 
 use super::Story;
 use crate::consensus::__private::AnyRule;
-use crate::playground::Command;
 
 /// Returns the rule that a story breaks.
 pub fn rule_of(story: &Story) -> AnyRule {
@@ -23,12 +22,8 @@ pub fn all_stories() -> Vec<Story> {
     let mut stories = Story::for_quiz().to_vec();
     stories.sort_by_key(|story| {
         let section = story.rule.section();
-        let has_lease = story
-            .setup
-            .iter()
-            .any(|command| matches!(command, Command::Lease(_)));
         let is_basic = section == "Figure 2" || section.starts_with("§5");
-        (has_lease, !is_basic)
+        (story.has_lease(), !is_basic)
     });
     stories
 }
