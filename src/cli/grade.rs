@@ -131,6 +131,10 @@ pub(super) fn grade(
         |path| Gradebook::read(path, teacher.column.as_deref()).map_err(|error| problem_in(path, error));
     let gradebook = teacher.gradebook.as_deref().map(read).transpose()?;
     let open = |path| Answers::open(path).map_err(|error| problem_in(path, error));
+    // A table that exists is read, whatever its name is.
+    if let Some(new) = teacher.answers.as_ref().filter(|path| !path.exists()) {
+        super::outputs::check_format(new, raft_play_files::__private::Export::Table)?;
+    }
     let mut answers = teacher.answers.as_deref().map(open).transpose()?;
     let sheets = [
         teacher

@@ -1,14 +1,41 @@
-//! Keeps a command from writing over a file that it reads, or over another of its results.
+//! Checks the names of a command's results before it begins its work.
 
 use std::path::{Path, PathBuf};
+
+use raft_play_files::__private::Export;
 
 use super::{Cli, Task};
 use crate::error::CliError;
 use crate::save::Shelf;
 use crate::save::document::path_named;
 
-/// Returns an error if an output of the command is also another of its files.
 pub(super) fn check(cli: &Cli) -> Result<(), CliError> {
+    check_formats(cli)?;
+    check_collisions(cli)
+}
+
+/// Returns an error if the name of an output promises another format.
+fn check_formats(cli: &Cli) -> Result<(), CliError> {
+    let exports = match &cli.task {
+        Some(Task::Run(args)) => vec![(&args.lamport, Export::Picture)],
+        Some(Task::CheckHistory(args)) => vec![(&args.picture, Export::Picture)],
+        Some(Task::Experiment(args)) => vec![(&args.svg, Export::Picture), (&args.csv, Export::Table)],
+        Some(Task::Quiz(args)) => vec![(&args.sheet, Export::Sheet)],
+        Some(_) | None => Vec::new(),
+    };
+    exports
+        .into_iter()
+        .try_for_each(|(path, export)| path.iter().try_for_each(|path| check_format(path, export)))
+}
+
+pub(super) fn check_format(path: &Path, export: Export) -> Result<(), CliError> {
+    export
+        .check(path)
+        .map_err(|error| CliError::Usage(error.to_string()))
+}
+
+/// Returns an error if an output of the command is also another of its files.
+fn check_collisions(cli: &Cli) -> Result<(), CliError> {
     let save = |name: &Option<String>| Shelf::here().file_of(name.as_deref()?);
     let document = |name: &Option<String>| path_named(name.as_deref()?, Path::is_file);
     let (inputs, outputs) = match &cli.task {

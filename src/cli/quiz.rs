@@ -39,7 +39,7 @@ pub struct QuizArgs {
     questions: Option<usize>,
     /// Write the questions to a page for printing, and the answers to a second one
     #[arg(long, value_name = "OUT.html")]
-    sheet: Option<PathBuf>,
+    pub(super) sheet: Option<PathBuf>,
     /// Address of the web page, for the links from the answers to their runs
     #[arg(
         long,

@@ -4,6 +4,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use raft_play_files::__private::language::{Order, Orders, locate_orders};
+use raft_play_files::__private::start_after;
 use ron::value::RawValue;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer};
@@ -117,7 +118,7 @@ struct AxisFile<'a> {
 #[serde(rename = "Value", deny_unknown_fields)]
 struct ValueFile<'a> {
     name: String,
-    /// Starting state, instead of that of the experiment.
+    /// Starting state, instead of that of the experiment. It keeps the settings that it does not name.
     #[serde(default, borrow)]
     start: Option<&'a RawValue>,
     /// Commands at the beginning.
@@ -252,42 +253,36 @@ impl ExperimentFile<'_> {
 
     /// Returns all combinations of values. The last property varies fastest.
     fn cases(&self, text: &str, name: &str) -> Result<Vec<Case>, DocumentError> {
-        let mut cases = vec![Case {
-            values: Vec::new(),
-            trials_max: None,
-            start: Template::parse_start(self.start, text, name)?,
-            commands: Vec::new(),
-        }];
+        let mut combinations = vec![Vec::new()];
         for axis in self.vary.iter() {
-            let mut starts = Vec::new();
-            for value in axis.values.iter() {
-                let start = value.start.map(|start| Template::parse_start(start, text, name));
-                starts.push((value, start.transpose()?));
-            }
-            cases = cases
-                .iter()
-                .flat_map(|case| {
-                    starts
-                        .iter()
-                        .map(move |(value, start)| case.with(value, start.as_ref()))
-                })
-                .collect();
+            let extend = |earlier: &Vec<_>| {
+                let values = axis.values.iter();
+                values
+                    .map(|value| [earlier, &[value][..]].concat())
+                    .collect::<Vec<_>>()
+            };
+            combinations = combinations.iter().flat_map(extend).collect();
         }
-        Ok(cases)
-    }
-}
 
-impl Case {
-    /// Returns the case with one more value.
-    fn with(&self, value: &ValueFile<'_>, start: Option<&Template>) -> Self {
-        let mut values = self.values.clone();
-        values.push(value.name.clone());
-        Self {
-            values,
-            trials_max: [self.trials_max, value.trials].into_iter().flatten().min(),
-            start: start.unwrap_or(&self.start).clone(),
-            commands: self.commands.iter().chain(&value.commands.0).cloned().collect(),
-        }
+        let common = Template::parse_start(self.start, text, name)?;
+        let case_of = |values: &Vec<&ValueFile<'_>>| {
+            let (mut start, mut earlier) = (common.clone(), vec![self.start]);
+            for own in values.iter().filter_map(|value| value.start) {
+                start = start_after(&earlier, own, text, name)?;
+                earlier.push(own);
+            }
+            Ok(Case {
+                values: values.iter().map(|value| value.name.clone()).collect(),
+                trials_max: values.iter().filter_map(|value| value.trials).min(),
+                start,
+                commands: values
+                    .iter()
+                    .flat_map(|value| &value.commands.0)
+                    .cloned()
+                    .collect(),
+            })
+        };
+        combinations.iter().map(case_of).collect()
     }
 }
 

@@ -32,8 +32,8 @@ pub enum TrialError {
     /// The starting state is impossible.
     #[error(transparent)]
     Image(#[from] ImageError),
-    /// A command is not possible.
-    #[error("the command at {at} s: {source}")]
+    /// A command is not possible, or the commands leave nothing to measure.
+    #[error("{}", refusal(*at, source))]
     Command {
         /// The time of the command.
         at: VirtualTime,
@@ -51,6 +51,21 @@ pub enum TrialError {
     /// There were too many events.
     #[error("more than {EVENTS_MAX} events by {0} s. Change `time`, or reduce the workload")]
     Events(VirtualTime),
+}
+
+impl TrialError {
+    /// The released enum can't get a variant for this. No simulated command has such an error.
+    fn nothing_to_measure(at: VirtualTime, reason: &str) -> Self {
+        let source = CommandError::Observed(reason.to_owned());
+        Self::Command { at, source }
+    }
+}
+
+fn refusal(at: VirtualTime, source: &CommandError) -> String {
+    match source {
+        CommandError::Observed(reason) => format!("nothing can be measured from {at} s on: {reason}"),
+        _ => format!("the command at {at} s: {source}"),
+    }
 }
 
 /// A running trial.
@@ -198,6 +213,11 @@ impl Trial {
         let mut watch = Watch::new(condition.clone());
         let mut is_met = |snapshot: &Snapshot| watch.is_met(snapshot, &commands);
         let begun = self.world.now();
+        if begun == self.end {
+            let reason = "the trial ends with its last command. Change `time`";
+            return Err(TrialError::nothing_to_measure(begun, reason));
+        }
+
         let mut holds = is_met(&self.world.snapshot());
         let (mut since, mut total) = (begun, Duration::ZERO);
         self.run_on(|world| {
@@ -232,6 +252,12 @@ impl Trial {
             let is_in_time =
                 matches!(call.told(), RequestOutcome::Answer { at, .. } if at.since(call.called) <= within);
             answered += u32::from(is_in_time);
+        }
+
+        if asked == 0 {
+            let reason = "no client sends a request whose `within` ends before the trial does. Add a command \
+                          such as `workload 10`, or change `time`";
+            return Err(TrialError::nothing_to_measure(begun, reason));
         }
         Ok(percent(f64::from(answered), f64::from(asked)))
     }
@@ -273,7 +299,7 @@ fn millis(duration: Duration) -> f64 {
 
 /// Returns a share in percent. The share of nothing is 0.
 fn percent(part: f64, whole: f64) -> f64 {
-    if whole > 0.0 { part / whole * 100.0 } else { 0.0 }
+    part / whole * 100.0
 }
 
 #[cfg(test)]

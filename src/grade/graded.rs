@@ -213,7 +213,8 @@ pub(crate) fn grade_one(
     Ok(Graded {
         remarks: remarks.into_iter().flatten().collect(),
         is_of_other_task: script.task.as_ref().is_some_and(|named| *named != task.name)
-            && !grade.faults.is_empty(),
+            && !grade.faults.is_empty()
+            && grade.unrepeatable.is_none(),
         scale: Scale::of(&task, text),
         marked: BTreeMap::new(),
         task,

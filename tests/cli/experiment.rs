@@ -5,6 +5,8 @@ use std::num::NonZeroUsize;
 use raft_play::experiment::{Experiment, Options, Results, named, shipped};
 use raft_play::save;
 
+use crate::common::program::folder_with;
+
 fn run(experiment: &Experiment, trials: u32, threads: usize) -> Results {
     let options = Options {
         trials,
@@ -138,6 +140,51 @@ fn errors_say_where_and_what() {
     there is no experiment and no file called `no-such`. The included experiments are election-timeout, short-timeouts, split-votes, availability, commit-latency, pre-vote
     "
     );
+}
+
+#[test]
+fn a_share_of_nothing_is_no_result() {
+    for (rest, advice) in [
+        ("measure: Answered(within: 1)", "workload"),
+        (
+            "commands: [(at: 0, do: \"workload 10\")], measure: Answered(within: 20)",
+            "`time`",
+        ),
+        (
+            "commands: [(at: 10, do: \"heal\")], measure: Share(of: \"a leader\")",
+            "`time`",
+        ),
+    ] {
+        let text = format!("(title: \"t\", start: (nodes: 3), trials: 1, {rest})");
+        let ran = crate::common::program::run(folder_with(&[("t.ron", text)]), "experiment t.ron");
+        assert!(
+            ran.code != 0 && ran.error.contains(advice),
+            "{}{}",
+            ran.out,
+            ran.error
+        );
+    }
+}
+
+#[test]
+fn the_start_of_a_value_keeps_the_settings_that_it_does_not_name() {
+    let text = r#"(title: "t", measure: Terms(),
+        start: (nodes: 3, settings: (heartbeat_ms: 20, pre_vote: On, link: (loss_ppm: 5, latency_ms: (1, 2)))),
+        vary: [
+            (name: "a", values: [(name: "own", start: (nodes: 5, settings: (
+                pre_vote: Off, // The default, but (not) the common one.
+                link: (loss_ppm: 7),
+            )))]),
+            (name: "b", values: [(name: "same"), (name: "logs", start: "1 / 1"), (name: "count", start: (nodes: 4))]),
+        ])"#;
+    let expected = "(nodes: 1, settings: (heartbeat_ms: 20, link: (loss_ppm: 7, latency_ms: (1, 2))))";
+    let expected = save::parse(expected, "expected").unwrap().image.settings;
+
+    let experiment = Experiment::parse(text, "t").unwrap();
+    for (case, nodes) in experiment.cases.iter().zip([5, 2, 4]) {
+        let image = experiment.trial(case, 1).unwrap().image;
+        assert_eq!((image.nodes.len(), &image.settings), (nodes, &expected));
+    }
 }
 
 /// A command that is not possible ends the experiment, and the error names the trial.

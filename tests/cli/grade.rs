@@ -2,7 +2,7 @@
 
 use std::io::{Cursor, Write as _};
 
-use raft_play::homework::TaskText;
+use raft_play::homework::{Solution, TaskText};
 use raft_play::save::script::Script;
 use serde_json::{Value, json};
 use zip::write::{SimpleFileOptions, ZipWriter};
@@ -190,6 +190,45 @@ fn handout_has_no_answers_and_its_solutions_count_for_the_named_student() {
             "{}",
             ran.out
         );
+    }
+}
+
+#[test]
+fn another_name_of_an_edited_task_fails_no_solution() {
+    let task = r#"(title: "T", start: (nodes: 3), goals: [(reach: "a leader")])"#;
+    let given = TaskText::of(task.to_owned(), "handout.ron").task(None).unwrap();
+    let script = Script {
+        task: Some(given.name.clone()),
+        start: Some(given.start_hash()),
+        until: Some(raft_play::types::VirtualTime::from_nanos(1_000_000_000)),
+        ..Script::default()
+    };
+    let edited = task.replace("nodes: 3", "nodes: 5");
+    let folder = folder_with(&[
+        ("same.ron", task),
+        ("edited.ron", &edited),
+        ("other.ron", &edited.replace("a leader", "S2 is down")),
+        ("s.ron", &Solution::of(&given, script).text("").unwrap()),
+    ]);
+    for (task, code) in [
+        ("same.ron", 0),
+        ("edited.ron", 3),
+        ("other.ron", 1),
+        ("two-down", 1),
+    ] {
+        let ran = run(&folder, &format!("grade {task} s.ron"));
+        assert_eq!(ran.code, code, "{task}: {}", ran.out);
+    }
+}
+
+#[test]
+fn a_grade_in_canvas_that_may_be_provisional_needs_a_person() {
+    let sheet = |grade| format!("Student,ID,Section,Raft (8)\n    Points Possible,,,5\nAl,1,Main,{grade}\n");
+    for (grade, options, code) in [("3", "", 3), ("3", "--replace", 0), ("4.00", "", 0), ("", "", 0)] {
+        let files = [("class/al_1_9_s.ron", RIGHT), ("book.csv", &sheet(grade))];
+        let command = format!("grade two-down class --gradebook book.csv {options}");
+        let ran = run(folder_with(&files), command.trim());
+        assert_eq!(ran.code, code, "{grade} {options}: {}", ran.error);
     }
 }
 

@@ -259,6 +259,38 @@ fn work_is_saved_without_quitting_and_other_windows_keep_it() {
 }
 
 #[test]
+fn no_file_gets_the_name_of_another_format() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut screen = Screen::new(folder.path(), 1);
+    assert_eq!(raft_play(folder.path(), "run --history h.ron").0, 0);
+    for (command, file, format) in [
+        (":export", "a.png", ".svg"),
+        (":lamport", "a.PDF", ".svg"),
+        ("run --lamport", "a.png", ".svg"),
+        ("check-history h.ron --picture", "a.jpg", ".svg"),
+        ("experiment split-votes --trials 1 --svg", "a.pdf", ".svg"),
+        ("experiment split-votes --trials 1 --csv", "a.xlsx", ".csv"),
+        ("quiz --sheet", "exam.pdf", ".html"),
+        ("grade two-down h.ron --answers", "a.xlsx", ".csv"),
+    ] {
+        let path = folder.path().join(file);
+        let refusal = if let Some(command) = command.strip_prefix(':') {
+            let line = format!("500; {command} {}", path.display());
+            screen.does(&line).error().to_owned()
+        } else {
+            let ran = crate::common::program::run(&folder, &format!("{command} {file}"));
+            assert_eq!(ran.code, 2, "{command}");
+            ran.error
+        };
+        assert!(refusal.contains(format) && !path.exists(), "{command}: {refusal}");
+    }
+
+    for name in ["week-1.2", "A.SVG", "plain"] {
+        assert_eq!(raft_play(folder.path(), &format!("run --lamport {name}")).0, 0);
+    }
+}
+
+#[test]
 fn unreadable_files_and_inputs_are_never_replaced() {
     let (folder, newer) = (tempfile::tempdir().unwrap(), "(version: 99, nodes: 3)");
     fs::create_dir(folder.path().join("raft-play")).unwrap();

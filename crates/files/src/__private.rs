@@ -9,6 +9,8 @@ pub use crate::language::any_rule_named;
 pub use crate::quiz::plan::{drill_plan, latest_plan, usual_count};
 pub use crate::save::board::{Labels, Names};
 pub use crate::save::edit::{EditedServer, edited};
+pub use crate::save::export::{Export, OtherFormat};
+pub use crate::save::start::start_after;
 pub use crate::without::any::{all_stories, rule_of, story_of};
 pub use crate::without::steps::story_as_course;
 

@@ -51,6 +51,7 @@ pub(crate) mod board;
 pub mod document;
 pub(crate) mod edit;
 mod error;
+pub(crate) mod export;
 mod fingerprint;
 mod format;
 mod from_file;
@@ -72,6 +73,7 @@ pub mod seconds;
 pub mod share;
 #[doc(hidden)]
 pub mod shelf;
+pub(crate) mod start;
 #[doc(hidden)]
 pub mod text;
 mod to_file;

@@ -4,4 +4,4 @@
 
 pub(super) mod last_task;
 pub(super) mod save_1;
-mod value;
+pub(super) mod value;

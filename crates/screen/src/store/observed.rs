@@ -8,7 +8,7 @@ use crate::recording::Recorder;
 use crate::state::action::Size;
 use crate::state::view::{OpenRow, Scene};
 use crate::store::library::{Library, Opened, Overwrite, Refusal};
-use crate::store::simulated::{Store, picture_of};
+use crate::store::simulated::{Store, picture_of, write_picture};
 
 /// A [`Library`] for real clusters. It saves recordings.
 #[derive(Debug)]
@@ -74,7 +74,6 @@ impl<S: Store> Library<ObservedWorld> for ObservedDesk<S> {
 
     fn export(&mut self, name: &str, scene: &Scene<'_>, size: Size) -> Result<PathBuf, Refusal> {
         let picture = picture_of(scene, size).map_err(|error| Refusal::Failed(error.to_string()))?;
-        let path = self.store.path(name, "svg");
-        self.store.write(&path, &picture, Overwrite::No)
+        write_picture(&mut self.store, name, &picture)
     }
 }

@@ -11,6 +11,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use raft_play_files::__private::Export;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 
@@ -486,8 +487,7 @@ macro_rules! library_for {
             let svg = diagram
                 .map(|diagram| diagram.svg(&title))
                 .unwrap_or_default();
-            let path = self.store.files().path(name, "svg");
-            self.store.files_mut().write(&path, &svg, Overwrite::No)
+            write_picture(self.store.files_mut(), name, &svg)
         }
 
         fn record(&mut self, name: &str, recording: Recording<'_>, shot: Shot) -> Result<PathBuf, Refusal> {
@@ -611,8 +611,7 @@ macro_rules! library_for {
 
         fn export(&mut self, name: &str, scene: &Scene<'_>, size: Size) -> Result<PathBuf, Refusal> {
             let picture = picture_of(scene, size).map_err(|error| Refusal::Failed(error.to_string()))?;
-            let path = self.store.files().path(name, "svg");
-            self.store.files_mut().write(&path, &picture, Overwrite::No)
+            write_picture(self.store.files_mut(), name, &picture)
         }
     };
 }
@@ -623,6 +622,15 @@ impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
 
 impl<M: Inspect + Default, S: Store> Library<NarratedWorld<M>> for Desk<StoreFor<M, S>> {
     library_for!(M);
+}
+
+/// Writes an SVG image to a file that the user has named.
+pub(crate) fn write_picture(store: &mut impl Store, name: &str, svg: &str) -> Result<PathBuf, Refusal> {
+    let path = store.path(name, "svg");
+    Export::Picture
+        .check(&path)
+        .map_err(|error| Refusal::Failed(error.to_string()))?;
+    store.write(&path, svg, Overwrite::No)
 }
 
 /// Draws the screen again as an SVG image.

@@ -6,7 +6,7 @@ use super::super::locate::parts;
 use crate::syntax::{past, skip_blank};
 
 /// Returns a text without its comments.
-pub(super) fn without_comments(mut rest: &str) -> String {
+pub(in crate::save) fn without_comments(mut rest: &str) -> String {
     let mut kept = String::with_capacity(rest.len());
     while let Some(letter) = rest.chars().next() {
         let after = past(rest, letter);
@@ -21,7 +21,7 @@ pub(super) fn without_comments(mut rest: &str) -> String {
 }
 
 /// Returns the name before the brackets of a value, and the parts between them.
-pub(super) fn split(value: &str) -> (&str, Vec<&str>) {
+pub(in crate::save) fn split(value: &str) -> (&str, Vec<&str>) {
     let (Some(open), Some(close)) = (value.find(['(', '[']), value.rfind([')', ']'])) else {
         return (value, Vec::new());
     };

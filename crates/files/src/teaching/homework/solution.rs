@@ -204,8 +204,7 @@ impl Solution {
         };
         let other_start = other_start(task, basis);
         // A copy of another student's file, or a solution of another task, is not excused.
-        let is_own = basis.seed == task.variant.seed
-            && (other_start.is_none() || self.script.task.as_ref() == Some(&task.name));
+        let is_own = basis.seed == task.variant.seed && (other_start.is_none() || self.is_of(task, basis));
         let script = Script {
             start: Some(if is_own {
                 task.start_hash()
@@ -228,6 +227,13 @@ impl Solution {
             ));
         }
         Ok(grade)
+    }
+
+    /// True if the student had this task. A teacher's handout can have another name than her own file.
+    fn is_of(&self, task: &Task, basis: &Basis) -> bool {
+        let has_question = questions_of(task).iter().any(|own| basis.questions.contains(own));
+        let is_renamed = task.revision.is_none() && (basis.goals == goals_of(task) || has_question);
+        is_renamed || self.script.task.as_ref() == Some(&task.name)
     }
 
     /// Grades a solution that a person has typed. A command that means nothing is a fault.

@@ -1,0 +1,63 @@
+//! The formats of files for other programs. These go by the extension, so it must not name another format.
+
+use std::path::Path;
+
+/// Extensions that promise a format. Any other one can be a part of the name, as in `week-1.2`.
+const FORMATS: &str = "apng avif bmp eps gif heic jpeg jpg png ps svg tif tiff webp cast mov mp4 webm \
+                       doc docx htm html key md odp odt pdf ppt pptx rtf tex txt \
+                       csv json numbers ods ron tsv xls xlsx yaml zip";
+
+/// A kind of file that is written for another program.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Export {
+    /// SVG.
+    Picture,
+    /// HTML.
+    Sheet,
+    /// CSV.
+    Table,
+}
+
+/// A name that promises another format than the one that would be written.
+#[derive(Debug, thiserror::Error)]
+#[error("{name}: {} can't be a .{extension} file. Use {}", export.words().0, export.words().1)]
+pub struct OtherFormat {
+    name: String,
+    extension: String,
+    export: Export,
+}
+
+impl Export {
+    /// Checks the name of a file.
+    ///
+    /// # Errors
+    ///
+    /// If its extension is that of another format.
+    pub fn check(self, path: &Path) -> Result<(), OtherFormat> {
+        let own: &[&str] = match self {
+            Self::Picture => &["svg"],
+            Self::Sheet => &["html", "htm"],
+            Self::Table => &["csv", "txt"],
+        };
+        let extension = path.extension().unwrap_or_default();
+        let extension = extension.to_string_lossy().to_lowercase();
+        if own.contains(&&*extension) || FORMATS.split(' ').all(|format| format != extension) {
+            return Ok(());
+        }
+
+        Err(OtherFormat {
+            name: path.display().to_string(),
+            extension,
+            export: self,
+        })
+    }
+
+    /// Returns what the file is, and its format with a way to get another one.
+    fn words(self) -> (&'static str, &'static str) {
+        match self {
+            Self::Picture => ("a picture", ".svg, which slides and browsers can show"),
+            Self::Sheet => ("a sheet", ".html. A browser can print it, also as a PDF"),
+            Self::Table => ("a table", ".csv, which spreadsheets can open"),
+        }
+    }
+}

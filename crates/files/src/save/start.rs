@@ -1,0 +1,72 @@
+//! A starting state that takes the place of others, and keeps their settings.
+
+use ron::value::RawValue;
+
+use super::migration::value::{split, without_comments};
+use super::{SaveError, Template, place_of, shipped_text, typed};
+
+/// Like [`Template::parse_start`]. A setting that `start` does not name is that of the last of the `earlier`
+/// starts that has it in `text`.
+///
+/// # Errors
+///
+/// If the save is invalid or does not exist.
+pub fn start_after(
+    earlier: &[&RawValue],
+    start: &RawValue,
+    text: &str,
+    name: &str,
+) -> Result<Template, SaveError> {
+    let settings_of = |start: &&RawValue| {
+        let save = without_comments(start.get_ron());
+        let (_, settings) = fields(&save)?.into_iter().find(|(name, _)| *name == "settings")?;
+        Some(format!("(settings: {settings})"))
+    };
+    let common = earlier.iter().filter_map(settings_of);
+    let Some(common) = common.reduce(|below, above| merged(&below, &above)) else {
+        return Template::parse_start(start, text, name);
+    };
+
+    let own = match start.into_rust::<String>() {
+        Ok(short) => shipped_text(&short)
+            .map(str::to_owned)
+            .or_else(|| typed::start_of(&short)),
+        Err(_) => Some(start.get_ron().to_owned()),
+    };
+    let own = without_comments(&own.unwrap_or_default());
+    Template::parse(&merged(&common, &own), name).map_err(|error| {
+        // The positions in the merged text mean nothing to the user.
+        let own_error = Template::parse_start(start, text, name).err();
+        own_error.unwrap_or_else(|| typed::at_start(error, place_of(text, "start")))
+    })
+}
+
+/// Returns a value, with the fields of `below` that it lacks, at any depth.
+fn merged(below: &str, above: &str) -> String {
+    let (Some(mut below), Some(own)) = (fields(below), fields(above)) else {
+        return above.to_owned();
+    };
+
+    let mut all = Vec::new();
+    for (name, value) in own {
+        let value = match below.iter().position(|(other, _)| *other == name) {
+            Some(place) => merged(below.remove(place).1, value),
+            None => value.to_owned(),
+        };
+        all.push(format!("{name}: {value}"));
+    }
+    all.extend(below.iter().map(|(name, value)| format!("{name}: {value}")));
+    format!("({})", all.join(", "))
+}
+
+/// Returns the fields of a struct, or `None` for any other value.
+fn fields(value: &str) -> Option<Vec<(&str, &str)>> {
+    let value = value.trim();
+    let parts = split(value.ends_with(')').then_some(value)?).1;
+    let fields = parts.into_iter().map(|part| {
+        let (name, value) = part.split_once(':')?;
+        let is_name = |letter: char| letter.is_alphanumeric() || letter == '_';
+        name.trim().chars().all(is_name).then_some((name.trim(), value))
+    });
+    fields.collect()
+}
