@@ -38,7 +38,10 @@ fn golab_checks_and_draws_elections_without_a_log() {
         assert!(!told.contains("--map") && !told.contains("WARN"), "{told}");
 
         let shown = run(&right, "golab show . --run TestElections --seed 1 --format text").out;
-        assert!(shown.contains("votes for") && shown.contains("leads term"), "{shown}");
+        assert!(
+            shown.contains("votes for") && shown.contains("leads term"),
+            "{shown}"
+        );
         assert!(
             !shown.contains("refuse") && !shown.contains("Violated"),
             "{shown}"

@@ -317,6 +317,7 @@ impl Simulation {
         self.catch_up()?;
         self.await_snapshots()?;
         self.fill_disks()?;
+        self.await_snapshots()?;
         if self.random.u8(..3) == 0 {
             self.fill_followers()
         } else {

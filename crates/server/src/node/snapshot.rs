@@ -252,8 +252,10 @@ pub struct PieceJob {
 pub(super) struct Backlog(Arc<AtomicU64>);
 
 impl Backlog {
-    pub(super) fn is_full(&self) -> bool {
-        self.0.load(Ordering::Relaxed) >= MAX_BACKLOG_BYTES
+    /// A snapshot does not begin behind another one. After its disk has hung, a server would restore them all.
+    fn has_room_for(&self, piece: &InstallSnapshot) -> bool {
+        let waiting = self.0.load(Ordering::Relaxed);
+        waiting == 0 || (piece.offset > 0 && waiting < MAX_BACKLOG_BYTES)
     }
 }
 
@@ -477,7 +479,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     /// message still counts as a heartbeat.
     pub(super) fn drop_excess_piece(&self, message: &mut Message) {
         if let Message::InstallSnapshot(piece) = message
-            && self.backlog.is_full()
+            && !self.backlog.has_room_for(piece)
         {
             piece.data = Bytes::new();
         }
