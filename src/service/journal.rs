@@ -10,6 +10,7 @@ use super::calls;
 use super::failure::Failure;
 use super::http::Shared;
 use super::store::Change;
+use super::tags::BASE_KEY;
 use crate::consensus::Event;
 use crate::recording::Report;
 use crate::types::{ClientRequest, Entry, Payload, SessionCommand};
@@ -63,6 +64,13 @@ pub(super) async fn journal(
 
 /// Replaces the bytes of a command by text such as `x=1`.
 fn put_into_words(entry: &mut Entry) {
+    // No client has sent this, and it changes no key that a client can see.
+    if let Payload::Command(command) = &entry.payload
+        && Change::decode(command).is_some_and(|change| change.key == BASE_KEY)
+    {
+        entry.payload = Payload::Noop;
+    }
+
     if let Payload::Command(command) | Payload::SessionCommand(SessionCommand { command, .. }) =
         &mut entry.payload
     {
@@ -75,8 +83,8 @@ fn words(command: &Bytes) -> Bytes {
     let Some(Change { key, value, .. }) = Change::decode(command) else {
         return Bytes::from_static("…".as_bytes());
     };
-    if key == super::tags::BASE_KEY {
-        return Bytes::from_static(b"base of the ETags");
+    if key == BASE_KEY {
+        return Bytes::from_static(b"no-op");
     }
     let key = calls::text(&key);
     match value {
