@@ -175,8 +175,8 @@ fn not_started(error: &ServerError) -> CliError {
     let reason = match source {
         BeginError::Empty(node) => format!(
             "there is no data of {node} to continue from. Remove {node} from its cluster, and start a new \
-             server with --join and an empty folder. If it was the only one, use --found, and --restore \
-             for a backup"
+             server with --join and an empty folder. If it was the only one, use --found with an empty \
+             folder, and --restore for a backup"
         ),
         BeginError::OtherOrigin { node, stored, asked } => format!(
             "{node} is {stored}, not {asked}. Start it with the options of its first start, or use an empty folder"

@@ -25,15 +25,16 @@ use super::access::Access;
 use super::calls::CallLog;
 use super::downloads::Downloads;
 use super::failure::Failure;
+use super::keys::ReadLevel;
 use super::members::{add_member, demote, members, promote, remove_member, step_down, transfer};
 use super::metrics::Metrics;
-use super::tags::KnownTags;
+use super::tags::{self, KnownTags};
 use super::waiters::{self, Waiters};
 use super::{backup, journal, keys, refusals};
 use crate::consensus::RoleName;
 use crate::http_server;
 use crate::server::{Client, Shortage};
-use crate::types::{Address, ClusterId, LogIndex, NodeId, SessionId};
+use crate::types::{Address, ClusterId, LogIndex, NodeId};
 
 /// The most open client sessions.
 const SESSIONS_MAX: usize = 10_000;
@@ -167,6 +168,7 @@ impl Service {
         }
         let shared = Arc::new(shared);
         runtime.spawn(waiters::follow_store(Arc::clone(&shared), applied));
+        runtime.spawn(tags::draw_early(Arc::clone(&shared)));
         let router = router(Arc::clone(&shared));
         let answer = move |request, is_local| answer(Arc::clone(&shared), router.clone(), request, is_local);
         runtime.spawn(http_server::serve(listener, passed_on, stopping, answer));
@@ -291,15 +293,19 @@ async fn open_session(
         )));
     }
     let timeout = options.timeout.unwrap_or(600).clamp(1, 86_400);
+    let tags = shared.tags_for_write().await?;
     let session = shared.server.open_session(Duration::from_secs(timeout)).await?;
-    Ok(Json(json!({"session": session.number(), "timeout": timeout})))
+    Ok(Json(
+        json!({"session": tags.number_of_session(session), "timeout": timeout}),
+    ))
 }
 
 async fn close_session(
     State(shared): State<Arc<Shared>>,
     Path(session): Path<u64>,
 ) -> Result<StatusCode, Failure> {
-    shared.server.close_session(SessionId::new(session)).await?;
+    let tags = shared.tags(ReadLevel::Linearizable).await?;
+    shared.server.close_session(tags.session(session)).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

@@ -23,11 +23,12 @@ use super::conditions::Conditions;
 use super::failure::Failure;
 use super::http::Shared;
 use super::store::{Change, Listed, Outcome, Question, Value, size_of_pair};
+use super::tags::Tags;
 use super::waiters::{self, Waited};
 use crate::consensus::ReadWay;
 use crate::recording::{CallAction, CallEnd};
 use crate::server::{AskError, Done, ReadDone, Shortage};
-use crate::types::{LogIndex, SerialNumber, SessionCommand, SessionId};
+use crate::types::{LogIndex, SerialNumber, SessionCommand};
 
 /// The longest value that a client may write.
 const VALUE_MAX: usize = 16 << 20;
@@ -385,7 +386,7 @@ async fn change(
     let command = if has_room { change.encode() } else { NO_ROOM.into() };
     // The command has a copy of the value, and can wait for seconds.
     drop(change);
-    let done = propose(shared, command, session).await;
+    let done = propose(shared, command, session, tags).await;
     if let Some(open) = open {
         open.end(match &done {
             Ok(done) if matches!(Outcome::decode(&done.answer), Outcome::Changed { .. }) => CallEnd::Done,
@@ -416,11 +417,16 @@ async fn change(
     }
 }
 
-async fn propose(shared: &Shared, command: Bytes, session: Option<InSession>) -> Result<Done, Failure> {
+async fn propose(
+    shared: &Shared,
+    command: Bytes,
+    session: Option<InSession>,
+    tags: Tags,
+) -> Result<Done, Failure> {
     let ticket = match session {
         None => shared.server.propose_command(command),
         Some((session, serial, acknowledged)) => shared.server.propose_in(SessionCommand {
-            session,
+            session: tags.session(session),
             serial,
             acknowledged,
             command,
@@ -441,8 +447,8 @@ pub(super) const SESSION: &str = "raft-session";
 pub(super) const SERIAL: &str = "raft-serial";
 pub(super) const ACKNOWLEDGED: &str = "raft-acknowledged";
 
-/// The session, the serial number, and the serial number up to which the client has all answers.
-type InSession = (SessionId, SerialNumber, SerialNumber);
+/// The number of the session, the serial number, and the serial number up to which the client has all answers.
+type InSession = (u64, SerialNumber, SerialNumber);
 
 fn in_session(headers: &HeaderMap) -> Result<Option<InSession>, Failure> {
     let number = |name: &str| {
@@ -466,7 +472,7 @@ fn in_session(headers: &HeaderMap) -> Result<Option<InSession>, Failure> {
         (Some(session), Some(serial @ 1..)) => {
             let acknowledged = number(ACKNOWLEDGED)?.unwrap_or(1);
             Ok(Some((
-                SessionId::new(session),
+                session,
                 SerialNumber::new(serial),
                 SerialNumber::new(acknowledged),
             )))

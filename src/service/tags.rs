@@ -1,4 +1,5 @@
-//! The `ETag` of a value: the index of the entry that wrote it, plus a number of its cluster.
+//! The `ETag` of a value: the index of the entry that wrote it, plus a number of its cluster. The number of
+//! a session is made in the same way.
 //!
 //! A new cluster at the same address uses the same indices again, and a cache can't know (RFC 9110, 8.8.1).
 //! So a cluster draws a base before its first write. That is an ordinary change of a reserved key, which
@@ -6,8 +7,9 @@
 //! base, so that all its servers agree on the tags during an upgrade.
 
 use std::ops::Range;
-use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -16,7 +18,8 @@ use super::failure::Failure;
 use super::http::Shared;
 use super::keys::ReadLevel;
 use super::store::{Change, Condition, Question, Value};
-use crate::types::LogIndex;
+use crate::consensus::RoleName;
+use crate::types::{LogIndex, SessionId};
 
 /// No key from HTTP is this one, because it is not UTF-8.
 pub(super) const BASE_KEY: &[u8] = b"\xffraft-play base of tags";
@@ -44,8 +47,22 @@ impl Tags {
 
     /// Returns the `ETag` of the value that this entry wrote.
     pub(super) fn tag(self, written: LogIndex) -> String {
-        let has_base = (self.since..INDEX_END).contains(&written.number());
-        format!("\"{}\"", written.number() + if has_base { self.base } else { 0 })
+        format!("\"{}\"", self.number(written.number()))
+    }
+
+    /// Returns the number under which clients know a session. Its ID is the index of the entry that opened it.
+    pub(super) fn number_of_session(self, session: SessionId) -> u64 {
+        self.number(session.number())
+    }
+
+    /// Returns the session with this number. For that of another cluster, the result does not exist.
+    pub(super) fn session(self, number: u64) -> SessionId {
+        SessionId::new(self.index(number).map_or(number, LogIndex::number))
+    }
+
+    fn number(self, index: u64) -> u64 {
+        let has_base = (self.since..INDEX_END).contains(&index);
+        index + if has_base { self.base } else { 0 }
     }
 
     /// Returns the index for the number in a tag, or for an index. A tag of another cluster has none.
@@ -70,6 +87,18 @@ impl KnownTags {
     fn get(&self) -> Option<Tags> {
         let without_base = self.is_without_base.load(Ordering::Relaxed).then(Tags::default);
         self.with_base.get().copied().or(without_base)
+    }
+}
+
+/// Lets the first leader draw the base at once, so that the first write of a client need not wait for it.
+pub(super) async fn draw_early(shared: Arc<Shared>) {
+    while let Ok(status) = shared.server.status()
+        && shared.known_tags.get().is_none()
+    {
+        if status.role == RoleName::Leader {
+            drop(shared.tags_for_write().await);
+        }
+        tokio::time::sleep(Duration::from_millis(10)).await;
     }
 }
 
@@ -121,7 +150,9 @@ impl Shared {
     pub(super) async fn look_for_base(&self, level: ReadLevel) -> Result<(), Failure> {
         let known = &self.known_tags;
         if known.with_base.get().is_none() {
-            match self.ask(Question::Tags, level).await?.1 {
+            // A state machine that does not know the question has no base.
+            let done = self.query(Question::Tags.encode(), level).await?;
+            match serde_json::from_slice(&done.answer).unwrap_or((None, true)) {
                 (Some(tags), _) => drop(known.with_base.set(tags)),
                 (None, true) => known.is_without_base.store(true, Ordering::Relaxed),
                 (None, false) => {}

@@ -245,3 +245,21 @@ fn a_log_index_still_names_the_value_that_it_wrote() {
     assert_eq!(server.ask("PUT /kv/x", &[("If-Match", &tag)], "2").0, 204);
     assert_eq!(server.ask("PUT /kv/x", &[("If-Match", &tag)], "3").0, 412);
 }
+
+#[test]
+fn no_session_of_another_cluster_counts() {
+    let open = |server: &Single| server.json("POST /sessions")["session"].to_string();
+    let (old, server) = (open(&Single::with(&[])), Single::with(&[]));
+    let new = open(&server);
+
+    let write = |session| {
+        server
+            .ask(
+                "PUT /kv/x",
+                &[("Raft-Session", session), ("Raft-Serial", "1")],
+                "1",
+            )
+            .0
+    };
+    assert_eq!([write(&new), write(&old)], [201, 409]);
+}
