@@ -126,7 +126,7 @@ pub struct Typed<T> {
 enum Incompatible {
     #[error(
         "its command is `{command}`, but {mismatch}. Nothing is lost. Start a version of your program that \
-         reads this command: a new field needs `#[serde(default)]`, and an old one must stay. If no server \
+         reads this command: a new field needs `#[serde(default)]`, and an old one must keep its name and its type. If no server \
          has ever executed it, skip it with `Typed::default().skipping(LogIndex::new({index}))`"
     )]
     Command {
@@ -136,7 +136,7 @@ enum Incompatible {
     },
     #[error(
         "{0}. Start a version of your program that reads this state: a new field needs `#[serde(default)]`, \
-         and an old one must stay"
+         and an old one must keep its name and its type"
     )]
     Snapshot(Mismatch),
 }

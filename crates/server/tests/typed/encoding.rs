@@ -159,6 +159,20 @@ fn a_command_that_cannot_be_read_back_is_refused_by_name() {
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(untagged)]
+enum Overlapping {
+    Short { first: u8 },
+    Long { first: u8, second: u8 },
+}
+
+#[test]
+fn a_value_that_would_be_read_as_a_shorter_one_is_refused() {
+    round_trip(&Overlapping::Short { first: 1 }).unwrap();
+    let refusal = round_trip(&Overlapping::Long { first: 1, second: 2 }).unwrap_err();
+    assert!(refusal.contains("Overlapping` loses fields"), "{refusal}");
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "kind")]
 struct WriteOnly {
     #[serde(skip_deserializing)]

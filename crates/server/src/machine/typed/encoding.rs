@@ -45,6 +45,11 @@ pub(super) enum Mismatch {
     UnknownField(&'static str, String),
     #[error("`{0}` can't be decoded from its own encoding: {1}. Check its serde attributes")]
     OneWay(&'static str, ron::Error),
+    #[error(
+        "`{0}` loses fields when it is decoded from its own encoding. In an `untagged` enum, put the variant \
+         with more fields first"
+    )]
+    Lossy(&'static str),
 }
 
 impl From<Mismatch> for EncodingError {
@@ -69,10 +74,15 @@ pub(super) fn encoded(value: &impl Serialize) -> Result<Bytes, Mismatch> {
 /// Encodes a value, unless it could not be decoded again.
 pub(super) fn encoded_for_storage<V: Serialize + DeserializeOwned>(value: &V) -> Result<Bytes, Mismatch> {
     let bytes = encoded(value)?;
-    match read::<V>(&bytes) {
-        Ok(_) => Ok(bytes),
-        Err(error) => Err(Mismatch::OneWay(type_name::<V>(), error)),
+    let (again, ignored) = read::<V>(&bytes).map_err(|error| Mismatch::OneWay(type_name::<V>(), error))?;
+
+    // Serde ignores fields inside an `untagged` enum without a sign. The bytes may differ in their order, or in
+    // a field that is ignored on purpose, so only the number of fields is compared.
+    let fields = |text: &[u8]| text.iter().filter(|byte| **byte == b':').count();
+    if ignored.is_empty() && fields(&encoded(&again)?) < fields(&bytes) {
+        return Err(Mismatch::Lossy(type_name::<V>()));
     }
+    Ok(bytes)
 }
 
 /// Decodes a value for a reader that may leave out fields.
