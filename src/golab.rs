@@ -53,8 +53,8 @@ pub(crate) struct Hints {
 pub(crate) struct Probe {
     /// A question that the student must answer first. Empty if all is understood.
     question: String,
-    /// False if the log has a form that we can't read.
-    has_log: bool,
+    /// Why no program can be built, although the tests can be watched. Empty if one can.
+    unfit: String,
     /// For each struct: `meaning=field`.
     pub(crate) fields: BTreeMap<String, Vec<String>>,
     pub(crate) remarks: Vec<String>,
@@ -185,8 +185,11 @@ impl<'a> Lab<'a> {
 
     /// Writes the program for one server.
     pub(crate) fn write_program(&self, probe: &Probe, path: &Path) -> Result<(), String> {
-        if !probe.has_log {
-            return Err("a program needs a log that is a slice of structs, in `Raft` or in a struct in it, and the RPCs of Figure 2 with all their fields. `golab test` and `golab show` already work with your solution".to_owned());
+        if !probe.unfit.is_empty() {
+            return Err(format!(
+                "{}. `golab test` and `golab show` work with your solution",
+                probe.unfit
+            ));
         }
         let path = std::path::absolute(path).map_err(|error| format!("{}: {error}", path.display()))?;
         let flags = format!("-X {}.built={}", self.copy.hooks, probe.known);

@@ -11,6 +11,8 @@ import (
 	"slices"
 )
 
+const noHeartbeat = "no leader sent a heartbeat when raft-play tried three servers after a partition"
+
 // The meanings that elections do not need, in the Raft, in RequestVote and in AppendEntries.
 var (
 	ofLogInRaft   = []string{"log", "commitIndex"}
@@ -19,9 +21,13 @@ var (
 	ofLog         = slices.Concat(ofLogInRaft, ofLogInVote, ofLogInAppend)
 )
 
-// findMissingLog fills known.MissingLog and known.Kinds. It is for a solution that has applied nothing.
+// findMissingLog fills known.MissingLog. It is for a solution that has applied nothing.
 func (r *recogniser) findMissingLog() {
-	missing, kinds := "", map[string]string{}
+	if !r.firstVote.IsValid() {
+		return
+	}
+
+	missing := ""
 	look := func(v reflect.Value, meanings []string) {
 		for _, meaning := range meanings {
 			if missing == "" && !field(v, meaning).IsValid() {
@@ -29,21 +35,26 @@ func (r *recogniser) findMissingLog() {
 			}
 		}
 	}
-
 	look(r.cluster[0].rf, ofLogInRaft)
-	if call := r.firstVote; call.IsValid() {
-		kinds[pointee(call.Type()).Name()] = requestVote
-		look(call, ofLogInVote)
-	}
+	look(r.firstVote, ofLogInVote)
 	if call := r.heartbeat; call.args.IsValid() {
-		kinds[pointee(call.args.Type()).Name()] = appendEntries
 		look(call.args, ofLogInAppend)
 		look(call.reply, []string{"success"})
+	} else {
+		missing = noHeartbeat
 	}
+	known.MissingLog, known.VoteRequest = missing, pointee(r.firstVote.Type()).Name()
+}
 
-	if missing != "" {
-		known.MissingLog, known.Kinds = missing, kinds
+// kindWithoutLog is kindOf for requests whose fields can't tell.
+func kindWithoutLog(args reflect.Value) string {
+	switch {
+	case pointee(args.Type()).Name() == known.VoteRequest:
+		return requestVote
+	case field(args, "term").IsValid() && !field(args, "data").IsValid():
+		return appendEntries
 	}
+	return ""
 }
 
 // emptyLog returns what a meaning has in an empty log. It is not valid if the student's own field counts.
@@ -58,7 +69,10 @@ func emptyLog(meaning string) reflect.Value {
 }
 
 // lacksVerdict is true for the reply to a heartbeat whose `success` is missing, or is not set yet.
-func lacksVerdict(kind string) bool { return kind == appendEntries && known.LacksSuccess }
+// A program must give its own answer.
+func lacksVerdict(kind string) bool {
+	return kind == appendEntries && known.LacksSuccess && built == ""
+}
 
 // obeys is like agrees. Without a verdict, a reply refuses by its higher term.
 func obeys(kind string, args, reply reflect.Value) bool {

@@ -43,7 +43,7 @@ type message struct {
 func kindOf(args reflect.Value) string {
 	switch has := func(meaning string) bool { return field(args, meaning).IsValid() }; {
 	case known.MissingLog != "":
-		return known.Kinds[pointee(args.Type()).Name()]
+		return kindWithoutLog(args)
 	case has("prevLogIndex"):
 		return appendEntries
 	case has("data"):

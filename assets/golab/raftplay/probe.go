@@ -32,7 +32,6 @@ type sample struct{ args, reply reflect.Value }
 type prober struct {
 	cluster     []*server
 	isConnected bool
-	follower    string
 	// The last call of each kind, and the times at which the first server began an election.
 	samples   map[string]sample
 	elections []int64
@@ -44,8 +43,8 @@ type prober struct {
 // The texts of `unchecked` follow "Not checked:".
 var remarks, warnings, unchecked = []string{}, []string{}, []string{}
 
-// isReadable is false if the log has a form that a program can't report.
-var isReadable = true
+// unfit says why no program can be built from a solution that the tests can watch.
+var unfit string
 
 func warn(format string, values ...any) { warnings = append(warnings, fmt.Sprintf(format, values...)) }
 
@@ -62,7 +61,7 @@ func report(question string) {
 	}
 	learnt, _ := json.Marshal(known)
 	text, _ := json.Marshal(object{
-		"question": question, "has_log": isReadable, "fields": found, "remarks": remarks, "warnings": slices.Compact(warnings),
+		"question": question, "unfit": unfit, "fields": found, "remarks": remarks, "warnings": slices.Compact(warnings),
 		"unchecked": unchecked, "known": base64.StdEncoding.EncodeToString(learnt),
 	})
 	runtime.SimFrame(jsonFrame, text)
@@ -101,14 +100,23 @@ func probe() {
 	}
 	p.learnTimeouts()
 	leader := p.learnLeader()
-	if known.HidesLog || known.MissingLog != "" {
-		isReadable = false
+	if known.MissingLog != "" {
+		unfit = "a program needs a log, but " + known.MissingLog
+		report("")
+	} else if known.HidesLog {
+		unfit = "a program needs a log that is a slice of structs, in `Raft` or in a struct in it"
 		report("")
 	}
 	commits := p.learnLog(leader)
+	isEmpty := leader.lastIndex() == 0
+	known.LacksSuccess = isEmpty && !p.hasSuccess()
 	known.Saves = len(leader.saved().State) > 0 && os.Getenv("RAFT_PLAY_UNSAVED") == ""
 	if !known.Saves {
-		unchecked = append(unchecked, "saves, because a leader with entries has saved nothing")
+		reason := "a leader with entries has saved nothing"
+		if isEmpty {
+			reason = "`Start` appends nothing yet"
+		}
+		unchecked = append(unchecked, "saves, because "+reason)
 		remark("The Persister is not used. In a program, raft-play keeps term, vote and log through a crash")
 	} else if commits {
 		p.learnSnapshots(leader)
@@ -185,7 +193,7 @@ func (p *prober) carry(way link, method string, args, reply any) bool {
 }
 
 func (p *prober) learnStart(s *server) {
-	p.follower = valueOf(need(s.rf, "role"))
+	known.Follower = valueOf(need(s.rf, "role"))
 	known.TermShift = -number(need(s.rf, "currentTerm"))
 	if known.MissingLog != "" {
 		unchecked = append(unchecked, "logs, commits and saves, because "+known.MissingLog)
@@ -217,7 +225,7 @@ func (p *prober) learnCandidate(s *server, args reflect.Value) {
 		}
 		fail("a server in term %d asks for votes in term %d. Pre-votes are not supported", s.term(), term)
 	}
-	if role := valueOf(need(s.rf, "role")); role != p.follower {
+	if role := valueOf(need(s.rf, "role")); role != known.Follower {
 		known.Candidate = role
 	}
 	if int(s.vote()) != s.id {
@@ -230,7 +238,9 @@ func (p *prober) learnCandidate(s *server, args reflect.Value) {
 // learnTimeouts watches servers that can't reach each other.
 func (p *prober) learnTimeouts() {
 	pass(time.Minute, func() bool { return len(p.elections) > 12 })
-	if p.elections == nil {
+	if p.elections == nil && known.VoteRequest != "" {
+		fail("a server asks for votes, but its request has no higher term. A candidate must increment currentTerm first")
+	} else if p.elections == nil {
 		fail("no server asks for votes within a minute. Write the election first")
 	}
 	shortest := time.Minute
@@ -244,46 +254,61 @@ func (p *prober) learnTimeouts() {
 	remark("Election timeouts are %d ms or more. In a program, the clock runs %.1f times as fast as raft-play's", shortest.Milliseconds(), known.Speed)
 }
 
+// learnLeader returns nil if a solution without a log elects no leader.
 func (p *prober) learnLeader() *server {
 	p.isConnected = true
 	for range 100 {
 		pass(300*time.Millisecond, never)
 		for _, s := range p.cluster {
-			if got := await(s, "GetState"); got != nil && got[1].Bool() && p.samples[appendEntries].args.IsValid() {
+			hasBeaten := p.samples[appendEntries].args.IsValid() || known.MissingLog == noHeartbeat
+			if got := await(s, "GetState"); got != nil && got[1].Bool() && hasBeaten {
 				p.checkLeader(s, termOf(got[0]))
 				return s
 			}
 		}
 	}
-	fail("three servers were kept apart for some elections. Since they are connected, none has won one and sent heartbeats")
+
+	if known.MissingLog == "" || !p.samples[requestVote].args.IsValid() {
+		fail("raft-play has tried three servers after a partition. None has won an election and sent heartbeats")
+	}
+	p.checkMessages(1)
+	known.Leader = anyOther
 	return nil
 }
 
 func (p *prober) checkLeader(s *server, term int) {
 	role := valueOf(need(s.rf, "role"))
-	if role == p.follower || role == known.Candidate {
+	if role == known.Follower || role == known.Candidate {
 		ask(s.rf, "role", "the field with the usual name does not change when a server leads")
 	}
 	if s.term() != term {
 		ask(s.rf, "currentTerm", "the field with the usual name differs from GetState")
 	}
-	if reply := p.samples[appendEntries].reply; known.MissingLog != "" {
-		known.LacksSuccess = !field(reply, "success").IsValid() || !agrees(appendEntries, reply)
-	}
+	p.checkMessages(s.id)
+	known.Leader = role
+}
+
+// hasSuccess is true if the last heartbeat got a yes.
+func (p *prober) hasSuccess() bool {
+	reply := p.samples[appendEntries].reply
+	return field(reply, "success").IsValid() && agrees(appendEntries, reply)
+}
+
+func (p *prober) checkMessages(sender int) {
+	known.LacksSuccess = known.MissingLog != "" && !p.hasSuccess()
 	for _, kind := range []string{requestVote, appendEntries} {
 		call, meaning := p.samples[kind], verdictOf(kind)
-		if !known.HidesLog {
-			describeRequest(kind, call.args, s.id)
-		}
 		if lacksVerdict(kind) {
 			continue
+		}
+		if !known.HidesLog {
+			describeRequest(kind, call.args, sender)
 		}
 		if flag := need(call.reply, meaning); flag.Kind() != reflect.Bool && known.Yes[meaning] == "" && !strings.Contains(known.Mapping[meaning], "=") {
 			name := paths[place{plain(call.reply).Type(), meaning}].name
 			fail("which value of %s means yes? One reply had %s. If that is it, add --map %s=%s=%[2]s", name, valueOf(flag), meaning, name)
 		}
 	}
-	known.Leader = role
 }
 
 // learnLog returns false if the solution commits nothing yet.

@@ -22,18 +22,17 @@ var known struct {
 	Found map[string]string
 	// Yes has the value that means true, for flags that are no bool.
 	Yes map[string]string
-	// Values of the role.
-	Candidate, Leader string
+	// Values of the role. Leader is anyOther if no server has led.
+	Follower, Candidate, Leader string
 	// These are added to the student's numbers, to get those of the paper.
 	TermShift, IndexShift, LastIndexShift, SnapshotShift int
 	// Entries before the first real one, without and with a snapshot.
 	Dummies, SnapshotDummies int
 	// Snapshots is true if they are taken and their index is known, HidesLog if the log can't always be read.
 	Snapshots, HidesLog bool
-	// MissingLog names a field that the log still lacks. Then Kinds has the kind of each type of request,
-	// and LacksSuccess is true if the reply to a heartbeat does not say yes.
-	MissingLog   string
-	Kinds        map[string]string
+	// MissingLog says why the log counts as empty. VoteRequest then names the type of that request.
+	MissingLog, VoteRequest string
+	// LacksSuccess is true if a solution without entries does not say yes to a heartbeat.
 	LacksSuccess bool
 	// ShowsSnapshots is true if their terms are known, and Installs if their request is understood, too.
 	ShowsSnapshots, Installs bool
@@ -48,6 +47,8 @@ var known struct {
 	// Handlers has the method for each kind of request.
 	Handlers map[string]string
 }
+
+const anyOther = "\x00"
 
 type server struct {
 	id              int
@@ -143,7 +144,7 @@ func (s *server) vote() vote {
 
 func (s *server) role() string {
 	switch value := valueOf(need(s.rf, "role")); {
-	case value == known.Leader:
+	case value == known.Leader, known.Leader == anyOther && value != known.Follower && value != known.Candidate:
 		return "leader"
 	case value == known.Candidate, known.Candidate == "" && int(s.vote()) == s.id && s.followed != s.term():
 		return "candidate"

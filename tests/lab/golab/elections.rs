@@ -17,6 +17,24 @@ const DECLARED: [Change; 3] = [
     ),
 ];
 
+/// The structs of Figure 2 are complete, but no handler sets `Success`.
+const COMPLETE: [Change; 5] = [
+    (
+        "\tsync.Mutex\n",
+        "\tsync.Mutex\n\tlog []struct{ Term int }\n\tcommitIndex int\n",
+    ),
+    (
+        "Term, CandidateId int",
+        "Term, CandidateId, LastLogIndex, LastLogTerm int",
+    ),
+    ("{r.currentTerm, r.me}", "{r.currentTerm, r.me, 0, 0}"),
+    (
+        "Term, LeaderId int",
+        "Term, LeaderId, PrevLogIndex, PrevLogTerm, LeaderCommit int; Entries []struct{ Term int }",
+    ),
+    DECLARED[2],
+];
+
 fn lab(changes: &[Change]) -> TempDir {
     let mut files = source("threads");
     files.extend(source("elections"));
@@ -29,12 +47,12 @@ fn golab_checks_and_draws_elections_without_a_log() {
     if lacks_go() {
         return;
     }
-    for changes in [&[][..], &DECLARED] {
+    for changes in [&[][..], &DECLARED, &COMPLETE] {
         let right = lab(changes);
         let tested = run(&right, "golab test . --seeds 1..30");
         let told = tested.out + &tested.error;
         assert_eq!(tested.code, 0, "{told}");
-        assert!(told.contains("Not checked: logs, commits and saves"), "{told}");
+        assert!(told.contains("saves, because") && told.contains(" yet"), "{told}");
         assert!(!told.contains("--map") && !told.contains("WARN"), "{told}");
 
         let shown = run(&right, "golab show . --run TestElections --seed 1 --format text").out;
@@ -43,7 +61,7 @@ fn golab_checks_and_draws_elections_without_a_log() {
             "{shown}"
         );
         assert!(
-            !shown.contains("refuse") && !shown.contains("Violated"),
+            !shown.contains("refuse") && !shown.contains("rejects") && !shown.contains("Violated"),
             "{shown}"
         );
     }
@@ -64,5 +82,24 @@ fn golab_checks_and_draws_elections_without_a_log() {
     ] {
         let tested = run(lab(&[mistake]), "golab test . --seeds 1..200");
         assert!(tested.out.contains(words), "{}{}", tested.out, tested.error);
+    }
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn golab_draws_elections_that_fail() {
+    if lacks_go() {
+        return;
+    }
+    for (mistake, words) in [
+        (("= term, -1, ", "= term, r.votedFor, "), "denies"),
+        (("\t\t\tr.beat()\n", ""), "leads term"),
+        (("2*votes > len(r.peers)", "false"), "votes for"),
+    ] {
+        let shown = run(
+            lab(&[mistake]),
+            "golab show . --run TestElections --seed 1 --format text",
+        );
+        assert!(shown.out.contains(words), "{}{}", shown.out, shown.error);
     }
 }
