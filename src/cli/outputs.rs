@@ -17,7 +17,12 @@ pub(super) fn check(cli: &Cli) -> Result<(), CliError> {
 /// Returns an error if the name of an output promises another format.
 fn check_formats(cli: &Cli) -> Result<(), CliError> {
     let exports = match &cli.task {
-        Some(Task::Run(args)) => vec![(&args.lamport, Export::Picture)],
+        Some(Task::Run(args)) => vec![
+            (&args.lamport, Export::Picture),
+            (&args.save, Export::Text),
+            (&args.history, Export::Text),
+        ],
+        Some(Task::Possible(args)) => vec![(&args.save, Export::Text)],
         Some(Task::CheckHistory(args)) => vec![(&args.picture, Export::Picture)],
         Some(Task::Experiment(args)) => vec![(&args.svg, Export::Picture), (&args.csv, Export::Table)],
         Some(Task::Quiz(args)) => vec![(&args.sheet, Export::Sheet)],

@@ -38,6 +38,9 @@ pub(super) struct WithoutArgs {
 
 pub(super) fn without(args: &WithoutArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
     let prints = args.format.is_some() || args.save.is_some() || !std::io::stdout().is_terminal();
+    if let Some(path) = &args.save {
+        super::outputs::check_format(path, raft_play_files::__private::Export::Text)?;
+    }
     let stories = match (args.rule, prints) {
         #[cfg(feature = "tui")]
         (Some(rule), false) => {

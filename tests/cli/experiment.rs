@@ -171,7 +171,7 @@ fn the_start_of_a_value_keeps_the_settings_that_it_does_not_name() {
     let text = r#"(title: "t", measure: Terms(),
         start: (nodes: 3, settings: (heartbeat_ms: 20, pre_vote: On, link: (loss_ppm: 5, latency_ms: (1, 2)))),
         vary: [
-            (name: "a", values: [(name: "own", start: (nodes: 5, settings: (
+            (name: "a", values: [(name: "own", start: (nodes: 3, settings: (
                 pre_vote: Off, // The default, but (not) the common one.
                 link: (loss_ppm: 7),
             )))]),
@@ -181,10 +181,14 @@ fn the_start_of_a_value_keeps_the_settings_that_it_does_not_name() {
     let expected = save::parse(expected, "expected").unwrap().image.settings;
 
     let experiment = Experiment::parse(text, "t").unwrap();
-    for (case, nodes) in experiment.cases.iter().zip([5, 2, 4]) {
+    for (case, nodes) in experiment.cases.iter().zip([3, 2, 4]) {
         let image = experiment.trial(case, 1).unwrap().image;
         assert_eq!((image.nodes.len(), &image.settings), (nodes, &expected));
     }
+
+    let hidden = text.replace("\"own\", start: (nodes: 3", "\"own\", start: (nodes: 5");
+    let error = Experiment::parse(&hidden, "t").unwrap_err().to_string();
+    assert!(error.contains("would replace the servers"), "{error}");
 }
 
 /// A command that is not possible ends the experiment, and the error names the trial.

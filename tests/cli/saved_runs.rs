@@ -266,6 +266,10 @@ fn no_file_gets_the_name_of_another_format() {
     for (command, file, format) in [
         (":export", "a.png", ".svg"),
         (":lamport", "a.PDF", ".svg"),
+        (":script", "a.pdf", ".ron"),
+        (":share", "a.png", ".txt"),
+        ("run --history", "a.csv", ".ron"),
+        ("possible figure-7 S1 leads next --save", "a.svg", ".ron"),
         ("run --lamport", "a.png", ".svg"),
         ("check-history h.ron --picture", "a.jpg", ".svg"),
         ("experiment split-votes --trials 1 --svg", "a.pdf", ".svg"),

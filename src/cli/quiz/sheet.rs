@@ -20,7 +20,8 @@ td { width: 2em; border: 1px solid; text-align: center; font-weight: bold; print
 pub(super) fn questions(exercises: &[Item]) -> String {
     const NAME: &str = "<p>Name: ______________________________</p>";
     let about_logs = "<p>Each box is an entry and shows its term. All servers \
-        are followers and voters, and no message is in flight. Later, servers can crash and messages can be lost.</p>";
+        are followers and voters, and no message is in flight. Later, servers can crash and messages can be lost. \
+        A new leader need not append a no-op. An entry is committed for sure if it can never be lost.</p>";
     let servers = "<p>If you are a server, follow Figure 2 of the paper. There, a log lists the terms of its entries, from index 1.</p>";
     let introduction = match exercises.iter().filter_map(drill::of_item).count() {
         0 => format!("{NAME}\n{about_logs}"),

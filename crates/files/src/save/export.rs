@@ -1,4 +1,4 @@
-//! The formats of files for other programs. These go by the extension, so it must not name another format.
+//! The formats of the files that commands write. Other programs go by the extension, so it must not name another format.
 
 use std::path::Path;
 
@@ -7,7 +7,7 @@ const FORMATS: &str = "apng avif bmp eps gif heic jpeg jpg png ps svg tif tiff w
                        doc docx htm html key md odp odt pdf ppt pptx rtf tex txt \
                        csv json numbers ods ron tsv xls xlsx yaml zip";
 
-/// A kind of file that is written for another program.
+/// A kind of file that a command writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Export {
     /// SVG.
@@ -16,6 +16,8 @@ pub enum Export {
     Sheet,
     /// CSV.
     Table,
+    /// A save, a script, a history or a code. This program reads it under any name.
+    Text,
 }
 
 /// A name that promises another format than the one that would be written.
@@ -38,6 +40,7 @@ impl Export {
             Self::Picture => &["svg"],
             Self::Sheet => &["html", "htm"],
             Self::Table => &["csv", "txt"],
+            Self::Text => &["ron", "txt", "json", "md", "yaml"],
         };
         let extension = path.extension().unwrap_or_default();
         let extension = extension.to_string_lossy().to_lowercase();
@@ -58,6 +61,7 @@ impl Export {
             Self::Picture => ("a picture", ".svg, which slides and browsers can show"),
             Self::Sheet => ("a sheet", ".html. A browser can print it, also as a PDF"),
             Self::Table => ("a table", ".csv, which spreadsheets can open"),
+            Self::Text => ("this text", ".ron, or .txt for a share code"),
         }
     }
 }

@@ -10,13 +10,28 @@ use super::{SaveError, Template, place_of, shipped_text, typed};
 ///
 /// # Errors
 ///
-/// If the save is invalid or does not exist.
+/// If the save is invalid or does not exist, or if it would hide the servers of a start after the first.
 pub fn start_after(
     earlier: &[&RawValue],
     start: &RawValue,
     text: &str,
     name: &str,
 ) -> Result<Template, SaveError> {
+    let kept = [earlier.first().copied(), Some(start)].map(|start| start.map(without_settings));
+    if earlier
+        .iter()
+        .any(|start| !kept.contains(&Some(without_settings(start))))
+    {
+        return Err(SaveError::Scene {
+            name: name.to_owned(),
+            place: place_of(text, "vary"),
+            problem:
+                "two properties have their own `start`, and the second would replace the servers of the \
+                      first. Put the one that varies the servers last, and give the other the common servers"
+                    .to_owned(),
+        });
+    }
+
     let settings_of = |start: &&RawValue| {
         let save = without_comments(start.get_ron());
         let (_, settings) = fields(&save)?.into_iter().find(|(name, _)| *name == "settings")?;
@@ -39,6 +54,17 @@ pub fn start_after(
         let own_error = Template::parse_start(start, text, name).err();
         own_error.unwrap_or_else(|| typed::at_start(error, place_of(text, "start")))
     })
+}
+
+/// Returns what a start says beyond its settings, without blanks.
+fn without_settings(start: &RawValue) -> String {
+    let text = without_comments(start.get_ron()).replace(char::is_whitespace, "");
+    let Some(mut fields) = fields(&text) else {
+        return text;
+    };
+    fields.retain(|(name, _)| *name != "settings");
+    fields.sort_unstable();
+    format!("{fields:?}")
 }
 
 /// Returns a value, with the fields of `below` that it lacks, at any depth.

@@ -169,7 +169,7 @@ impl<S: MachineStore> Desk<S> {
         recording: Recording<'_>,
         state: Option<Fingerprint>,
     ) -> Result<PathBuf, Refusal> {
-        let path = self.store.files().path(name, "ron");
+        let path = checked(self.store.files().path(name, "ron"), Export::Text)?;
         let mut script = script_of(recording);
         let earlier = self.task.as_ref().and_then(|homework| {
             let earlier = self.store.files().script(&path);
@@ -463,7 +463,7 @@ macro_rules! library_for {
         }
 
         fn write(&mut self, name: &str, text: &str) -> Result<PathBuf, Refusal> {
-            let path = self.store.files().path(name, "txt");
+            let path = checked(self.store.files().path(name, "txt"), Export::Text)?;
             self.store.files_mut().write(&path, text, Overwrite::No)
         }
 
@@ -626,11 +626,16 @@ impl<M: Inspect + Default, S: Store> Library<NarratedWorld<M>> for Desk<StoreFor
 
 /// Writes an SVG image to a file that the user has named.
 pub(crate) fn write_picture(store: &mut impl Store, name: &str, svg: &str) -> Result<PathBuf, Refusal> {
-    let path = store.path(name, "svg");
-    Export::Picture
+    let path = checked(store.path(name, "svg"), Export::Picture)?;
+    store.write(&path, svg, Overwrite::No)
+}
+
+/// Refuses the name of another format.
+fn checked(path: PathBuf, export: Export) -> Result<PathBuf, Refusal> {
+    export
         .check(&path)
         .map_err(|error| Refusal::Failed(error.to_string()))?;
-    store.write(&path, svg, Overwrite::No)
+    Ok(path)
 }
 
 /// Draws the screen again as an SVG image.

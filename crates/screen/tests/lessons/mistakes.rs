@@ -155,3 +155,16 @@ fn only_the_first_lines_of_a_lesson_are_its_header() {
         assert_eq!(found[1..], expected);
     }
 }
+
+#[test]
+fn a_slide_directly_above_a_rule_is_no_silent_heading() {
+    let parts = |text| read(text).parts.len();
+    assert_eq!(parts("One\n\n---\nTwo\n---\nThree\n"), 1);
+    assert_eq!(parts("One\n\nTwo\n---\nThree\n"), 2);
+
+    let found = findings("---\na: b\n---\nOne\n---\nTwo\n");
+    assert!(
+        found.iter().any(|it| it.contains("This is a heading")),
+        "{found:?}"
+    );
+}

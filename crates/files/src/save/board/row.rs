@@ -83,7 +83,7 @@ impl Row {
         if log.trim().is_empty() {
             return Err(RowError::Missing);
         }
-        if has_pairs(log) {
+        if has_pairs(log) || has_joined_pairs(log) {
             return Err(RowError::Pairs);
         }
 
@@ -95,7 +95,7 @@ impl Row {
             },
             limits,
             has_ended: false,
-            has_begun: log.contains('['),
+            has_begun: log.replace(' ', "").contains("[]"),
             has_numbers_as_commands: has_numbers_as_commands(log),
         };
         if !reader.row.is_unknown {
@@ -329,6 +329,19 @@ fn with_equals_for_arrows(text: &str) -> String {
         }
     }
     written
+}
+
+/// True for `1(1) 2(1)` and `1,1 2,1`. Without spaces between them, `1,1` is a list of terms.
+fn has_joined_pairs(text: &str) -> bool {
+    let is_pair = |one, other| is_number(one) && is_number(other);
+    let has_bracket = |word: &str| {
+        let (one, rest) = word.split_at(word.find(['(', '[', '{']).unwrap_or(0));
+        pieces::inside(rest).is_some_and(|other| is_number(one) && is_number(other))
+    };
+    let has_comma = |word| str::split_once(word, ',').is_some_and(|(one, other)| is_pair(one, other));
+
+    pieces::words(text).into_iter().any(has_bracket)
+        || text.split_whitespace().filter(|word| has_comma(word)).count() > 1
 }
 
 /// True if a log has its entries as pairs of numbers in brackets, with or without a command.

@@ -38,6 +38,9 @@ struct Reader<'a> {
     text: &'a str,
     line_ends: Vec<usize>,
     events: OffsetIter<'a>,
+    /// True if rules separate the slides. One directly below a paragraph then makes no heading of it.
+    has_rules: bool,
+    has_header: bool,
     outline: Outline,
 }
 
@@ -60,9 +63,11 @@ pub(super) fn outline(text: &str) -> Outline {
         text,
         line_ends: text.match_indices('\n').map(|(place, _)| place).collect(),
         events: Parser::new_ext(text, options).into_offset_iter(),
+        has_rules: Parser::new_ext(text, options).any(|event| event == Event::Rule),
+        has_header: !header.is_empty(),
         outline: Outline::default(),
     };
-    if !header.is_empty() {
+    if reader.has_header {
         reader.hide(1, "The header between the `---` is not shown");
     }
     while let Some((event, range)) = reader.events.next() {
@@ -99,7 +104,19 @@ impl Reader<'_> {
             return self.hide(line, "A rule is not shown. `##` begins a part");
         };
 
+        let is_above_rule =
+            matches!(tag, Tag::Heading { .. }) && self.text[range.clone()].trim_end().ends_with("\n---");
+        if is_above_rule && self.has_header && !self.has_rules {
+            self.hide(
+                line,
+                "This is a heading, because `---` follows it. For a slide, put an empty line between them",
+            );
+        }
+
         let element = match tag {
+            Tag::Heading { .. } if is_above_rule && self.has_rules => Ok(Element::Paragraph(
+                self.pieces().into_iter().map(|piece| piece.text).collect(),
+            )),
             Tag::CodeBlock(kind) if is_raft(&kind) => Ok(self.block(range)),
             Tag::Paragraph | Tag::Heading { .. } | Tag::List(_) | Tag::BlockQuote(_) => {
                 let pieces = self.pieces();
