@@ -107,10 +107,10 @@ mod queues {
                 Request::Nack { receipt } => self.put_back(receipt),
                 Request::ReturnAll => {
                     let mut receipts: Vec<u64> = self.taken.keys().copied().collect();
-                    receipts.sort();
-                    receipts
-                        .into_iter()
-                        .for_each(|receipt| drop(self.put_back(receipt)));
+                    receipts.sort_unstable();
+                    for receipt in receipts {
+                        self.put_back(receipt);
+                    }
                     Reply::Done
                 }
             }

@@ -39,7 +39,7 @@ use crate::machine::{AnswerFile, StateMachine};
 use crate::network::links::{ClosedLinks, Links, PeerVersions};
 use crate::network::transport::Transport;
 use crate::node::cache::Cache;
-use crate::node::{Effects, Node, NodeError, StartError};
+use crate::node::{Effects, Node, StartError};
 use crate::observer::TracingObserver;
 use crate::options::ServerOptions;
 use crate::reporting::journal::Journal;
@@ -418,12 +418,7 @@ impl Server {
                     let joined = synced.and(worked);
                     joined.map_err(|panic| ServerFailure::of_panic(&*panic))
                 }
-                Ok(Err(error)) => {
-                    if let Some(NodeError::<S::Error>::Machine(_)) = error.downcast_ref() {
-                        end.0.note_machine_failure();
-                    }
-                    Err(ServerFailure::Failed(error.to_string()))
-                }
+                Ok(Err(error)) => Err(ServerFailure::Failed(error.to_string())),
                 Err(panic) => Err(ServerFailure::of_panic(&*panic)),
             };
             let reason = ended.as_ref().err().map(ServerFailure::to_string);

@@ -34,7 +34,7 @@ use crate::identity::newcomers::Newcomers;
 use crate::machine::StateMachine;
 use crate::network::links::Links;
 use crate::network::transport::Transport;
-use crate::node::{ClientAnswer, Effects, Node, NodeInput, ROUTES_MOST, Worked};
+use crate::node::{ClientAnswer, Effects, Node, NodeError, NodeInput, ROUTES_MOST, Worked};
 use crate::observer::TracingObserver;
 use crate::reporting::journal::{Journal, JournalPage};
 use crate::reporting::report::Reporter;
@@ -134,6 +134,11 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     /// the store last.
     pub(crate) fn run(mut self) -> Result<Node<M, S>, Failure> {
         let ended = self.serve();
+        if let Err(error) = &ended
+            && let Some(NodeError::<S::Error>::Machine(_)) = error.downcast_ref()
+        {
+            self.watch.note_machine_failure();
+        }
         self.answer_rest();
         ended.map(|()| self.node)
     }

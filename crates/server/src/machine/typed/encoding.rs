@@ -78,7 +78,7 @@ pub(super) fn encoded_for_storage<V: Serialize + DeserializeOwned>(value: &V) ->
 
     // Serde ignores fields inside an `untagged` enum without a sign. The bytes may differ in their order, or in
     // a field that is ignored on purpose, so only the number of fields is compared.
-    let fields = |text: &[u8]| text.iter().filter(|byte| **byte == b':').count();
+    let fields = |text: &[u8]| text.split(|byte| *byte == b':').count();
     if ignored.is_empty() && fields(&encoded(&again)?) < fields(&bytes) {
         return Err(Mismatch::Lossy(type_name::<V>()));
     }
