@@ -26,8 +26,8 @@ A log is the terms of its entries, `-` is an empty one, and `?` an unknown one.
 t4 adds a current term, and c2 a commit index.
 `down` and `leader` can follow. Without terms, the answer that exams expect comes first.
 
-Exit codes: 0 for each answer: yes, no, never or unknown; 2 a wrong command line or file, or a question
-that is not understood.";
+Exit codes: 0 for each answer: yes, no, never or unknown; 2 a wrong command line or file, or a
+question that is not understood.";
 
 /// Options of a question.
 #[derive(Clone, Debug, Args)]
