@@ -304,8 +304,13 @@ func (p *prober) checkMessages(sender int) {
 		if !known.HidesLog {
 			describeRequest(kind, call.args, sender)
 		}
-		if flag := need(call.reply, meaning); flag.Kind() != reflect.Bool && known.Yes[meaning] == "" && !strings.Contains(known.Mapping[meaning], "=") {
-			name := paths[place{plain(call.reply).Type(), meaning}].name
+
+		flag, reply := need(call.reply, meaning), plain(call.reply).Type()
+		name := paths[place{reply, meaning}].name
+		if own, isOwn := reply.FieldByName(name); isOwn && !own.IsExported() {
+			fail("no RPC carries the field `%s` of %s, because its name begins with a lower-case letter", name, reply.Name())
+		}
+		if flag.Kind() != reflect.Bool && known.Yes[meaning] == "" && !strings.Contains(known.Mapping[meaning], "=") {
 			fail("which value of %s means yes? One reply had %s. If that is it, add --map %s=%s=%[2]s", name, valueOf(flag), meaning, name)
 		}
 	}

@@ -286,6 +286,8 @@ func (h *handling) checkBallot(isAccepted bool) {
 	switch {
 	case before.term == after.term && before.vote != 0 && after.vote == 0:
 		h.breaks("RecordVote", scope{term: after.term}, "clears its vote for S%d at %s, although it stays in term %d", before.vote, h.kind, after.term)
+	case h.kind == requestVote && !isAccepted && !isOutdated && after.term > before.term && after.vote != 0 && after.vote == before.vote:
+		h.breaks("ResetVote", scope{term: after.term}, "refuses a vote in term %d, and still has its vote of term %d", after.term, before.term)
 	case h.kind == requestVote && isAccepted && isNewVote && before.lastTerm > 0 && isOutdated:
 		h.breaks("UpToDateCheck", scope{term: h.term, first: 1, last: before.last},
 			"votes for a log that ends with entry %d of term %d, but its own ends with entry %d of term %d",

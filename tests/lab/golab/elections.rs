@@ -92,7 +92,11 @@ fn golab_draws_elections_that_fail() {
         return;
     }
     for (mistake, words) in [
-        (("= term, -1, ", "= term, r.votedFor, "), "denies"),
+        (
+            ("= term, -1, ", "= term, r.votedFor, "),
+            "still has its vote of term",
+        ),
+        (("VoteGranted", "voteGranted"), "begins with a lower-case letter"),
         (("\t\t\tr.beat()\n", ""), "leads term"),
         (("2*votes > len(r.peers)", "false"), "votes for"),
     ] {
@@ -100,6 +104,7 @@ fn golab_draws_elections_that_fail() {
             lab(&[mistake]),
             "golab show . --run TestElections --seed 1 --format text",
         );
-        assert!(shown.out.contains(words), "{}{}", shown.out, shown.error);
+        let told = shown.out + &shown.error;
+        assert!(told.contains(words), "{told}");
     }
 }
