@@ -187,12 +187,15 @@ async fn read(shared: &Shared, key: Bytes, head: &request::Parts) -> Result<Resp
     let Query(options) = Query::<ReadOptions>::try_from_uri(&head.uri)?;
     let conditions = Conditions::of(&head.headers)?;
     let wait = Duration::from_secs(options.wait.unwrap_or(60)).min(WAIT_MAX);
-    let Some(after) = options.after else {
+    let after = match options.after {
+        Some(after) => shared.index_to_wait_after(after, options.read).await?,
+        None => None,
+    };
+    let Some(after) = after else {
         let (applied, value) = read_now(shared, key.clone(), options.read).await?;
         return answer(shared, key, applied, value, &conditions).await;
     };
 
-    let after = shared.index_to_wait_after(after, options.read).await?;
     match waiters::next_change(shared, &key, (after, options.read), wait, head.extensions.get()).await? {
         Waited::Changed(applied, value) => answer(shared, key, applied, value, &conditions).await,
         Waited::Unchanged(applied) => {

@@ -127,23 +127,21 @@ impl Shared {
         self.tags(ReadLevel::Linearizable).await
     }
 
-    /// Reads the `after` of a wait: an index, or the number in a tag. With a tag of another cluster, the
-    /// client has seen nothing of this one.
+    /// Reads the `after` of a wait: an index, or the number in a tag. Returns `None` for a tag of another
+    /// cluster, whose client needs the current state at once.
     pub(super) async fn index_to_wait_after(
         &self,
         after: u64,
         level: ReadLevel,
-    ) -> Result<LogIndex, Failure> {
+    ) -> Result<Option<LogIndex>, Failure> {
         if !(BASES.start..BASES.end + INDEX_END).contains(&after) {
-            return Ok(LogIndex::new(after));
+            return Ok(Some(LogIndex::new(after)));
         }
 
         // The tags of two clusters can have overlapping ranges, but no server lags this far behind.
         let last = self.server.status()?.last;
         let index = self.tags(level).await?.index(after);
-        Ok(index
-            .filter(|index| index.since(last) < 1 << 32)
-            .unwrap_or_default())
+        Ok(index.filter(|index| index.since(last) < 1 << 32))
     }
 
     /// A cluster without a base can still get one, if all its keys are deleted.

@@ -231,6 +231,7 @@ fn no_tag_of_another_cluster_matches() {
     assert_eq!(server.ask("PUT /kv/x", &[("If-Match", &old)], "").0, 412);
     let wait = format!("GET /kv/x?wait=0&after={}", old.trim_matches('"'));
     assert_eq!(server.ask(&wait, &[], ""), read);
+    assert_eq!(server.ask(&wait.replace("/x", "/gone"), &[], "").0, 404);
     assert_eq!(
         server.json("GET /kv")["keys"],
         serde_json::json!([{"key": "x", "etag": new, "bytes": 3}])
