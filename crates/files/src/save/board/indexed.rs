@@ -159,10 +159,25 @@ impl<'a> Entry<'a> {
     fn of(word: &'a str) -> Option<Self> {
         let inner = pieces::inside(word).unwrap_or(word);
         let (one_label, one, rest) = field(inner)?;
+
+        // The command can stand between the two, as in `2:x=1:t3`.
+        if let Some((command, last)) = rest.strip_prefix(':').and_then(|rest| rest.rsplit_once(':'))
+            && let ("", Some(("t", term, ""))) = (one_label, field(last))
+            && !matches!(field(command), Some(("t", ..)))
+        {
+            return Some(Self {
+                word,
+                index: one,
+                term,
+                command,
+                shape: Shape::Certain,
+            });
+        }
+
         let joined = rest.trim_start_matches([':', '@', ',', ' ']);
         let joint = rest[..rest.len() - joined.len()].trim();
         let (other_label, other, rest) = field(pieces::inside(joined).unwrap_or(joined))?;
-        if rest.starts_with(|next| !":, ".contains(next)) {
+        if rest.starts_with(|next| !":, (".contains(next)) {
             return None;
         }
 
@@ -183,6 +198,7 @@ impl<'a> Entry<'a> {
             _ => Shape::Certain,
         };
         let command = rest.trim_matches([':', ',', ' ']);
+        let command = pieces::inside(command).unwrap_or(command);
         Some(Self {
             word,
             index,

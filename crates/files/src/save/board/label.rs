@@ -129,6 +129,10 @@ pub(super) fn labelled(text: &str) -> Result<(Label, &str), RowError> {
     }
 
     // A name needs no colon if it can't be anything else.
+    let numbered = text.split_once(')').filter(|(number, _)| is_number(number));
+    if let Some((number, rest)) = numbered {
+        return Ok((Label::of(number).unwrap_or_default(), rest));
+    }
     let end = match text.find(')') {
         Some(at @ 1..=2)
             if text[..at]

@@ -122,6 +122,7 @@ fn entries_can_have_indices() {
 
     for (text, expected) in [
         ("[1:t2 x=3] 2:t2:add / [1:t2]", "S1: 2<x=3> 2<add> / S2: 2<x=3>"),
+        ("[1:t2(x=1)] [2:y=2:t3] / -", "S1: 2<x=1> 3<y=2> / S2:"),
         ("S1: [1:t1] [2:t3] S2: [1:t1]", "S1: 1 3 / S2: 1"),
         ("[1:T1] [2:T1] / [1:T1]", "S1: 1 1 / S2: 1 (ReadAsIndexAndTerm)"),
         ("1:T1 2:T2 / 1:T1", "S1: 1<T1> 2<T2> / S2: 1<T1>"),
@@ -137,6 +138,7 @@ fn entries_can_have_indices() {
 fn names_and_roles_can_stand_before_a_log() {
     for (text, expected) in [
         ("S0: 1 / S1: 1 1", "S0: 1 / S1: 1 1"),
+        ("1) 1 2\n2) 1", "S1: 1 2 / S2: 1"),
         ("P2 1 1\nP1 1", "P1: 1 / P2: 1 1"),
         (
             "leader for term 8: 1 6\n(a) 1\nb) 1",
