@@ -191,6 +191,10 @@ fn golab_explains_a_commit_without_a_majority_or_says_why_it_can_not() {
 
     let keeps_vote = lab(&[("r.Term, r.VotedFor, r.role = term, -1,", "r.Term, r.role = term,")]);
     let out = run(&keeps_vote, "golab test .").out;
+    assert_has(&out, &["FAIL", "still has its vote of term", "Not checked: logs"]);
+
+    let never_campaigns = lab(&[("time.Now().After(r.deadline)", "false")]);
+    let out = run(&never_campaigns, "golab test .").out;
     assert_has(&out, &["FAIL", "Not checked: Figure 2"]);
 }
 
