@@ -35,7 +35,7 @@ impl Conditions {
         })
     }
 
-    /// Returns the same as a condition of the store, if there is one.
+    /// Returns the equivalent condition of the store, or `None` if that needs a read first.
     pub(super) fn direct(&self, tags: Tags) -> Option<Condition> {
         match (&self.required, &self.excluded) {
             (None, None) => Some(Condition::None),

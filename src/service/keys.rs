@@ -450,7 +450,8 @@ pub(super) const SESSION: &str = "raft-session";
 pub(super) const SERIAL: &str = "raft-serial";
 pub(super) const ACKNOWLEDGED: &str = "raft-acknowledged";
 
-/// The number of the session, the serial number, and the serial number up to which the client has all answers.
+/// The number of the session, the serial number, and the serial number up to which the client has all
+/// answers.
 type InSession = (u64, SerialNumber, SerialNumber);
 
 fn in_session(headers: &HeaderMap) -> Result<Option<InSession>, Failure> {

@@ -50,7 +50,8 @@ impl Tags {
         format!("\"{}\"", self.number(written.number()))
     }
 
-    /// Returns the number under which clients know a session. Its ID is the index of the entry that opened it.
+    /// Returns the number under which clients know a session. Its ID is the index of the entry that opened
+    /// it.
     pub(super) fn number_of_session(self, session: SessionId) -> u64 {
         self.number(session.number())
     }
@@ -75,7 +76,7 @@ impl Tags {
     }
 }
 
-/// What a server has learnt about the tags of its cluster, so that it need not ask for each request.
+/// A server's cache of its cluster's tags. It saves a query for each request.
 #[derive(Debug, Default)]
 pub(super) struct KnownTags {
     with_base: OnceLock<Tags>,
@@ -120,7 +121,7 @@ impl Shared {
                 condition: Condition::Missing,
                 value: Some(Bytes::copy_from_slice(&fastrand::u64(BASES).to_be_bytes())),
             };
-            // Whatever becomes of it, the client's own write has had no effect.
+            // Even if the outcome of this is unknown, the client's own write has had no effect.
             let drawn = self.server.propose_command(draw.encode()).await;
             drawn.map_err(|error| Failure::unavailable(error.to_string()))?;
         }

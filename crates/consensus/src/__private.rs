@@ -1,5 +1,7 @@
 //! Items for the other crates of raft-play. This module is no API: it can change in any release.
 
+pub use crate::extensions::safeguards::compact_through_snapshot;
+pub use crate::extensions::setbacks::take_failing_follower;
 pub use crate::extensions::throttle::Room;
 pub use crate::rule::pitfall::{AnyRule, Pitfall};
 pub use crate::rule::plain::{is_plain_figure_2, with_plain_figure_2};

@@ -14,7 +14,7 @@ pub(crate) mod reads;
 pub(crate) mod safeguards;
 mod screening;
 mod sessions;
-mod setbacks;
+pub(crate) mod setbacks;
 pub(crate) mod snapshots;
 pub(crate) mod throttle;
 mod time_limits;

@@ -115,7 +115,7 @@ impl Cluster {
     ///
     /// # Panics
     ///
-    /// Panics with their reason if so many servers have failed that there can be no leader.
+    /// If too few servers are left to elect a leader. The message says why the others have failed.
     pub fn wait_for_leader(&self) -> &Server {
         loop {
             let leads = |server: &&Server| {

@@ -82,14 +82,6 @@ impl Raft {
         }
     }
 
-    /// Removes all entries that the snapshot covers, even if a follower needs them. This is no API.
-    #[doc(hidden)]
-    pub fn __private_compact_through_snapshot(&mut self) {
-        if let Some(snapshot) = &self.state.persistent.snapshot {
-            self.compact_log(snapshot.last, Arc::clone(&snapshot.configuration));
-        }
-    }
-
     fn is_disk_short(&self) -> bool {
         self.safeguards
             .as_ref()
@@ -307,5 +299,12 @@ impl Raft {
         needed
             .filter(|&after| after >= log.base().index && log.weight_between(after, last) <= most)
             .min()
+    }
+}
+
+/// Removes all entries that the snapshot covers, even if a follower needs them.
+pub fn compact_through_snapshot(raft: &mut Raft) {
+    if let Some(snapshot) = &raft.state.persistent.snapshot {
+        raft.compact_log(snapshot.last, Arc::clone(&snapshot.configuration));
     }
 }

@@ -78,10 +78,9 @@ impl Raft {
             .zip(leader.peers.get(&follower))
             .is_some_and(|(setback, progress)| progress.heard < setback.until)
     }
+}
 
-    /// Returns a follower that repeatedly fails to store a snapshot, once. This is no API.
-    #[doc(hidden)]
-    pub fn __private_take_failing_follower(&mut self) -> Option<NodeId> {
-        self.safeguards.as_mut()?.setbacks.untold.pop()
-    }
+/// Returns a follower that repeatedly fails to store a snapshot, once.
+pub fn take_failing_follower(raft: &mut Raft) -> Option<NodeId> {
+    raft.safeguards.as_mut()?.setbacks.untold.pop()
 }

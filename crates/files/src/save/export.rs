@@ -1,4 +1,5 @@
-//! The formats of the files that commands write. Other programs go by the extension, so it must not name another format.
+//! The formats of the files that commands write. Other programs go by the extension, so it must not name
+//! another format.
 
 use std::path::Path;
 

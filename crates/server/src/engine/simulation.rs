@@ -7,7 +7,7 @@
 //! 1. Faults come and go.
 //! 2. All faults end. Each server must catch up. With a cache, it may need at most two restores.
 //! 3. The disks have room for the state, but hardly for the log. Writes must resume without an operator.
-//! 4. Some faults come for ever. The healthy majority must serve.
+//! 4. Some faults never end. The healthy majority must serve.
 //!
 //! No server may exceed its memory limit, stop by itself, or give a wrong answer.
 

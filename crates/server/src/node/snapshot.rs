@@ -35,6 +35,7 @@ use bytes::{BufMut, Bytes, BytesMut};
 
 use super::budget::Timing;
 use super::{Backoff, ClientAnswer, Effects, Node, NodeError};
+use crate::consensus::__private::take_failing_follower;
 use crate::consensus::durable::{SnapshotWriter, Store};
 use crate::consensus::{Input, Observer};
 use crate::machine::{
@@ -252,7 +253,8 @@ pub struct PieceJob {
 pub(super) struct Backlog(Arc<AtomicU64>);
 
 impl Backlog {
-    /// A snapshot does not begin behind another one. After its disk has hung, a server would restore them all.
+    /// A snapshot does not begin behind another one. After its disk has hung, a server would restore them
+    /// all.
     fn has_room_for(&self, piece: &InstallSnapshot) -> bool {
         let waiting = self.0.load(Ordering::Relaxed);
         waiting == 0 || (piece.offset > 0 && waiting < MAX_BACKLOG_BYTES)
@@ -525,7 +527,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     /// Tells the host of a follower that does not store this leader's snapshot.
     pub(super) fn report_failing_follower(&mut self, effects: &mut Effects<S>) {
         if effects.snapshot_failure.is_none()
-            && let Some(follower) = self.raft.__private_take_failing_follower()
+            && let Some(follower) = take_failing_follower(&mut self.raft)
         {
             effects.snapshot_failure = Some(format!(
                 "{follower} does not store the snapshot that it needs. Check if its disk is full or hangs"

@@ -1,6 +1,7 @@
 //! Limits for the writes of a node to [its volume](crate::storage::space).
 
 use super::{Backoff, Node};
+use crate::consensus::__private::compact_through_snapshot;
 use crate::consensus::durable::Store;
 use crate::machine::StateMachine;
 use crate::storage::space::Space;
@@ -74,7 +75,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         }
 
         // The entries behind the old snapshot need no new one, which may not fit while they are there.
-        self.raft.__private_compact_through_snapshot();
+        compact_through_snapshot(&mut self.raft);
         if !self.snapshot_retry.has_failed() {
             self.begin_snapshot();
         }

@@ -423,8 +423,8 @@ impl<D: Disk> Wal<D> {
         !self.failed && !self.is_full()
     }
 
-    /// Begins a new segment after a snapshot or a compaction, if the files that it replaces must not wait for further
-    /// writes. That is so if the segment is full, or if the volume has no room to fill it.
+    /// Begins a new segment after a snapshot or a compaction, if the files that it replaces must not wait for
+    /// further writes. That is so if the segment is full, or if the volume has no room to fill it.
     pub(crate) fn free_replaced_files(&mut self, space: Space) -> Result<(), WalError> {
         if !self.is_full() && space.has_room_for(self.options.segment_bytes) {
             return Ok(());

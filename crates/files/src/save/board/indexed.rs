@@ -19,7 +19,7 @@ struct Entry<'a> {
     shape: Shape,
 }
 
-/// What else an entry can mean.
+/// The other possible meaning of an entry.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Shape {
     /// `2:t3`: nothing.

@@ -76,7 +76,7 @@ pub(super) fn encoded_for_storage<V: Serialize + DeserializeOwned>(value: &V) ->
     let bytes = encoded(value)?;
     let (again, ignored) = read::<V>(&bytes).map_err(|error| Mismatch::OneWay(type_name::<V>(), error))?;
 
-    // Serde ignores fields inside an `untagged` enum without a sign. The bytes may differ in their order, or in
+    // Serde silently ignores fields inside an `untagged` enum. The bytes may differ in their order, or in
     // a field that is ignored on purpose, so only the number of fields is compared.
     let fields = |text: &[u8]| text.split(|byte| *byte == b':').count();
     if ignored.is_empty() && fields(&encoded(&again)?) < fields(&bytes) {
