@@ -5,6 +5,7 @@ pub use crate::fuzz::coverage::examined_in;
 pub use crate::fuzz::plan::unusual_start;
 pub use crate::playground::caught::{Panic, caught, note_if_caught};
 pub use crate::playground::history::history_in;
+pub use crate::playground::names::{Name, Names, is_name};
 pub use crate::playground::narrate::decision::{Check, Checked, Decision};
 pub use crate::playground::narrate::meaning::{
     Answer, Ask, Cause, Fact, Lifeline, Meaning, NamedEntry, Standing, Stretch,

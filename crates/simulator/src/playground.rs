@@ -30,6 +30,7 @@ pub(crate) mod history;
 mod host;
 mod load;
 mod mirror;
+pub(crate) mod names;
 pub(crate) mod narrate;
 mod network;
 pub(crate) mod played;

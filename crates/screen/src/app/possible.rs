@@ -73,7 +73,7 @@ impl<W: Playable> App<W> {
             .session
             .story()
             .names()
-            .of(first)
+            .own_name(first)
             .is_some_and(|name| name.ends_with('0'));
         let remarks = typed::remarks_on(state)
             .into_iter()

@@ -64,7 +64,7 @@ impl Story {
     /// Returns the names that the servers have on the screen.
     pub(crate) fn names(&self) -> Names {
         self.labels()
-            .map(|labels| labels.names.shortened())
+            .map(|labels| labels.shown_names().shortened())
             .unwrap_or_default()
     }
 

@@ -1,17 +1,17 @@
-//! The state machine that this program plays. A program has only one, as it has one set of keys.
+//! The state machine of a run, without its type.
 //!
-//! Worlds are generic over their state machine. Saves, data folders and pictures are released types without
-//! such a parameter, so they ask here.
+//! Worlds are generic over their state machine. Saves, data folders and pictures are not, so their users pass
+//! a [`Played`]. A released function that takes none means the key-value store.
 
 use std::error::Error;
-use std::sync::{LazyLock, OnceLock};
+use std::sync::OnceLock;
 
 use bytes::Bytes;
 
 use super::{Command, CommandError, HostKind, ImageError, World, WorldImage};
 use crate::machine::{Inspect, KeyValue, plain};
 
-static INSTALLED: OnceLock<Played> = OnceLock::new();
+static INSTALLED: OnceLock<&'static Played> = OnceLock::new();
 
 /// Says why a command can never be executed in a cluster.
 type Objection = Box<dyn Fn(&Command) -> Option<CommandError>>;
@@ -22,7 +22,7 @@ pub struct Played {
     /// The name in saves. The key-value store has none.
     pub name: Option<&'static str>,
     /// The command that starts this program in a shell.
-    pub program: String,
+    pub program: &'static str,
     /// Describes a command.
     pub describe: fn(&[u8]) -> String,
     /// Returns the example of a command with this number, from 1.
@@ -58,18 +58,49 @@ fn title(name: Option<&str>) -> String {
 
 /// Returns the state machine of this program. The default is the key-value store.
 pub fn played() -> &'static Played {
-    static USUAL: LazyLock<Played> = LazyLock::new(|| {
-        let example = |number| KeyValue::sample_command(0, number).unwrap_or_default();
-        Played::of::<KeyValue>("raft-play".to_owned(), example)
-    });
-    INSTALLED.get().unwrap_or_else(|| &USUAL)
+    INSTALLED.get().copied().unwrap_or(Played::key_value())
+}
+
+/// A program plays one state machine under one name.
+impl PartialEq for Played {
+    fn eq(&self, other: &Self) -> bool {
+        (self.name, self.program) == (other.name, other.program)
+    }
+}
+
+impl Eq for Played {}
+
+impl Default for &'static Played {
+    fn default() -> Self {
+        Played::key_value()
+    }
 }
 
 impl Played {
-    /// Collects the functions of a state machine.
-    pub fn of<M: Inspect + Default>(program: String, example: fn(u64) -> String) -> Self {
+    /// Returns the key-value store of raft-play.
+    pub const fn key_value() -> &'static Self {
+        static KEY_VALUE: Played = Played::with::<KeyValue>(None, "raft-play", |number| {
+            KeyValue::sample_command(0, number).unwrap_or_default()
+        });
+        &KEY_VALUE
+    }
+
+    /// Collects the functions of a user's state machine. A program does this once, so the result is never freed.
+    pub fn of<M: Inspect + Default>(program: String, example: fn(u64) -> String) -> &'static Self {
+        Box::leak(Box::new(Self::with::<M>(
+            M::machine_name(),
+            program.leak(),
+            example,
+        )))
+    }
+
+    const fn with<M: Inspect + Default>(
+        name: Option<&'static str>,
+        program: &'static str,
+        example: fn(u64) -> String,
+    ) -> Self {
         Self {
-            name: M::machine_name(),
+            name,
             program,
             describe: M::describe,
             example,
@@ -83,8 +114,8 @@ impl Played {
     }
 
     /// Makes this the state machine of the program. Only the first call counts.
-    pub fn install(self) {
-        drop(INSTALLED.set(self));
+    pub fn install(&'static self) {
+        INSTALLED.get_or_init(|| self);
     }
 
     /// True unless this is the key-value store, which scenes, lessons, tasks and the course need.

@@ -1,132 +1,29 @@
-//! A lecturer's own names for the servers, such as `S0`, `P1` or `(a)`.
+//! The names of rows, and the names that their servers get in a run.
 
-use std::collections::BTreeSet;
+pub use raft_simulator::__private::Names;
+pub(crate) use raft_simulator::__private::is_name;
 
-use serde::{Deserialize, Serialize};
-
+use super::Labels;
 use super::label::is_attribute;
-use crate::playground::NODES_MAX;
+use super::pieces::is_number;
 use crate::types::NodeId;
 
-/// Maximum number of characters in a name.
-const NAME_MAX: usize = 20;
-
-/// The name of each server, in the order of their IDs. It is empty if all have their usual names.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(try_from = "Vec<String>")]
-pub struct Names(Vec<String>);
-
-impl FromIterator<Option<String>> for Names {
-    /// `None` means the usual name.
-    fn from_iter<I: IntoIterator<Item = Option<String>>>(names: I) -> Self {
-        let or_usual = |(name, id): (Option<String>, NodeId)| name.unwrap_or_else(|| id.to_string());
-        let names = Self(names.into_iter().zip(ids()).map(or_usual).collect());
-        if names.own().next().is_some() {
-            names
-        } else {
-            Self::default()
-        }
-    }
-}
-
-impl TryFrom<Vec<String>> for Names {
-    type Error = &'static str;
-
-    fn try_from(names: Vec<String>) -> Result<Self, &'static str> {
-        let are_valid =
-            names.len() as u64 <= NODES_MAX && names.iter().all(|name| is_name(name)) && differ(&names);
-        if !are_valid {
-            return Err("each server needs a name of its own: one word of up to 20 letters and digits");
-        }
-        Ok(names.into_iter().map(Some).collect())
-    }
-}
-
-impl Names {
-    /// True if all servers have their usual names.
-    pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
-    }
-
-    /// Returns each server whose name is not the usual one.
-    pub fn own(&self) -> impl Iterator<Item = (NodeId, &str)> {
-        let all = ids().zip(self.0.iter().map(String::as_str));
-        all.filter(|(id, name)| id.to_string() != *name)
-    }
-
-    /// Returns the name of a server, unless it is the usual one.
-    pub fn of(&self, id: NodeId) -> Option<&str> {
-        self.own().find(|(own, _)| *own == id).map(|(_, name)| name)
-    }
-
-    /// Returns the server with a name. Capitals and brackets do not count.
-    pub fn find(&self, name: &str) -> Option<NodeId> {
-        let mut all = ids().zip(&self.0);
-        all.find(|(_, own)| plain(own) == plain(name)).map(|(id, _)| id)
-    }
-
-    /// Replaces `S1` and so on in a text.
-    pub fn apply(&self, text: &str) -> String {
-        let rename = |piece: &str| {
-            let word = piece.trim_end_matches(|letter: char| !letter.is_alphanumeric());
-            let name = self.own().find(|(id, _)| id.to_string() == word);
-            format!("{}{}", name.map_or(word, |(_, name)| name), &piece[word.len()..])
-        };
-        text.split_inclusive(|letter: char| !letter.is_alphanumeric())
-            .map(rename)
-            .collect()
-    }
-
-    /// Returns names that are no wider than the usual ones, so that they fit everywhere on a screen: `Sa`
-    /// for `(a)`, `n0` for `node0`, `Al` for `Alice`. If two would be equal, all keep their usual names.
-    #[must_use]
-    pub fn shortened(&self) -> Self {
-        let short = |(id, name): (NodeId, &String)| {
-            let name = name.trim_matches(['(', ')']);
-            let letters = name.trim_end_matches(|sign: char| sign.is_ascii_digit());
-            let short = match letters.len() {
-                _ if is_attribute(name) && name.len() > 2 => id.to_string(),
-                _ if !name.bytes().all(|byte| byte.is_ascii_alphanumeric()) => return None,
-                _ if name.len() == 1 || letters.is_empty() => format!("S{name}"),
-                count if count < name.len() => format!("{}{}", &name[..1], &name[count..]),
-                _ => name[..2].to_owned(),
-            };
-            (short.len() <= id.to_string().len()).then_some(short)
+impl Labels {
+    /// Returns the names for the sentences and the pictures of a run.
+    ///
+    /// A number would read as an index or a term, so `7` becomes `S7`. A row named `Leader` may not lead for
+    /// long, so it gets its usual name.
+    pub fn shown_names(&self) -> Names {
+        let shown = |(id, name): (NodeId, &str)| match name {
+            _ if is_number(name) => format!("S{name}"),
+            _ if is_attribute(name) && name.len() > 2 => id.to_string(),
+            _ => name.to_owned(),
         };
 
-        let names: Option<Vec<String>> = ids().zip(&self.0).map(short).collect();
-        let names = names.filter(|names| differ(names)).unwrap_or_default();
-        names.into_iter().map(Some).collect()
+        // If two names have become equal, all stay as they were typed.
+        let names: Vec<String> = self.names.all().map(shown).collect();
+        Names::try_from(names).unwrap_or_else(|_| self.names.clone())
     }
-
-    /// Returns the names that a reader can't recognise in their [`shortened`](Self::shortened) form.
-    pub fn unrecognisable(&self) -> Vec<(NodeId, &str)> {
-        let short = self.shortened();
-        let is_recognisable = |(id, name): &(NodeId, &str)| {
-            short
-                .of(*id)
-                .is_some_and(|short| plain(short).ends_with(&plain(name)))
-        };
-        self.own().filter(|own| !is_recognisable(own)).collect()
-    }
-}
-
-fn ids() -> impl Iterator<Item = NodeId> {
-    (1..).map(NodeId::new)
-}
-
-fn plain(name: &str) -> String {
-    name.to_lowercase().replace(['(', ')'], "")
-}
-
-fn differ(names: &[String]) -> bool {
-    let distinct: BTreeSet<String> = names.iter().map(|name| name.to_lowercase()).collect();
-    distinct.len() == names.len()
-}
-
-pub(crate) fn is_name(word: &str) -> bool {
-    let is_plain = |letter: char| letter.is_alphanumeric() || "()_-".contains(letter);
-    word.chars().all(is_plain) && word.contains(char::is_alphanumeric) && word.chars().count() <= NAME_MAX
 }
 
 /// Returns the 2 of `S2`, `node2` and `2`.

@@ -213,7 +213,8 @@ fn names_on_the_screen_are_no_wider_than_the_usual_ones() {
         ("α β γ", "S1 S2 S3"),
     ] {
         let names: Names = names.split(' ').map(|name| Some(name.to_owned())).collect();
-        assert_eq!(names.shortened().apply("S1 S2 S3"), expected);
+        let labels = super::Labels { names, unwritten: 0 };
+        assert_eq!(labels.shown_names().shortened().apply("S1 S2 S3"), expected);
     }
 }
 

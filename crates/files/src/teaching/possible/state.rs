@@ -133,7 +133,11 @@ impl State {
     pub fn legend(&self) -> Option<String> {
         let pair = |server: &Server| match server.given {
             Given::Nothing => Some(format!("{} starts empty for `?`", server.id)),
-            Given::All | Given::Log => Some(format!("{} is {}", self.labels.names.of(server.id)?, server.id)),
+            Given::All | Given::Log => Some(format!(
+                "{} is {}",
+                self.labels.names.own_name(server.id)?,
+                server.id
+            )),
         };
         let pairs: Vec<String> = self.servers.iter().filter_map(pair).collect();
         (!pairs.is_empty()).then(|| pairs.join(", "))

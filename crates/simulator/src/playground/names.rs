@@ -1,0 +1,167 @@
+//! A lecturer's own names for the servers, such as `S0`, `P1` or `(a)`.
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::NODES_MAX;
+use crate::types::NodeId;
+
+/// Maximum number of characters in a name.
+const NAME_MAX: usize = 20;
+
+/// The name of each server, in the order of their IDs. It is empty if all have their usual names.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(try_from = "Vec<String>")]
+pub struct Names(Vec<String>);
+
+/// The name of one server. It honours the width of a format, as in `{name:<8}`.
+#[derive(Clone, Copy, Debug)]
+pub struct Name<'a> {
+    id: NodeId,
+    own: Option<&'a str>,
+}
+
+impl fmt::Display for Name<'_> {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.own {
+            Some(own) => formatter.pad(own),
+            None => self.id.fmt(formatter),
+        }
+    }
+}
+
+impl FromIterator<Option<String>> for Names {
+    /// `None` means the usual name.
+    fn from_iter<I: IntoIterator<Item = Option<String>>>(names: I) -> Self {
+        let or_usual = |(name, id): (Option<String>, NodeId)| name.unwrap_or_else(|| id.to_string());
+        let names = Self(names.into_iter().zip(ids()).map(or_usual).collect());
+        if names.own().next().is_some() {
+            names
+        } else {
+            Self::default()
+        }
+    }
+}
+
+impl TryFrom<Vec<String>> for Names {
+    type Error = &'static str;
+
+    fn try_from(names: Vec<String>) -> Result<Self, &'static str> {
+        let are_valid =
+            names.len() as u64 <= NODES_MAX && names.iter().all(|name| is_name(name)) && differ(&names);
+        if !are_valid {
+            return Err("each server needs a name of its own: one word of up to 20 letters and digits");
+        }
+        Ok(names.into_iter().map(Some).collect())
+    }
+}
+
+impl Names {
+    /// Returns the usual names: `S1`, `S2` and so on.
+    pub fn usual() -> &'static Self {
+        static USUAL: Names = Names(Vec::new());
+        &USUAL
+    }
+
+    /// Returns the name of a server. One that has joined later has its usual name.
+    pub fn of(&self, id: NodeId) -> Name<'_> {
+        let place = usize::try_from(id.number())
+            .ok()
+            .and_then(|number| number.checked_sub(1));
+        let own = place.and_then(|place| self.0.get(place)).map(String::as_str);
+        Name { id, own }
+    }
+
+    /// True if all servers have their usual names.
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Returns each server with its name, or none if all have their usual names.
+    pub fn all(&self) -> impl Iterator<Item = (NodeId, &str)> {
+        ids().zip(self.0.iter().map(String::as_str))
+    }
+
+    /// Returns each server whose name is not the usual one.
+    pub fn own(&self) -> impl Iterator<Item = (NodeId, &str)> {
+        self.all().filter(|(id, name)| id.to_string() != *name)
+    }
+
+    /// Returns the name of a server, unless it is the usual one.
+    pub fn own_name(&self, id: NodeId) -> Option<&str> {
+        self.own().find(|(own, _)| *own == id).map(|(_, name)| name)
+    }
+
+    /// Returns the server with a name. Capitals and brackets do not count.
+    pub fn find(&self, name: &str) -> Option<NodeId> {
+        let mut all = ids().zip(&self.0);
+        all.find(|(_, own)| plain(own) == plain(name)).map(|(id, _)| id)
+    }
+
+    /// Replaces `S1` and so on in a sentence whose words are fixed, such as a released error.
+    ///
+    /// The sentence must not contain a user's text, because `owner=S1` would change, too.
+    pub fn apply(&self, text: &str) -> String {
+        let rename = |piece: &str| {
+            let word = piece.trim_end_matches(|letter: char| !letter.is_alphanumeric());
+            let name = self.own().find(|(id, _)| id.to_string() == word);
+            format!("{}{}", name.map_or(word, |(_, name)| name), &piece[word.len()..])
+        };
+        text.split_inclusive(|letter: char| !letter.is_alphanumeric())
+            .map(rename)
+            .collect()
+    }
+
+    /// Returns names that are no wider than the usual ones, for the heads of narrow columns: `Sa`
+    /// for `(a)`, `n0` for `node0`, `Al` for `Alice`. If two would be equal, all keep their usual names.
+    #[must_use]
+    pub fn shortened(&self) -> Self {
+        let short = |(id, name): (NodeId, &String)| {
+            let name = name.trim_matches(['(', ')']);
+            let letters = name.trim_end_matches(|sign: char| sign.is_ascii_digit());
+            let short = match letters.len() {
+                _ if !name.bytes().all(|byte| byte.is_ascii_alphanumeric()) => return None,
+                _ if name.len() == 1 || letters.is_empty() => format!("S{name}"),
+                count if count < name.len() => format!("{}{}", &name[..1], &name[count..]),
+                _ => name[..2].to_owned(),
+            };
+            (short.len() <= id.to_string().len()).then_some(short)
+        };
+
+        let names: Option<Vec<String>> = ids().zip(&self.0).map(short).collect();
+        let names = names.filter(|names| differ(names)).unwrap_or_default();
+        names.into_iter().map(Some).collect()
+    }
+
+    /// Returns the names that a reader can't recognise in their [`shortened`](Self::shortened) form.
+    pub fn unrecognisable(&self) -> Vec<(NodeId, &str)> {
+        let short = self.shortened();
+        let is_recognisable = |(id, name): &(NodeId, &str)| {
+            short
+                .own_name(*id)
+                .is_some_and(|short| plain(short).ends_with(&plain(name)))
+        };
+        self.own().filter(|own| !is_recognisable(own)).collect()
+    }
+}
+
+fn ids() -> impl Iterator<Item = NodeId> {
+    (1..).map(NodeId::new)
+}
+
+fn plain(name: &str) -> String {
+    name.to_lowercase().replace(['(', ')'], "")
+}
+
+fn differ(names: &[String]) -> bool {
+    let distinct: BTreeSet<String> = names.iter().map(|name| name.to_lowercase()).collect();
+    distinct.len() == names.len()
+}
+
+/// True if a word can be the name of a server.
+pub fn is_name(word: &str) -> bool {
+    let is_plain = |letter: char| letter.is_alphanumeric() || "()_-".contains(letter);
+    word.chars().all(is_plain) && word.contains(char::is_alphanumeric) && word.chars().count() <= NAME_MAX
+}
