@@ -6,4 +6,5 @@ pub mod lesson {
 }
 
 pub use crate::app::opening::{mirror_to_temporary, show_as_failed, showing};
+pub use crate::cluster::details::drain_told;
 pub use crate::store::simulated::machine::StoreFor;

@@ -28,7 +28,6 @@ mod saving;
 mod time;
 mod travel;
 
-use ratatui::Frame;
 use ratatui::layout::Rect;
 
 pub(crate) use doing::Doing;
@@ -43,7 +42,6 @@ use crate::activity::free::Free;
 use crate::activity::keeping::{Keeping, Leaving};
 use crate::activity::notes::with_steps;
 pub use crate::activity::playback::NextTurn;
-use crate::cluster::compare::Compared;
 use crate::cluster::filter::Filter;
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::Recording;
@@ -52,6 +50,7 @@ use crate::cluster::simulated::LostMessage;
 use crate::cluster::speed;
 use crate::cluster::speed::Speed;
 use crate::describe::request;
+use crate::draw::draw_frame;
 use crate::input::keymap;
 use crate::input::keymap::KeyHint;
 use crate::input::palette::Context;
@@ -62,6 +61,7 @@ use crate::state::action::{Action, Exit, Size};
 use crate::state::course::Learn;
 use crate::state::explanation::Arrival;
 use crate::state::first_steps::FirstSteps;
+use crate::state::frame::Frame;
 use crate::state::intent::Intent;
 use crate::state::opening::Opening;
 use crate::state::overlay::Mode;
@@ -256,27 +256,22 @@ impl<W: Playable> App<W> {
         self.activity.look(self.session.snapshot());
     }
 
-    /// Returns everything that is needed to draw a frame.
+    /// Returns the cluster, its story and the view.
     pub fn scene(&self) -> Scene<'_> {
-        Scene {
-            snapshot: self.session.snapshot(),
-            story: self.session.story(),
-            journey: self.session.journey(),
-            view: &self.view,
-            clients: (self.view.tab == Tab::Clients).then(|| self.session.clients()),
-            disk: self.session.disk(),
+        Frame::of(&self.session, &self.view).scene
+    }
+
+    /// Returns everything that a picture needs.
+    pub(crate) fn frame(&self) -> Frame<'_> {
+        let explains_message = matches!(self.view.overlay, Some(Overlay::Because(_)));
+        Frame {
+            heading: self.shown_heading(),
+            goes_on: self.next_turn() == Some(NextTurn::Scene),
+            search: self.search(),
+            arrival: self.arrival.as_ref().filter(|_| explains_message),
+            is_unsaved: self.unsaved().is_some(),
+            ..Frame::of(&self.session, &self.view)
         }
-    }
-
-    /// Returns both branches of the last comparison.
-    pub(crate) fn compared(&self) -> &[Compared; 2] {
-        self.session.compared()
-    }
-
-    /// Returns the steps of Figure 2, if the open explanation is that of a message.
-    pub(crate) fn arrival(&self) -> Option<&Arrival> {
-        let is_open = matches!(self.view.overlay, Some(Overlay::Because(_)));
-        self.arrival.as_ref().filter(|_| is_open)
     }
 
     /// Returns the most recently lost messages, oldest first.
@@ -604,7 +599,7 @@ impl<W: Playable> App<W> {
             Ok(Intent::Released(action)) => self.carry_out(action),
             Ok(Intent::Each(commands)) => self.do_each(commands),
             Ok(Intent::EndFaults) => {
-                let commands = remedies(self.session.snapshot(), &self.session.own_disks());
+                let commands = remedies(self.session.snapshot(), self.session.own_disks());
                 if commands.is_empty() {
                     self.tell("No fault is on");
                 }
@@ -701,20 +696,9 @@ impl<W: Playable> App<W> {
     }
 
     /// Draws a frame. `help` lists all keys. The keys for the key bar are computed here.
-    pub fn draw(&self, help: &[KeyHint], frame: &mut Frame<'_>) {
+    pub fn draw(&self, help: &[KeyHint], frame: &mut ratatui::Frame<'_>) {
         let bar = self.bar(frame.area().width);
-        let help = self.found_keys(help);
-        let extras = crate::draw::Extras {
-            search: self.search(),
-            is_unsaved: self.unsaved().is_some(),
-            disks: self.session.own_disks(),
-            compared: Some(self.compared()),
-            arrival: self.arrival(),
-            heading: self.shown_heading(),
-            has_failed: self.session.has_failed,
-            goes_on: self.next_turn() == Some(NextTurn::Scene),
-        };
-        crate::draw::draw_all(&self.scene(), &help, &bar, &extras, frame);
+        draw_frame(&self.frame(), &self.found_keys(help), &bar, frame);
     }
 }
 

@@ -2,6 +2,7 @@
 
 pub mod clock;
 pub mod compare;
+pub(crate) mod details;
 pub mod filter;
 pub(crate) mod harm;
 #[cfg(feature = "terminal")]

@@ -1,6 +1,6 @@
 //! Rendering. Each pane and overlay has its own module.
 //!
-//! A frame depends only on its [`Scene`], so the screen always matches the state. The functions
+//! A picture depends only on its `Frame`, so the screen always matches the state. The functions
 //! that place things on the screen also find what is under the mouse.
 //!
 //! - Places depend only on the groups and the size, so cards stay still. A group is one frame, because no
@@ -50,18 +50,18 @@ mod tests;
 
 use std::ops::{Range, RangeInclusive};
 
-use ratatui::Frame;
+use ratatui::Frame as Canvas;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 
 use self::layout::Layout;
 use self::logs::table::Table;
 use self::theme::{Theme, to_ascii};
-use crate::cluster::compare::Compared;
-use crate::describe::faults::{Disks, faults};
 use crate::input::keymap::KeyHint;
 use crate::input::palette::can_name_servers;
-use crate::state::explanation::Arrival;
+#[expect(deprecated, reason = "released paths stay")]
+pub use crate::released::pictures::draw;
+use crate::state::frame::Frame;
 use crate::state::sliders::Slider;
 use crate::state::view::{LinkChoice, Overlay, Pane, Scene};
 use crate::types::{LogIndex, NodeId, VirtualTime};
@@ -102,8 +102,8 @@ pub enum Hit {
     Nothing,
 }
 
-/// Returns the name of the key at a position of the key bar. `bar` must be the value that [`draw`]
-/// got.
+/// Returns the name of the key at a position of the key bar. `bar` must be the one that was
+/// drawn.
 pub fn key_at(scene: &Scene<'_>, bar: &[KeyHint], area: Rect, place: Position) -> Option<String> {
     let keys = Layout::of(area, scene)?.keys;
     if let (Some(panel), None) = (&scene.view.course, &scene.view.overlay) {
@@ -118,97 +118,67 @@ pub fn key_at(scene: &Scene<'_>, bar: &[KeyHint], area: Rect, place: Position) -
     key_bar::key_at(bar, keys.width, place.x - keys.x)
 }
 
-/// Draws a frame. `keys` are the rows of the help. `bar` are the hints of the key bar, most
-/// important first. The last hint of `bar` is always shown.
-pub fn draw(scene: &Scene<'_>, keys: &[KeyHint], bar: &[KeyHint], frame: &mut Frame<'_>) {
-    draw_all(scene, keys, bar, &Extras::default(), frame);
-}
-
 /// The rows of the help, and the text that the user searches for in them.
 pub(crate) type Help<'a> = (&'a [KeyHint], Option<&'a str>);
 
-/// The content of a frame beside its [`Scene`], which is released and can't grow.
-#[derive(Default)]
-pub(crate) struct Extras<'a> {
-    /// The text that the user searches for in the help.
-    pub(crate) search: Option<&'a str>,
-    /// True if saving fails.
-    pub(crate) is_unsaved: bool,
-    pub(crate) disks: Disks,
-    /// Both branches of a comparison.
-    pub(crate) compared: Option<&'a [Compared; 2]>,
-    /// The steps of Figure 2, if the open explanation is that of a message.
-    pub(crate) arrival: Option<&'a Arrival>,
-    /// The heading of the part, in a lesson.
-    pub(crate) heading: Option<&'a str>,
-    /// True if `PgDn` opens the next scene of a lecture.
-    pub(crate) goes_on: bool,
-    /// True if the run is that of a test that has failed.
-    pub(crate) has_failed: bool,
-}
-
-/// Like [`draw`], with the extras.
-pub(crate) fn draw_all(
-    scene: &Scene<'_>,
-    keys: &[KeyHint],
-    bar: &[KeyHint],
-    extras: &Extras<'_>,
-    frame: &mut Frame<'_>,
-) {
+/// Draws a frame. `keys` are the rows of the help. `bar` are the hints of the key bar, most
+/// important first. The last hint of `bar` is always shown.
+pub(crate) fn draw_frame(frame: &Frame<'_>, keys: &[KeyHint], bar: &[KeyHint], canvas: &mut Canvas<'_>) {
+    let scene = &frame.scene;
     let theme = Theme::of(scene.view).for_terms_of(scene.snapshot);
     if scene.view.ascii {
         let spelled = |hints: &[KeyHint]| hints.iter().map(|hint| hint.spelled(&theme)).collect::<Vec<_>>();
-        draw_frame(scene, &spelled(keys), &spelled(bar), extras, &theme, frame);
-        to_ascii(frame.buffer_mut());
+        draw_in_theme(frame, &spelled(keys), &spelled(bar), &theme, canvas);
+        to_ascii(canvas.buffer_mut());
     } else {
-        draw_frame(scene, keys, bar, extras, &theme, frame);
+        draw_in_theme(frame, keys, bar, &theme, canvas);
     }
 }
 
-fn draw_frame(
-    scene: &Scene<'_>,
+fn draw_in_theme(
+    frame: &Frame<'_>,
     keys: &[KeyHint],
     bar: &[KeyHint],
-    extras: &Extras<'_>,
     theme: &Theme,
-    frame: &mut Frame<'_>,
+    canvas: &mut Canvas<'_>,
 ) {
-    let area = frame.area();
-    let buffer = frame.buffer_mut();
+    let scene = &frame.scene;
+    let area = canvas.area();
+    let buffer = canvas.buffer_mut();
     buffer.set_style(area, theme.base);
     let cursor = if let Some(mut layout) = Layout::of(area, scene) {
         let whole_header = layout.header;
-        if extras.is_unsaved {
+        if frame.is_unsaved {
             layout.header.width -= text::width(header::UNSAVED);
         }
         match &scene.view.course {
             Some(panel) => course::draw(scene, panel, theme, area, buffer),
-            None => draw_main(scene, extras, theme, &layout, bar, buffer),
+            None => draw_main(frame, theme, &layout, bar, buffer),
         }
-        if extras.is_unsaved {
+        if frame.is_unsaved {
             header::draw_unsaved(theme, whole_header, buffer);
         }
-        draw_overlay_with_names(scene, theme, &layout, keys, extras, buffer)
+        draw_overlay_with_names(frame, theme, &layout, keys, buffer)
     } else {
         small::draw(scene.view.host, theme, area, buffer);
         None
     };
     if let Some(cursor) = cursor {
-        frame.set_cursor_position(cursor);
+        canvas.set_cursor_position(cursor);
     }
 }
 
 /// Draws the overlay and the toast, and gives the servers the lecturer's names. Returns the text cursor.
 fn draw_overlay_with_names(
-    scene: &Scene<'_>,
+    frame: &Frame<'_>,
     theme: &Theme,
     layout: &Layout,
     keys: &[KeyHint],
-    extras: &Extras<'_>,
     buffer: &mut Buffer,
 ) -> Option<Position> {
+    let scene = &frame.scene;
     let overlay = scene.view.overlay.as_ref();
-    let (names, mut spared) = (scene.story.names(), Vec::from_iter(layout.notes));
+    let (names, mut spared) = (scene.story.names().shortened(), Vec::from_iter(layout.notes));
 
     // The palette repeats what the user types, which can be other logs with other names.
     let is_users = matches!(overlay, Some(Overlay::Palette(own)) if !can_name_servers(own.input.value()));
@@ -216,7 +186,7 @@ fn draw_overlay_with_names(
         names::rename(&names, &spared, buffer);
     }
 
-    let cursor = over::draw(scene, theme, layout, keys, extras, buffer);
+    let cursor = over::draw(frame, theme, layout, keys, buffer);
     // The toast is drawn last, so that nothing covers it.
     toast::draw(scene, theme, over::free_row(scene, layout), buffer);
 
@@ -235,16 +205,10 @@ fn draw_overlay_with_names(
     cursor
 }
 
-fn draw_main(
-    scene: &Scene<'_>,
-    extras: &Extras<'_>,
-    theme: &Theme,
-    layout: &Layout,
-    bar: &[KeyHint],
-    buffer: &mut Buffer,
-) {
-    let faults = faults(scene.snapshot, &extras.disks);
-    header::draw(scene, &faults, extras, theme, layout.header, buffer);
+fn draw_main(frame: &Frame<'_>, theme: &Theme, layout: &Layout, bar: &[KeyHint], buffer: &mut Buffer) {
+    let scene = &frame.scene;
+    let faults = frame.faults();
+    header::draw(frame, &faults, theme, layout.header, buffer);
     if let Some(area) = layout.banner {
         banner::draw(scene, theme, area, buffer);
     }
@@ -252,7 +216,7 @@ fn draw_main(
         task::draw_pane(assignment, theme, area, buffer);
     }
     if let Some(area) = layout.notes {
-        notes::draw(scene, extras.goes_on, theme, area, buffer);
+        notes::draw(scene, frame.goes_on, theme, area, buffer);
     }
     if let Some(area) = layout.caption {
         notes::draw_headline(scene, theme, area, buffer);

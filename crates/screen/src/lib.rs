@@ -28,6 +28,7 @@ pub mod draw;
 pub mod export;
 pub mod hosts;
 pub mod input;
+mod released;
 pub mod state;
 pub mod store;
 #[cfg(test)]

@@ -37,7 +37,7 @@ pub(super) fn run(
     let columns = terminal_columns();
     let mut story = story.is_on.then(StoryPrinter::new);
     while world.step() || world.is_halted() {
-        let told = world.__private_drain_told();
+        let told = raft_play_screen::__private::drain_told(&mut world);
         if let Some(story) = &mut story {
             story.add(&told, out)?;
         } else {

@@ -81,7 +81,7 @@ impl<W: Playable> App<W> {
 
         let find = |library: &mut Files<W>| {
             let mut opened = library.open_state(start.clone())?;
-            opened.world.__private_label(labels.clone());
+            crate::cluster::details::label(&mut opened.world, labels.clone());
 
             // Typed logs stay typed logs, with a link that has the setting.
             let state = possible::plain_state(&opened.world.snapshot()).ok();

@@ -5,7 +5,6 @@ use serde::Serialize;
 use super::App;
 use crate::activity::context::Verdict;
 use crate::cluster::session::Playable;
-use crate::describe::faults::{Fault, faults};
 use crate::state::opening::Opening;
 use crate::state::overlay::Mode;
 
@@ -37,11 +36,6 @@ impl<W: Playable> App<W> {
                 .filter(|_| self.view.toast.is_some()),
             shows_keys: self.mode() == Mode::Help && self.search().is_none(),
         }
-    }
-
-    /// Returns the faults of links, disks and clocks that are on.
-    pub(crate) fn faults(&self) -> Vec<Fault> {
-        faults(self.session.snapshot(), &self.session.own_disks())
     }
 
     /// True if the user has given a command or an answer.

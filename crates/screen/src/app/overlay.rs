@@ -349,7 +349,7 @@ impl<W: Playable> App<W> {
     /// Applies the typed story filter.
     fn filter_as_typed(&mut self) {
         if let Some(Overlay::Filter(input)) = &self.view.overlay {
-            let text = crate::language::with_usual_words(input.value(), &self.session.story().names());
+            let text = crate::language::with_usual_words(input.value(), self.session.story().names());
             self.session.show_only(Filter::new(&text));
             self.view.story_scroll = None;
         }
@@ -375,7 +375,7 @@ impl<W: Playable> App<W> {
         match self.view.overlay.take() {
             Some(Overlay::Palette(mut palette)) => {
                 // The parser knows only the usual names. The line stays as it was typed, unless `work` completes it.
-                let line = palette::with_usual_names(palette.input.value(), &self.session.story().names());
+                let line = palette::with_usual_names(palette.input.value(), self.session.story().names());
                 let typed = (line != palette.input.value())
                     .then(|| std::mem::replace(&mut palette.input, line.as_str().into()));
                 let done = work(&mut palette, &self.context());

@@ -171,9 +171,7 @@ impl<W: Playable> App<W> {
         self.replace(
             |library| {
                 let mut opened = library.open_state(save)?;
-                opened
-                    .world
-                    .__private_label(is_board.then(|| typed::labels_of(&state)));
+                crate::cluster::details::label(&mut opened.world, is_board.then(|| typed::labels_of(&state)));
                 Ok(Found::plain(opened, Opening::Logs(state, None)))
             },
             relation,
@@ -275,7 +273,7 @@ impl<W: Playable> App<W> {
 
     /// Opens the run of an answer at its beginning, with its notes.
     fn show_run(&mut self, answer: &Answer, question: Question, can_branch: bool) -> Result<(), String> {
-        let Some(save) = typed::scene_of(answer, question, &self.session.story().names()) else {
+        let Some(save) = typed::scene_of(answer, question, self.session.story().names()) else {
             return Ok(());
         };
         // A lecture goes on after the answer, as after a look at another cluster.

@@ -28,7 +28,7 @@ impl<W: Playable> App<W> {
         }
         match self.library.begin_past(&past) {
             Ok(mut start) => {
-                start.__private_label(self.session.story().labels().cloned());
+                crate::cluster::details::label(&mut start, self.session.story().labels().cloned());
                 self.recovery = Some(Box::new(Recovery::new(start, past, pose)));
             }
             Err(reason) => self.end_recovery(Err(reason)),

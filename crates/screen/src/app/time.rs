@@ -45,7 +45,7 @@ impl<W: Playable> App<W> {
     pub fn rests_for(&self) -> Option<Duration> {
         // A real cluster runs on while the screen shows its past.
         let is_live = self.session.is_live().then_some(SLOW_FRAME);
-        let frame = is_live.or_else(|| self.runs().then(|| self.frame()));
+        let frame = is_live.or_else(|| self.runs().then(|| self.frame_time()));
         let toast = self.view.toast.is_some().then_some(self.messages.time_left);
         let recovery = self.recovery.is_some().then_some(Duration::ZERO);
         let saving = self.saving.as_ref().map(|_| POLL);
@@ -66,7 +66,7 @@ impl<W: Playable> App<W> {
         self.view.speed_now(self.session.snapshot())
     }
 
-    pub(super) fn frame(&self) -> Duration {
+    pub(super) fn frame_time(&self) -> Duration {
         if self.view.motion == Motion::Reduced {
             return CALM_FRAME;
         }

@@ -10,6 +10,7 @@ pub use view::ObservedView;
 
 use std::sync::Arc;
 
+use super::details::Details;
 use super::progress::Work;
 use super::session::Banner;
 use super::session::Playable;
@@ -230,6 +231,12 @@ impl Rewind for ObservedWorld {
     fn run_on(&mut self, _: HostKind) {}
 }
 
+impl Details for ObservedWorld {
+    fn drain_told(&mut self) -> Vec<Told> {
+        std::mem::take(&mut self.lines)
+    }
+}
+
 impl Playable for ObservedWorld {
     fn command(&mut self, command: Command) -> Result<(), CommandError> {
         let Some(live) = &mut self.live else {
@@ -246,14 +253,11 @@ impl Playable for ObservedWorld {
     }
 
     fn drain_story(&mut self) -> Vec<StoryLine> {
-        self.__private_drain_told()
-            .into_iter()
-            .map(|(line, _)| line)
-            .collect()
+        self.drain_told().into_iter().map(|(line, _)| line).collect()
     }
 
-    fn __private_drain_told(&mut self) -> Vec<Told> {
-        std::mem::take(&mut self.lines)
+    fn __private_details(&mut self) -> Option<&mut dyn Details> {
+        Some(self)
     }
 
     fn snapshot(&mut self) -> Snapshot {

@@ -21,20 +21,20 @@ use self::run::{Search, WorkLimit};
 use self::travel::Travels;
 use super::clock::Clock;
 use super::compare::Compared;
+use super::details::{Details, details, drain_told};
 use super::filter::Filter;
 use super::position::{Journey, PRESENT};
 use super::progress::{Watcher, Work};
 use super::simulated::LostMessage;
 use super::story::Story;
-use crate::meaning::{Meaning, credit_to_script};
+use crate::language::Disks;
+use crate::meaning::credit_to_script;
 use crate::playground::{
-    BranchId, ClientBar, ClientsView, Command, CommandError, DiskRecords, DiskSettings, HostKind, Moment,
-    PORTION, Rewind, Snapshot, StoryLine, TimedCommand, Timeline,
+    BranchId, ClientBar, ClientsView, Command, CommandError, DiskRecords, HostKind, Moment, PORTION, Rewind,
+    Snapshot, StoryLine, TimedCommand, Timeline,
 };
 use crate::possible;
 use crate::save::{Fingerprint, Past};
-use crate::story::Told;
-use crate::teaching::Labels;
 use crate::types::{NodeId, VirtualTime};
 
 /// A cluster that the user interface can run, inspect and rewind.
@@ -49,22 +49,12 @@ pub trait Playable: Rewind + Sized {
     /// Returns the lines of the story since the last call. They leave out heartbeats.
     fn drain_story(&mut self) -> Vec<StoryLine>;
 
-    /// Like [`drain_story`](Self::drain_story), with the meaning of each line. This is no API.
+    /// Returns the facts that only the clusters of raft-play know. This is no API.
     #[doc(hidden)]
-    fn __private_drain_told(&mut self) -> Vec<Told> {
-        let lines = self.drain_story().into_iter();
-        lines.map(|line| (line, Meaning::default())).collect()
+    fn __private_details(&mut self) -> Option<&mut dyn Details> {
+        None
     }
-    /// Returns the servers whose disks have their own settings. This is no API.
-    #[doc(hidden)]
-    fn __private_own_disks(&self) -> BTreeMap<NodeId, DiskSettings> {
-        BTreeMap::new()
-    }
-    /// True if the latest violation only leads to the first harm, or follows it. This is no API.
-    #[doc(hidden)]
-    fn __private_is_side_effect(&self) -> bool {
-        false
-    }
+
     /// Returns the current state of the cluster.
     fn snapshot(&mut self) -> Snapshot;
 
@@ -113,22 +103,11 @@ pub trait Playable: Rewind + Sized {
         None
     }
 
-    /// Attaches the run that led to the current state, and returns the one that was attached. A
-    /// [`Library`](crate::store::library::Library) attaches it to a cluster that it opens, and takes it from one
-    /// that it saves.
+    /// Attaches the run that led to the current state, and returns the one that was attached. The files
+    /// of the screen attach it to a cluster that they open, and take it from one that they save.
     fn replace_past(&mut self, _past: Option<Past>) -> Option<Past> {
         None
     }
-
-    /// Returns the labels of the typed logs with which the run began. This is no API.
-    #[doc(hidden)]
-    fn __private_labels(&self) -> Option<&Labels> {
-        None
-    }
-
-    /// Sets those labels. This is no API.
-    #[doc(hidden)]
-    fn __private_label(&mut self, _labels: Option<Labels>) {}
 
     /// True if this cluster has the trace of the other one, but another state.
     fn is_edit_of(&mut self, _other: &mut Self) -> bool {
@@ -183,6 +162,8 @@ pub struct Session<W: Playable> {
     clients_at: Option<(BranchId, u64)>,
     /// The records of the disk that the inspector shows.
     disk: Option<DiskRecords>,
+    /// The servers whose disks have their own settings.
+    own_disks: Disks,
     journey: Journey,
     /// All known lines of the current branch, including the future.
     story: Story,
@@ -219,12 +200,17 @@ pub struct Session<W: Playable> {
     pub(crate) has_failed: bool,
 }
 
+fn own_disks_of<W: Playable>(world: &mut W) -> Disks {
+    details(world).map(|own| own.own_disks()).unwrap_or_default()
+}
+
 impl<W: Playable> Session<W> {
     /// Creates a session for this cluster.
     pub fn new(mut world: W) -> Self {
         let timeline = Timeline::new(&mut world);
-        let mut story = Story::labelled(world.__private_labels().cloned());
-        story.extend_told(world.__private_drain_told());
+        let mut story =
+            details(&mut world).map_or_else(Story::new, |own| Story::of(own.played(), own.labels()));
+        story.extend_told(drain_told(&mut world));
         let begun = world.happened();
         let live = world.receive().map(|known_until| Live {
             known_until,
@@ -241,6 +227,7 @@ impl<W: Playable> Session<W> {
             clients: OnceCell::new(),
             clients_at: None,
             disk: None,
+            own_disks: own_disks_of(&mut world),
             travels: Travels::new(world.told().saturating_sub(story.len() as u64)),
             journey: PRESENT.clone(),
             world,
@@ -382,7 +369,9 @@ impl<W: Playable> Session<W> {
     /// Lets time continue if a rule is off, and the violation is not its first harm. Returns true if so.
     pub(crate) fn pass_side_effect(&mut self) -> bool {
         let lacks_rule = self.snapshot.settings.rules.broken().next().is_some();
-        let passes = lacks_rule && self.world.is_halted() && self.world.__private_is_side_effect();
+        let passes = lacks_rule
+            && self.world.is_halted()
+            && details(&mut self.world).is_some_and(|own| own.is_side_effect());
         if passes {
             self.world.go_on();
         }
@@ -661,14 +650,14 @@ impl<W: Playable> Session<W> {
     }
 
     /// Returns the servers whose disks have their own settings.
-    pub(crate) fn own_disks(&self) -> BTreeMap<NodeId, DiskSettings> {
-        self.world.__private_own_disks()
+    pub(crate) fn own_disks(&self) -> &Disks {
+        &self.own_disks
     }
 
     /// Takes over new lines of the story, except those that are known from before. Returns true if
     /// there were any lines.
     fn harvest(&mut self) -> bool {
-        let mut lines = self.world.__private_drain_told();
+        let mut lines = drain_told(&mut self.world);
         if self.is_scripted {
             credit_to_script(&mut lines);
         }

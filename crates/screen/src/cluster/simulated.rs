@@ -1,21 +1,23 @@
 //! A simulated cluster with its story. The user interface works on this type.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::path::PathBuf;
 
+use super::details::Details;
 use super::harm;
 use super::progress::Work;
 use super::session::Banner;
 use super::session::Playable;
 use crate::check::Property;
+use crate::language::Disks;
 use crate::machine::Inspect;
 use crate::meaning::{
-    credit_to_script, earlier_and_latest_violations, own_disks, request_ids, tell_with_meanings,
+    Played, credit_to_script, earlier_and_latest_violations, own_disks, request_ids, tell_with_meanings,
 };
 use crate::playground::{
-    Calls, Checkpoint, ClientBar, ClientsView, Command, CommandError, DiskRecords, DiskSettings, HostKind,
-    ImageError, Loss, MessageId, Narrator, Record, Rewind, Settings, Snapshot, Spacetime, StoryLine,
-    TimedCommand, TraceEvent, World, WorldOptions,
+    Calls, Checkpoint, ClientBar, ClientsView, Command, CommandError, DiskRecords, HostKind, ImageError,
+    Loss, MessageId, Narrator, Record, Rewind, Settings, Snapshot, Spacetime, StoryLine, TimedCommand,
+    TraceEvent, World, WorldOptions,
 };
 use crate::save::Past;
 use crate::story::{Told, note_in_diagram};
@@ -421,25 +423,47 @@ impl<M: Inspect + Default> Rewind for NarratedWorld<M> {
     }
 }
 
+impl<M: Inspect + Default> Details for NarratedWorld<M> {
+    fn drain_told(&mut self) -> Vec<Told> {
+        self.tell();
+        std::mem::take(&mut self.lines)
+    }
+
+    fn own_disks(&self) -> Disks {
+        own_disks(&self.world)
+    }
+
+    fn is_side_effect(&self) -> bool {
+        let (earlier, latest) = earlier_and_latest_violations(&self.world);
+        // A student's program that fails to answer has nothing to do with the rule.
+        let is_of_program = latest.iter().any(|own| own.property == Property::ProgramAnswers);
+        !is_of_program && harm::first(earlier, latest).is_none()
+    }
+
+    fn played(&self) -> &'static Played {
+        crate::played()
+    }
+
+    fn labels(&self) -> Option<&Labels> {
+        self.labels.as_ref()
+    }
+
+    fn label(&mut self, labels: Option<Labels>) {
+        self.labels = labels;
+    }
+}
+
 impl<M: Inspect + Default> Playable for NarratedWorld<M> {
     fn command(&mut self, command: Command) -> Result<(), CommandError> {
         self.world.command(command)
     }
 
     fn drain_story(&mut self) -> Vec<StoryLine> {
-        self.__private_drain_told()
-            .into_iter()
-            .map(|(line, _)| line)
-            .collect()
+        self.drain_told().into_iter().map(|(line, _)| line).collect()
     }
 
-    fn __private_own_disks(&self) -> BTreeMap<NodeId, DiskSettings> {
-        own_disks(&self.world)
-    }
-
-    fn __private_drain_told(&mut self) -> Vec<Told> {
-        self.tell();
-        std::mem::take(&mut self.lines)
+    fn __private_details(&mut self) -> Option<&mut dyn Details> {
+        Some(self)
     }
 
     fn snapshot(&mut self) -> Snapshot {
@@ -480,13 +504,6 @@ impl<M: Inspect + Default> Playable for NarratedWorld<M> {
         })
     }
 
-    fn __private_is_side_effect(&self) -> bool {
-        let (earlier, latest) = earlier_and_latest_violations(&self.world);
-        // A student's program that fails to answer has nothing to do with the rule.
-        let is_of_program = latest.iter().any(|own| own.property == Property::ProgramAnswers);
-        !is_of_program && harm::first(earlier, latest).is_none()
-    }
-
     fn work_on(&mut self, work: Option<Work>) -> Option<Work> {
         std::mem::replace(&mut self.work, work)
     }
@@ -509,14 +526,6 @@ impl<M: Inspect + Default> Playable for NarratedWorld<M> {
 
     fn replace_past(&mut self, past: Option<Past>) -> Option<Past> {
         std::mem::replace(&mut self.past, past)
-    }
-
-    fn __private_labels(&self) -> Option<&Labels> {
-        self.labels.as_ref()
-    }
-
-    fn __private_label(&mut self, labels: Option<Labels>) {
-        self.labels = labels;
     }
 
     fn is_edit_of(&mut self, other: &mut Self) -> bool {

@@ -7,7 +7,7 @@ use std::ops::{Deref, Range, RangeBounds};
 use std::sync::LazyLock;
 
 use super::filter::Filter;
-use crate::meaning::Meaning;
+use crate::meaning::{Meaning, Played};
 use crate::playground::StoryLine;
 use crate::story::{Chronicle, Rows, Told};
 use crate::teaching::{Labels, Names};
@@ -21,6 +21,9 @@ pub struct Story {
     only: Option<Only>,
     /// The labels of the typed logs with which the run began.
     labels: Option<Labels>,
+    /// The names of the servers. `None` for the usual ones.
+    names: Option<Names>,
+    played: &'static Played,
 }
 
 /// The lines that match the filter.
@@ -46,15 +49,24 @@ impl Story {
             chronicle: None,
             only: None,
             labels: None,
+            names: None,
+            played: Played::key_value(),
         }
     }
 
-    /// Creates an empty story of a run that can begin with typed logs.
-    pub(crate) fn labelled(labels: Option<Labels>) -> Self {
+    /// Creates an empty story of a run with this state machine, which can begin with typed logs.
+    pub(crate) fn of(played: &'static Played, labels: Option<&Labels>) -> Self {
         Self {
-            labels,
+            labels: labels.cloned(),
+            names: labels.map(Labels::shown_names),
+            played,
             ..Self::new()
         }
+    }
+
+    /// Returns the state machine, which puts commands and answers into words.
+    pub(crate) const fn played(&self) -> &'static Played {
+        self.played
     }
 
     pub(crate) const fn labels(&self) -> Option<&Labels> {
@@ -62,10 +74,8 @@ impl Story {
     }
 
     /// Returns the names that the servers have on the screen.
-    pub(crate) fn names(&self) -> Names {
-        self.labels()
-            .map(|labels| labels.shown_names().shortened())
-            .unwrap_or_default()
+    pub(crate) fn names(&self) -> &Names {
+        self.names.as_ref().unwrap_or(Names::usual())
     }
 
     /// Returns the filter. `None` means that all lines are shown.

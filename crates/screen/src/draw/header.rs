@@ -14,6 +14,7 @@ use crate::describe::server::{Standing, is_stale};
 use crate::draw::theme::{Theme, glyph};
 use crate::input::key::KeyCode;
 use crate::playground::{Condition, NodeView};
+use crate::state::frame::Frame;
 use crate::state::view::{Pace, Scene};
 
 /// A text with its style.
@@ -56,24 +57,16 @@ impl Part {
     }
 }
 
-pub fn draw(
-    scene: &Scene<'_>,
-    faults: &[Fault],
-    &super::Extras {
-        heading, has_failed, ..
-    }: &super::Extras<'_>,
-    theme: &Theme,
-    area: Rect,
-    buffer: &mut Buffer,
-) {
+pub fn draw(frame: &Frame<'_>, faults: &[Fault], theme: &Theme, area: Rect, buffer: &mut Buffer) {
+    let scene = &frame.scene;
     buffer.set_style(area, theme.bar);
-    let (safe, safe_style) = safe(scene, has_failed, theme);
+    let (safe, safe_style) = safe(scene, frame.has_failed, theme);
     let mut parts = time(scene, theme);
     parts.extend(leaders(scene, theme));
     parts.extend(of_faults(faults, theme));
     parts.extend(settings(scene, theme));
     parts.extend(pressed_key(scene, theme));
-    parts.extend(heading.map(|heading| {
+    parts.extend(frame.heading.map(|heading| {
         let forms = [60, 40, 30, 20].map(|columns| fit(&theme.spelled(heading), columns).into_owned());
         Part::optional(SPARE, theme.strong, forms)
     }));

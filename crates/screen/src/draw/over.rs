@@ -3,31 +3,32 @@
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 
-use super::{Extras, Hit, compare, help, links, messages, open, palette, prompt, sliders, task, toast, why};
+use super::{Hit, compare, help, links, messages, open, palette, prompt, sliders, task, toast, why};
 use crate::cluster::compare::Compared;
 use crate::draw::layout::Layout;
 use crate::draw::theme::Theme;
 use crate::input::keymap::KeyHint;
+use crate::state::frame::Frame;
 use crate::state::view::{Overlay, Scene};
 
 /// Draws the open overlay. Returns the position of the text cursor.
 pub fn draw(
-    scene: &Scene<'_>,
+    frame: &Frame<'_>,
     theme: &Theme,
     layout: &Layout,
     keys: &[KeyHint],
-    extras: &Extras<'_>,
     buffer: &mut Buffer,
 ) -> Option<Position> {
+    let scene = &frame.scene;
     let screen = *buffer.area();
     let bottom = Rect {
         height: layout.timeline.height + layout.keys.height,
         ..layout.timeline
     };
     match scene.view.overlay.as_ref()? {
-        Overlay::Help(page) => help::draw(theme, (keys, extras.search), *page, screen, buffer),
+        Overlay::Help(page) => help::draw(theme, (keys, frame.search), *page, screen, buffer),
         Overlay::Why(line) => why::draw(scene, theme, *line, layout, buffer),
-        Overlay::Because(because) => why::draw_of(scene, theme, (because, extras.arrival), layout, buffer),
+        Overlay::Because(because) => why::draw_of(scene, theme, (because, frame.arrival), layout, buffer),
         Overlay::Palette(palette) => return palette::draw(palette, theme, screen, buffer),
         Overlay::Open(dialog) => return open::draw(dialog, theme, screen, buffer),
         Overlay::Propose(input) => return prompt::propose(scene, input, theme, bottom, buffer),
@@ -41,7 +42,7 @@ pub fn draw(
         }
         Overlay::Task(progress) => task::draw(progress, theme, layout, buffer),
         Overlay::Compare(comparison) => {
-            let compared = match extras.compared {
+            let compared = match frame.compared {
                 Some(compared) => compared,
                 None => &comparison.sides.each_ref().map(Compared::of),
             };

@@ -24,7 +24,7 @@ fn screen(snapshot: &Snapshot, story: &Story, view: &View, size: (u16, u16)) -> 
     let mut terminal = Terminal::new(TestBackend::new(size.0, size.1)).unwrap();
     let scene = fixture::scene(snapshot, story, view);
     terminal
-        .draw(|frame| draw(&scene, &fixture::keys(), &fixture::bar(), frame))
+        .draw(|frame| draw_frame(&Frame::plain(scene), &fixture::keys(), &fixture::bar(), frame))
         .unwrap();
     terminal.backend().buffer().clone()
 }
@@ -331,7 +331,9 @@ fn the_help_is_whole_on_every_screen_in_pages() {
                 let view = with_overlay(Overlay::Help(page));
                 let mut terminal = Terminal::new(TestBackend::new(size.0, size.1)).unwrap();
                 let scene = fixture::scene(&snapshot, &fixture::UNTOLD, &view);
-                terminal.draw(|frame| draw(&scene, &keys, &[], frame)).unwrap();
+                terminal
+                    .draw(|frame| draw_frame(&Frame::plain(scene), &keys, &[], frame))
+                    .unwrap();
                 picture::text(terminal.backend().buffer())
             })
             .collect();
@@ -601,6 +603,8 @@ fn no_node_and_nothing_else_can_be_drawn() {
         };
         let mut terminal = Terminal::new(TestBackend::new(size.0, size.1)).unwrap();
         let scene = fixture::scene(&snapshot, &fixture::UNTOLD, &view);
-        terminal.draw(|frame| draw(&scene, &[], &[], frame)).unwrap();
+        terminal
+            .draw(|frame| draw_frame(&Frame::plain(scene), &[], &[], frame))
+            .unwrap();
     }
 }

@@ -14,10 +14,10 @@ use ratatui::style::{Color, Modifier};
 use super::picture;
 use crate::cluster::session::{Playable, Session, Ticked};
 use crate::describe::request;
-use crate::draw;
-use crate::input::keymap;
+use crate::draw::draw_frame;
 use crate::state::action::Size;
-use crate::state::view::{Pace, Scene, Tab, ThemeName, View};
+use crate::state::frame::Frame;
+use crate::state::view::{Pace, Tab, ThemeName, View};
 use crate::types::VirtualTime;
 
 /// Description of a recording.
@@ -84,9 +84,19 @@ impl Format {
 /// # Errors
 ///
 /// Returns a message for the user if the part is too long, or if it is not reached.
-pub fn record<W: Playable>(mut session: Session<W>, shot: &Shot, format: Format) -> Result<String, String> {
+pub fn record<W: Playable>(session: Session<W>, shot: &Shot, format: Format) -> Result<String, String> {
+    record_under(None, session, shot, format)
+}
+
+/// Like [`record`], under the heading of a lesson's part.
+pub(crate) fn record_under<W: Playable>(
+    heading: Option<&str>,
+    mut session: Session<W>,
+    shot: &Shot,
+    format: Format,
+) -> Result<String, String> {
     session.replay(&[], shot.from, 0)?;
-    let mut camera = Camera::new(shot, format)?;
+    let mut camera = Camera::new(shot, heading, format)?;
     let mut view = View {
         pace: Pace::Running,
         overlay: None,
@@ -134,7 +144,8 @@ pub fn record<W: Playable>(mut session: Session<W>, shot: &Shot, format: Format)
 }
 
 /// Collects the pictures.
-struct Camera {
+struct Camera<'a> {
+    heading: Option<&'a str>,
     terminal: Terminal<TestBackend>,
     frames: usize,
     reel: Reel,
@@ -145,13 +156,14 @@ enum Reel {
     Cast(Cast),
 }
 
-impl Camera {
-    fn new(shot: &Shot, format: Format) -> Result<Self, String> {
+impl<'a> Camera<'a> {
+    fn new(shot: &Shot, heading: Option<&'a str>, format: Format) -> Result<Self, String> {
         let width = shot.size.width;
         let height = shot.size.height.max(2);
         let terminal = Terminal::new(TestBackend::new(width, height)).map_err(|error| error.to_string())?;
         let (ground, ink) = grounds(shot.view.theme);
         Ok(Self {
+            heading,
             terminal,
             frames: 0,
             reel: match format {
@@ -176,21 +188,14 @@ impl Camera {
         }
         view.last_leader = view.followed_leader(session.snapshot());
         view.requests = session.requests(request::SHOWN);
-        let scene = Scene {
-            snapshot: session.snapshot(),
-            story: session.story(),
-            journey: session.journey(),
-            view,
-            clients: None,
-            disk: None,
+        let frame = Frame {
+            heading: self.heading,
+            ..Frame::of(session, view)
         };
-        let bar = keymap::bar(&scene, self.terminal.backend().buffer().area().width);
-        let frame = self
-            .terminal
-            .draw(|frame| draw::draw(&scene, &keymap::help(), &bar, frame))
-            .map_err(|error| error.to_string())?;
+        let drawn = self.terminal.draw(|canvas| draw_frame(&frame, &[], &[], canvas));
+
         // A recording has no keys, so the key bar in the last row is left out.
-        let mut picture = frame.buffer.clone();
+        let mut picture = drawn.map_err(|error| error.to_string())?.buffer.clone();
         picture.resize(Rect {
             height: picture.area.height - 1,
             ..picture.area

@@ -261,13 +261,14 @@ pub struct Note {
 impl<W: Playable> App<W> {
     /// Returns the [`stage`](Self::stage) and all other facts that the page draws, for its JSON.
     pub fn facts(&self, first: Option<u64>) -> impl Serialize + use<W> {
-        let scene = self.scene();
+        let frame = self.frame();
+        let scene = frame.scene;
         Facts {
             stage: self.stage(first),
             groups: scene.groups(),
             doing: self.doing(),
-            picture: Picture::of(&scene, self.faults()),
-            outcomes: Outcomes::of(&scene, self.compared()),
+            picture: Picture::of(&scene, frame.faults()),
+            outcomes: Outcomes::of(&frame),
             verbs: verbs::of(&scene, self.may_undo()),
         }
     }
@@ -275,8 +276,9 @@ impl<W: Playable> App<W> {
     /// Returns the current screen as data. `first` is the first log column. By default, the newest
     /// entries are included.
     pub fn stage(&self, first: Option<u64>) -> Stage {
-        let mut stage = Stage::of(&self.scene(), self.lost(), self.runs(), first);
-        if let Some((why, arrival)) = stage.why.as_mut().zip(self.arrival()) {
+        let frame = self.frame();
+        let mut stage = Stage::of(&frame.scene, self.lost(), self.runs(), first);
+        if let Some((why, arrival)) = stage.why.as_mut().zip(frame.arrival) {
             why.values = arrival.lines().into_iter().map(|(line, _)| line).collect();
             why.otherwise.clear();
         }
@@ -286,13 +288,13 @@ impl<W: Playable> App<W> {
             note.next_turn = self.next_turn();
         }
         if let (Some(Open::Help(dialog)), Mode::Help, Some(search)) =
-            (&mut stage.open, self.mode(), self.search())
+            (&mut stage.open, self.mode(), frame.search)
         {
             let found = self.found_keys(&keymap::help()).into_iter();
             dialog.choices = found.map(|hint| (hint.keys, hint.what)).collect();
             dialog.title = format!("Keys with: {search}");
         }
-        course::simplify(&mut stage, &self.scene());
+        course::simplify(&mut stage, &frame.scene);
         stage
     }
 }

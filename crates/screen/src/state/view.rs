@@ -22,7 +22,7 @@ use crate::playground::{ClientBar, ClientsView, DiskRecords, Snapshot};
 use crate::save::topic::{self, About};
 use crate::types::{LogIndex, NodeId};
 
-/// Everything that a frame depends on.
+/// The cluster, its story and the view: the main part of a picture.
 #[derive(Clone, Copy, Debug)]
 pub struct Scene<'a> {
     /// The state of the cluster.

@@ -267,7 +267,7 @@ impl<W: Playable> Files<W> {
                     .map_or(Ok(()), Err)?;
                 let save = for_screen(state).save().map_err(|error| error.to_string())?;
                 let mut opened = self.open_state(save)?;
-                opened.world.__private_label(Some(labels_of(state)));
+                crate::cluster::details::label(&mut opened.world, Some(labels_of(state)));
                 opened
             }
         };

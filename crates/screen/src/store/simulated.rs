@@ -642,7 +642,14 @@ fn checked(path: PathBuf, export: Export) -> Result<PathBuf, Refusal> {
 pub(crate) fn picture_of(scene: &Scene<'_>, size: Size) -> Result<String, Box<dyn std::error::Error>> {
     let mut terminal = Terminal::new(TestBackend::new(size.width, size.height))?;
     let bar = keymap::bar(scene, size.width);
-    let frame = terminal.draw(|frame| draw::draw(scene, &keymap::help(), &bar, frame))?;
+    let frame = terminal.draw(|frame| {
+        draw::draw_frame(
+            &crate::state::frame::Frame::plain(*scene),
+            &keymap::help(),
+            &bar,
+            frame,
+        )
+    })?;
     let (ground, ink) = animation::grounds(scene.view.theme);
     Ok(picture::svg(frame.buffer, ground, ink))
 }

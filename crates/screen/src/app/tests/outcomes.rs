@@ -94,7 +94,7 @@ struct Reader {
 impl Reader {
     /// `is_fault` is true after a command that is no request.
     fn read(&mut self, is_fault: bool) {
-        let told = self.world.__private_drain_told();
+        let told = crate::cluster::details::drain_told(&mut self.world);
         if told.is_empty() {
             return;
         }

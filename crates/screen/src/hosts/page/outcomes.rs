@@ -8,6 +8,7 @@ use crate::cluster::story::Story;
 use crate::describe::signs::Signs;
 use crate::meaning::{Lifeline, Standing};
 use crate::playground::{Mark, StoryLine, Weight};
+use crate::state::frame::Frame;
 use crate::state::view::{Overlay, Scene};
 use crate::story::{Outcome, Sentence, of_event, text_of};
 use crate::types::{NodeId, Term};
@@ -55,7 +56,8 @@ struct Row {
 }
 
 impl Outcomes {
-    pub(super) fn of(scene: &Scene<'_>, compared: &[Compared; 2]) -> Self {
+    pub(super) fn of(frame: &Frame<'_>) -> Self {
+        let scene = &frame.scene;
         let story = scene.story;
         if let Some(panel) = &scene.view.course {
             return panel
@@ -79,7 +81,7 @@ impl Outcomes {
             rows,
             filter: story.filter().map(|filter| filter.text().to_owned()),
             wins: wins(story),
-            compared: compared_rows(scene, compared),
+            compared: frame.compared.and_then(|compared| compared_rows(scene, compared)),
         }
     }
 

@@ -32,7 +32,7 @@ pub(crate) fn open_part<W: Playable>(
     };
 
     let mut opened = library.open_state(beginning.start.save.clone())?;
-    opened.world.__private_label(beginning.start.labels.clone());
+    crate::cluster::details::label(&mut opened.world, beginning.start.labels.clone());
     opened.title = Some(parts[part].title.clone());
     Ok(opened)
 }
@@ -65,7 +65,12 @@ impl<W: Playable> Files<W> {
 
         // A run with bookmarks is a lesson of one part.
         if let Some(past) = opened.world.replace_past(None).filter(has_marks) {
-            let written = write_lesson(&past, opened.world.__private_labels(), &scene.name, First::Start);
+            let written = write_lesson(
+                &past,
+                crate::cluster::details::labels_of(&mut opened.world).as_ref(),
+                &scene.name,
+                First::Start,
+            );
             let lesson = lesson::read_written(&written.map_err(|error| error.to_string())?, &scene.name)?;
             return Ok(lesson
                 .parts

@@ -69,7 +69,7 @@ impl<S: MachineStore> Desk<S> {
             self.show(save, (begun, format!("{} run {name}", played().program)), None)?
         };
         opened.world.replace_past(past);
-        opened.world.__private_label(labels);
+        crate::cluster::details::label(&mut opened.world, labels);
         Ok(opened)
     }
 
@@ -95,7 +95,7 @@ impl<S: MachineStore> Desk<S> {
         }
 
         let mut run = SavedRun::new(save, past);
-        run.__private_labels = world.__private_labels().cloned();
+        run.__private_labels = crate::cluster::details::labels_of(world);
         Ok(run)
     }
 

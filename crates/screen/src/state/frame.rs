@@ -1,0 +1,72 @@
+//! Everything that a picture needs. The terminal, the page, `:export` and recordings all draw a [`Frame`].
+
+use super::explanation::Arrival;
+use super::view::{Scene, Tab, View};
+use crate::cluster::compare::Compared;
+use crate::cluster::session::{Playable, Session};
+use crate::describe::faults::{Disks, Fault, faults};
+
+/// The content of one picture. A new fact that a pane shows is a field here.
+#[derive(Clone, Copy)]
+pub(crate) struct Frame<'a> {
+    /// The cluster, its story and the view. Most panes need nothing else.
+    pub(crate) scene: Scene<'a>,
+    /// The servers whose disks have their own settings.
+    pub(crate) disks: &'a Disks,
+    /// Both branches of the last comparison.
+    pub(crate) compared: Option<&'a [Compared; 2]>,
+    /// True if the run is that of a test that has failed.
+    pub(crate) has_failed: bool,
+    /// The heading of the part, in a lesson.
+    pub(crate) heading: Option<&'a str>,
+    /// True if `PgDn` opens the next scene of a lecture.
+    pub(crate) goes_on: bool,
+    /// The text that the user searches for in the help.
+    pub(crate) search: Option<&'a str>,
+    /// The steps of Figure 2, if the open explanation is that of a message.
+    pub(crate) arrival: Option<&'a Arrival>,
+    /// True if saving fails.
+    pub(crate) is_unsaved: bool,
+}
+
+impl<'a> Frame<'a> {
+    /// Returns all that a session knows. The application adds the state of its activity and its dialogs.
+    pub(crate) fn of<W: Playable>(session: &'a Session<W>, view: &'a View) -> Self {
+        let scene = Scene {
+            snapshot: session.snapshot(),
+            story: session.story(),
+            journey: session.journey(),
+            view,
+            clients: (view.tab == Tab::Clients).then(|| session.clients()),
+            disk: session.disk(),
+        };
+        Self {
+            disks: session.own_disks(),
+            compared: Some(session.compared()),
+            has_failed: session.has_failed,
+            ..Self::plain(scene)
+        }
+    }
+
+    /// Returns a frame that has only a scene.
+    pub(crate) fn plain(scene: Scene<'a>) -> Self {
+        static NONE: Disks = Disks::new();
+
+        Self {
+            scene,
+            disks: &NONE,
+            compared: None,
+            has_failed: false,
+            heading: None,
+            goes_on: false,
+            search: None,
+            arrival: None,
+            is_unsaved: false,
+        }
+    }
+
+    /// Returns the faults of links, disks and clocks that are on.
+    pub(crate) fn faults(&self) -> Vec<Fault> {
+        faults(self.scene.snapshot, self.disks)
+    }
+}
