@@ -40,7 +40,7 @@ use crate::machine::{Inspect, KeyValue, Machine, Typed};
 use crate::playground::World;
 
 #[expect(deprecated, reason = "released names stay")]
-pub use crate::renamed::{Brink, Twin};
+pub use crate::released::{Brink, Twin};
 
 /// A state machine with random commands and queries for the fuzzer.
 pub trait Workload: Inspect + Default {

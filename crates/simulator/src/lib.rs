@@ -12,7 +12,7 @@ pub mod check;
 pub mod compiled;
 pub mod fuzz;
 pub mod playground;
-mod renamed;
+mod released;
 
 use linearizability as linear;
 use raft_consensus as consensus;

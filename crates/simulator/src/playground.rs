@@ -81,4 +81,4 @@ pub use written::{DiskRecords, Fate, WrittenBatch};
 pub use crate::node::ClientAnswer;
 
 #[expect(deprecated, reason = "released names stay")]
-pub use crate::renamed::{Happening, Told};
+pub use crate::released::{Happening, Told};
