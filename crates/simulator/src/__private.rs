@@ -4,20 +4,24 @@ pub use crate::fuzz::brink::brink_under;
 pub use crate::fuzz::coverage::examined_in;
 pub use crate::fuzz::plan::unusual_start;
 pub use crate::playground::caught::{Panic, caught, note_if_caught};
+pub use crate::playground::data_dir::stored_nodes_of;
 pub use crate::playground::history::history_in;
+pub use crate::playground::names::frozen::{configuration_with_names, detail_with_names, error_with_names};
 pub use crate::playground::names::{Name, Names, is_name};
 pub use crate::playground::narrate::decision::{Check, Checked, Decision};
 pub use crate::playground::narrate::meaning::{
     Answer, Ask, Cause, Fact, Lifeline, Meaning, NamedEntry, Standing, Stretch,
 };
 pub use crate::playground::narrate::{
-    by_position, credit_to_script, plain_meaning, tell_command_with_meaning, tell_with_meanings,
-    without_log_file,
+    by_position, credit_to_script, list_of, plain_meaning, tell_command_with_meaning, tell_with_meanings,
+    with_names, without_log_file,
 };
 pub use crate::playground::played::{NoCommand, OtherMachine, Played, played};
 pub use crate::playground::recording::{Fault, with_network};
+pub use crate::playground::spacetime::diagram_of;
 pub use crate::playground::world::{
-    Examined, earlier_and_latest_violations, narrator_for, own_disks, request_ids,
+    Examined, begin_world, earlier_and_latest_violations, narrator_for, own_disks, played_in, request_ids,
+    restore_world,
 };
 
 /// The rows of the Story, and their words.

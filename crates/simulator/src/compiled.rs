@@ -29,6 +29,8 @@ pub fn compile_for_key_value() {
         Lab::return_to as *const (),
         Lab::restore as *const (),
         Lab::mirror_to_temporary as *const (),
+        Lab::begin as *const (),
+        Lab::restore_as as *const (),
         Lab::take_files_from as *const (),
         Lab::never_possible as *const (),
         fuzz::run::<KeyValue> as *const (),

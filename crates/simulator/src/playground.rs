@@ -24,7 +24,7 @@ mod choice;
 mod clients;
 mod clock;
 mod command;
-mod data_dir;
+pub(crate) mod data_dir;
 mod draw;
 pub(crate) mod history;
 mod host;

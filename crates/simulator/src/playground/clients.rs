@@ -11,8 +11,7 @@ use super::world::{Asked, Call, Calls, RequestOutcome, World};
 use crate::check::Property;
 use crate::consensus::ReadWay;
 use crate::linear::{Limits, Verdict, judge, tell_briefly};
-use crate::machine::{Inspect, readable};
-use crate::playground::played::played;
+use crate::machine::{Inspect, plain, readable};
 use crate::types::{NodeId, SerialNumber, SessionId, VirtualTime};
 
 /// Maximum number of requests that are shown, the latest first.
@@ -108,11 +107,11 @@ pub enum BarEnd {
 }
 
 impl BarEnd {
-    fn of(call: &Call) -> Self {
+    fn of<M: Inspect>(call: &Call) -> Self {
         match (call.received(), call.ended()) {
             (RequestOutcome::Answer { at, answer }, _) => Self::Answered {
                 at,
-                answer: played().answer(answer),
+                answer: plain(&M::describe_answer(answer)),
             },
             (RequestOutcome::NoEffect, Some(at)) => Self::Refused(at),
             (RequestOutcome::Nothing, Some(at)) => Self::Unknown(at),
@@ -238,6 +237,6 @@ fn bar<M: Inspect>(call: &Call) -> ClientBar {
         is_repeated: call.is_repeated,
         called: call.called,
         tries: call.tries.clone(),
-        end: BarEnd::of(call),
+        end: BarEnd::of::<M>(call),
     }
 }

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
-use super::played::played;
+use super::played::Played;
 use crate::storage::Syncing;
 use crate::types::NodeId;
 
@@ -23,14 +23,17 @@ const PLAIN_VERSION: u32 = 1;
 pub(super) struct DataDir {
     pub path: PathBuf,
     pub syncing: Syncing,
+    /// The state machine that the description of the cluster names.
+    pub played: &'static Played,
 }
 
 impl DataDir {
     /// Returns a folder from which a later run can continue.
-    pub(super) fn lasting(path: PathBuf) -> Self {
+    pub(super) fn lasting(played: &'static Played, path: PathBuf) -> Self {
         Self {
             path,
             syncing: Syncing::IfPossible,
+            played,
         }
     }
 
@@ -137,17 +140,22 @@ pub enum DataDirError {
 
 /// Returns the number of nodes in a data directory, or `None` if the folder is empty or missing.
 pub fn stored_nodes(folder: &Path) -> Result<Option<u64>, DataDirError> {
-    Ok(stored_note(folder)?.map(|note| note.nodes))
+    stored_nodes_of(Played::key_value(), folder)
 }
 
-fn stored_note(folder: &Path) -> Result<Option<Note>, DataDirError> {
+/// Like [`stored_nodes`], for a folder of the state machine `played`.
+pub fn stored_nodes_of(played: &Played, folder: &Path) -> Result<Option<u64>, DataDirError> {
+    Ok(stored_note(played, folder)?.map(|note| note.nodes))
+}
+
+fn stored_note(played: &Played, folder: &Path) -> Result<Option<Note>, DataDirError> {
     let failed = |source| DataDirError::Io {
         path: folder.to_owned(),
         source,
     };
     let path = folder.join(NOTE);
     match fs::read_to_string(&path) {
-        Ok(text) => return read_note(&path, &text).map(Some),
+        Ok(text) => return read_note(played, &path, &text).map(Some),
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
         Err(source) => return Err(DataDirError::Io { path, source }),
     }
@@ -161,7 +169,7 @@ fn stored_note(folder: &Path) -> Result<Option<Note>, DataDirError> {
     }
 }
 
-fn read_note(path: &Path, text: &str) -> Result<Note, DataDirError> {
+fn read_note(played: &Played, path: &Path, text: &str) -> Result<Note, DataDirError> {
     #[derive(Deserialize)]
     struct Head {
         version: u32,
@@ -182,7 +190,7 @@ fn read_note(path: &Path, text: &str) -> Result<Note, DataDirError> {
     };
     let note = ron::from_str::<Note>(text);
     let note = note.map_err(|error| wrong(format!("{}: {}", error.span.start, error.code)))?;
-    played()
+    played
         .check_name(note.machine.as_deref())
         .map_err(|error| wrong(format!(" {error}")))?;
     Ok(note)
@@ -192,7 +200,7 @@ fn read_note(path: &Path, text: &str) -> Result<Note, DataDirError> {
 /// cluster must be [marked](mark) as complete when all its nodes have started.
 pub(super) fn power_on(data_dir: &DataDir, nodes: u64) -> Result<Stored, DataDirError> {
     let folder = &data_dir.path;
-    match stored_note(folder)? {
+    match stored_note(data_dir.played, folder)? {
         None => {
             let stored = Stored {
                 founders: nodes,
@@ -213,8 +221,9 @@ pub(super) fn power_on(data_dir: &DataDir, nodes: u64) -> Result<Stored, DataDir
 }
 
 /// Checks that a folder is empty or missing, so that a save can be loaded into it.
-pub(super) fn check_vacant(folder: &Path) -> Result<(), DataDirError> {
-    match stored_nodes(folder)? {
+pub(super) fn check_vacant(data_dir: &DataDir) -> Result<(), DataDirError> {
+    let folder = &data_dir.path;
+    match stored_note(data_dir.played, folder)? {
         None => Ok(()),
         Some(_) => Err(DataDirError::Occupied {
             path: folder.to_owned(),
@@ -264,8 +273,12 @@ fn write_note(data_dir: &DataDir, nodes: u64, stored: Stored) -> Result<(), Data
     };
     fs::create_dir_all(folder).map_err(failed)?;
     let text = ron::to_string(&Note {
-        version: if played().is_own() { VERSION } else { PLAIN_VERSION },
-        machine: played().name.map(str::to_owned),
+        version: if data_dir.played.is_own() {
+            VERSION
+        } else {
+            PLAIN_VERSION
+        },
+        machine: data_dir.played.name.map(str::to_owned),
         nodes,
         founders: (founders != nodes).then_some(founders),
         is_founding,
@@ -289,7 +302,7 @@ mod tests {
     fn a_folder_remembers_its_cluster() {
         let parent = tempfile::tempdir().unwrap();
         let folder = parent.path().join("data");
-        let data_dir = DataDir::lasting(folder.clone());
+        let data_dir = DataDir::lasting(Played::key_value(), folder.clone());
         assert_eq!(stored_nodes(&folder).unwrap(), None);
         power_on(&data_dir, 5).unwrap();
         assert_eq!(stored_nodes(&folder).unwrap(), Some(5));
@@ -303,7 +316,7 @@ mod tests {
             })
         ));
         assert!(matches!(
-            check_vacant(&folder),
+            check_vacant(&data_dir),
             Err(DataDirError::Occupied { .. })
         ));
         unmark(&data_dir).unwrap();
@@ -315,7 +328,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         fs::write(folder.path().join("thesis.tex"), "").unwrap();
         assert!(matches!(
-            power_on(&DataDir::lasting(folder.path().into()), 3),
+            power_on(&DataDir::lasting(Played::key_value(), folder.path().into()), 3),
             Err(DataDirError::Foreign { .. })
         ));
         assert!(!folder.path().join(NOTE).exists());

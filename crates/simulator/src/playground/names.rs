@@ -1,5 +1,7 @@
 //! A lecturer's own names for the servers, such as `S0`, `P1` or `(a)`.
 
+pub(crate) mod frozen;
+
 use std::collections::BTreeSet;
 use std::fmt;
 
@@ -19,13 +21,21 @@ pub struct Names(Vec<String>);
 /// The name of one server. It honours the width of a format, as in `{name:<8}`.
 #[derive(Clone, Copy, Debug)]
 pub struct Name<'a> {
-    id: NodeId,
-    own: Option<&'a str>,
+    pub(crate) id: NodeId,
+    /// The names of all servers of its cluster.
+    pub(crate) names: &'a Names,
+}
+
+impl<'a> Name<'a> {
+    fn listed(self) -> Option<&'a str> {
+        let place = usize::try_from(self.id.number()).ok()?.checked_sub(1)?;
+        self.names.0.get(place).map(String::as_str)
+    }
 }
 
 impl fmt::Display for Name<'_> {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.own {
+        match self.listed() {
             Some(own) => formatter.pad(own),
             None => self.id.fmt(formatter),
         }
@@ -67,11 +77,7 @@ impl Names {
 
     /// Returns the name of a server. One that has joined later has its usual name.
     pub fn of(&self, id: NodeId) -> Name<'_> {
-        let place = usize::try_from(id.number())
-            .ok()
-            .and_then(|number| number.checked_sub(1));
-        let own = place.and_then(|place| self.0.get(place)).map(String::as_str);
-        Name { id, own }
+        Name { id, names: self }
     }
 
     /// True if all servers have their usual names.

@@ -35,7 +35,8 @@ mod tutor;
 mod words;
 
 pub use naming::by_position;
-pub use words::node_names;
+pub(super) use words::columns;
+pub use words::{list_of, node_names};
 
 use std::sync::Arc;
 
@@ -44,6 +45,8 @@ use self::meaning::{Fact, Lifeline, Meaning};
 use self::memory::Memory;
 use self::telling::Telling;
 use super::command::Command;
+use super::names::{Name, Names};
+use super::played::Played;
 use super::record::{Record, Stop, Timer, TraceEvent};
 use super::snapshot::Snapshot;
 #[cfg(doc)]
@@ -53,11 +56,13 @@ use super::story::{Mark, StoryLine};
 use crate::check::Property;
 use crate::consensus::Event;
 use crate::machine::{Inspect, readable};
-use crate::types::{Entries, NodeId, ProposalId, Term};
+use crate::types::{Entries, Envelope, NodeId, ProposalId, Term};
 
-/// How entries are named.
+/// How servers, entries and answers are put into words.
 #[derive(Clone, Copy, Debug)]
-struct Describe {
+struct Describe<'a> {
+    names: &'a Names,
+    played: &'static Played,
     /// Describes a command in a few characters.
     command: fn(&[u8]) -> String,
     /// True if an entry without a command is named by its index and term. The released output of `run`
@@ -65,10 +70,25 @@ struct Describe {
     names_terms: bool,
 }
 
+impl<'a> Describe<'a> {
+    /// Describes the command that a typed line means, as a part of a sentence.
+    fn typed(self, line: &str) -> String {
+        words::label(&(self.command)(&self.played.command(line)))
+    }
+
+    /// Returns the sender and the receiver of a message.
+    fn ends(self, envelope: &Envelope) -> (Name<'a>, Name<'a>) {
+        (self.names.of(envelope.from), self.names.of(envelope.to))
+    }
+}
+
 /// Tells the story of one cluster.
 #[derive(Clone, Debug)]
 pub struct Narrator {
     describe: fn(&[u8]) -> String,
+    played: &'static Played,
+    /// The meanings of all lines share them.
+    names: Arc<Names>,
     memory: Memory,
     /// Those of the last line. Lines share them until a server changes.
     lifelines: Arc<[Lifeline]>,
@@ -82,6 +102,8 @@ impl Narrator {
     pub fn new(describe: fn(&[u8]) -> String) -> Self {
         Self {
             describe,
+            played: Played::key_value(),
+            names: Arc::default(),
             memory: Memory::default(),
             lifelines: Arc::default(),
         }
@@ -94,10 +116,17 @@ impl Narrator {
     /// repeat that a link delivers nothing.
     pub fn from_here<M: Inspect>(snapshot: &Snapshot) -> Self {
         Self {
-            describe: M::describe,
             memory: Memory::of(snapshot),
-            lifelines: Arc::default(),
+            ..Self::new(M::describe)
         }
+    }
+
+    pub(super) fn playing(self, played: &'static Played) -> Self {
+        Self { played, ..self }
+    }
+
+    pub(super) fn names(&self) -> &Names {
+        &self.names
     }
 
     pub(super) fn knowing_disks(mut self, knows: bool) -> Self {
@@ -127,17 +156,19 @@ impl Narrator {
             .map(|telling| telling.of(record))
     }
 
-    fn released_names(&self) -> Describe {
+    fn released_names(&self) -> Describe<'_> {
         Describe {
+            names: &self.names,
+            played: self.played,
             command: self.describe,
             names_terms: false,
         }
     }
 
-    fn story_names(&self) -> Describe {
+    fn story_names(&self) -> Describe<'_> {
         Describe {
-            command: self.describe,
             names_terms: true,
+            ..self.released_names()
         }
     }
 
@@ -161,7 +192,7 @@ impl Narrator {
         if let TraceEvent::Delivered { envelope, .. } = &record.what
             && decision::of_late_request(&self.memory, envelope).is_some()
         {
-            return Some(replication::late_request(envelope));
+            return Some(replication::late_request(self.story_names(), envelope));
         }
         let TraceEvent::Node { node, event } = &record.what else {
             return (!line.is_routine()).then_some(line);
@@ -177,8 +208,9 @@ impl Narrator {
         }
     }
 
-    fn line(&self, record: &Record, describe: Describe) -> Option<Telling> {
+    fn line(&self, record: &Record, describe: Describe<'_>) -> Option<Telling> {
         let (memory, at) = (&self.memory, record.at);
+        let name = |id: &NodeId| describe.names.of(*id);
         match &record.what {
             TraceEvent::Commanded(command) => act::commanded(memory, describe, command),
             TraceEvent::ClientAsked(command) => act::client_asked(describe, command),
@@ -188,24 +220,24 @@ impl Narrator {
                 last,
                 snapshot,
                 torn_bytes,
-            } => Some(fault::started(*node, *term, *last, *snapshot, *torn_bytes)),
-            TraceEvent::Stopped { node, how } => fault::stopped(memory, describe, *node, how),
-            TraceEvent::Node { node, event } => event::line(memory, describe, *node, event),
-            TraceEvent::Routes { node, event } => Some(gossip::event(*node, event)),
-            TraceEvent::JoinSentOn { seed, leader } => Some(gossip::join_sent_on(*seed, *leader)),
+            } => Some(fault::started(name(node), *term, *last, *snapshot, *torn_bytes)),
+            TraceEvent::Stopped { node, how } => fault::stopped(memory, describe, name(node), how),
+            TraceEvent::Node { node, event } => event::line(memory, describe, name(node), event),
+            TraceEvent::Routes { node, event } => Some(gossip::event(name(node), event)),
+            TraceEvent::JoinSentOn { seed, leader } => Some(gossip::join_sent_on(name(seed), name(leader))),
             TraceEvent::TimerFired { node, timer, .. } => match timer {
                 // The event of the election reports this.
                 Timer::Election => None,
-                Timer::Heartbeat => Some(replication::heartbeat_due(*node)),
+                Timer::Heartbeat => Some(replication::heartbeat_due(name(node))),
             },
-            TraceEvent::Sent { envelope, .. } => election::asks(memory, envelope),
-            TraceEvent::Delivered { envelope, .. } => replication::delivered(memory, envelope),
+            TraceEvent::Sent { envelope, .. } => election::asks(memory, describe.names, envelope),
+            TraceEvent::Delivered { envelope, .. } => replication::delivered(memory, describe, envelope),
             TraceEvent::Handled { envelope, how, .. } => Some(hand::handled(describe, at, envelope, *how)),
             TraceEvent::Lost { envelope, reason, .. } => {
                 Some(fault::message_lost(memory, describe, envelope, *reason))
             }
-            TraceEvent::SnapshotBegun { node, index, .. } => Some(snapshots::begun(*node, *index)),
-            TraceEvent::SnapshotFailed { node, reason } => Some(snapshots::failed(*node, reason)),
+            TraceEvent::SnapshotBegun { node, index, .. } => Some(snapshots::begun(name(node), *index)),
+            TraceEvent::SnapshotFailed { node, reason } => Some(snapshots::failed(name(node), reason)),
             // The write is reported when it is on disk.
             TraceEvent::WriteBegun { .. } => None,
             TraceEvent::Applied {
@@ -214,14 +246,27 @@ impl Narrator {
                 payload,
                 execution,
             } => Some(client::applied(
-                memory, describe, *node, *position, payload, execution,
+                memory,
+                describe,
+                name(node),
+                *position,
+                payload,
+                execution,
             )),
-            TraceEvent::Answered { node, answer, .. } => client::answered(memory, describe, *node, answer),
-            TraceEvent::Violated { property, detail } => Some(fault::violated(property, detail)),
-            TraceEvent::Compared { node, difference } => Some(tutor::compared(*node, difference)),
-            TraceEvent::Printed { node, text } => Some(fault::printed(*node, text)),
+            TraceEvent::Answered { node, answer, .. } => {
+                client::answered(memory, describe, name(node), answer)
+            }
+            TraceEvent::Violated { property, detail } => Some(fault::violated(describe, property, detail)),
+            TraceEvent::Compared { node, difference } => Some(tutor::compared(name(node), difference)),
+            TraceEvent::Printed { node, text } => Some(fault::printed(name(node), text)),
         }
     }
+}
+
+/// Makes a narrator use these names for the servers.
+pub fn with_names(narrator: Narrator, names: Names) -> Narrator {
+    let names = Arc::new(names);
+    Narrator { names, ..narrator }
 }
 
 /// Converts records into lines with their meanings, and leaves out routine ones.
@@ -242,15 +287,15 @@ pub fn tell_with_meanings(
             answer,
         } = &record.what
         {
-            line = line.or_else(|| Some(client::decision_sent(*node, answer)));
-            told_answer = Some((*proposal, facts::answer(answer)));
+            line = line.or_else(|| Some(client::decision_sent(narrator.names.of(*node), answer)));
+            told_answer = Some((*proposal, facts::answer(narrator.story_names(), answer)));
         }
 
         let line = line.map(|line| {
             let request = requests.binary_search_by_key(&record.ordinal, |(ordinal, _)| *ordinal);
             let request = request.ok().map(|place| requests[place].1);
             (
-                for_story(line.of(record), record),
+                for_story(line.of(record), record, &narrator.names),
                 narrator.facts().of(&record.what, request),
                 decision::of(&narrator.memory, &record.what),
             )
@@ -283,7 +328,7 @@ pub fn tell_with_meanings(
 }
 
 /// Corrects the words that the released output of `run`, and the hash of a trace, must keep.
-fn for_story(mut line: StoryLine, record: &Record) -> StoryLine {
+fn for_story(mut line: StoryLine, record: &Record, names: &Names) -> StoryLine {
     let (old, new) = match &record.what {
         // The groups of a partition are separated as the user types them.
         _ if line.mark == Some(Mark::Cut) => ("▒", "|"),
@@ -298,6 +343,7 @@ fn for_story(mut line: StoryLine, record: &Record) -> StoryLine {
             node,
             how: Stop::Failed { reason },
         } => {
+            let node = names.of(*node);
             line.short = format!("{node} fails: {}", readable(without_log_file(reason).as_bytes()));
             return line;
         }
@@ -344,7 +390,11 @@ pub fn tell_command_with_meaning(narrator: &mut Narrator, record: &Record) -> Op
 pub fn plain_meaning(narrator: &mut Narrator) -> Meaning {
     Meaning {
         lifelines: narrator.lifelines(),
-        ..Meaning::default()
+        fact: Fact::default(),
+        decision: None,
+        answer: None,
+        names: Arc::clone(&narrator.names),
+        is_scripted: false,
     }
 }
 

@@ -8,8 +8,10 @@ mod label;
 use std::collections::BTreeMap;
 
 use self::label::{Label, label_of};
+use super::names::Names;
 use super::narrate::meaning::{Lifeline, Standing};
-use super::narrate::{Narrator, plain_meaning, tell_with_meanings};
+use super::narrate::{Narrator, plain_meaning, tell_with_meanings, with_names};
+use super::played::Played;
 use super::record::{Record, TraceEvent};
 use super::snapshot::{MessageId, Snapshot};
 use super::story::chronicle::Told;
@@ -79,6 +81,10 @@ impl Spacetime {
     /// Creates an empty diagram for a time range. `snapshot` is the state of the world before the
     /// first record.
     pub fn new<M: Inspect>(snapshot: &Snapshot, from: VirtualTime, to: VirtualTime) -> Self {
+        Self::told_by(Narrator::from_here::<M>(snapshot), snapshot, from, to)
+    }
+
+    fn told_by(narrator: Narrator, snapshot: &Snapshot, from: VirtualTime, to: VirtualTime) -> Self {
         let messages = snapshot.messages.iter().map(|message| {
             let flight = Flight {
                 sent: message.sent,
@@ -92,7 +98,7 @@ impl Spacetime {
         let mut diagram = Self {
             from,
             to,
-            narrator: Narrator::from_here::<M>(snapshot),
+            narrator,
             lanes: BTreeMap::new(),
             messages: messages.collect(),
             arrows: Vec::new(),
@@ -230,6 +236,18 @@ impl Spacetime {
 const ARROWS_MOST: usize = 50_000;
 /// Maximum number of messages that are kept. Beyond it, finished ones are removed.
 const FLIGHTS_MOST: usize = 10_000;
+
+/// Like [`Spacetime::new`], for the state machine `played`, and with the names of the servers.
+pub fn diagram_of<M: Inspect>(
+    snapshot: &Snapshot,
+    from: VirtualTime,
+    to: VirtualTime,
+    played: &'static Played,
+    names: Names,
+) -> Spacetime {
+    let narrator = Narrator::from_here::<M>(snapshot).playing(played);
+    Spacetime::told_by(with_names(narrator, names), snapshot, from, to)
+}
 
 /// Adds the next records to a diagram, with their lines in the Story. Unlike [`Spacetime::note`], the caller
 /// knows the IDs of requests, and who has given a command.

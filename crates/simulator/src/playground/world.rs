@@ -30,9 +30,9 @@ pub use checkpoint::Checkpoint;
 pub use clients::{ClientSession, Clients, LastProposal, Requests};
 pub use image::{
     AskingImage, BacklogImage, COUNT_MAX, ImageError, LinkImage, MessageImage, NodeImage, ProcessImage,
-    TimerImage, WorldImage, WriteImage,
+    TimerImage, WorldImage, WriteImage, restore_world,
 };
-pub use start::{NODES_MAX, WorldError, WorldOptions};
+pub use start::{NODES_MAX, WorldError, WorldOptions, begin_world};
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -49,6 +49,7 @@ use super::clock::Clock;
 use super::draw::Draws;
 use super::host::{HostKind, Hosts, Request, Response, Stepped, StoppedNode};
 use super::network::Network;
+use super::played::Played;
 use super::program::WrongStep;
 use super::record::{Record, Timer, TraceEvent};
 use super::settings::{DiskSettings, Settings};
@@ -99,6 +100,8 @@ pub struct World<M> {
     mirror_errors: Vec<String>,
     /// Folder with the files that mirror the nodes' disks.
     data_dir: Option<super::data_dir::DataDir>,
+    /// The state machine, for data folders and narrators.
+    played: &'static Played,
     /// The log of another implementation, if the world plays one.
     replay: Option<Replay>,
 }
@@ -114,9 +117,17 @@ pub fn own_disks<M>(world: &World<M>) -> BTreeMap<NodeId, DiskSettings> {
     world.nodes.keys().copied().filter_map(own).collect()
 }
 
-/// Keeps a narrator from telling what a world does not know: a log does not say when its servers save.
+/// Returns the state machine that a world was created with.
+pub fn played_in<M>(world: &World<M>) -> &'static Played {
+    world.played
+}
+
+/// Gives a narrator the state machine of a world, and keeps it from telling what the world does not know: a
+/// log does not say when its servers save.
 pub fn narrator_for<M>(world: &World<M>, narrator: super::Narrator) -> super::Narrator {
-    narrator.knowing_disks(world.replay.is_none())
+    narrator
+        .playing(world.played)
+        .knowing_disks(world.replay.is_none())
 }
 
 /// Returns the earlier violations, and those that last stopped time. One event can cause several.

@@ -12,7 +12,7 @@ use crate::machine::readable;
 use crate::playground::Switch;
 use crate::playground::command::Command;
 use crate::playground::load::Load;
-use crate::playground::played::played;
+use crate::playground::names::{Name, Names};
 use crate::playground::settings::{DiskFault, DiskSettings, LinkSettings, Span};
 use crate::playground::story::Mark;
 use crate::types::NodeId;
@@ -24,40 +24,42 @@ const PROPOSING: &str = "A client sends its commands to the leader, which replic
 
 /// Describes a command. Returns `None` if the command's effect is reported instead.
 #[expect(clippy::too_many_lines, reason = "one arm for each command, and nothing else")]
-pub(super) fn commanded(memory: &Memory, describe: Describe, command: &Command) -> Option<Telling> {
+pub(super) fn commanded(memory: &Memory, describe: Describe<'_>, command: &Command) -> Option<Telling> {
+    let names = describe.names;
+    let name = |id: &NodeId| names.of(*id);
+    let name_if = |id: &Option<NodeId>| id.as_ref().map(name);
+
     let telling = match command {
-        Command::Propose { to, command } => propose(memory, describe, *to, command),
-        Command::OpenSession { to, timeout_ms } => session::you_open(*to, *timeout_ms),
-        Command::CloseSession { to, session } => session::you_close(*to, *session),
+        Command::Propose { to, command } => propose(memory, describe, name_if(to), command),
+        Command::OpenSession { to, timeout_ms } => session::you_open(name_if(to), *timeout_ms),
+        Command::CloseSession { to, session } => session::you_close(name_if(to), *session),
         Command::ProposeIn {
             to,
             session,
             serial,
             command,
-        } => session::you_propose_in(describe, *to, (*session, *serial), command),
-        Command::Retry { to } => session::you_retry(memory, describe, *to),
-        Command::Crash(node) => crash(memory, *node),
-        Command::CutPower(node) => cut_power(memory, *node),
-        Command::Tear(node) => tear(memory, *node),
-        Command::Restart(node) => restart(*node),
-        Command::Freeze(node) => pause(*node, "freeze", "it keeps its memory, but does nothing"),
-        Command::Thaw(node) => pause(*node, "thaw", "it continues"),
-        Command::FireTimer(node) => fire(*node),
-        Command::TieTimers(tied) => tie(tied),
+        } => session::you_propose_in(describe, name_if(to), (*session, *serial), command),
+        Command::Retry { to } => session::you_retry(memory, describe, name_if(to)),
+        Command::Crash(node) => crash(memory, name(node)),
+        Command::CutPower(node) => cut_power(memory, name(node)),
+        Command::Tear(node) => tear(memory, name(node)),
+        Command::Restart(node) => restart(name(node)),
+        Command::Freeze(node) => pause(name(node), "freeze", "it keeps its memory, but does nothing"),
+        Command::Thaw(node) => pause(name(node), "thaw", "it continues"),
+        Command::FireTimer(node) => fire(name(node)),
+        Command::TieTimers(tied) => tie(names, tied),
         Command::SpreadTimers => spread(),
-        Command::Partition(groups) => part(groups),
-        Command::CutOnly(links) => cut_only(links),
-        Command::Cut { from, to } => network(Some(*from), format!("you cut {from} – {to}")).mark(Mark::Cut),
-        Command::Mend { from, to } => network(Some(*from), format!("you restore {from} – {to}")),
-        Command::CutOneWay { from, to } => network(Some(*from), format!("you cut {from} → {to}"))
-            .long(format!("you cut {from} → {to}: {from} still hears {to}"))
-            .mark(Mark::Cut),
-        Command::MendOneWay { from, to } => network(Some(*from), format!("you restore {from} → {to}")),
+        Command::Partition(groups) => part(names, groups),
+        Command::CutOnly(links) => cut_only(names, links),
+        Command::Cut { from, to } => on_link("cut", name(from), "–", name(to)).mark(Mark::Cut),
+        Command::Mend { from, to } => on_link("restore", name(from), "–", name(to)),
+        Command::CutOneWay { from, to } => cut_one_way(name(from), name(to)),
+        Command::MendOneWay { from, to } => on_link("restore", name(from), "→", name(to)),
         Command::Heal => network(None, "you heal the network".to_owned()),
-        Command::Link { from, to, settings } => link(*from, *to, settings),
-        Command::Disk { node, settings } => disk(*node, settings),
-        Command::DiskFault { node, fault } => disk_fault(*node, *fault),
-        Command::Drift { node, ppm } => drift(*node, *ppm),
+        Command::Link { from, to, settings } => link(name_if(from), name_if(to), settings),
+        Command::Disk { node, settings } => disk(name_if(node), settings),
+        Command::DiskFault { node, fault } => disk_fault(name(node), *fault),
+        Command::Drift { node, ppm } => drift(name(node), *ppm),
         Command::ElectionTimeout { min_ms, max_ms } => act(format!("you set timeouts: {min_ms}–{max_ms} ms"))
             .long(format!("you set election timeouts: {min_ms}–{max_ms} ms"))
             .because(
@@ -76,23 +78,24 @@ pub(super) fn commanded(memory: &Memory, describe: Describe, command: &Command) 
             "A leader limits its uncommitted entries, so that its memory is bounded",
             "",
         ),
-        Command::Transfer(target) => Telling::act(Some(*target), format!("you transfer leadership to {target}"))
-            .because("A leader can transfer its leadership to another server", "thesis §3.10"),
+        Command::Transfer(target) => transfer(name(target)),
         Command::Join => act("you add a new server".to_owned())
             .long("you add a new server. It joins as a learner".to_owned())
             .because("A joining server gets its ID from the log. IDs are never reused", "thesis §4.4"),
-        Command::Promote(id) => member(*id, format!("you make {id} a voter")),
-        Command::ForcePromote(id) => member(*id, format!("you force {id} to be a voter")),
-        Command::Demote(id) => member(*id, format!("you make {id} a learner")),
+        Command::Promote(id) => member(name(id), format!("you make {} a voter", name(id))),
+        Command::ForcePromote(id) => member(name(id), format!("you force {} to be a voter", name(id))),
+        Command::Demote(id) => member(name(id), format!("you make {} a learner", name(id))),
         Command::Remove(id) => {
-            member(*id, format!("you remove {id}")).long(format!("you remove {id} from the cluster"))
+            let id = name(id);
+            member(id, format!("you remove {id}")).long(format!("you remove {id} from the cluster"))
         }
         Command::Reconfigure { voters, learners } | Command::ForceReconfigure { voters, learners } => {
             let is_forced = matches!(command, Command::ForceReconfigure { .. });
             let verb = if is_forced { "force" } else { "set" };
+            let voters = nodes(names, voters);
             let after = match learners[..] {
-                [] => format!("you {verb} the voters: {}", nodes(voters)),
-                [_, ..] => format!("you {verb} the voters: {}, learners: {}", nodes(voters), nodes(learners)),
+                [] => format!("you {verb} the voters: {voters}"),
+                [_, ..] => format!("you {verb} the voters: {voters}, learners: {}", nodes(names, learners)),
             };
             act(after).because(
                 "A change of several voters uses joint consensus: every decision needs both majorities",
@@ -108,14 +111,11 @@ pub(super) fn commanded(memory: &Memory, describe: Describe, command: &Command) 
             "thesis §6.2",
         ),
         Command::Gossip(switch) => gossip::switched(*switch),
-        Command::LoseRoute { at, of } => gossip::route_lost(*at, *of),
-        Command::Readdress(node) => gossip::moved(*node),
-        Command::JoinVia(seed) => gossip::join_via(*seed),
-        Command::Read { at, query, way } => read(*at, query, *way),
-        Command::Snapshot(node) => Telling::act(Some(*node), format!("you take a snapshot at {node}")).because(
-            "Each server takes snapshots of its own applied state",
-            "§7",
-        ),
+        Command::LoseRoute { at, of } => gossip::route_lost(name(at), name(of)),
+        Command::Readdress(node) => gossip::moved(name(node)),
+        Command::JoinVia(seed) => gossip::join_via(name(seed)),
+        Command::Read { at, query, way } => read(name_if(at), query, *way),
+        Command::Snapshot(node) => snapshot(name(node)),
         Command::Compact { entries, bytes, keep } => compact(*entries, *bytes, *keep),
         Command::Chunk { bytes } => act(format!("you split snapshots into pieces of {bytes} bytes")).because(
             "A snapshot is sent in pieces, so that messages stay small and heartbeats continue",
@@ -133,7 +133,7 @@ pub(super) fn commanded(memory: &Memory, describe: Describe, command: &Command) 
             "With CheckQuorum, a leader steps down if it does not hear from a majority, and followers with a leader ignore other candidates",
             "thesis §6.2, §4.2.3",
         ),
-        Command::Via { node, command } => commanded(memory, describe, command)?.at(*node),
+        Command::Via { node, command } => commanded(memory, describe, command)?.at(name(node)),
         Command::Break(rule) => act(format!("you break {rule}"))
             .long(format!("you break the rule {rule}"))
             .because(
@@ -141,20 +141,24 @@ pub(super) fn commanded(memory: &Memory, describe: Describe, command: &Command) 
                 rule.section(),
             ),
         Command::Keep(rule) => {
-let rule = memory.restored_by(*rule);
-act(format!("you restore {rule}"))
-            .long(format!("you restore the rule {rule}"))
-            .because(rule.sentence(), rule.section())}
+            let rule = memory.restored_by(*rule);
+            act(format!("you restore {rule}"))
+                .long(format!("you restore the rule {rule}"))
+                .because(rule.sentence(), rule.section())
+        }
         Command::Manual(switch) => hand::all_in_hand(*switch),
-        Command::FinishWrite(node) => hand::now(*node, "write", "Answers wait until the disk has saved the data"),
+        Command::FinishWrite(node) => hand::now(
+            name(node),
+            "write",
+            "Answers wait until the disk has saved the data",
+        ),
         Command::FinishSnapshot(node) => hand::now(
-            *node,
+            name(node),
             "snapshot",
             "Servers take snapshots on their own, and continue to work meanwhile",
         ),
-        Command::GossipNow(node) => Telling::act(Some(*node), format!("you make {node} gossip"))
-            .because("A server that gossips sends all addresses that it knows to another server", ""),
-        Command::Load(load) => clients_ask(*load),
+        Command::GossipNow(node) => gossip::now(name(node)),
+        Command::Load(load) => clients_ask(names, *load),
         // The record of the effect contains the message.
         Command::Drop(_)
         | Command::Hold(_)
@@ -166,15 +170,16 @@ act(format!("you restore {rule}"))
 }
 
 /// Describes a request of a simulated client.
-pub(super) fn client_asked(describe: Describe, command: &Command) -> Option<Telling> {
+pub(super) fn client_asked(describe: Describe<'_>, command: &Command) -> Option<Telling> {
     if let Command::Propose {
         to: Some(node),
         command,
     } = command
     {
-        let what = label(&(describe.command)(&played().command(command)));
+        let node = describe.names.of(*node);
+        let what = describe.typed(command);
         Some(
-            Telling::step(*node, format!("a client proposes {what} at {node}"))
+            Telling::step(node, format!("a client proposes {what} at {node}"))
                 .because(PROPOSING, "§8")
                 .value(format!("the command: {what}"))
                 .otherwise("A server that is not the leader refuses, and names the leader it knows."),
@@ -185,10 +190,11 @@ pub(super) fn client_asked(describe: Describe, command: &Command) -> Option<Tell
         way,
     } = command
     {
+        let node = describe.names.of(*node);
         let what = label(&readable(query.as_bytes()));
         let (how, sentence) = way_of(*way);
         Some(
-            Telling::step(*node, format!("a client reads {what} at {node}"))
+            Telling::step(node, format!("a client reads {what} at {node}"))
                 .long(format!("a client reads {what} at {node}, {how}"))
                 .because(sentence, "§8, thesis §6.4")
                 .value(format!("the question: {what}")),
@@ -198,7 +204,7 @@ pub(super) fn client_asked(describe: Describe, command: &Command) -> Option<Tell
     }
 }
 
-fn clients_ask(load: Option<Load>) -> Telling {
+fn clients_ask(names: &Names, load: Option<Load>) -> Telling {
     let Some(load) = load else {
         return act("you stop the workload".to_owned()).because(ASKING, "§8");
     };
@@ -209,7 +215,7 @@ fn clients_ask(load: Option<Load>) -> Telling {
         reads,
         at,
     } = load;
-    let place = at.map_or_else(String::new, |node| format!(" at {node}"));
+    let place = at.map_or_else(String::new, |node| format!(" at {}", names.of(node)));
     let times = match per_second {
         1 => "once".to_owned(),
         times => format!("{times} times"),
@@ -241,7 +247,7 @@ fn way_of(way: ReadWay) -> (&'static str, &'static str) {
     }
 }
 
-fn read(at: Option<NodeId>, query: &str, way: ReadWay) -> Telling {
+fn read(at: Option<Name<'_>>, query: &str, way: ReadWay) -> Telling {
     let what = label(&readable(query.as_bytes()));
     let place = at.map_or_else(|| "at the leader".to_owned(), |at| format!("at {at}"));
     let (how, sentence) = way_of(way);
@@ -251,7 +257,7 @@ fn read(at: Option<NodeId>, query: &str, way: ReadWay) -> Telling {
         .value(format!("the question: {what}"))
 }
 
-fn drift(node: NodeId, ppm: i32) -> Telling {
+fn drift(node: Name<'_>, ppm: i32) -> Telling {
     let share = percent(ppm.unsigned_abs());
     let text = match ppm {
         0 => format!("you correct {node}'s clock"),
@@ -291,7 +297,19 @@ fn compact(entries: Option<u64>, bytes: Option<u64>, keep: u64) -> Telling {
         .otherwise("Frequent snapshots cost time. Rare ones need more space and a longer replay.")
 }
 
-fn member(id: NodeId, text: String) -> Telling {
+fn snapshot(node: Name<'_>) -> Telling {
+    Telling::act(Some(node), format!("you take a snapshot at {node}"))
+        .because("Each server takes snapshots of its own applied state", "§7")
+}
+
+fn transfer(target: Name<'_>) -> Telling {
+    Telling::act(Some(target), format!("you transfer leadership to {target}")).because(
+        "A leader can transfer its leadership to another server",
+        "thesis §3.10",
+    )
+}
+
+fn member(id: Name<'_>, text: String) -> Telling {
     Telling::act(Some(id), text).because(
         "One voter can be added or removed at a time, because then old and new majorities always overlap",
         "thesis §4.1",
@@ -309,9 +327,9 @@ fn act(text: String) -> Telling {
     Telling::act(None, text)
 }
 
-fn propose(memory: &Memory, describe: Describe, to: Option<NodeId>, command: &str) -> Telling {
-    let what = label(&(describe.command)(&played().command(command)));
-    let at = to.or_else(|| memory.leader());
+fn propose(memory: &Memory, describe: Describe<'_>, to: Option<Name<'_>>, command: &str) -> Telling {
+    let what = describe.typed(command);
+    let at = to.or_else(|| memory.leader().map(|id| describe.names.of(id)));
     let place = match (to, at) {
         (Some(node), _) => format!("at {node}"),
         (None, Some(leader)) => format!("at {leader}, the leader"),
@@ -323,7 +341,7 @@ fn propose(memory: &Memory, describe: Describe, to: Option<NodeId>, command: &st
         .otherwise("A server that is not the leader refuses, and names the leader it knows.")
 }
 
-fn crash(memory: &Memory, node: NodeId) -> Telling {
+fn crash(memory: &Memory, node: Name<'_>) -> Telling {
     Telling::act(Some(node), format!("you crash {node}"))
         .because(
             "A crash ends the process. It loses the memory and keeps the files",
@@ -333,14 +351,14 @@ fn crash(memory: &Memory, node: NodeId) -> Telling {
         .mark(Mark::Crash)
 }
 
-fn cut_power(memory: &Memory, node: NodeId) -> Telling {
+fn cut_power(memory: &Memory, node: Name<'_>) -> Telling {
     Telling::act(Some(node), format!("you cut {node}'s power"))
         .because("A power failure loses the memory and all unsynced data", "")
         .value(kept(memory, node))
         .mark(Mark::Crash)
 }
 
-fn tear(memory: &Memory, node: NodeId) -> Telling {
+fn tear(memory: &Memory, node: Name<'_>) -> Telling {
     Telling::act(Some(node), format!("you cut {node}'s power mid-write"))
         .long(format!("you cut {node}'s power while it writes"))
         .because(
@@ -351,7 +369,7 @@ fn tear(memory: &Memory, node: NodeId) -> Telling {
         .mark(Mark::Crash)
 }
 
-fn disk_fault(node: NodeId, fault: DiskFault) -> Telling {
+fn disk_fault(node: Name<'_>, fault: DiskFault) -> Telling {
     let (text, why) = match fault {
         DiskFault::SyncsFail => (
             format!("you break {node}'s disk: syncs fail"),
@@ -369,19 +387,19 @@ fn disk_fault(node: NodeId, fault: DiskFault) -> Telling {
     Telling::act(Some(node), text).because(why, "")
 }
 
-fn kept(memory: &Memory, node: NodeId) -> String {
-    let seen = memory.node(node);
+fn kept(memory: &Memory, node: Name<'_>) -> String {
+    let seen = memory.node(node.id);
     format!("{node}: term {}, synced up to {}", seen.term, seen.durable)
 }
 
-fn restart(node: NodeId) -> Telling {
+fn restart(node: Name<'_>) -> Telling {
     Telling::act(Some(node), format!("you restart {node}")).because(
         "A server starts with the term, vote and log on its disk, and as a follower",
         "Figure 2",
     )
 }
 
-fn pause(node: NodeId, verb: &str, effect: &str) -> Telling {
+fn pause(node: Name<'_>, verb: &str, effect: &str) -> Telling {
     Telling::act(Some(node), format!("you {verb} {node}"))
         .long(format!("you {verb} {node}: {effect}"))
         .because(
@@ -390,18 +408,18 @@ fn pause(node: NodeId, verb: &str, effect: &str) -> Telling {
         )
 }
 
-fn fire(node: NodeId) -> Telling {
+fn fire(node: Name<'_>) -> Telling {
     Telling::act(Some(node), format!("you fire {node}'s timer")).because(
         "A leader's timer sends heartbeats. Other servers' timers start elections",
         "§5.2",
     )
 }
 
-fn tie(tied: &[NodeId]) -> Telling {
+fn tie(names: &Names, tied: &[NodeId]) -> Telling {
     let whose = if tied.is_empty() {
         "all election timers".to_owned()
     } else {
-        format!("the timers of {}", nodes(tied))
+        format!("the timers of {}", nodes(names, tied))
     };
     act(format!("you tie {whose}"))
         .long(format!("you tie {whose}: they expire now"))
@@ -420,11 +438,11 @@ fn spread() -> Telling {
         )
 }
 
-fn part(groups: &[Vec<NodeId>]) -> Telling {
-    let sides: Vec<String> = groups.iter().map(nodes).collect();
+fn part(names: &Names, groups: &[Vec<NodeId>]) -> Telling {
+    let sides: Vec<String> = groups.iter().map(|group| nodes(names, group)).collect();
     let listed = match groups {
         [one, others] | [others, one] if one.len() == 1 && others.len() > 1 => {
-            format!("you cut {} off", one[0])
+            format!("you cut {} off", names.of(one[0]))
         }
         _ => format!("you partition {}", sides.join(" ▒ ")),
     };
@@ -439,21 +457,32 @@ fn part(groups: &[Vec<NodeId>]) -> Telling {
     })
 }
 
-fn cut_only(links: &[(NodeId, NodeId)]) -> Telling {
-    let names: Vec<String> = links.iter().map(|(from, to)| format!("{from} → {to}")).collect();
+fn cut_only(names: &Names, links: &[(NodeId, NodeId)]) -> Telling {
+    let arrow = |&(from, to): &(NodeId, NodeId)| format!("{} → {}", names.of(from), names.of(to));
+    let arrows: Vec<String> = links.iter().map(arrow).collect();
     match links.len() {
         0 => network(None, "you restore all links".to_owned()),
-        1 => network(None, format!("you cut {} and no other link", names[0])).mark(Mark::Cut),
+        1 => network(None, format!("you cut {} and no other link", arrows[0])).mark(Mark::Cut),
         count => network(None, format!("you cut {count} links and restore all others"))
             .long(format!(
                 "you cut {count} links in one direction and restore all others"
             ))
-            .value(names.join(", "))
+            .value(arrows.join(", "))
             .mark(Mark::Cut),
     }
 }
 
-fn network(node: Option<NodeId>, text: String) -> Telling {
+fn on_link(verb: &str, from: Name<'_>, sign: &str, to: Name<'_>) -> Telling {
+    network(Some(from), format!("you {verb} {from} {sign} {to}"))
+}
+
+fn cut_one_way(from: Name<'_>, to: Name<'_>) -> Telling {
+    on_link("cut", from, "→", to)
+        .long(format!("you cut {from} → {to}: {from} still hears {to}"))
+        .mark(Mark::Cut)
+}
+
+fn network(node: Option<Name<'_>>, text: String) -> Telling {
     Telling::act(node, text)
         .because(
             "Raft stays safe even if links are cut and messages are lost",
@@ -462,7 +491,7 @@ fn network(node: Option<NodeId>, text: String) -> Telling {
         .otherwise("A group with a majority continues. Without a majority, nothing is committed.")
 }
 
-fn link(from: Option<NodeId>, to: Option<NodeId>, settings: &LinkSettings) -> Telling {
+fn link(from: Option<Name<'_>>, to: Option<Name<'_>>, settings: &LinkSettings) -> Telling {
     let links = match (from, to) {
         (None, None) => "all links".to_owned(),
         (Some(from), None) => format!("{from} → all"),
@@ -486,7 +515,7 @@ fn link(from: Option<NodeId>, to: Option<NodeId>, settings: &LinkSettings) -> Te
         .value(format!("{links}: {}", parts.join(", ")))
 }
 
-fn disk(node: Option<NodeId>, settings: &DiskSettings) -> Telling {
+fn disk(node: Option<Name<'_>>, settings: &DiskSettings) -> Telling {
     let whose = node.map_or_else(|| "all disks".to_owned(), |node| format!("{node}'s disk"));
     let takes = latency(settings.latency);
     Telling::act(node, format!("you set {whose}: {takes}"))

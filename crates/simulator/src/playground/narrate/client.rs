@@ -10,13 +10,14 @@ use super::telling::Telling;
 use super::words::{label, last_label};
 use crate::machine::Execution;
 use crate::node::ClientAnswer;
-use crate::playground::played::played;
-use crate::types::{LogPosition, NodeId, Payload};
+use crate::playground::names::Name;
+use crate::playground::names::frozen::configuration_with_names;
+use crate::types::{LogPosition, Payload};
 
 pub(super) fn applied(
     memory: &Memory,
-    describe: Describe,
-    own: NodeId,
+    describe: Describe<'_>,
+    own: Name<'_>,
     position: LogPosition,
     payload: &Payload,
     execution: &Execution,
@@ -38,7 +39,12 @@ pub(super) fn applied(
         (Execution::Executed(_) | Execution::Nothing | Execution::Repeated(_) | Execution::Refused(_), _) => {
         }
     }
-    let what = label(&payload.brief(describe.command));
+    let what = match payload {
+        Payload::Configuration(configuration) => {
+            label(&configuration_with_names(configuration, describe.names))
+        }
+        _ => label(&payload.brief(describe.command)),
+    };
     let telling = Telling::routine(own, format!("{own} applies entry {index} ({what})"))
         .because("Every server applies the committed entries in log order", "§5.3")
         .value(format!("the entry: {position}"))
@@ -47,14 +53,14 @@ pub(super) fn applied(
     match execution {
         Execution::Executed(answer) => telling.value(format!(
             "the answer of the state machine: {}",
-            played().answer(answer)
+            describe.played.answer(answer)
         )),
         _ => telling,
     }
 }
 
 /// Describes a response that never arrives, because the server crashed or stopped waiting.
-fn unknown(own: NodeId, is_down: bool) -> Telling {
+fn unknown(own: Name<'_>, is_down: bool) -> Telling {
     let (short, long) = if is_down {
         (
             format!("{own}'s client gets no answer"),
@@ -77,7 +83,7 @@ fn unknown(own: NodeId, is_down: bool) -> Telling {
 
 /// Describes an answer for which [`answered`] has no line. The Story needs one, because the answer can
 /// leave long after the server's decision, or when a time limit ends without any other event.
-pub(super) fn decision_sent(own: NodeId, answer: &ClientAnswer) -> Telling {
+pub(super) fn decision_sent(own: Name<'_>, answer: &ClientAnswer) -> Telling {
     if matches!(answer, ClientAnswer::TransferStarted) {
         return Telling::step(own, format!("{own} answers: the transfer has begun"))
             .because("The new leader must still win an election", "thesis §3.10");
@@ -90,26 +96,26 @@ pub(super) fn decision_sent(own: NodeId, answer: &ClientAnswer) -> Telling {
             "§8",
         );
     match answer {
-        ClientAnswer::Refused(reason) => telling.value(refusal(*reason)),
+        ClientAnswer::Refused(reason) => telling.value(refusal(own.names, *reason)),
         _ => telling,
     }
 }
 
 pub(super) fn answered(
     memory: &Memory,
-    describe: Describe,
-    own: NodeId,
+    describe: Describe<'_>,
+    own: Name<'_>,
     answer: &ClientAnswer,
 ) -> Option<Telling> {
     match answer {
         ClientAnswer::Done { index, answer } => {
             let what = memory
-                .request_at(own, *index)
+                .request_at(own.id, *index)
                 .map(|request| label(&request.brief(describe.command)));
             let what = what.map_or_else(String::new, |text| format!(" ({text})"));
             let what = format!("entry {index}{what}");
-            let answer = played().answer(answer);
-            let short = briefly(describe, *index, *index, memory.entry(own, *index));
+            let answer = describe.played.answer(answer);
+            let short = briefly(describe, *index, *index, memory.entry(own.id, *index));
             Some(
                 Telling::step(own, format!("{own} answers {short}: {}", label(&answer)))
                     .long(format!(
@@ -136,9 +142,9 @@ pub(super) fn answered(
         ClientAnswer::SessionOpened(opened) => Some(session::told_opened(own, *opened)),
         ClientAnswer::SessionClosed(closed) => Some(session::told_closed(own, *closed)),
         ClientAnswer::SessionRefused { index, reason } => Some(session::told_refused(own, *index, *reason)),
-        ClientAnswer::Read { applied, answer } => Some(reading::answered(own, *applied, answer)),
+        ClientAnswer::Read { applied, answer } => Some(reading::answered(describe, own, *applied, answer)),
         ClientAnswer::Joined(node) => Some(
-            Telling::step(own, format!("{own} answers: you are {node}"))
+            Telling::step(own, format!("{own} answers: you are {}", own.names.of(*node)))
                 .because(
                     "A server that repeats its request to join gets the same ID",
                     "thesis §4.4",
@@ -155,6 +161,6 @@ pub(super) fn answered(
                 .otherwise("A committed entry can never be overwritten.")
                 .about(*index),
         ),
-        ClientAnswer::Unknown => Some(unknown(own, memory.node(own).is_down)),
+        ClientAnswer::Unknown => Some(unknown(own, memory.node(own.id).is_down)),
     }
 }

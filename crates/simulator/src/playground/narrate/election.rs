@@ -8,17 +8,18 @@ use super::protection::{briefly, reason_of, rule_of};
 use super::telling::Telling;
 use super::words::{duration, nodes, share};
 use crate::consensus::{RoleName, Rule, Tally, Verdict, VoteRefusal};
+use crate::playground::names::{Name, Names};
 use crate::playground::story::Mark;
 use crate::types::{ElectionOrigin, Envelope, LogPosition, Message, MessageKind, NodeId, Term};
 
 pub(super) fn started(
     memory: &Memory,
-    own: NodeId,
+    own: Name<'_>,
     term: Term,
     origin: ElectionOrigin,
     last: LogPosition,
 ) -> Telling {
-    let node = memory.node(own);
+    let node = memory.node(own.id);
     match origin {
         ElectionOrigin::Transfer => return asked_to_stand(own, term, last),
         ElectionOrigin::Timeout if node.role() == RoleName::PreCandidate => {
@@ -51,7 +52,7 @@ pub(super) fn started(
     telling.otherwise("With a heartbeat in that time, it would have remained a follower.")
 }
 
-fn asked_to_stand(own: NodeId, term: Term, last: LogPosition) -> Telling {
+fn asked_to_stand(own: Name<'_>, term: Term, last: LogPosition) -> Telling {
     Telling::turn(own, format!("{own} is asked to lead: term {term}"))
         .long(format!(
             "{own} starts an election, as the leader asked: candidate, term {term}"
@@ -65,7 +66,7 @@ fn asked_to_stand(own: NodeId, term: Term, last: LogPosition) -> Telling {
         .otherwise("Without the leader's last entry, it would not have started an election.")
 }
 
-fn sure_to_win(own: NodeId, term: Term, last: LogPosition) -> Telling {
+fn sure_to_win(own: Name<'_>, term: Term, last: LogPosition) -> Telling {
     Telling::step(own, format!("{own} is a candidate, term {term}"))
         .long(format!(
             "{own} has a majority of pre-votes: candidate, term {term}"
@@ -78,7 +79,7 @@ fn sure_to_win(own: NodeId, term: Term, last: LogPosition) -> Telling {
         .value(format!("{own} votes for itself, once that is on its disk"))
 }
 
-fn long_start(node: &NodeMemory, own: NodeId, term: Term, again: bool) -> String {
+fn long_start(node: &NodeMemory, own: Name<'_>, term: Term, again: bool) -> String {
     match (node.waited, again) {
         (_, _) if node.is_forced => format!("{own}'s timer was fired by hand: candidate, term {term}"),
         (None, false) => format!("{own} timed out: candidate, term {term}"),
@@ -102,14 +103,14 @@ fn rounded(exact: std::time::Duration) -> std::time::Duration {
 
 /// Describes a vote request. Only the first request of a candidate is reported, because it lists
 /// all voters.
-pub(super) fn asks(memory: &Memory, envelope: &Envelope) -> Option<Telling> {
-    let own = envelope.from;
+pub(super) fn asks(memory: &Memory, names: &Names, envelope: &Envelope) -> Option<Telling> {
+    let own = names.of(envelope.from);
     let (
         Message::RequestVote(request),
         Standing::Candidate {
             asking: Some(asked), ..
         },
-    ) = (&envelope.message, &memory.node(own).standing)
+    ) = (&envelope.message, &memory.node(own.id).standing)
     else {
         return None;
     };
@@ -129,7 +130,7 @@ pub(super) fn asks(memory: &Memory, envelope: &Envelope) -> Option<Telling> {
             ),
         )
     };
-    let mut telling = Telling::step(own, format!("{own} asks {} for votes", nodes(asked)))
+    let mut telling = Telling::step(own, format!("{own} asks {} for votes", nodes(names, asked)))
         .rule(Rule::PersistVoteBeforeAnswering)
         .value(format!("{own}'s term {term} and its vote for itself: {disk}"))
         .value(format!(
@@ -138,35 +139,38 @@ pub(super) fn asks(memory: &Memory, envelope: &Envelope) -> Option<Telling> {
         ))
         .otherwise(otherwise);
     let down = memory.down_among(asked);
-    let cut: BTreeSet<NodeId> = &memory.unreachable_from(own, asked) - &down;
+    let cut: BTreeSet<NodeId> = &memory.unreachable_from(own.id, asked) - &down;
     for (some, state) in [(&cut, "cut off"), (&down, "down")] {
         if !some.is_empty() {
-            telling = telling.value(format!("{state}: {}", nodes(some)));
+            telling = telling.value(format!("{state}: {}", nodes(names, some)));
         }
     }
     let out_of_reach = match (cut.is_empty(), down.is_empty()) {
         (true, true) => String::new(),
-        (false, true) => format!("; {} {} cut off", nodes(&cut), is_or_are(&cut)),
-        (true, false) => format!("; {} {} down", nodes(&down), is_or_are(&down)),
-        (false, false) => format!("; {} can't hear it", nodes(&(&cut | &down))),
+        (false, true) => format!("; {} {} cut off", nodes(names, &cut), is_or_are(&cut)),
+        (true, false) => format!("; {} {} down", nodes(names, &down), is_or_are(&down)),
+        (false, false) => format!("; {} can't hear it", nodes(names, &(&cut | &down))),
     };
-    Some(telling.long(format!("{own} asks {} for votes{out_of_reach}", nodes(asked))))
+    Some(telling.long(format!(
+        "{own} asks {} for votes{out_of_reach}",
+        nodes(names, asked)
+    )))
 }
 
 fn is_or_are(nodes: &BTreeSet<NodeId>) -> &'static str {
     if nodes.len() == 1 { "is" } else { "are" }
 }
 
-pub(super) fn own_vote(own: NodeId, tally: &Tally) -> Telling {
+pub(super) fn own_vote(own: Name<'_>, tally: &Tally) -> Telling {
     Telling::routine(own, format!("{own} has its own vote on disk"))
-        .counting(tally)
+        .counting(own.names, tally)
         .rule(Rule::PersistVoteBeforeAnswering)
 }
 
 pub(super) fn vote_granted(
     memory: &Memory,
-    own: NodeId,
-    candidate: NodeId,
+    own: Name<'_>,
+    candidate: Name<'_>,
     theirs: LogPosition,
     its: LogPosition,
 ) -> Telling {
@@ -187,7 +191,7 @@ pub(super) fn vote_granted(
         .value(format!("{own}'s last entry: {its}"))
         .value(format!(
             "{own} had not voted for another server in term {}",
-            memory.node(own).term
+            memory.node(own.id).term
         ))
         .otherwise(match theirs.cmp(&its) {
             Ordering::Equal | Ordering::Greater => {
@@ -201,7 +205,7 @@ pub(super) fn vote_granted(
         .about(its.index)
 }
 
-pub(super) fn vote_refused(own: NodeId, candidate: NodeId, reason: VoteRefusal) -> Telling {
+pub(super) fn vote_refused(own: Name<'_>, candidate: Name<'_>, reason: VoteRefusal) -> Telling {
     match reason {
         VoteRefusal::StaleTerm { theirs, own: its } => {
             Telling::step(own, format!("{own} denies {candidate}: old term {theirs}"))
@@ -216,10 +220,11 @@ pub(super) fn vote_refused(own: NodeId, candidate: NodeId, reason: VoteRefusal) 
                 ))
         }
         VoteRefusal::AlreadyVoted { vote } => {
+            let vote = own.names.of(vote);
             Telling::step(own, format!("{own} denies {candidate}: chose {vote}"))
                 .long(format!(
                     "{own} denies {candidate} its vote: it already voted for {} in this term",
-                    if vote == own {
+                    if vote.id == own.id {
                         "itself".to_owned()
                     } else {
                         vote.to_string()
@@ -259,11 +264,11 @@ pub(super) fn vote_refused(own: NodeId, candidate: NodeId, reason: VoteRefusal) 
 
 /// Describes a counted vote. Granted votes are routine, because the line about the new leader lists
 /// them. A refusal is only reported if the candidate can't win any more.
-pub(super) fn vote_counted(own: NodeId, from: NodeId, verdict: Verdict, tally: &Tally) -> Telling {
+pub(super) fn vote_counted(own: Name<'_>, from: Name<'_>, verdict: Verdict, tally: &Tally) -> Telling {
     let has = share(&tally.configuration, &tally.granted);
     let telling = match verdict {
         Verdict::Granted => Telling::routine(own, format!("{own} has {from}'s vote: {has}")),
-        Verdict::Refused if tally.is_lost_by(from) => {
+        Verdict::Refused if tally.is_lost_by(from.id) => {
             Telling::step(own, format!("{own} can't win term {} any more", tally.term)).long(format!(
                 "{own} can't win term {}: {} denied their votes",
                 tally.term,
@@ -273,11 +278,11 @@ pub(super) fn vote_counted(own: NodeId, from: NodeId, verdict: Verdict, tally: &
         Verdict::Refused => Telling::routine(own, format!("{from} denied {own} its vote: {own} has {has}")),
     };
     telling
-        .counting(tally)
+        .counting(own.names, tally)
         .because("A candidate needs the votes of a majority", "§5.2")
 }
 
-pub(super) fn leads(own: NodeId, tally: &Tally, last: LogPosition) -> Telling {
+pub(super) fn leads(own: Name<'_>, tally: &Tally, last: LogPosition) -> Telling {
     let term = tally.term;
     if tally.granted.is_empty() {
         // The log of another implementation does not contain the votes.
@@ -293,7 +298,10 @@ pub(super) fn leads(own: NodeId, tally: &Tally, last: LogPosition) -> Telling {
         );
     }
     // Only list votes that count. A removed candidate votes for itself without effect.
-    let votes = nodes(tally.configuration.all_voters().intersection(&tally.granted));
+    let votes = nodes(
+        own.names,
+        tally.configuration.all_voters().intersection(&tally.granted),
+    );
     let count = share(&tally.configuration, &tally.granted);
     let telling = Telling::turn(own, format!("{own} leads term {term}: votes {votes}")).mark(Mark::Leader);
     let telling = if tally.configuration.is_joint() {
@@ -315,20 +323,20 @@ pub(super) fn leads(own: NodeId, tally: &Tally, last: LogPosition) -> Telling {
             ))
     };
     telling
-        .counting(tally)
+        .counting(own.names, tally)
         .value(format!("{own}'s last entry: {last}"))
         .about(last.index.next())
 }
 
 pub(super) fn adopted(
     memory: &Memory,
-    own: NodeId,
+    own: Name<'_>,
     before: Term,
     role: RoleName,
-    from: NodeId,
+    from: Name<'_>,
     kind: MessageKind,
 ) -> Telling {
-    let node = memory.node(own);
+    let node = memory.node(own.id);
     let term = node
         .received
         .as_ref()
@@ -357,8 +365,8 @@ pub(super) fn adopted(
         ))
 }
 
-pub(super) fn recognised(memory: &Memory, own: NodeId, leader: NodeId, role: RoleName) -> Telling {
-    let term = memory.node(own).term;
+pub(super) fn recognised(memory: &Memory, own: Name<'_>, leader: Name<'_>, role: RoleName) -> Telling {
+    let term = memory.node(own.id).term;
     let telling = match role {
         RoleName::Follower | RoleName::Leader => {
             Telling::routine(own, format!("{own} follows {leader}, term {term}"))

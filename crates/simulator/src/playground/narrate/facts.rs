@@ -9,7 +9,7 @@ use crate::consensus::{ChangeCause, Event, RoleName};
 use crate::machine::readable;
 use crate::node::ClientAnswer;
 use crate::playground::command::Command;
-use crate::playground::played::played;
+use crate::playground::names::frozen::configuration_with_names;
 use crate::playground::record::{Handling, Loss, Stop, TraceEvent};
 use crate::types::{
     AppendEntriesResponse, Entry, Envelope, LogIndex, LogPosition, Message, MessageKind, NodeId, ProposalId,
@@ -17,7 +17,7 @@ use crate::types::{
 
 pub(super) struct Facts<'a> {
     pub(super) memory: &'a Memory,
-    pub(super) describe: Describe,
+    pub(super) describe: Describe<'a>,
 }
 
 impl Facts<'_> {
@@ -74,27 +74,24 @@ impl Facts<'_> {
     }
 
     fn ask(&self, command: &Command) -> Ask {
+        let name = |id: &NodeId| self.describe.names.of(*id);
         match command {
-            Command::Propose { command, .. } => {
-                Ask::Write(label(&(self.describe.command)(&played().command(command))))
-            }
+            Command::Propose { command, .. } => Ask::Write(self.describe.typed(command)),
             Command::Read { query, .. } => Ask::Read(label(&readable(query.as_bytes()))),
             Command::Via { command, .. } => self.ask(command),
             Command::Join | Command::JoinVia(_) => Ask::Members("The new member".to_owned()),
             Command::Promote(id) | Command::ForcePromote(id) => {
-                Ask::Members(format!("The promotion of {id}"))
+                Ask::Members(format!("The promotion of {}", name(id)))
             }
-            Command::Demote(id) => Ask::Members(format!("The demotion of {id}")),
-            Command::Remove(id) => Ask::Members(format!("The removal of {id}")),
+            Command::Demote(id) => Ask::Members(format!("The demotion of {}", name(id))),
+            Command::Remove(id) => Ask::Members(format!("The removal of {}", name(id))),
             Command::Reconfigure { .. } | Command::ForceReconfigure { .. } => {
                 Ask::Members("The change of voters".to_owned())
             }
-            Command::Transfer(id) => Ask::Other(format!("The transfer to {id}")),
+            Command::Transfer(id) => Ask::Other(format!("The transfer to {}", name(id))),
             Command::OpenSession { .. } => Ask::Other("The new session".to_owned()),
             Command::CloseSession { session, .. } => Ask::Other(format!("The end of {session}")),
-            Command::ProposeIn { command, .. } => {
-                Ask::InSession(label(&(self.describe.command)(&played().command(command))))
-            }
+            Command::ProposeIn { command, .. } => Ask::InSession(self.describe.typed(command)),
             Command::Retry { .. } => {
                 let name = self
                     .memory
@@ -208,7 +205,11 @@ impl Facts<'_> {
                     ChangeCause::Proposal(id) => Cause::Members(Some(*id)),
                     ChangeCause::LeaveJoint | ChangeCause::CaughtUp(_) => Cause::Members(None),
                 };
-                appended(*index, Some(after.to_string()), cause)
+                appended(
+                    *index,
+                    Some(configuration_with_names(after, self.describe.names)),
+                    cause,
+                )
             }
             Event::Flushed { through, .. } => Fact::Saved {
                 entries: self.stretch(own, node.durable.next(), *through),
@@ -308,13 +309,13 @@ impl Facts<'_> {
     }
 }
 
-pub(super) fn answer(answer: &ClientAnswer) -> Answer {
+pub(super) fn answer(describe: Describe<'_>, answer: &ClientAnswer) -> Answer {
     match answer {
         ClientAnswer::Done { answer, .. } | ClientAnswer::Read { answer, .. } => {
-            Answer::Done(last_label(&played().answer(answer)))
+            Answer::Done(last_label(&describe.played.answer(answer)))
         }
         ClientAnswer::SessionOpened(session) => Answer::Done(session.to_string()),
-        ClientAnswer::Joined(node) => Answer::Done(node.to_string()),
+        ClientAnswer::Joined(node) => Answer::Done(describe.names.of(*node).to_string()),
         ClientAnswer::SessionClosed(_) | ClientAnswer::TransferStarted => Answer::Done(String::new()),
         ClientAnswer::Refused(_)
         | ClientAnswer::SessionRefused { .. }

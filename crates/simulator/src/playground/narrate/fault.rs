@@ -8,15 +8,16 @@ use super::naming::{self, briefly, contents};
 use super::telling::Telling;
 use crate::check::Property;
 use crate::machine::{plain, readable};
-use crate::playground::played::played;
+use crate::playground::names::Name;
+use crate::playground::names::frozen::detail_with_names;
 use crate::playground::record::{Loss, Stop};
 use crate::playground::story::Mark;
 use crate::types::{
-    AppendEntries, AppendEntriesResponse, Envelope, LogIndex, LogPosition, Message, MessageKind, NodeId, Term,
+    AppendEntries, AppendEntriesResponse, Envelope, LogIndex, LogPosition, Message, MessageKind, Term,
 };
 
 pub(super) fn started(
-    own: NodeId,
+    own: Name<'_>,
     term: Term,
     last: LogPosition,
     snapshot: LogIndex,
@@ -53,7 +54,7 @@ pub(super) fn started(
 
 /// Describes how a server stopped, and what it lost. Returns `None` if the line about the command
 /// already says everything.
-pub(super) fn stopped(memory: &Memory, describe: Describe, own: NodeId, how: &Stop) -> Option<Telling> {
+pub(super) fn stopped(memory: &Memory, describe: Describe<'_>, own: Name<'_>, how: &Stop) -> Option<Telling> {
     match how {
         Stop::Crash { unsynced_from: None } | Stop::PowerCut { lost: None } => None,
         Stop::Crash {
@@ -82,14 +83,17 @@ pub(super) fn stopped(memory: &Memory, describe: Describe, own: NodeId, how: &St
     }
 }
 
-fn lost(memory: &Memory, describe: Describe, own: NodeId, first: LogIndex, last: LogIndex) -> Telling {
-    let what = contents(memory, describe, own, first, last);
-    let short = briefly(describe, first, last, memory.entry(own, last));
+fn lost(memory: &Memory, describe: Describe<'_>, own: Name<'_>, first: LogIndex, last: LogIndex) -> Telling {
+    let what = contents(memory, describe, own.id, first, last);
+    let short = briefly(describe, first, last, memory.entry(own.id, last));
     let was = if first == last { "it was" } else { "they were" };
     Telling::turn(own, format!("{own} loses {short}: not synced"))
         .long(format!("{own} loses {what}: {was} not synced"))
         .because("A power failure loses unsynced data", "")
-        .value(format!("{own}'s disk: synced up to {}", memory.node(own).durable))
+        .value(format!(
+            "{own}'s disk: synced up to {}",
+            memory.node(own.id).durable
+        ))
         .value(format!("{own} has not acknowledged it"))
         .otherwise("After the sync, it would have survived.")
         .about(first)
@@ -99,11 +103,11 @@ fn lost(memory: &Memory, describe: Describe, own: NodeId, first: LogIndex, last:
 /// reported.
 pub(super) fn message_lost(
     memory: &Memory,
-    describe: Describe,
+    describe: Describe<'_>,
     envelope: &Envelope,
     reason: Loss,
 ) -> Telling {
-    let (from, to) = (envelope.from, envelope.to);
+    let (from, to) = describe.ends(envelope);
     let what = named(describe, envelope);
     let (cause, is_known) = match reason {
         Loss::Cut => ("the link is cut", is_known_lost(memory, envelope)),
@@ -112,8 +116,8 @@ pub(super) fn message_lost(
             is_known_lost(memory, envelope) || is_repeated(&envelope.message),
         ),
         Loss::Chance => ("the network lost it", false),
-        Loss::NoRoute => ("the address is unknown", memory.is_told(from, to)),
-        Loss::NobodyThere => ("the address is outdated", memory.is_told(from, to)),
+        Loss::NoRoute => ("the address is unknown", memory.is_told(from.id, to.id)),
+        Loss::NobodyThere => ("the address is outdated", memory.is_told(from.id, to.id)),
         Loss::ByHand => return hand::dropped(describe, envelope),
     };
     let short = format!("{what} to {to} is lost");
@@ -136,7 +140,7 @@ pub(super) fn message_lost(
             "§5.3, §5.5",
         )
         .value(format!("{from} to {to}, term {}: {cause}", envelope.term));
-    gossip::want_of_route(telling, envelope, reason, memory.gossip())
+    gossip::want_of_route(telling, from, to, reason, memory.gossip())
 }
 
 /// Returns true if the leader sends the message again until there is an answer.
@@ -161,11 +165,11 @@ fn confirms_committed(memory: &Memory, envelope: &Envelope) -> bool {
     }
 }
 
-fn named_in_full(memory: &Memory, describe: Describe, envelope: &Envelope) -> String {
-    let from = envelope.from;
+fn named_in_full(memory: &Memory, describe: Describe<'_>, envelope: &Envelope) -> String {
+    let from = describe.names.of(envelope.from);
     match &envelope.message {
         Message::AppendEntriesResponse(AppendEntriesResponse::Matched { through, .. }) => {
-            let entry = contents(memory, describe, from, *through, *through);
+            let entry = contents(memory, describe, from.id, *through, *through);
             format!("{from}'s acknowledgement of {entry}")
         }
         Message::AppendEntries(AppendEntries { entries, .. }) if !entries.is_empty() => {
@@ -178,8 +182,8 @@ fn named_in_full(memory: &Memory, describe: Describe, envelope: &Envelope) -> St
 }
 
 /// Names a message by its sender and its content: `S1's x=5`.
-pub(super) fn named(describe: Describe, envelope: &Envelope) -> String {
-    let from = envelope.from;
+pub(super) fn named(describe: Describe<'_>, envelope: &Envelope) -> String {
+    let from = describe.names.of(envelope.from);
     match &envelope.message {
         Message::AppendEntries(AppendEntries { entries, .. }) if !entries.is_empty() => {
             let (first, last) = (entries.first_index(), entries.last_index());
@@ -190,14 +194,14 @@ pub(super) fn named(describe: Describe, envelope: &Envelope) -> String {
 }
 
 /// A line of a program's standard error.
-pub(super) fn printed(node: NodeId, text: &str) -> Telling {
-    if node == crate::playground::RecordedPrint::NOBODY {
+pub(super) fn printed(node: Name<'_>, text: &str) -> Telling {
+    if node.id == crate::playground::RecordedPrint::NOBODY {
         return Telling::act(None, plain(text));
     }
     Telling::step(node, format!("{node} prints: {}", plain(text)))
 }
 
-pub(super) fn violated(property: &str, detail: &str) -> Telling {
+pub(super) fn violated(describe: Describe<'_>, property: &str, detail: &str) -> Telling {
     let detail = plain(detail);
     let known = Property::of_name(property);
     let title = known.map_or_else(|| readable(property.as_bytes()), |known| known.title().to_owned());
@@ -208,7 +212,7 @@ pub(super) fn violated(property: &str, detail: &str) -> Telling {
         known,
         Some(Property::StateMachineSafety | Property::SnapshotEqualsPrefix | Property::ClientsSeeOneLog)
     );
-    let is_own = is_about_states && played().is_own();
+    let is_own = is_about_states && describe.played.is_own();
     let (sentence, section) = if is_own {
         (
             "The same commands must lead to the same valid state and answers on every server",
@@ -223,6 +227,11 @@ pub(super) fn violated(property: &str, detail: &str) -> Telling {
         Some((named, rest)) if named.starts_with(property) => rest.to_owned(),
         Some(_) | None => detail,
     };
+    let detail = match known {
+        Some(known) => detail_with_names(known, &detail, describe.names),
+        None => detail,
+    };
+
     let otherwise = if is_own {
         "Unless you have broken a rule of Raft, the mistake is in your state machine."
     } else if known == Some(Property::ProgramAnswers) {

@@ -5,8 +5,9 @@ use super::words::duration;
 use crate::node::RouteEvent;
 use crate::node::RouteRefusal;
 use crate::playground::Switch;
+use crate::playground::names::Name;
 use crate::playground::record::Loss;
-use crate::types::{Address, ClusterId, Envelope, Gossip, MessageKind, NodeId, RouteNews};
+use crate::types::{Address, ClusterId, Gossip, MessageKind, NodeId, RouteNews};
 
 pub(super) fn switched(switch: Switch) -> Telling {
     let text = match switch {
@@ -17,7 +18,7 @@ pub(super) fn switched(switch: Switch) -> Telling {
         .because("With gossip, servers exchange the addresses that they know", "")
 }
 
-pub(super) fn route_lost(at: NodeId, of: NodeId) -> Telling {
+pub(super) fn route_lost(at: Name<'_>, of: Name<'_>) -> Telling {
     Telling::act(Some(at), format!("you make {at} forget {of}'s address"))
         .because(
             "Without the address, messages are lost, but no guarantee is violated",
@@ -28,7 +29,7 @@ pub(super) fn route_lost(at: NodeId, of: NodeId) -> Telling {
         ))
 }
 
-pub(super) fn moved(node: NodeId) -> Telling {
+pub(super) fn moved(node: Name<'_>) -> Telling {
     Telling::act(Some(node), format!("you give {node} a new address"))
         .long(format!(
             "you give {node} a new address. Messages to the old one are lost"
@@ -42,7 +43,14 @@ pub(super) fn moved(node: NodeId) -> Telling {
         ))
 }
 
-pub(super) fn join_via(seed: NodeId) -> Telling {
+pub(super) fn now(node: Name<'_>) -> Telling {
+    Telling::act(Some(node), format!("you make {node} gossip")).because(
+        "A server that gossips sends all addresses that it knows to another server",
+        "",
+    )
+}
+
+pub(super) fn join_via(seed: Name<'_>) -> Telling {
     Telling::act(Some(seed), format!("a new server asks {seed} to join"))
         .long(format!(
             "a new server asks {seed} to join, the only server that it knows"
@@ -53,7 +61,7 @@ pub(super) fn join_via(seed: NodeId) -> Telling {
         )
 }
 
-pub(super) fn join_sent_on(seed: NodeId, leader: NodeId) -> Telling {
+pub(super) fn join_sent_on(seed: Name<'_>, leader: Name<'_>) -> Telling {
     Telling::step(seed, format!("{seed} names {leader} to the new server"))
         .long(format!(
             "{seed} is not the leader and names {leader}. The new server asks there"
@@ -66,10 +74,13 @@ pub(super) fn join_sent_on(seed: NodeId, leader: NodeId) -> Telling {
         .otherwise("The request has the same token, so the server gets only one ID.")
 }
 
-pub(super) fn event(own: NodeId, event: &RouteEvent) -> Telling {
+pub(super) fn event(own: Name<'_>, event: &RouteEvent) -> Telling {
     match event {
-        RouteEvent::Learned { news, from, before } => learned(own, news, *from, before.as_ref()),
+        RouteEvent::Learned { news, from, before } => {
+            learned(own, news, own.names.of(*from), before.as_ref())
+        }
         RouteEvent::Defended { from, wrong, version } => {
+            let from = own.names.of(*from);
             Telling::step(own, format!("{own} renews its address"))
                 .long(format!(
                     "{from} has the wrong address {wrong} for {own}, which answers with version {version}"
@@ -77,15 +88,16 @@ pub(super) fn event(own: NodeId, event: &RouteEvent) -> Telling {
                 .because("A server corrects a wrong address with a higher version", "")
                 .value(format!("its version now: {version}"))
         }
-        RouteEvent::Refused { from, reason } => refused(own, *from, *reason),
+        RouteEvent::Refused { from, reason } => refused(own, own.names.of(*from), *reason),
         RouteEvent::Foreign { from, cluster, kind } => foreign(own, *from, *cluster, *kind),
     }
 }
 
-fn learned(own: NodeId, news: &RouteNews, from: NodeId, before: Option<&Address>) -> Telling {
+fn learned(own: Name<'_>, news: &RouteNews, from: Name<'_>, before: Option<&Address>) -> Telling {
     let RouteNews { node, route, age } = news;
+    let node = own.names.of(*node);
     let address = &route.address;
-    let whose = if from == *node {
+    let whose = if from.id == node.id {
         "it".to_owned()
     } else {
         node.to_string()
@@ -104,7 +116,7 @@ fn learned(own: NodeId, news: &RouteNews, from: NodeId, before: Option<&Address>
         ))
 }
 
-fn refused(own: NodeId, from: NodeId, reason: RouteRefusal) -> Telling {
+fn refused(own: Name<'_>, from: Name<'_>, reason: RouteRefusal) -> Telling {
     let why = match reason {
         RouteRefusal::TooMany => "it names too many servers",
         RouteRefusal::Version => "it contains an impossible version",
@@ -116,7 +128,8 @@ fn refused(own: NodeId, from: NodeId, reason: RouteRefusal) -> Telling {
         .value(why.to_owned())
 }
 
-fn foreign(own: NodeId, from: NodeId, cluster: ClusterId, kind: MessageKind) -> Telling {
+/// The sender has no name in this cluster, whatever its ID.
+fn foreign(own: Name<'_>, from: NodeId, cluster: ClusterId, kind: MessageKind) -> Telling {
     let what = kind.name();
     Telling::turn(own, format!("{own} ignores another cluster's {what}"))
         .long(format!(
@@ -131,8 +144,8 @@ fn foreign(own: NodeId, from: NodeId, cluster: ClusterId, kind: MessageKind) -> 
 }
 
 /// Describes received gossip. New addresses have their own lines.
-pub(super) fn came(envelope: &Envelope, gossip: &Gossip) -> Telling {
-    let (from, to, count) = (envelope.from, envelope.to, gossip.news().len());
+pub(super) fn came(from: Name<'_>, to: Name<'_>, gossip: &Gossip) -> Telling {
+    let count = gossip.news().len();
     let text = match gossip {
         Gossip::Push(_) => format!("{from} gossips with {to}: {count} addresses"),
         Gossip::Reply(_) => format!("{to} answers {from}: {count} addresses"),
@@ -148,11 +161,11 @@ pub(super) fn came(envelope: &Envelope, gossip: &Gossip) -> Telling {
 /// Adds an explanation and a hint if a message was lost because of a missing or outdated address.
 pub(super) fn want_of_route(
     telling: Telling,
-    envelope: &Envelope,
+    from: Name<'_>,
+    to: Name<'_>,
     reason: Loss,
     is_gossip_on: bool,
 ) -> Telling {
-    let (from, to) = (envelope.from, envelope.to);
     let what = match reason {
         Loss::NoRoute => format!("{from} does not know {to}'s address"),
         Loss::NobodyThere => format!("{from} has an old address of {to}"),

@@ -5,11 +5,12 @@ use super::fault::named;
 use super::telling::Telling;
 use super::words::duration;
 use crate::playground::Switch;
+use crate::playground::names::Name;
 use crate::playground::record::Handling;
-use crate::types::{Envelope, NodeId, VirtualTime};
+use crate::types::{Envelope, VirtualTime};
 
 /// Describes a message that the user dropped.
-pub(super) fn dropped(describe: Describe, envelope: &Envelope) -> Telling {
+pub(super) fn dropped(describe: Describe<'_>, envelope: &Envelope) -> Telling {
     about(describe, envelope, "drop", "it never arrives")
         .because(
             "Messages can be lost. Raft sends important ones again",
@@ -19,7 +20,12 @@ pub(super) fn dropped(describe: Describe, envelope: &Envelope) -> Telling {
 }
 
 /// Describes other actions on messages. `now` is the time of the action.
-pub(super) fn handled(describe: Describe, now: VirtualTime, envelope: &Envelope, how: Handling) -> Telling {
+pub(super) fn handled(
+    describe: Describe<'_>,
+    now: VirtualTime,
+    envelope: &Envelope,
+    how: Handling,
+) -> Telling {
     let telling = match how {
         Handling::Held => about(describe, envelope, "hold", "later messages overtake it"),
         Handling::Released { due } => {
@@ -58,15 +64,16 @@ pub(super) fn all_in_hand(switch: Switch) -> Telling {
 }
 
 /// Describes an operation of a server that the user finished early.
-pub(super) fn now(node: NodeId, what: &str, sentence: &str) -> Telling {
+pub(super) fn now(node: Name<'_>, what: &str, sentence: &str) -> Telling {
     let telling = Telling::act(Some(node), format!("you finish {node}'s {what}"));
     telling.because(sentence, "§5, §7")
 }
 
-fn about(describe: Describe, envelope: &Envelope, verb: &str, effect: &str) -> Telling {
-    let Envelope { from, to, term, .. } = envelope;
+fn about(describe: Describe<'_>, envelope: &Envelope, verb: &str, effect: &str) -> Telling {
+    let (from, to) = describe.ends(envelope);
+    let term = envelope.term;
     let what = format!("you {verb} {} to {to}", named(describe, envelope));
-    Telling::act(Some(*from), what.clone())
+    Telling::act(Some(from), what.clone())
         .long(format!("{what}: {effect}"))
         .value(format!("{from} to {to}, term {term}: {effect}"))
 }

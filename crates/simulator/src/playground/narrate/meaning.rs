@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use super::decision::Decision;
 use crate::playground::Command;
+use crate::playground::names::Names;
 use crate::types::{LogIndex, LogPosition, NodeId, ProposalId, Term};
 
 /// The content of a line of the story.
@@ -18,6 +19,8 @@ pub struct Meaning {
     pub answer: Option<(ProposalId, Answer)>,
     /// All servers after it, by ID.
     pub lifelines: Arc<[Lifeline]>,
+    /// The names that the line has for the servers.
+    pub names: Arc<Names>,
     /// True for a command that is not the user's own.
     pub is_scripted: bool,
 }

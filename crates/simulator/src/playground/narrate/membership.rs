@@ -5,10 +5,12 @@ use std::time::Duration;
 use super::telling::Telling;
 use super::words::{duration, nodes};
 use crate::consensus::{CatchUpVerdict, ChangeCause, ChangeRefusal, Rule};
-use crate::types::{Configuration, LogIndex, NodeId};
+use crate::playground::names::frozen::configuration_with_names;
+use crate::playground::names::{Name, Names};
+use crate::types::{Configuration, LogIndex};
 
 pub(super) fn appended(
-    own: NodeId,
+    own: Name<'_>,
     index: LogIndex,
     before: &Configuration,
     after: &Configuration,
@@ -24,8 +26,15 @@ pub(super) fn appended(
             ": end of joint consensus",
             "the joint configuration is committed".to_owned(),
         ),
-        ChangeCause::CaughtUp(id) => (": the learner has caught up", format!("{id} has caught up")),
+        ChangeCause::CaughtUp(id) => (
+            ": the learner has caught up",
+            format!("{} has caught up", own.names.of(id)),
+        ),
     };
+
+    let needed = needed(own.names, after);
+    let before = configuration_with_names(before, own.names);
+    let after = configuration_with_names(after, own.names);
     Telling::turn(own, format!("{own} appends entry {index}: {after}"))
         .long(format!(
             "{own} appends entry {index}, configuration {after}{brief}"
@@ -34,45 +43,56 @@ pub(super) fn appended(
         .value(format!("before: {before}"))
         .value(format!("from now on: {after}"))
         .value(why)
-        .value(format!("needed: {}", needed(after)))
+        .value(format!("needed: {needed}"))
         .otherwise("If it is truncated before it is committed, the previous configuration is valid again.")
         .about(index)
 }
 
 /// Formats the required majorities: `2 of S1 S2 S3`, or `2 of S2 S3 S4 and 2 of S1 S2 S3`.
-pub(super) fn needed(configuration: &Configuration) -> String {
+pub(super) fn needed(names: &Names, configuration: &Configuration) -> String {
     let shares: Vec<String> = configuration
         .electorates()
-        .map(|voters| format!("{} of {}", crate::types::majority_of(voters), nodes(voters)))
+        .map(|voters| {
+            format!(
+                "{} of {}",
+                crate::types::majority_of(voters),
+                nodes(names, voters)
+            )
+        })
         .collect();
     shares.join(" and ")
 }
 
-pub(super) fn changed(own: NodeId, before: &Configuration, after: &Configuration) -> Telling {
-    let place = if after.is_voter(own) {
+pub(super) fn changed(own: Name<'_>, before: &Configuration, after: &Configuration) -> Telling {
+    let place = if after.is_voter(own.id) {
         "a voter"
-    } else if after.is_member(own) {
+    } else if after.is_member(own.id) {
         "a learner"
     } else {
         "not a member"
     };
+
+    let needed = needed(own.names, after);
+    let before = configuration_with_names(before, own.names);
+    let after = configuration_with_names(after, own.names);
     Telling::step(own, format!("{own} uses {after} now"))
         .long(format!("{own} uses configuration {after} now. It is {place}"))
         .rule(Rule::ConfigurationAtAppend)
         .value(format!("before: {before}"))
-        .value(format!("needed: {}", needed(after)))
+        .value(format!("needed: {needed}"))
         .otherwise("It does not wait until the entry is committed. Otherwise two majorities could decide independently.")
 }
 
-pub(super) fn refused(own: NodeId, reason: ChangeRefusal) -> Telling {
-    let telling = Telling::step(own, format!("{own} refuses the change: {reason}")).value(reason.to_string());
+pub(super) fn refused(own: Name<'_>, reason: ChangeRefusal) -> Telling {
+    let why = own.names.apply(&reason.to_string());
+    let telling = Telling::step(own, format!("{own} refuses the change: {why}")).value(why.clone());
     match reason {
         ChangeRefusal::NothingCommitted { .. } => telling.rule(Rule::OwnTermCommitBeforeChange).otherwise(
             "Without this rule, a leader that was cut off could return and win with its own change.",
         ),
         ChangeRefusal::NotAnswering { .. } | ChangeRefusal::LagsBehind { .. } => telling
             .long(format!(
-                "{own} refuses the change: {reason}. Add `force` to do it anyway"
+                "{own} refuses the change: {why}. Add `force` to do it anyway"
             ))
             .because(
                 "A server becomes a voter once it has caught up. Before that it would raise the majority, but could not help to reach it",
@@ -93,7 +113,7 @@ pub(super) fn refused(own: NodeId, reason: ChangeRefusal) -> Telling {
     }
 }
 
-pub(super) fn removed_itself(own: NodeId, index: LogIndex) -> Telling {
+pub(super) fn removed_itself(own: Name<'_>, index: LogIndex) -> Telling {
     Telling::turn(own, format!("{own} steps down: no longer a voter"))
         .long(format!(
             "{own} steps down: entry {index} is committed, so it is no longer a voter"
@@ -108,8 +128,8 @@ pub(super) fn removed_itself(own: NodeId, index: LogIndex) -> Telling {
 }
 
 pub(super) fn caught_up(
-    own: NodeId,
-    learner: NodeId,
+    own: Name<'_>,
+    learner: Name<'_>,
     round: u32,
     took_nanos: u64,
     verdict: CatchUpVerdict,

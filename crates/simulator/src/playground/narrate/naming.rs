@@ -4,20 +4,21 @@ use super::Describe;
 use super::meaning::NamedEntry;
 use super::memory::Memory;
 use super::words::{entries, label};
+use crate::playground::names::frozen::configuration_with_names;
 use crate::types::{Entry, LogIndex, LogPosition, NodeId, Payload};
 
 /// Maximum number of entries of a range that are all named.
 pub(super) const NAMED_MAX: usize = 3;
 
 /// Describes the content of an entry in a few characters.
-fn payload(describe: Describe, entry: &Entry) -> String {
+fn payload(describe: Describe<'_>, entry: &Entry) -> String {
     match &entry.payload {
-        Payload::Configuration(configuration) => configuration.to_string(),
+        Payload::Configuration(configuration) => configuration_with_names(configuration, describe.names),
         _ => label(&entry.payload.brief(describe.command)),
     }
 }
 
-pub(super) fn is_named_by_term(describe: Describe, entry: &Entry) -> bool {
+pub(super) fn is_named_by_term(describe: Describe<'_>, entry: &Entry) -> bool {
     describe.names_terms && entry.payload == Payload::Noop
 }
 
@@ -32,7 +33,7 @@ pub fn by_position(first: LogPosition, last: LogPosition) -> String {
 }
 
 /// Names one entry for the rows of the Story.
-pub(super) fn named_entry(describe: Describe, index: LogIndex, entry: &Entry) -> NamedEntry {
+pub(super) fn named_entry(describe: Describe<'_>, index: LogIndex, entry: &Entry) -> NamedEntry {
     let position = LogPosition::new(index, entry.term);
     let is_empty = is_named_by_term(describe, entry);
     let name = if is_empty {
@@ -49,7 +50,7 @@ pub(super) fn named_entry(describe: Describe, index: LogIndex, entry: &Entry) ->
 
 /// Formats a range of entries with their commands: `entry 6 (x=4)`, `entries 5–6 (x=3, x=4)`.
 pub(super) fn named<'e>(
-    describe: Describe,
+    describe: Describe<'_>,
     (first, last): (LogIndex, LogIndex),
     entry: impl Fn(LogIndex) -> Option<&'e Entry>,
 ) -> String {
@@ -94,7 +95,7 @@ pub(super) fn named<'e>(
 /// Like [`named`], for the log of a server.
 pub(super) fn contents(
     memory: &Memory,
-    describe: Describe,
+    describe: Describe<'_>,
     own: NodeId,
     first: LogIndex,
     last: LogIndex,
@@ -103,7 +104,12 @@ pub(super) fn contents(
 }
 
 /// Formats a range of entries for a short form: `x=4`, `3 entries`, `entry 3 (t4)`.
-pub(super) fn briefly(describe: Describe, first: LogIndex, last: LogIndex, entry: Option<&Entry>) -> String {
+pub(super) fn briefly(
+    describe: Describe<'_>,
+    first: LogIndex,
+    last: LogIndex,
+    entry: Option<&Entry>,
+) -> String {
     match entry {
         _ if first < last => format!("{} entries", (last.number() - first.number()).saturating_add(1)),
         Some(entry) if is_named_by_term(describe, entry) => format!("entry {last} (t{})", entry.term),

@@ -8,11 +8,12 @@ use super::memory::Memory;
 use super::telling::Telling;
 use super::words::{duration, nodes, share};
 use crate::consensus::{Quiet, Rule, Tally, TransferRefusal, Verdict, VoteRefusal};
+use crate::playground::names::Name;
 use crate::playground::story::Mark;
 use crate::types::{LogIndex, LogPosition, NodeId, Term};
 
 pub(super) fn pre_vote_started(
-    own: NodeId,
+    own: Name<'_>,
     asked: Term,
     last: LogPosition,
     voters: &BTreeSet<NodeId>,
@@ -20,7 +21,7 @@ pub(super) fn pre_vote_started(
     Telling::turn(own, format!("{own} asks for pre-votes, term {asked}"))
         .long(format!(
             "{own} timed out and asks {} for pre-votes for term {asked}",
-            nodes(voters)
+            nodes(own.names, voters)
         ))
         .mark(Mark::Election)
         .because(
@@ -38,8 +39,8 @@ pub(super) fn pre_vote_started(
 }
 
 pub(super) fn pre_vote_granted(
-    own: NodeId,
-    candidate: NodeId,
+    own: Name<'_>,
+    candidate: Name<'_>,
     asked: Term,
     theirs: LogPosition,
     its: LogPosition,
@@ -58,16 +59,19 @@ pub(super) fn pre_vote_granted(
         )
 }
 
-pub(super) fn pre_vote_refused(own: NodeId, candidate: NodeId, reason: VoteRefusal) -> Telling {
+pub(super) fn pre_vote_refused(own: Name<'_>, candidate: Name<'_>, reason: VoteRefusal) -> Telling {
     let (short, why) = match reason {
         VoteRefusal::StaleTerm { theirs, own: its } => (
             format!("{own} denies a pre-vote: term {its}"),
             format!("it asks about term {theirs}, but the current term is {its}"),
         ),
-        VoteRefusal::AlreadyVoted { vote } => (
-            format!("{own} denies a pre-vote: chose {vote}"),
-            format!("{own} already voted for {vote} in that term"),
-        ),
+        VoteRefusal::AlreadyVoted { vote } => {
+            let vote = own.names.of(vote);
+            (
+                format!("{own} denies a pre-vote: chose {vote}"),
+                format!("{own} already voted for {vote} in that term"),
+            )
+        }
         VoteRefusal::Quiet(quiet) => (format!("{own} denies: {}", briefly(quiet)), reason_of(own, quiet)),
         VoteRefusal::LogBehind { theirs, own: its } => (
             format!("{own} denies {candidate}: old log"),
@@ -86,14 +90,14 @@ pub(super) fn pre_vote_refused(own: NodeId, candidate: NodeId, reason: VoteRefus
         ))
 }
 
-pub(super) fn pre_vote_counted(own: NodeId, from: NodeId, verdict: Verdict, tally: &Tally) -> Telling {
+pub(super) fn pre_vote_counted(own: Name<'_>, from: Name<'_>, verdict: Verdict, tally: &Tally) -> Telling {
     let has = share(&tally.configuration, &tally.granted);
     let telling = match verdict {
         Verdict::Granted if tally.is_won() => Telling::step(own, format!("{own} has {has} pre-votes")),
         Verdict::Granted => Telling::routine(own, format!("{own} has {from}'s pre-vote: {has}")),
         Verdict::Refused => Telling::routine(own, format!("{from} denied {own}: it has {has}")),
     };
-    telling.counting(tally).because(
+    telling.counting(own.names, tally).because(
         "A pre-candidate starts an election once a majority would vote for it",
         "thesis §9.6",
     )
@@ -111,7 +115,7 @@ pub(super) fn briefly(quiet: Quiet) -> String {
     }
 }
 
-pub(super) fn reason_of(own: NodeId, quiet: Quiet) -> String {
+pub(super) fn reason_of(own: Name<'_>, quiet: Quiet) -> String {
     match quiet {
         Quiet::HeardLeader {
             ago_nanos,
@@ -152,8 +156,8 @@ pub(super) fn rule_of(quiet: Quiet) -> Rule {
 
 /// Describes the expired election timer of a server without a vote. Without messages, the timer
 /// expires again and again, so only the first time is reported.
-fn stayed_without_vote(memory: &Memory, own: NodeId) -> Telling {
-    let node = memory.node(own);
+fn stayed_without_vote(memory: &Memory, own: Name<'_>) -> Telling {
+    let node = memory.node(own.id);
     let line = if node.has_stayed && !node.is_forced {
         Telling::routine
     } else {
@@ -170,7 +174,7 @@ fn stayed_without_vote(memory: &Memory, own: NodeId) -> Telling {
         .otherwise("A voter would start an election.")
 }
 
-pub(super) fn stayed(memory: &Memory, own: NodeId, quiet: Quiet) -> Telling {
+pub(super) fn stayed(memory: &Memory, own: Name<'_>, quiet: Quiet) -> Telling {
     let line = match quiet {
         Quiet::NoVoter => return stayed_without_vote(memory, own),
         Quiet::HeardLeader { .. }
@@ -194,7 +198,7 @@ pub(super) fn stayed(memory: &Memory, own: NodeId, quiet: Quiet) -> Telling {
         .otherwise(otherwise)
 }
 
-pub(super) fn lost_quorum(own: NodeId, tally: &Tally) -> Telling {
+pub(super) fn lost_quorum(own: Name<'_>, tally: &Tally) -> Telling {
     let (heard, share) = (&tally.granted, share(&tally.configuration, &tally.granted));
     Telling::turn(own, format!("{own} steps down: it hears {share}"))
     .long(format!(
@@ -204,13 +208,18 @@ pub(super) fn lost_quorum(own: NodeId, tally: &Tally) -> Telling {
         "With CheckQuorum, a leader steps down if it does not hear from a majority, so that clients look for another one",
         "thesis §6.2",
     )
-    .value(format!("heard from recently, including itself: {}", nodes(heard)))
+    .value(format!("heard from recently, including itself: {}", nodes(own.names, heard)))
     .value(format!("voters heard from within an election timeout: {share}"))
-    .value(format!("needed: {}", needed(&tally.configuration)))
+    .value(format!("needed: {}", needed(own.names, &tally.configuration)))
     .otherwise("Without CheckQuorum, it would remain the leader until it sees a higher term.")
 }
 
-pub(super) fn transfer_started(own: NodeId, target: NodeId, matched: LogIndex, last: LogIndex) -> Telling {
+pub(super) fn transfer_started(
+    own: Name<'_>,
+    target: Name<'_>,
+    matched: LogIndex,
+    last: LogIndex,
+) -> Telling {
     let missing = last.since(matched);
     Telling::turn(own, format!("{own} transfers to {target}"))
         .long(match missing {
@@ -229,7 +238,7 @@ pub(super) fn transfer_started(own: NodeId, target: NodeId, matched: LogIndex, l
         .otherwise("If the target does not become leader within an election timeout, the old leader continues.")
 }
 
-pub(super) fn transfer_asked(own: NodeId, target: NodeId) -> Telling {
+pub(super) fn transfer_asked(own: Name<'_>, target: Name<'_>) -> Telling {
     Telling::step(own, format!("{own} asks {target} to start an election now"))
         .because(
             "The target starts an election at once, so that the cluster is without a leader only briefly",
@@ -239,7 +248,7 @@ pub(super) fn transfer_asked(own: NodeId, target: NodeId) -> Telling {
         .otherwise("Without a transfer, the cluster would have waited for an election timeout.")
 }
 
-pub(super) fn transfer_aborted(own: NodeId, target: NodeId) -> Telling {
+pub(super) fn transfer_aborted(own: Name<'_>, target: Name<'_>) -> Telling {
     Telling::turn(own, format!("{own} still leads, not {target}"))
         .long(format!(
             "{own} is still the leader: {target} did not take over in time"
@@ -247,11 +256,12 @@ pub(super) fn transfer_aborted(own: NodeId, target: NodeId) -> Telling {
         .because("A transfer fails after an election timeout", "thesis §3.10")
 }
 
-pub(super) fn transfer_refused(memory: &Memory, own: NodeId, reason: TransferRefusal) -> Telling {
+pub(super) fn transfer_refused(memory: &Memory, own: Name<'_>, reason: TransferRefusal) -> Telling {
+    let reason = own.names.apply(&reason.to_string());
     Telling::step(own, format!("{own} refuses the transfer: {reason}"))
         .because(
             "Only a leader can transfer its leadership, to one voter at a time",
             "thesis §3.10",
         )
-        .value(format!("{own}'s term: {}", memory.node(own).term))
+        .value(format!("{own}'s term: {}", memory.node(own.id).term))
 }

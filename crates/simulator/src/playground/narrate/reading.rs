@@ -3,15 +3,16 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use super::Describe;
 use super::replication::refused_by_outsider;
 use super::rerouting::refusal;
 use super::telling::Telling;
 use super::words::{duration, label, last_label, nodes};
 use crate::consensus::{ProposalRefusal, Rule};
-use crate::playground::played::played;
+use crate::playground::names::Name;
 use crate::types::{LogIndex, NodeId, Round};
 
-pub(super) fn appended(own: NodeId, index: LogIndex) -> Telling {
+pub(super) fn appended(own: Name<'_>, index: LogIndex) -> Telling {
     Telling::step(own, format!("{own} appends entry {index} for a read"))
         .long(format!(
             "{own} appends entry {index} for a read, and answers when it is applied"
@@ -22,7 +23,7 @@ pub(super) fn appended(own: NodeId, index: LogIndex) -> Telling {
         .about(index)
 }
 
-pub(super) fn waits(own: NodeId, round: Round, index: Option<LogIndex>) -> Telling {
+pub(super) fn waits(own: Name<'_>, round: Round, index: Option<LogIndex>) -> Telling {
     let telling = match index {
         Some(index) => Telling::step(own, format!("{own} asks if it still leads: a read"))
             .long(format!(
@@ -41,20 +42,20 @@ pub(super) fn waits(own: NodeId, round: Round, index: Option<LogIndex>) -> Telli
         .otherwise("Without this, a leader that was deposed without noticing would return old data.")
 }
 
-pub(super) fn round_confirmed(own: NodeId, round: Round, by: &BTreeSet<NodeId>) -> Telling {
+pub(super) fn round_confirmed(own: Name<'_>, round: Round, by: &BTreeSet<NodeId>) -> Telling {
     Telling::step(own, format!("{own} still leads: {round}"))
         .long(format!(
             "{own} was still the leader when {round} began: {} confirm it",
-            nodes(by)
+            nodes(own.names, by)
         ))
         .rule(Rule::ReadIndexQuorum)
-        .value(format!("{round} answered by: {}", nodes(by)))
+        .value(format!("{round} answered by: {}", nodes(own.names, by)))
         .otherwise(
             "If another leader had been elected before, one of them would have answered with a higher term.",
         )
 }
 
-pub(super) fn confirmed(own: NodeId, index: LogIndex) -> Telling {
+pub(super) fn confirmed(own: Name<'_>, index: LogIndex) -> Telling {
     Telling::routine(own, format!("{own} can answer a read after entry {index}"))
         .because(
             "A read waits until everything that was committed before is applied",
@@ -65,7 +66,7 @@ pub(super) fn confirmed(own: NodeId, index: LogIndex) -> Telling {
         .about(index)
 }
 
-pub(super) fn by_lease(own: NodeId, index: LogIndex, left_nanos: u64) -> Telling {
+pub(super) fn by_lease(own: Name<'_>, index: LogIndex, left_nanos: u64) -> Telling {
     let left = duration(Duration::from_millis(left_nanos / 1_000_000));
     Telling::step(own, format!("{own} reads by lease: {left} left"))
         .long(format!(
@@ -77,7 +78,7 @@ pub(super) fn by_lease(own: NodeId, index: LogIndex, left_nanos: u64) -> Telling
         .otherwise("Without a lease, it would have to ask a majority first.")
 }
 
-pub(super) fn no_lease(own: NodeId) -> Telling {
+pub(super) fn no_lease(own: Name<'_>) -> Telling {
     Telling::step(own, format!("{own} has no lease: uses ReadIndex"))
         .long(format!("{own} has no lease now, so it uses ReadIndex for the read"))
         .because(
@@ -87,11 +88,11 @@ pub(super) fn no_lease(own: NodeId) -> Telling {
         .otherwise("With a valid lease, it would have answered at once.")
 }
 
-pub(super) fn refused(own: NodeId, reason: ProposalRefusal) -> Telling {
+pub(super) fn refused(own: Name<'_>, reason: ProposalRefusal) -> Telling {
     let why = match reason {
         ProposalRefusal::NotLeader { leader: None } => "it knows no leader".to_owned(),
         ProposalRefusal::NotAMember => return refused_by_outsider(own, "the read"),
-        other => refusal(other),
+        other => refusal(own.names, other),
     };
     Telling::step(own, format!("{own} refuses the read: {why}"))
         .long(format!(
@@ -102,7 +103,7 @@ pub(super) fn refused(own: NodeId, reason: ProposalRefusal) -> Telling {
         .otherwise("Its own state can lack acknowledged writes.")
 }
 
-pub(super) fn waiting_refused(own: NodeId, count: usize) -> Telling {
+pub(super) fn waiting_refused(own: Name<'_>, count: usize) -> Telling {
     let reads = if count == 1 { "read" } else { "reads" };
     Telling::step(own, format!("{own} refuses {count} waiting {reads}"))
         .long(format!(
@@ -113,10 +114,10 @@ pub(super) fn waiting_refused(own: NodeId, count: usize) -> Telling {
         .otherwise("Another leader can have committed writes that it does not have.")
 }
 
-pub(super) fn answered(own: NodeId, applied: LogIndex, answer: &[u8]) -> Telling {
+pub(super) fn answered(describe: Describe<'_>, own: Name<'_>, applied: LogIndex, answer: &[u8]) -> Telling {
     let (brief, answer) = (
-        label(&played().answer(answer)),
-        last_label(&played().answer(answer)),
+        label(&describe.played.answer(answer)),
+        last_label(&describe.played.answer(answer)),
     );
     Telling::step(own, format!("{own} answers the read: {brief}"))
         .long(format!(

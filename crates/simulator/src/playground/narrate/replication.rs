@@ -9,6 +9,7 @@ use super::telling::Telling;
 use super::words::{entries, label, nodes};
 use super::{Describe, election::role_name};
 use crate::consensus::{IgnoreReason, IgnoredInput, ProposalRefusal, RoleName, Rule};
+use crate::playground::names::Name;
 use crate::playground::story::{Made, Mark};
 use crate::types::{
     AppendEntries, AppendEntriesResponse, Envelope, LogIndex, LogPosition, Message, MessageKind, NodeId,
@@ -17,16 +18,16 @@ use crate::types::{
 
 pub(super) fn proposed(
     memory: &Memory,
-    describe: Describe,
-    own: NodeId,
+    describe: Describe<'_>,
+    own: Name<'_>,
     index: LogIndex,
     proposal: Option<ProposalId>,
 ) -> Telling {
-    let term = memory.node(own).term;
+    let term = memory.node(own.id).term;
     let telling = if proposal.is_some() {
         // The entry itself is known only if a real server was observed.
-        let request = memory.request_at(own, index);
-        let request = request.or_else(|| memory.proposal_for(own));
+        let request = memory.request_at(own.id, index);
+        let request = request.or_else(|| memory.proposal_for(own.id));
         let carried = request.map(|request| label(&request.brief(describe.command)));
         command_appended(memory, own, index, carried)
     } else {
@@ -35,11 +36,11 @@ pub(super) fn proposed(
     telling
         .value(format!("{own} leads term {term}"))
         .value(format!("the entry: index {index}, term {term}"))
-        .value(format!("{own}'s own disk: up to {}", memory.node(own).durable))
+        .value(format!("{own}'s own disk: up to {}", memory.node(own.id).durable))
         .about(index)
 }
 
-fn noop_appended(own: NodeId, index: LogIndex, term: Term) -> Telling {
+fn noop_appended(own: Name<'_>, index: LogIndex, term: Term) -> Telling {
     Telling::step(own, format!("{own} appends entry {index} (no-op, term {term})"))
         .because(
             "A leader begins its term with an entry of its own, because it can count copies only for such entries",
@@ -48,7 +49,7 @@ fn noop_appended(own: NodeId, index: LogIndex, term: Term) -> Telling {
         .otherwise("Without it, entries of earlier terms would stay uncommitted until the next proposal.")
 }
 
-fn command_appended(memory: &Memory, own: NodeId, index: LogIndex, carried: Option<String>) -> Telling {
+fn command_appended(memory: &Memory, own: Name<'_>, index: LogIndex, carried: Option<String>) -> Telling {
     let range = entries(index, index);
     let named = carried
         .as_ref()
@@ -69,14 +70,14 @@ fn command_appended(memory: &Memory, own: NodeId, index: LogIndex, carried: Opti
         ))
 }
 
-pub(super) fn heartbeat_due(own: NodeId) -> Telling {
+pub(super) fn heartbeat_due(own: Name<'_>) -> Telling {
     Telling::routine(own, format!("{own} sends heartbeats"))
         .because("Heartbeats keep the followers from starting an election", "§5.2")
 }
 
 /// Describes a refusal because the server, or the server that forwarded the request, is not a
 /// member.
-pub(super) fn refused_by_outsider(own: NodeId, what: &str) -> Telling {
+pub(super) fn refused_by_outsider(own: Name<'_>, what: &str) -> Telling {
     Telling::step(own, format!("{own} refuses {what}: not a member"))
         .long(format!("{own} refuses {what}: the server asked is not a member"))
         .because(
@@ -86,15 +87,20 @@ pub(super) fn refused_by_outsider(own: NodeId, what: &str) -> Telling {
         .otherwise("Ask a member of the cluster instead.")
 }
 
-pub(super) fn refused(memory: &Memory, describe: Describe, own: NodeId, reason: ProposalRefusal) -> Telling {
+pub(super) fn refused(
+    memory: &Memory,
+    describe: Describe<'_>,
+    own: Name<'_>,
+    reason: ProposalRefusal,
+) -> Telling {
     let leader = match reason {
-        ProposalRefusal::NotLeader { leader } => leader,
+        ProposalRefusal::NotLeader { leader } => leader.map(|id| own.names.of(id)),
         ProposalRefusal::NotAMember => return refused_by_outsider(own, "a request"),
-        ProposalRefusal::Transferring { target } => return refused_for_transfer(own, target),
+        ProposalRefusal::Transferring { target } => return refused_for_transfer(own, own.names.of(target)),
         ProposalRefusal::TooMuchUncommitted { weight, limit } => return overloaded(own, weight, limit),
         ProposalRefusal::TooLong { bytes, limit } => return too_long(own, bytes, limit),
     };
-    let what = memory.proposal_for(own).map_or_else(
+    let what = memory.proposal_for(own.id).map_or_else(
         || "a proposal".to_owned(),
         |request| label(&request.brief(describe.command)),
     );
@@ -115,14 +121,14 @@ pub(super) fn refused(memory: &Memory, describe: Describe, own: NodeId, reason: 
         .because("Only the leader accepts proposals", "§8")
         .value(format!(
             "{own}: {}, term {}",
-            role_name(memory.node(own).role()),
-            memory.node(own).term
+            role_name(memory.node(own.id).role()),
+            memory.node(own.id).term
         ))
         .value(knows)
         .otherwise("The leader of this term would have appended it.")
 }
 
-fn overloaded(own: NodeId, weight: u64, limit: u64) -> Telling {
+fn overloaded(own: Name<'_>, weight: u64, limit: u64) -> Telling {
     Telling::step(own, format!("{own} refuses: {weight} bytes waiting"))
         .long(format!(
             "{own} refuses the command: {weight} of {limit} bytes are uncommitted"
@@ -136,7 +142,7 @@ fn overloaded(own: NodeId, weight: u64, limit: u64) -> Telling {
         .otherwise("After the next commit, it accepts proposals again.")
 }
 
-fn too_long(own: NodeId, bytes: u64, limit: u64) -> Telling {
+fn too_long(own: Name<'_>, bytes: u64, limit: u64) -> Telling {
     Telling::step(own, format!("{own} refuses: the command is too long"))
         .long(format!(
             "{own} refuses a command of {bytes} bytes: the limit is {limit}"
@@ -147,7 +153,7 @@ fn too_long(own: NodeId, bytes: u64, limit: u64) -> Telling {
         .otherwise("It would have accepted a shorter one.")
 }
 
-fn refused_for_transfer(own: NodeId, target: NodeId) -> Telling {
+fn refused_for_transfer(own: Name<'_>, target: Name<'_>) -> Telling {
     Telling::step(own, format!("{own} refuses: transfer to {target}"))
         .long(format!(
             "{own} refuses the command: it is transferring its leadership to {target}"
@@ -159,13 +165,13 @@ fn refused_for_transfer(own: NodeId, target: NodeId) -> Telling {
 
 pub(super) fn stored(
     memory: &Memory,
-    describe: Describe,
-    own: NodeId,
-    leader: NodeId,
+    describe: Describe<'_>,
+    own: Name<'_>,
+    leader: Name<'_>,
     first: LogIndex,
     last: LogIndex,
 ) -> Telling {
-    let carried = match &memory.node(own).received {
+    let carried = match &memory.node(own.id).received {
         Some(Envelope {
             message: Message::AppendEntries(request),
             ..
@@ -194,25 +200,25 @@ pub(super) fn stored(
 
 pub(super) fn flushed(
     memory: &Memory,
-    describe: Describe,
-    own: NodeId,
+    describe: Describe<'_>,
+    own: Name<'_>,
     through: LogIndex,
 ) -> Option<Telling> {
-    let node = memory.node(own);
+    let node = memory.node(own.id);
     if through <= node.durable {
         return None;
     }
     let first = node.durable.next();
     let what = match node.installing.filter(|last| *last <= through) {
-        None => contents(memory, describe, own, first, through),
+        None => contents(memory, describe, own.id, first, through),
         Some(last) if last == through => "the snapshot".to_owned(),
         Some(last) => {
-            let others = contents(memory, describe, own, last.next(), through);
+            let others = contents(memory, describe, own.id, last.next(), through);
             format!("the snapshot, {others}")
         }
     };
     let short = match node.installing {
-        None => briefly(describe, first, through, memory.entry(own, through)),
+        None => briefly(describe, first, through, memory.entry(own.id, through)),
         Some(_) => what.clone(),
     };
     let (acknowledged, otherwise) = if memory.keeps(Rule::PersistEntriesBeforeAcknowledging) {
@@ -239,7 +245,10 @@ pub(super) fn flushed(
             .rule(Rule::LeaderCountsFlushedOnly)
             .value(format!(
                 "known to be on the disks of: {}",
-                nodes(&with(memory.node(own).holders_of(own, through), own))
+                nodes(
+                    own.names,
+                    &with(memory.node(own.id).holders_of(own.id, through), own.id)
+                )
             ))
             .otherwise("Until now, a power failure could have lost this copy."),
         RoleName::Follower | RoleName::PreCandidate | RoleName::Candidate => {
@@ -269,8 +278,8 @@ fn with(mut holders: std::collections::BTreeSet<NodeId>, own: NodeId) -> std::co
 }
 
 pub(super) fn truncated(
-    own: NodeId,
-    leader: NodeId,
+    own: Name<'_>,
+    leader: Name<'_>,
     (short, what): (&str, &str),
     from: LogIndex,
     (its, theirs): (Term, Term),
@@ -297,8 +306,8 @@ pub(super) fn truncated(
 }
 
 pub(super) fn check_failed(
-    own: NodeId,
-    leader: NodeId,
+    own: Name<'_>,
+    leader: Name<'_>,
     previous: LogPosition,
     its: Option<Term>,
     hint: LogPosition,
@@ -337,13 +346,18 @@ pub(super) fn check_failed(
         .about(at)
 }
 
-pub(super) fn match_advanced(memory: &Memory, own: NodeId, follower: NodeId, matched: LogIndex) -> Telling {
-    let mut holders = memory.node(own).holders_of(own, matched);
-    holders.insert(follower);
+pub(super) fn match_advanced(
+    memory: &Memory,
+    own: Name<'_>,
+    follower: Name<'_>,
+    matched: LogIndex,
+) -> Telling {
+    let mut holders = memory.node(own.id).holders_of(own.id, matched);
+    holders.insert(follower.id);
     Telling::routine(own, format!("{own} knows: {follower} has up to {matched}"))
         .long(format!(
             "{own} knows that {} acknowledged entry {matched}",
-            nodes(&holders)
+            nodes(own.names, &holders)
         ))
         .because(
             "A leader keeps a match index for each follower: the last entry known to be equal",
@@ -353,7 +367,7 @@ pub(super) fn match_advanced(memory: &Memory, own: NodeId, follower: NodeId, mat
         .about(matched)
 }
 
-pub(super) fn backed(own: NodeId, follower: NodeId, rejected: LogIndex, next: LogIndex) -> Telling {
+pub(super) fn backed(own: Name<'_>, follower: Name<'_>, rejected: LogIndex, next: LogIndex) -> Telling {
     Telling::step(own, format!("{own} retries {follower} from entry {next}"))
         .long(format!(
             "{own} retries {follower} from entry {next} (nextIndex = {next})"
@@ -371,8 +385,8 @@ pub(super) fn backed(own: NodeId, follower: NodeId, rejected: LogIndex, next: Lo
 }
 
 pub(super) fn data_lost(
-    own: NodeId,
-    follower: NodeId,
+    own: Name<'_>,
+    follower: Name<'_>,
     acknowledged: LogIndex,
     rejected: LogIndex,
 ) -> Telling {
@@ -394,17 +408,17 @@ pub(super) fn data_lost(
 
 pub(super) fn committed(
     memory: &Memory,
-    describe: Describe,
-    own: NodeId,
+    describe: Describe<'_>,
+    own: Name<'_>,
     through: LogIndex,
     (copies, voters): (usize, usize),
     outgoing: Option<(usize, usize)>,
 ) -> Telling {
-    let node = memory.node(own);
+    let node = memory.node(own.id);
     let (first, term) = (node.commit.next(), node.term);
-    let of = memory.entry(own, through).map_or(term, |entry| entry.term);
-    let what = contents(memory, describe, own, first, through);
-    let short = briefly(describe, first, through, memory.entry(own, through));
+    let of = memory.entry(own.id, through).map_or(term, |entry| entry.term);
+    let what = contents(memory, describe, own.id, first, through);
+    let short = briefly(describe, first, through, memory.entry(own.id, through));
     let it = if first == through { "it" } else { "them" };
     let telling = if let Some((old_copies, old_voters)) = outgoing {
         let counted = format!("{old_copies} of {old_voters} old and {copies} of {voters} new voters");
@@ -433,7 +447,7 @@ pub(super) fn committed(
                 "The rule is broken on purpose. Otherwise it would have waited for an entry of its own term.",
             )
     };
-    let has_earlier = memory.entry(own, first).is_some_and(|entry| entry.term < of);
+    let has_earlier = memory.entry(own.id, first).is_some_and(|entry| entry.term < of);
     let telling = if of == term {
         let rule = if has_earlier {
             "An entry of the leader's own term is committed once a majority has it, and commits all before it"
@@ -448,7 +462,7 @@ pub(super) fn committed(
         .mark(Mark::Commit)
         .value(format!(
             "term of {}: {of}",
-            contents(memory, describe, own, through, through)
+            contents(memory, describe, own.id, through, through)
         ))
         .value(format!("{own}'s own term: {term}"))
         .value(format!(
@@ -458,7 +472,7 @@ pub(super) fn committed(
             } else {
                 "acknowledged, on disk or not, by"
             },
-            nodes(&node.holders_of(own, through))
+            nodes(own.names, &node.holders_of(own.id, through))
         ))
         .value(format!("needed: {} of {voters}", voters / 2 + 1))
         .about(through)
@@ -468,19 +482,19 @@ pub(super) fn committed(
 /// repeatedly, but it is only reported once per entry.
 pub(super) fn withheld(
     memory: &Memory,
-    describe: Describe,
-    own: NodeId,
+    describe: Describe<'_>,
+    own: Name<'_>,
     position: LogPosition,
 ) -> Option<Telling> {
-    let node = memory.node(own);
+    let node = memory.node(own.id);
     if node.is_withholding(position) {
         return None;
     }
     let (index, of, term) = (position.index, position.term, node.term);
-    let holders = node.holders_of(own, index);
-    let what = contents(memory, describe, own, index, index);
+    let holders = node.holders_of(own.id, index);
+    let what = contents(memory, describe, own.id, index, index);
     let entry = memory
-        .entry(own, index)
+        .entry(own.id, index)
         .filter(|entry| !is_named_by_term(describe, entry));
     let short = briefly(describe, index, index, entry);
     Some(
@@ -489,7 +503,10 @@ pub(super) fn withheld(
                 "{own} can't commit {what} yet: it is of term {of}, not {term} (§5.4.2)"
             ))
             .rule(Rule::CommitOwnTermOnly)
-            .value(format!("{what} is on the disks of {}", nodes(&holders)))
+            .value(format!(
+                "{what} is on the disks of {}",
+                nodes(own.names, &holders)
+            ))
             .value(format!("its term: {of}"))
             .value(format!("{own}'s own term: {term}"))
             .otherwise(format!(
@@ -502,15 +519,15 @@ pub(super) fn withheld(
 
 pub(super) fn commit_learned(
     memory: &Memory,
-    describe: Describe,
-    own: NodeId,
-    leader: NodeId,
+    describe: Describe<'_>,
+    own: Name<'_>,
+    leader: Name<'_>,
     (through, leaders): (LogIndex, LogIndex),
 ) -> Telling {
-    let first = memory.node(own).commit.next();
-    let what = contents(memory, describe, own, first, through);
+    let first = memory.node(own.id).commit.next();
+    let what = contents(memory, describe, own.id, first, through);
     let is = if first < through { "are" } else { "is" };
-    let short = briefly(describe, first, through, memory.entry(own, through));
+    let short = briefly(describe, first, through, memory.entry(own.id, through));
     Telling::step(own, format!("{own} learns: {short} committed"))
         .long(format!("{own} learns from {leader} that {what} {is} committed"))
         .because(
@@ -526,8 +543,8 @@ pub(super) fn commit_learned(
 }
 
 pub(super) fn ignored(
-    own: NodeId,
-    from: Option<NodeId>,
+    own: Name<'_>,
+    from: Option<Name<'_>>,
     what: IgnoredInput,
     reason: IgnoreReason,
 ) -> Telling {
@@ -627,24 +644,30 @@ fn with_article(role: RoleName) -> String {
 }
 
 /// Describes a delivered message. Returns `None` if the receiver's reaction has its own line.
-pub(super) fn delivered(memory: &Memory, envelope: &Envelope) -> Option<Telling> {
+pub(super) fn delivered(memory: &Memory, describe: Describe<'_>, envelope: &Envelope) -> Option<Telling> {
+    let (from, to) = describe.ends(envelope);
     match &envelope.message {
-        Message::AppendEntries(request) => append_delivered(memory, envelope, request),
+        Message::AppendEntries(request) => append_delivered(memory, describe, envelope, request),
         Message::AppendEntriesResponse(AppendEntriesResponse::Matched { through, .. }) => {
-            reply_delivered(memory, envelope, *through)
+            reply_delivered(memory, describe, envelope, *through)
         }
-        Message::InstallSnapshot(request) => snapshots::delivered(envelope, request),
-        Message::Gossip(news) => Some(gossip::came(envelope, news)),
+        Message::InstallSnapshot(request) => snapshots::delivered(to, from, request),
+        Message::Gossip(news) => Some(gossip::came(from, to, news)),
         _ => None,
     }
 }
 
-fn append_delivered(memory: &Memory, envelope: &Envelope, request: &AppendEntries) -> Option<Telling> {
-    let (own, from) = (envelope.to, envelope.from);
+fn append_delivered(
+    memory: &Memory,
+    describe: Describe<'_>,
+    envelope: &Envelope,
+    request: &AppendEntries,
+) -> Option<Telling> {
+    let (from, own) = describe.ends(envelope);
     let last = request.entries.last_position();
     let is_known = |last: LogPosition| {
         memory
-            .entry(own, last.index)
+            .entry(own.id, last.index)
             .is_some_and(|entry| entry.term == last.term)
     };
     let short = match last {
@@ -664,7 +687,8 @@ fn append_delivered(memory: &Memory, envelope: &Envelope, request: &AppendEntrie
     )
 }
 
-pub(super) fn late_request(&Envelope { from, to: own, .. }: &Envelope) -> Telling {
+pub(super) fn late_request(describe: Describe<'_>, envelope: &Envelope) -> Telling {
+    let (from, own) = describe.ends(envelope);
     Telling::step(own, format!("{own} gets a late request"))
         .long(format!(
             "{own} gets a late request from {from}, and deletes nothing"
@@ -674,8 +698,13 @@ pub(super) fn late_request(&Envelope { from, to: own, .. }: &Envelope) -> Tellin
         .otherwise("Only an entry of another term would have been deleted.")
 }
 
-fn reply_delivered(memory: &Memory, envelope: &Envelope, through: LogIndex) -> Option<Telling> {
-    let (own, from) = (envelope.to, envelope.from);
+fn reply_delivered(
+    memory: &Memory,
+    describe: Describe<'_>,
+    envelope: &Envelope,
+    through: LogIndex,
+) -> Option<Telling> {
+    let (from, own) = describe.ends(envelope);
     if !memory.is_idle(envelope) {
         return None;
     }

@@ -3,11 +3,17 @@
 use super::Describe;
 use super::telling::Telling;
 use super::words::{label, nodes};
+use crate::playground::names::{Name, Names};
 use crate::types::{
-    ClientRequest, LogIndex, LogPosition, MembershipChange, NodeId, ProposalOutcome, ProposalRefusal, ReadWay,
+    ClientRequest, LogIndex, LogPosition, MembershipChange, ProposalOutcome, ProposalRefusal, ReadWay,
 };
 
-pub(super) fn passed_on(describe: Describe, own: NodeId, leader: NodeId, request: &ClientRequest) -> Telling {
+pub(super) fn passed_on(
+    describe: Describe<'_>,
+    own: Name<'_>,
+    leader: Name<'_>,
+    request: &ClientRequest,
+) -> Telling {
     let what = request_name(describe, request);
     Telling::step(own, format!("{own} forwards {what} to {leader}"))
         .long(format!("{own} forwards {what} to the leader, {leader}"))
@@ -17,7 +23,8 @@ pub(super) fn passed_on(describe: Describe, own: NodeId, leader: NodeId, request
         .otherwise("Without rerouting, it would refuse and name the leader.")
 }
 
-fn request_name(describe: Describe, request: &ClientRequest) -> String {
+fn request_name(describe: Describe<'_>, request: &ClientRequest) -> String {
+    let names = describe.names;
     match request {
         ClientRequest::Propose(_)
         | ClientRequest::OpenSession { .. }
@@ -33,17 +40,25 @@ fn request_name(describe: Describe, request: &ClientRequest) -> String {
             | MembershipChange::ForcePromote(id)
             | MembershipChange::Demote(id)
             | MembershipChange::Remove(id),
-        ) => format!("a change of {id}"),
+        ) => format!("a change of {}", names.of(*id)),
         ClientRequest::Reconfigure(
             MembershipChange::Replace { voters, .. } | MembershipChange::ForceReplace { voters, .. },
         ) => {
-            format!("a change to {}", nodes(voters))
+            format!("a change to {}", nodes(names, voters))
         }
-        ClientRequest::Transfer(target) => format!("a transfer to {target}"),
+        ClientRequest::Transfer(target) => format!("a transfer to {}", names.of(*target)),
     }
 }
 
-pub(super) fn answer_came(own: NodeId, leader: NodeId, outcome: ProposalOutcome) -> Telling {
+pub(super) fn answer_came(own: Name<'_>, leader: Name<'_>, outcome: ProposalOutcome) -> Telling {
+    let names = own.names;
+    let refused = |why: String| {
+        (
+            format!("{own} hears: refused"),
+            format!("{own} hears from {leader}: refused, {why}"),
+        )
+    };
+
     let (short, long) = match outcome {
         ProposalOutcome::Appended(LogPosition { index, term }) => (
             format!("{own} hears: its request is entry {index}"),
@@ -54,28 +69,19 @@ pub(super) fn answer_came(own: NodeId, leader: NodeId, outcome: ProposalOutcome)
             format!("{own} hears from {leader} that it can answer the read after entry {index}"),
         ),
         ProposalOutcome::Joined(id) => (
-            format!("{own} hears: that is {id}"),
-            format!("{own} hears from {leader}: that server joined as {id}"),
+            format!("{own} hears: that is {}", names.of(id)),
+            format!(
+                "{own} hears from {leader}: that server joined as {}",
+                names.of(id)
+            ),
         ),
         ProposalOutcome::TransferStarted => (
             format!("{own} hears: {leader} transfers"),
             format!("{own} hears from {leader}: the transfer has begun"),
         ),
-        ProposalOutcome::Refused(reason) => {
-            let why = refusal(reason);
-            (
-                format!("{own} hears: refused"),
-                format!("{own} hears from {leader}: refused, {why}"),
-            )
-        }
-        ProposalOutcome::ChangeRefused(reason) => (
-            format!("{own} hears: refused"),
-            format!("{own} hears from {leader}: refused, {reason}"),
-        ),
-        ProposalOutcome::TransferRefused(reason) => (
-            format!("{own} hears: refused"),
-            format!("{own} hears from {leader}: refused, {reason}"),
-        ),
+        ProposalOutcome::Refused(reason) => refused(refusal(names, reason)),
+        ProposalOutcome::ChangeRefused(reason) => refused(names.apply(&reason.to_string())),
+        ProposalOutcome::TransferRefused(reason) => refused(names.apply(&reason.to_string())),
         ProposalOutcome::Unknown => (
             format!("{own} hears: outcome unknown"),
             format!("{own} hears from {leader}: the outcome is unknown"),
@@ -90,18 +96,20 @@ pub(super) fn answer_came(own: NodeId, leader: NodeId, outcome: ProposalOutcome)
         .otherwise(format!("If the answer were lost, {own} would report an unknown outcome."))
 }
 
-pub(super) fn refusal(reason: ProposalRefusal) -> String {
+pub(super) fn refusal(names: &Names, reason: ProposalRefusal) -> String {
     match reason {
-        ProposalRefusal::NotLeader { leader: Some(leader) } => format!("{leader} leads"),
+        ProposalRefusal::NotLeader { leader: Some(leader) } => format!("{} leads", names.of(leader)),
         ProposalRefusal::NotLeader { leader: None } => "it is no longer the leader".to_owned(),
         ProposalRefusal::NotAMember => "this server is not a member".to_owned(),
-        ProposalRefusal::Transferring { target } => format!("it is transferring its leadership to {target}"),
+        ProposalRefusal::Transferring { target } => {
+            format!("it is transferring its leadership to {}", names.of(target))
+        }
         ProposalRefusal::TooMuchUncommitted { .. } => "too many uncommitted entries".to_owned(),
         ProposalRefusal::TooLong { limit, .. } => format!("the maximum length of a command is {limit} bytes"),
     }
 }
 
-pub(super) fn answer_lost(own: NodeId, leader: NodeId) -> Telling {
+pub(super) fn answer_lost(own: Name<'_>, leader: Name<'_>) -> Telling {
     Telling::turn(own, format!("{own} gives up on {leader}'s answer"))
         .long(format!(
             "{own} no longer waits for {leader}'s answer: the outcome is unknown"
@@ -114,7 +122,7 @@ pub(super) fn answer_lost(own: NodeId, leader: NodeId) -> Telling {
         .otherwise("A retry could execute it twice. Only a session makes that safe.")
 }
 
-pub(super) fn waits_ended(own: NodeId, requests: usize, commit: LogIndex, is_removed: bool) -> Telling {
+pub(super) fn waits_ended(own: Name<'_>, requests: usize, commit: LogIndex, is_removed: bool) -> Telling {
     let requests = if requests == 1 {
         "1 waiting request".to_owned()
     } else {

@@ -8,10 +8,10 @@ use super::telling::Telling;
 use super::words::{duration, label};
 use crate::consensus::{RoleName, Rule};
 use crate::machine::SessionRefusal;
-use crate::playground::played::played;
-use crate::types::{ClusterTime, LogIndex, NodeId, Payload, SerialNumber, SessionCommand, SessionId};
+use crate::playground::names::Name;
+use crate::types::{ClusterTime, LogIndex, Payload, SerialNumber, SessionCommand, SessionId};
 
-pub(super) fn you_open(to: Option<NodeId>, timeout_ms: u64) -> Telling {
+pub(super) fn you_open(to: Option<Name<'_>>, timeout_ms: u64) -> Telling {
     let timeout = duration(Duration::from_millis(timeout_ms));
     Telling::act(to, format!("you open a session {}", place(to)))
         .long(format!(
@@ -25,7 +25,7 @@ pub(super) fn you_open(to: Option<NodeId>, timeout_ms: u64) -> Telling {
         .value("the session's ID will be the index of its entry".to_owned())
 }
 
-pub(super) fn you_close(to: Option<NodeId>, session: SessionId) -> Telling {
+pub(super) fn you_close(to: Option<Name<'_>>, session: SessionId) -> Telling {
     Telling::act(to, format!("you close session {session} {}", place(to)))
         .because(
             "A client closes its session at the end. Unused sessions expire",
@@ -38,12 +38,12 @@ pub(super) fn you_close(to: Option<NodeId>, session: SessionId) -> Telling {
 }
 
 pub(super) fn you_propose_in(
-    describe: Describe,
-    to: Option<NodeId>,
+    describe: Describe<'_>,
+    to: Option<Name<'_>>,
     (session, serial): (SessionId, Option<SerialNumber>),
     command: &str,
 ) -> Telling {
-    let what = label(&(describe.command)(&played().command(command)));
+    let what = describe.typed(command);
     let serial = serial.map_or_else(String::new, |serial| serial.to_string());
     Telling::act(to, format!("you propose {session}{serial} {what} {}", place(to)))
         .because(
@@ -54,7 +54,7 @@ pub(super) fn you_propose_in(
         .otherwise("Sent without a session, a retry would be executed again.")
 }
 
-pub(super) fn you_retry(memory: &Memory, describe: Describe, to: Option<NodeId>) -> Telling {
+pub(super) fn you_retry(memory: &Memory, describe: Describe<'_>, to: Option<Name<'_>>) -> Telling {
     let last = memory.last_proposed();
     let what = last.map_or_else(
         || "it".to_owned(),
@@ -72,11 +72,11 @@ pub(super) fn you_retry(memory: &Memory, describe: Describe, to: Option<NodeId>)
     }
 }
 
-fn place(to: Option<NodeId>) -> String {
+fn place(to: Option<Name<'_>>) -> String {
     to.map_or_else(|| "at the leader".to_owned(), |to| format!("at {to}"))
 }
 
-pub(super) fn stamped(own: NodeId, index: LogIndex, time: ClusterTime) -> Telling {
+pub(super) fn stamped(own: Name<'_>, index: LogIndex, time: ClusterTime) -> Telling {
     let seconds = duration(Duration::from_millis(time.nanos() / 1_000_000));
     Telling::routine(own, format!("{own} appends the time: entry {index}"))
         .long(format!(
@@ -91,7 +91,7 @@ pub(super) fn stamped(own: NodeId, index: LogIndex, time: ClusterTime) -> Tellin
         .about(index)
 }
 
-pub(super) fn opened(own: NodeId, index: LogIndex, session: SessionId) -> Telling {
+pub(super) fn opened(own: Name<'_>, index: LogIndex, session: SessionId) -> Telling {
     Telling::routine(
         own,
         format!("{own} applies entry {index}: session {session} is open"),
@@ -101,7 +101,7 @@ pub(super) fn opened(own: NodeId, index: LogIndex, session: SessionId) -> Tellin
     .about(index)
 }
 
-pub(super) fn closed(own: NodeId, index: LogIndex, session: SessionId) -> Telling {
+pub(super) fn closed(own: Name<'_>, index: LogIndex, session: SessionId) -> Telling {
     Telling::routine(
         own,
         format!("{own} applies entry {index}: session {session} is closed"),
@@ -114,7 +114,7 @@ pub(super) fn closed(own: NodeId, index: LogIndex, session: SessionId) -> Tellin
 
 /// Describes expired sessions. All servers expire a session at the same entry, so only the leader's
 /// line is not routine.
-pub(super) fn expired(memory: &Memory, own: NodeId, index: LogIndex, sessions: &[SessionId]) -> Telling {
+pub(super) fn expired(memory: &Memory, own: Name<'_>, index: LogIndex, sessions: &[SessionId]) -> Telling {
     let names: Vec<String> = sessions.iter().map(SessionId::to_string).collect();
     let (what, verb) = if sessions.len() == 1 {
         ("session", "has")
@@ -122,7 +122,7 @@ pub(super) fn expired(memory: &Memory, own: NodeId, index: LogIndex, sessions: &
         ("sessions", "have")
     };
     let names = names.join(" ");
-    let line = match memory.node(own).role() {
+    let line = match memory.node(own.id).role() {
         RoleName::Leader => Telling::step,
         RoleName::Follower | RoleName::PreCandidate | RoleName::Candidate => Telling::routine,
     };
@@ -139,7 +139,7 @@ pub(super) fn expired(memory: &Memory, own: NodeId, index: LogIndex, sessions: &
         .about(index)
 }
 
-pub(super) fn was_closed(own: NodeId, index: LogIndex, session: SessionId) -> Telling {
+pub(super) fn was_closed(own: Name<'_>, index: LogIndex, session: SessionId) -> Telling {
     Telling::routine(
         own,
         format!("{own} applies entry {index}: session {session} was not open"),
@@ -150,8 +150,8 @@ pub(super) fn was_closed(own: NodeId, index: LogIndex, session: SessionId) -> Te
 }
 
 pub(super) fn repeated(
-    describe: Describe,
-    own: NodeId,
+    describe: Describe<'_>,
+    own: Name<'_>,
     index: LogIndex,
     guarded: &SessionCommand,
     answer: &[u8],
@@ -167,13 +167,13 @@ pub(super) fn repeated(
             "the serial number: {} of session {}",
             guarded.serial, guarded.session
         ))
-        .value(format!("the stored answer: {}", played().answer(answer)))
+        .value(format!("the stored answer: {}", describe.played.answer(answer)))
         .otherwise("Without the serial number, it would have been executed twice.")
         .about(index)
 }
 
 pub(super) fn not_executed(
-    own: NodeId,
+    own: Name<'_>,
     index: LogIndex,
     guarded: &SessionCommand,
     reason: SessionRefusal,
@@ -198,7 +198,7 @@ fn name(guarded: &SessionCommand) -> String {
     format!("{}{}", guarded.session, guarded.serial)
 }
 
-pub(super) fn told_opened(own: NodeId, session: SessionId) -> Telling {
+pub(super) fn told_opened(own: Name<'_>, session: SessionId) -> Telling {
     Telling::step(own, format!("{own} answers: session {session} is open"))
         .because(
             "A session's ID is the index of the entry that opened it",
@@ -207,7 +207,7 @@ pub(super) fn told_opened(own: NodeId, session: SessionId) -> Telling {
         .otherwise("If this answer were lost, the session would expire without use.")
 }
 
-pub(super) fn told_closed(own: NodeId, session: SessionId) -> Telling {
+pub(super) fn told_closed(own: Name<'_>, session: SessionId) -> Telling {
     Telling::step(own, format!("{own} answers: session {session} is closed"))
         .because(
             "A client is answered when its request is applied",
@@ -218,7 +218,7 @@ pub(super) fn told_closed(own: NodeId, session: SessionId) -> Telling {
         )
 }
 
-pub(super) fn told_refused(own: NodeId, index: LogIndex, reason: SessionRefusal) -> Telling {
+pub(super) fn told_refused(own: Name<'_>, index: LogIndex, reason: SessionRefusal) -> Telling {
     Telling::turn(own, format!("{own} tells its client: not executed"))
         .long(format!(
             "{own} tells its client: entry {index} is in the log, but was not executed"

@@ -3,9 +3,10 @@
 use super::telling::Telling;
 use super::words::entries;
 use crate::consensus::Rule;
-use crate::types::{Envelope, InstallSnapshot, LogIndex, LogPosition, NodeId};
+use crate::playground::names::Name;
+use crate::types::{InstallSnapshot, LogIndex, LogPosition};
 
-pub(super) fn begun(own: NodeId, index: LogIndex) -> Telling {
+pub(super) fn begun(own: Name<'_>, index: LogIndex) -> Telling {
     Telling::routine(own, format!("{own} begins a snapshot up to {index}"))
         .because("Each server takes snapshots of its own applied state", "§7")
         .value(format!("applied: up to {index}"))
@@ -14,7 +15,7 @@ pub(super) fn begun(own: NodeId, index: LogIndex) -> Telling {
 }
 
 pub(super) fn taken(
-    own: NodeId,
+    own: Name<'_>,
     last: LogPosition,
     bytes: u64,
     dropped: Option<(LogIndex, LogIndex)>,
@@ -37,13 +38,13 @@ pub(super) fn taken(
         .about(last.index)
 }
 
-pub(super) fn outdated(own: NodeId, index: LogIndex) -> Telling {
+pub(super) fn outdated(own: Name<'_>, index: LogIndex) -> Telling {
     Telling::routine(own, format!("{own} discards an old snapshot"))
         .because("A newer snapshot replaces an older one", "§7")
         .value(format!("it covered the entries up to {index}"))
 }
 
-pub(super) fn failed(own: NodeId, reason: &str) -> Telling {
+pub(super) fn failed(own: Name<'_>, reason: &str) -> Telling {
     Telling::step(own, format!("{own} can't take a snapshot"))
         .long(format!("{own} can't take a snapshot: {reason}"))
         .because("A server without a snapshot keeps its log", "§7")
@@ -52,8 +53,8 @@ pub(super) fn failed(own: NodeId, reason: &str) -> Telling {
 }
 
 pub(super) fn needed(
-    own: NodeId,
-    follower: NodeId,
+    own: Name<'_>,
+    follower: Name<'_>,
     next: LogIndex,
     base: LogIndex,
     (last, bytes): (LogPosition, u64),
@@ -78,7 +79,7 @@ fn share(bytes: u64, total: u64) -> String {
     format!("{bytes} of {total} bytes")
 }
 
-pub(super) fn progressed(own: NodeId, follower: NodeId, bytes: u64, total: u64) -> Telling {
+pub(super) fn progressed(own: Name<'_>, follower: Name<'_>, bytes: u64, total: u64) -> Telling {
     Telling::routine(own, format!("{own} hears: {follower} has {bytes} of {total}"))
         .long(format!(
             "{own} hears that {follower} has {} of its snapshot",
@@ -91,7 +92,7 @@ pub(super) fn progressed(own: NodeId, follower: NodeId, bytes: u64, total: u64) 
         .value(share(bytes, total))
 }
 
-pub(super) fn resumed(own: NodeId, follower: NodeId, bytes: u64, total: u64) -> Telling {
+pub(super) fn resumed(own: Name<'_>, follower: Name<'_>, bytes: u64, total: u64) -> Telling {
     Telling::step(own, format!("{own} resends from byte {bytes} to {follower}"))
         .long(format!(
             "{own} resends a piece to {follower}, which has {}",
@@ -107,7 +108,12 @@ pub(super) fn resumed(own: NodeId, follower: NodeId, bytes: u64, total: u64) -> 
         ))
 }
 
-pub(super) fn piece(own: NodeId, leader: NodeId, last: LogPosition, (bytes, total): (u64, u64)) -> Telling {
+pub(super) fn piece(
+    own: Name<'_>,
+    leader: Name<'_>,
+    last: LogPosition,
+    (bytes, total): (u64, u64),
+) -> Telling {
     Telling::step(own, format!("{own} has {bytes} of {total} of a snapshot"))
         .long(format!(
             "{own} has {} of {leader}'s snapshot up to {}",
@@ -121,8 +127,8 @@ pub(super) fn piece(own: NodeId, leader: NodeId, last: LogPosition, (bytes, tota
 }
 
 pub(super) fn installed(
-    own: NodeId,
-    leader: NodeId,
+    own: Name<'_>,
+    leader: Name<'_>,
     (last, bytes): (LogPosition, u64),
     kept: Option<(LogIndex, LogIndex)>,
     discarded: Option<(LogIndex, LogIndex)>,
@@ -169,7 +175,7 @@ pub(super) fn installed(
     }
 }
 
-pub(super) fn not_needed(own: NodeId, leader: NodeId, last: LogPosition, commit: LogIndex) -> Telling {
+pub(super) fn not_needed(own: Name<'_>, leader: Name<'_>, last: LogPosition, commit: LogIndex) -> Telling {
     Telling::routine(own, format!("{own} needs no snapshot up to {}", last.index))
         .long(format!(
             "{own} does not need the snapshot up to {}: its commit index is {commit}",
@@ -182,8 +188,7 @@ pub(super) fn not_needed(own: NodeId, leader: NodeId, last: LogPosition, commit:
 
 /// Describes a chunk without data, which is a heartbeat. Other chunks are reported by their
 /// receiver.
-pub(super) fn delivered(envelope: &Envelope, request: &InstallSnapshot) -> Option<Telling> {
-    let (own, from) = (envelope.to, envelope.from);
+pub(super) fn delivered(own: Name<'_>, from: Name<'_>, request: &InstallSnapshot) -> Option<Telling> {
     request.data.is_empty().then(|| {
         Telling::routine(own, format!("{from} asks {own} for its progress"))
             .because(

@@ -2,6 +2,7 @@
 
 use super::words::{LONG_WIDTH, SHORT_WIDTH, fit, nodes};
 use crate::consensus::{Rule, Tally};
+use crate::playground::names::{Name, Names};
 use crate::playground::record::Record;
 use crate::playground::story::{Made, Mark, StoryLine, Weight, Why};
 use crate::types::{LogIndex, NodeId, majority_of};
@@ -32,23 +33,23 @@ impl Telling {
     }
 
     /// Creates a line about a heartbeat or its direct consequences.
-    pub(super) fn routine(node: NodeId, short: String) -> Self {
-        Self::new(Some(node), Weight::Routine, short)
+    pub(super) fn routine(node: Name<'_>, short: String) -> Self {
+        Self::new(Some(node.id), Weight::Routine, short)
     }
 
     /// Creates a line about a step of the algorithm.
-    pub(super) fn step(node: NodeId, short: String) -> Self {
-        Self::new(Some(node), Weight::Step, short)
+    pub(super) fn step(node: Name<'_>, short: String) -> Self {
+        Self::new(Some(node.id), Weight::Step, short)
     }
 
     /// Creates a line about an important event.
-    pub(super) fn turn(node: NodeId, short: String) -> Self {
-        Self::new(Some(node), Weight::Turn, short)
+    pub(super) fn turn(node: Name<'_>, short: String) -> Self {
+        Self::new(Some(node.id), Weight::Turn, short)
     }
 
     /// Creates a line about a user's action.
-    pub(super) fn act(node: Option<NodeId>, short: String) -> Self {
-        Self::new(node, Weight::Act, short)
+    pub(super) fn act(node: Option<Name<'_>>, short: String) -> Self {
+        Self::new(node.map(|node| node.id), Weight::Act, short)
     }
 
     /// Creates a line about a violation.
@@ -92,10 +93,10 @@ impl Telling {
     }
 
     /// Adds the server that received the request.
-    pub(super) fn at(self, node: NodeId) -> Self {
+    pub(super) fn at(self, node: Name<'_>) -> Self {
         let asked = |text: String| format!("{text}, via {node}");
         Self {
-            node: Some(node),
+            node: Some(node.id),
             short: asked(self.short),
             long: asked(self.long),
             ..self
@@ -127,10 +128,10 @@ impl Telling {
     }
 
     /// Adds the votes that decided.
-    pub(super) fn counting(self, tally: &Tally) -> Self {
+    pub(super) fn counting(self, names: &Names, tally: &Tally) -> Self {
         let telling = self
-            .value(format!("granted: {}", nodes(&tally.granted)))
-            .value(format!("denied: {}", nodes(&tally.refused)))
+            .value(format!("granted: {}", nodes(names, &tally.granted)))
+            .value(format!("denied: {}", nodes(names, &tally.refused)))
             .value(format!(
                 "needed: {} of {}",
                 tally.configuration.majority(),
@@ -141,7 +142,7 @@ impl Telling {
             Some(old) => telling.value(format!(
                 "needed of the old voters: {} of {}",
                 majority_of(old),
-                nodes(old)
+                nodes(names, old)
             )),
         }
     }

@@ -4,6 +4,7 @@
 mod any;
 mod faults;
 mod lines;
+mod names;
 mod stories;
 
 use std::collections::BTreeSet;

@@ -2,12 +2,13 @@
 
 use super::telling::Telling;
 use crate::machine::plain;
+use crate::playground::names::Name;
 use crate::playground::program::Difference;
 use crate::playground::story::Mark;
-use crate::types::NodeId;
 
-pub(super) fn compared(own: NodeId, difference: &Difference) -> Telling {
-    let sentence = plain(&difference.sentence);
+pub(super) fn compared(own: Name<'_>, difference: &Difference) -> Telling {
+    // The sentence is a part of the trace, so it has the usual names. It quotes no command.
+    let sentence = own.names.apply(&plain(&difference.sentence));
     let Some(rule) = difference.broken else {
         return Telling::routine(own, sentence.clone())
             .long(format!("Allowed: {sentence}"))

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use crate::machine::readable;
+use crate::playground::names::Names;
 use crate::types::{Configuration, LogIndex, NodeId};
 
 /// Maximum width of the short form, in columns.
@@ -21,7 +22,7 @@ const NODES_NAMED: usize = 5;
 
 /// Returns the maximum width of a text on a terminal. All characters that may be wide count as two
 /// columns.
-pub(super) fn columns(text: &str) -> usize {
+pub(in crate::playground) fn columns(text: &str) -> usize {
     text.chars().map(columns_of).sum()
 }
 
@@ -62,22 +63,28 @@ pub(super) fn last_label(text: &str) -> String {
 
 /// Lists servers: `S1 S2 S5`. Longer lists contain ranges: `S1–S4 S6`.
 pub fn node_names<'a>(nodes: impl IntoIterator<Item = &'a NodeId>) -> String {
+    list_of(Names::usual(), nodes)
+}
+
+/// Like [`node_names`], with the names of the servers. An own name is never a part of a range.
+pub fn list_of<'a>(names: &Names, nodes: impl IntoIterator<Item = &'a NodeId>) -> String {
     let nodes: Vec<NodeId> = nodes.into_iter().copied().collect();
     match nodes.len() {
-        0..=NODES_NAMED => joined(nodes.iter().map(NodeId::to_string)),
-        _ => joined(runs(&nodes).into_iter().map(run_name)),
+        0..=NODES_NAMED => joined(nodes.iter().map(|id| names.of(*id).to_string())),
+        _ => joined(runs(names, &nodes).into_iter().map(|run| run_name(names, run))),
     }
 }
 
 /// Lists servers, or returns their number if the list is too long: `13 nodes`.
-pub(super) fn nodes<'a>(nodes: impl IntoIterator<Item = &'a NodeId>) -> String {
+pub(super) fn nodes<'a>(names: &Names, nodes: impl IntoIterator<Item = &'a NodeId>) -> String {
     let nodes: Vec<&NodeId> = nodes.into_iter().collect();
     if nodes.is_empty() {
         return "none".to_owned();
     }
-    let listed = node_names(nodes.iter().copied());
-    if columns(&listed) <= NODES_WIDTH {
-        listed
+
+    // The usual names decide, so that long names do not cost a line its facts.
+    if columns(&node_names(nodes.iter().copied())) <= NODES_WIDTH {
+        list_of(names, nodes)
     } else {
         format!("{} nodes", nodes.len())
     }
@@ -87,21 +94,22 @@ fn joined(names: impl Iterator<Item = String>) -> String {
     names.collect::<Vec<_>>().join(" ")
 }
 
-/// Groups consecutive IDs into ranges, each with its first and last ID.
-fn runs(nodes: &[NodeId]) -> Vec<(NodeId, NodeId)> {
+/// Groups consecutive servers with usual names into ranges, each with its first and last ID.
+fn runs(names: &Names, nodes: &[NodeId]) -> Vec<(NodeId, NodeId)> {
+    let is_usual = |id| names.own_name(id).is_none();
     let mut runs: Vec<(NodeId, NodeId)> = Vec::new();
     for &node in nodes {
         match runs.last_mut() {
-            Some((_, last)) if last.next() == node => *last = node,
+            Some((_, last)) if last.next() == node && is_usual(*last) && is_usual(node) => *last = node,
             Some(_) | None => runs.push((node, node)),
         }
     }
     runs
 }
 
-fn run_name((first, last): (NodeId, NodeId)) -> String {
+fn run_name(names: &Names, (first, last): (NodeId, NodeId)) -> String {
     if first == last {
-        first.to_string()
+        names.of(first).to_string()
     } else if first.next() == last {
         format!("{first} {last}")
     } else {
@@ -171,7 +179,7 @@ mod tests {
     fn lists_of_nodes_stay_short() {
         let list = |numbers: &[u64]| {
             let ids: Vec<NodeId> = numbers.iter().copied().map(NodeId::new).collect();
-            nodes(&ids)
+            nodes(Names::usual(), &ids)
         };
         assert_eq!(list(&[]), "none");
         assert_eq!(list(&[1, 2, 3, 5]), "S1 S2 S3 S5");

@@ -7,13 +7,20 @@ use html_escape::encode_text;
 
 use super::label::Kind;
 use super::{Arrow, End, Spacetime, Span, Standing};
+use crate::playground::narrate::columns;
 use crate::playground::story::Mark;
 use crate::playground::story::outcome::{Outcome, Request, Status};
 use crate::playground::story::row::Row;
 use crate::types::{NodeId, VirtualTime};
 
-/// Horizontal position at which the lines start.
+/// Horizontal position at which the lines start, unless the names of the servers need more room.
 const LEFT: f64 = 64.0;
+/// Horizontal position of the title, the names and the legend.
+const MARGIN: f64 = 24.0;
+/// Width of a column of a name. Three of them and a gap fit before `LEFT`.
+const NAME_COLUMN: f64 = 12.0;
+/// Distance between a name and its line.
+const NAME_GAP: f64 = 4.0;
 /// Margin to the right of the lines.
 const RIGHT: f64 = 40.0;
 /// Vertical position of the first line.
@@ -69,6 +76,8 @@ pub(super) struct Sheet<'a> {
     diagram: &'a Spacetime,
     title: &'a str,
     rows: BTreeMap<NodeId, f64>,
+    /// Horizontal position at which the lines start.
+    left: f64,
     width: f64,
     per_nano: f64,
     out: String,
@@ -83,7 +92,16 @@ impl<'a> Sheet<'a> {
             y += LANE;
             (*id, y)
         });
+
+        let names = diagram.narrator.names();
+        let widest = diagram
+            .lanes
+            .keys()
+            .map(|id| columns(&names.of(*id).to_string()))
+            .max();
+        let names_end = MARGIN + NAME_COLUMN * as_f64(widest.unwrap_or(0) as u64);
         Self {
+            left: LEFT.max(names_end + NAME_GAP),
             rows: rows.collect(),
             diagram,
             title,
@@ -103,7 +121,7 @@ impl<'a> Sheet<'a> {
         let height = words + ROW * (as_f64(captions.len() as u64) + 3.0) + 12.0;
         let longest = captions.iter().map(|caption| caption.text.chars().count()).max();
         let needed = LETTER * as_f64(longest.unwrap_or(0) as u64) + 150.0;
-        let total = (LEFT + self.width + RIGHT).max(needed);
+        let total = (self.left + self.width + RIGHT).max(needed);
         let _ = write!(
             self.out,
             "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {total:.0} {height:.0}\" width=\"{total:.0}\" height=\"{height:.0}\" \
@@ -114,11 +132,7 @@ impl<'a> Sheet<'a> {
             "{} · {} s to {} s",
             self.title, self.diagram.from, self.diagram.to
         );
-        self.text(
-            (LEFT - 40.0, 26.0),
-            &heading,
-            "font-size=\"15\" font-weight=\"bold\"",
-        );
+        self.text((MARGIN, 26.0), &heading, "font-size=\"15\" font-weight=\"bold\"");
         self.axis(bottom + 34.0);
         self.cuts(&captions, bottom);
         self.lanes();
@@ -131,7 +145,7 @@ impl<'a> Sheet<'a> {
 
     fn x(&self, at: VirtualTime) -> f64 {
         let nanos = as_f64(at.nanos()) - as_f64(self.diagram.from.nanos());
-        LEFT + nanos * self.per_nano
+        self.left + nanos * self.per_nano
     }
 
     fn y(&self, id: NodeId) -> Option<f64> {
@@ -160,8 +174,8 @@ impl<'a> Sheet<'a> {
             .find(|step| *step >= wanted)
             .unwrap_or(1_000_000_000_000);
         self.line(
-            (LEFT, y),
-            (LEFT + self.width, y),
+            (self.left, y),
+            (self.left + self.width, y),
             "stroke=\"#000000\" stroke-width=\"0.8\"",
         );
         let mut at = from.div_ceil(step) * step;
@@ -187,8 +201,8 @@ impl<'a> Sheet<'a> {
         for (id, spans) in &diagram.lanes {
             let Some(y) = self.y(*id) else { continue };
             self.text(
-                (LEFT - 40.0, y + 5.0),
-                &id.to_string(),
+                (MARGIN, y + 5.0),
+                &diagram.narrator.names().of(*id).to_string(),
                 "font-size=\"15\" font-weight=\"bold\"",
             );
             for span in spans {
@@ -198,7 +212,7 @@ impl<'a> Sheet<'a> {
     }
 
     fn span(&mut self, span: Span, y: f64) {
-        let (from, to) = (self.x(span.from).max(LEFT), self.x(span.to));
+        let (from, to) = (self.x(span.from).max(self.left), self.x(span.to));
         let dashes = if span.is_frozen {
             "stroke-dasharray=\"1 5\" "
         } else {
@@ -263,7 +277,7 @@ impl<'a> Sheet<'a> {
     /// Returns the part of an arrow that is within the time range.
     fn clipped(&self, arrow: &Arrow) -> Option<((f64, f64), (f64, f64))> {
         let (begin, end) = self.ends(arrow)?;
-        let (left, right) = (LEFT, LEFT + self.width);
+        let (left, right) = (self.left, self.left + self.width);
         if end.0 < left || begin.0 > right || end.0 <= begin.0 {
             return (end.0 <= begin.0 && begin.0 >= left && begin.0 <= right).then_some((begin, end));
         }
@@ -411,7 +425,7 @@ impl<'a> Sheet<'a> {
         }
         for text in legend {
             y += ROW;
-            self.text((LEFT - 40.0, y), &text, "font-size=\"11\" fill=\"#333333\"");
+            self.text((MARGIN, y), &text, "font-size=\"11\" fill=\"#333333\"");
         }
     }
 }

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::outcome::{Outcome, Status};
 use super::{StoryLine, Weight};
+use crate::playground::names::Names;
 use crate::playground::narrate::meaning::Lifeline;
 use crate::types::{NodeId, VirtualTime};
 
@@ -18,6 +19,7 @@ pub struct Row {
     pub lines: Vec<usize>,
     /// The servers as they are when the next row begins.
     pub lifelines: Arc<[Lifeline]>,
+    pub(super) names: Arc<Names>,
     /// True if a script has given its command, and not the user.
     pub(super) is_scripted: bool,
     /// Each state with the line that caused it. There is at least one.

@@ -290,6 +290,7 @@ impl Rows {
             head: now.line.clone(),
             lines: Vec::new(),
             lifelines: Arc::clone(&now.meaning.lifelines),
+            names: Arc::clone(&now.meaning.names),
             is_scripted: now.meaning.is_scripted,
             states: vec![(self.passed, outcome)],
         });

@@ -11,9 +11,10 @@ use super::outcome::{
     Election, Entries, EventKind, Outcome, Repair, Status, Workload, repaired_by, verb_and_server,
 };
 use super::row::Row;
-use crate::playground::narrate::by_position;
-use crate::playground::narrate::meaning::{Fact, NamedEntry};
-use crate::playground::{Command, StoryLine, node_names};
+use crate::playground::names::Names;
+use crate::playground::narrate::meaning::{Fact, Meaning, NamedEntry};
+use crate::playground::narrate::{by_position, list_of};
+use crate::playground::{Command, StoryLine, Weight};
 use crate::types::{NodeId, Term};
 
 /// A part of a sentence.
@@ -76,20 +77,21 @@ fn entry(entry: &NamedEntry, is_committed: bool) -> Piece {
 impl Row {
     /// Describes its state after `passed` lines in several lengths, longest first.
     pub fn sentences(&self, passed: usize) -> Vec<Sentence> {
+        let names = &*self.names;
         let texts = match self.after(passed) {
-            Outcome::Event(EventKind::NewServer(id), _) => vec![format!("{id} is new")],
-            Outcome::Event(_, 1) => forms(&self.head).to_vec(),
-            Outcome::Event(_, count) => forms(&self.head)
+            Outcome::Event(EventKind::NewServer(id), _) => vec![format!("{} is new", names.of(*id))],
+            Outcome::Event(_, 1) => forms(&self.head, names).to_vec(),
+            Outcome::Event(_, count) => forms(&self.head, names)
                 .map(|text| format!("{text} ({count} times)"))
                 .to_vec(),
             Outcome::Actions(commands) => of_actions(commands, self),
-            Outcome::Election(election) => of_election(election),
+            Outcome::Election(election) => of_election(election, names),
             Outcome::Workload(workload) => of_workload(*workload),
-            Outcome::Snapshots(nodes) => vec![subject(nodes, "takes a snapshot", "take snapshots")],
+            Outcome::Snapshots(nodes) => vec![subject(names, nodes, "takes a snapshot", "take snapshots")],
             Outcome::Request(request) => return of_request(request, self),
             Outcome::Results(requests) => return of_results(requests, self),
-            Outcome::Entries(entries) => return of_entries(entries),
-            Outcome::Repair(repair) => return of_repair(repair),
+            Outcome::Entries(entries) => return of_entries(entries, names),
+            Outcome::Repair(repair) => return of_repair(repair, names),
         };
         texts.into_iter().map(|text| vec![plain(text)]).collect()
     }
@@ -115,7 +117,7 @@ fn listed(names: Vec<Piece>) -> Sentence {
 
 fn of_actions(commands: &[Command], row: &Row) -> Vec<String> {
     if commands.len() == 1 {
-        return forms(&row.head).to_vec();
+        return forms(&row.head, &row.names).to_vec();
     }
 
     let who = if row.is_scripted { "Script:" } else { "You" };
@@ -132,17 +134,21 @@ fn of_actions(commands: &[Command], row: &Row) -> Vec<String> {
         ];
     };
 
-    let names = servers.iter().map(|id| plain(id.to_string())).collect();
+    let names = servers
+        .iter()
+        .map(|id| plain(row.names.of(*id).to_string()))
+        .collect();
     let objects = [
         text_of(&listed(names)),
-        node_names(&servers),
+        list_of(&row.names, &servers),
         format!("{} servers", servers.len()),
     ];
     objects.map(|object| format!("{who} {verb} {object}")).to_vec()
 }
 
 /// Describes a single event in several lengths, and marks the entries that it names.
-pub fn of_event(line: &StoryLine, fact: &Fact) -> Vec<Sentence> {
+pub fn of_event(line: &StoryLine, meaning: &Meaning) -> Vec<Sentence> {
+    let fact = &meaning.fact;
     let named = match fact {
         Fact::Appended { entry, .. } => std::slice::from_ref(entry),
         Fact::OfEntries(entries)
@@ -172,12 +178,18 @@ pub fn of_event(line: &StoryLine, fact: &Fact) -> Vec<Sentence> {
         sentence.push(plain(rest));
         sentence
     };
-    forms(line).map(marked).to_vec()
+    forms(line, &meaning.names).map(marked).to_vec()
 }
 
-/// Returns the long and the short text of a line, with a capital letter.
-fn forms(line: &StoryLine) -> [String; 2] {
+/// Returns the long and the short text of a line, with a capital letter. A name keeps its spelling.
+fn forms(line: &StoryLine, names: &Names) -> [String; 2] {
     [&line.long, &line.short].map(|text| {
+        // The line of a command never begins with a server, even if one is called `a` or `you`.
+        let first_word = text.split([' ', '\'']).next();
+        if line.weight != Weight::Act && names.all().any(|(_, name)| Some(name) == first_word) {
+            return text.clone();
+        }
+
         let mut letters = text.chars();
         let first = letters.next().map(|letter| letter.to_ascii_uppercase());
         first.into_iter().chain(letters).collect()
@@ -185,11 +197,16 @@ fn forms(line: &StoryLine) -> [String; 2] {
 }
 
 /// Names servers, and adds the form of a verb that fits their number.
-fn subject<'n>(nodes: impl IntoIterator<Item = &'n NodeId>, singular: &str, plural: &str) -> String {
+fn subject<'n>(
+    names: &Names,
+    nodes: impl IntoIterator<Item = &'n NodeId>,
+    singular: &str,
+    plural: &str,
+) -> String {
     match nodes.into_iter().collect::<Vec<_>>()[..] {
-        [one] => format!("{one} {singular}"),
-        [one, other] => format!("{one} and {other} {plural}"),
-        ref all => format!("{} {plural}", node_names(all.iter().copied())),
+        [one] => format!("{} {singular}", names.of(*one)),
+        [one, other] => format!("{} and {} {plural}", names.of(*one), names.of(*other)),
+        ref all => format!("{} {plural}", list_of(names, all.iter().copied())),
     }
 }
 
@@ -197,10 +214,10 @@ fn counted(count: usize, singular: &str, plural: &str) -> String {
     format!("{count} {}", if count == 1 { singular } else { plural })
 }
 
-fn of_election(election: &Election) -> Vec<String> {
+fn of_election(election: &Election, names: &Names) -> Vec<String> {
     let Election { first, last, .. } = *election;
     if let Some(winner) = &election.winner {
-        let wins = format!("{} wins term {}", winner.id, winner.term);
+        let wins = format!("{} wins term {}", names.of(winner.id), winner.term);
         return match winner.failed_terms {
             0 => vec![wins],
             1 => vec![format!("{wins}, after 1 failed term"), wins],
@@ -208,7 +225,7 @@ fn of_election(election: &Election) -> Vec<String> {
         };
     }
 
-    let who = |singular, plural| subject(election.candidates.keys(), singular, plural);
+    let who = |singular, plural| subject(names, election.candidates.keys(), singular, plural);
     let many = counted(election.candidates.len(), "candidate loses", "candidates lose");
     let fail = who("fails", "fail");
 
@@ -263,7 +280,7 @@ fn of_workload(workload: Workload) -> Vec<String> {
     ]
 }
 
-fn of_entries(entries: &Entries) -> Vec<Sentence> {
+fn of_entries(entries: &Entries, names: &Names) -> Vec<Sentence> {
     let Entries {
         count,
         committed,
@@ -273,7 +290,7 @@ fn of_entries(entries: &Entries) -> Vec<Sentence> {
     let appends = plain(
         entries
             .leader
-            .map_or_else(String::new, |id| format!("{id} appends ")),
+            .map_or_else(String::new, |id| format!("{} appends ", names.of(id))),
     );
     let first = entry(&entries.first, committed > 0);
     if count == 1 {
@@ -298,10 +315,9 @@ fn of_entries(entries: &Entries) -> Vec<Sentence> {
     ]
 }
 
-fn of_repair(repair: &Repair) -> Vec<Sentence> {
-    let Repair {
-        follower, deleted, ..
-    } = repair;
+fn of_repair(repair: &Repair, names: &Names) -> Vec<Sentence> {
+    let follower = names.of(repair.follower);
+    let deleted = &repair.deleted;
     let progress = match (repair.is_done, repair.has_snapshot) {
         (true, true) => "catches up by a snapshot",
         (true, false) => "catches up",

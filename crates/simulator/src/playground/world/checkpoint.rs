@@ -75,6 +75,7 @@ impl<M: Inspect + Default> World<M> {
             Some(_) => Self::rebuilt(image, self.runs_on)?,
             None => Self::restored(image, self.runs_on)?,
         };
+        there.played = self.played;
         there.carried_out = checkpoint.carried_out;
         there.watch = checkpoint.watch.clone();
         there.calls.clone_from(&checkpoint.calls);

@@ -4,6 +4,8 @@
 mod restore;
 mod validate;
 
+pub use self::restore::restore_world;
+
 pub use validate::COUNT_MAX;
 
 use std::collections::{BTreeMap, BTreeSet};

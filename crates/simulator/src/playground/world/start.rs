@@ -10,6 +10,7 @@ use super::super::draw::Draws;
 use super::super::host::{HostKind, Hosted, Hosts, Request, Response, StoppedNode};
 use super::super::mirror::Mirror;
 use super::super::network::{CLUSTER, Network};
+use super::super::played::Played;
 use super::super::program::Program;
 use super::super::record::TraceEvent;
 use super::super::settings::Settings;
@@ -82,6 +83,15 @@ pub enum WorldError {
     },
 }
 
+/// Like [`World::with_programs`], for the state machine `played`. A data folder must have its name.
+pub fn begin_world<M: Inspect + Default>(
+    played: &'static Played,
+    options: WorldOptions,
+    programs: BTreeMap<NodeId, Box<dyn Program>>,
+) -> Result<World<M>, WorldError> {
+    World::begin(played, options, programs)
+}
+
 impl<M: Inspect + Default> World<M> {
     /// Creates a world and starts all nodes, with empty disks or from the data directory.
     #[inline(never)]
@@ -92,6 +102,15 @@ impl<M: Inspect + Default> World<M> {
     /// Like [`new`](Self::new), with programs in the place of some nodes.
     #[inline(never)]
     pub fn with_programs(
+        options: WorldOptions,
+        programs: BTreeMap<NodeId, Box<dyn Program>>,
+    ) -> Result<Self, WorldError> {
+        Self::begin(Played::key_value(), options, programs)
+    }
+
+    #[inline(never)]
+    pub(crate) fn begin(
+        played: &'static Played,
         options: WorldOptions,
         programs: BTreeMap<NodeId, Box<dyn Program>>,
     ) -> Result<Self, WorldError> {
@@ -106,7 +125,7 @@ impl<M: Inspect + Default> World<M> {
             return Err(WorldError::Nodes(nodes));
         }
         settings.check().map_err(WorldError::Settings)?;
-        let data_dir = data_dir.map(DataDir::lasting);
+        let data_dir = data_dir.map(|path| DataDir::lasting(played, path));
         let stored = match &data_dir {
             Some(folder) => data_dir::power_on(folder, nodes)?,
             None => Stored {
@@ -116,6 +135,7 @@ impl<M: Inspect + Default> World<M> {
         };
         let configuration = Configuration::of_voters(first_nodes(stored.founders));
         let mut world = Self::empty(Draws::new(seed), settings, configuration, host);
+        world.played = played;
         for id in first_nodes(nodes) {
             let (disk, mirror) = open_files(data_dir.as_ref(), id, stored)?;
             let stopped = StoppedNode {
@@ -266,6 +286,7 @@ impl<M: Inspect + Default> World<M> {
             reused_step: None,
             mirror_errors: Vec::new(),
             data_dir: None,
+            played: Played::key_value(),
             replay: None,
         }
     }

@@ -114,7 +114,10 @@ fn combined(heads: &[Sentence], joint: &str, result: &Piece, details: &[String])
 }
 
 pub(super) fn of_request(request: &Request, row: &Row) -> Vec<Sentence> {
-    let at = request.node.map(|node| format!(" at {node}")).unwrap_or_default();
+    let at = request
+        .node
+        .map(|node| format!(" at {}", row.names.of(node)))
+        .unwrap_or_default();
     let [writes, reads] = if row.is_scripted {
         ["A client writes ", "A client reads "]
     } else {
@@ -130,7 +133,7 @@ pub(super) fn of_request(request: &Request, row: &Row) -> Vec<Sentence> {
             vec![plain(format!("Read {key}{at}"))],
         ],
         Ask::InSession(_) | Ask::Retry(_) | Ask::Members(_) | Ask::Other(_) => {
-            let [long, short] = forms(&row.head).map(plain);
+            let [long, short] = forms(&row.head, &row.names).map(plain);
             vec![vec![long], vec![short], vec![name(request)]]
         }
     };

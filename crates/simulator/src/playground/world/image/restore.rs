@@ -8,6 +8,7 @@ use super::super::super::draw::Draws;
 use super::super::super::host::{HostKind, Hosted, Request, Response, StoppedNode};
 use super::super::super::mirror::Mirror;
 use super::super::super::network::{InFlight, Network};
+use super::super::super::played::Played;
 use super::super::super::snapshot::Condition;
 use super::super::super::trace::Trace;
 use super::super::start::{WorldError, lay_files, node_settings, open_folder};
@@ -20,6 +21,16 @@ use crate::storage::Syncing;
 use crate::storage::simulated::SimulatedDisk;
 use crate::types::{LocalTime, NodeId, VirtualTime};
 
+/// Like [`World::restore`], for the state machine `played`. A data folder gets its name.
+pub fn restore_world<M: Inspect + Default>(
+    played: &'static Played,
+    image: WorldImage,
+    host: HostKind,
+    data_dir: Option<PathBuf>,
+) -> Result<World<M>, ImageError> {
+    World::restore_as(played, image, host, data_dir)
+}
+
 impl<M: Inspect + Default> World<M> {
     /// Creates a world from an image. It mirrors its disks to `data_dir` if one is given.
     ///
@@ -28,10 +39,22 @@ impl<M: Inspect + Default> World<M> {
     /// Describes the problem if the image is invalid. The data directory is then unchanged.
     #[inline(never)]
     pub fn restore(image: WorldImage, host: HostKind, data_dir: Option<PathBuf>) -> Result<Self, ImageError> {
+        Self::restore_as(Played::key_value(), image, host, data_dir)
+    }
+
+    #[inline(never)]
+    pub(crate) fn restore_as(
+        played: &'static Played,
+        image: WorldImage,
+        host: HostKind,
+        data_dir: Option<PathBuf>,
+    ) -> Result<Self, ImageError> {
         let mut world = Self::restored(image, host)?;
-        if let Some(folder) = data_dir {
+        world.played = played;
+        if let Some(path) = data_dir {
+            let folder = DataDir::lasting(played, path);
             data_dir::check_vacant(&folder).map_err(WorldError::from)?;
-            world.write_disks(&DataDir::lasting(folder))?;
+            world.write_disks(&folder)?;
         }
         Ok(world)
     }
@@ -93,11 +116,13 @@ impl<M: Inspect + Default> World<M> {
     /// If the files can't be written. The world can continue without them.
     #[inline(never)]
     pub fn mirror_to_temporary(&mut self, path: PathBuf) -> Result<(), WorldError> {
-        data_dir::check_vacant(&path)?;
-        self.write_disks(&DataDir {
+        let folder = DataDir {
             path,
             syncing: Syncing::Never,
-        })
+            played: self.played,
+        };
+        data_dir::check_vacant(&folder)?;
+        self.write_disks(&folder)
     }
 
     /// Takes over the data directory of another world, and mirrors this world's disks there. If
