@@ -296,7 +296,44 @@ fn write_note(data_dir: &DataDir, nodes: u64, stored: Stored) -> Result<(), Data
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeMap;
+
     use super::*;
+    use crate::machine::KeyValue;
+    use crate::playground::world::{begin_world, played_in, restore_world};
+    use crate::playground::{HostKind, Settings, World, WorldOptions};
+
+    #[test]
+    fn only_a_world_with_a_named_machine_writes_the_name() {
+        let counter = Played::named("counter");
+        let parent = tempfile::tempdir().unwrap();
+        let folder = |name: &str| parent.path().join(name);
+        let note = |name: &str| fs::read_to_string(folder(name).join(NOTE)).unwrap();
+        let options = |name: &str| WorldOptions {
+            nodes: 1,
+            seed: 1,
+            settings: Settings::default(),
+            host: HostKind::Inline,
+            data_dir: Some(folder(name)),
+        };
+
+        World::<KeyValue>::new(options("plain")).unwrap();
+        assert_eq!(note("plain"), "(version:1,nodes:1)");
+
+        let mut world = begin_world::<KeyValue>(counter, options("begun"), BTreeMap::new()).unwrap();
+        let checkpoint = world.checkpoint().unwrap();
+        world.return_to(&checkpoint).unwrap();
+        assert_eq!(played_in(&world), counter);
+
+        world.mirror_to_temporary(folder("mirrored")).unwrap();
+        let image = world.image().unwrap();
+        restore_world::<KeyValue>(counter, image, HostKind::Inline, Some(folder("restored"))).unwrap();
+        for name in ["begun", "mirrored", "restored"] {
+            assert_eq!(note(name), r#"(version:2,machine:Some("counter"),nodes:1)"#);
+            assert_eq!(stored_nodes_of(counter, &folder(name)).unwrap(), Some(1));
+            assert!(stored_nodes(&folder(name)).is_err());
+        }
+    }
 
     #[test]
     fn a_folder_remembers_its_cluster() {

@@ -9,6 +9,9 @@
 //! The story depends only on the trace. Some records refer to earlier ones, for example to a log
 //! index or a timer. The narrator remembers the earlier records, or takes the values from the
 //! [`Snapshot`] that it starts with. It leaves out what it doesn't know.
+//!
+//! A function that puts a server into words takes a `Name`, and never a bare ID. So a user's own names
+//! for the servers need no second pass over the finished text, which could not tell them from values.
 
 mod act;
 mod client;
@@ -144,7 +147,7 @@ impl Narrator {
     /// important. Must be called for every record in order, because later lines depend on earlier
     /// records.
     pub fn tell(&mut self, record: &Record) -> Option<StoryLine> {
-        let telling = self.line(record, self.released_names());
+        let telling = self.line(record, self.released_words());
         self.memory.note(record);
         telling.map(|telling| telling.of(record))
     }
@@ -152,11 +155,11 @@ impl Narrator {
     /// Describes a command that was given to real servers, and does not expect its effect: they can
     /// refuse the command, and other clients give commands, too.
     pub fn tell_command(&self, record: &Record) -> Option<StoryLine> {
-        self.line(record, self.released_names())
+        self.line(record, self.released_words())
             .map(|telling| telling.of(record))
     }
 
-    fn released_names(&self) -> Describe<'_> {
+    fn released_words(&self) -> Describe<'_> {
         Describe {
             names: &self.names,
             played: self.played,
@@ -165,17 +168,17 @@ impl Narrator {
         }
     }
 
-    fn story_names(&self) -> Describe<'_> {
+    fn story_words(&self) -> Describe<'_> {
         Describe {
             names_terms: true,
-            ..self.released_names()
+            ..self.released_words()
         }
     }
 
     fn facts(&self) -> Facts<'_> {
         Facts {
             memory: &self.memory,
-            describe: self.story_names(),
+            describe: self.story_words(),
         }
     }
 
@@ -188,11 +191,11 @@ impl Narrator {
 
     /// Returns the line of a record in the Story, or `None` if it is routine.
     fn story_line(&self, record: &Record) -> Option<Telling> {
-        let line = self.line(record, self.story_names())?;
+        let line = self.line(record, self.story_words())?;
         if let TraceEvent::Delivered { envelope, .. } = &record.what
             && decision::of_late_request(&self.memory, envelope).is_some()
         {
-            return Some(replication::late_request(self.story_names(), envelope));
+            return Some(replication::late_request(self.story_words(), envelope));
         }
         let TraceEvent::Node { node, event } = &record.what else {
             return (!line.is_routine()).then_some(line);
@@ -288,7 +291,7 @@ pub fn tell_with_meanings(
         } = &record.what
         {
             line = line.or_else(|| Some(client::decision_sent(narrator.names.of(*node), answer)));
-            told_answer = Some((*proposal, facts::answer(narrator.story_names(), answer)));
+            told_answer = Some((*proposal, facts::answer(narrator.story_words(), answer)));
         }
 
         let line = line.map(|line| {

@@ -94,6 +94,14 @@ impl Played {
         )))
     }
 
+    /// Returns the key-value store under the name of a user's state machine.
+    #[cfg(test)]
+    pub(super) fn named(name: &'static str) -> &'static Self {
+        Box::leak(Box::new(Self::with::<KeyValue>(Some(name), name, |_| {
+            String::new()
+        })))
+    }
+
     const fn with<M: Inspect + Default>(
         name: Option<&'static str>,
         program: &'static str,

@@ -126,7 +126,7 @@ fn texts_of_run(seed: u64, commands: Vec<Command>) -> Vec<String> {
         if let Err(error) = world.command(command) {
             texts.push(error_with_names(&error, &names()));
         }
-        world.run_until(VirtualTime::from_nanos(world.now().nanos() + 400_000_000));
+        world.run_until(world.now().after(Duration::from_millis(400)));
         world.go_on();
     }
     let requests = request_ids(&world);
