@@ -19,16 +19,14 @@ use crate::playground::{HostKind, ProgramSource as _};
 use crate::programs::{NamedProgram, Programs, TimeTravel};
 use crate::recording;
 use crate::save::script::Script;
-use crate::save::share::Begun;
 use crate::save::{BYTES_MAX, Save, SavedRun, Shelf};
 use crate::words::shell_word;
 use raft_play_files::__private::language::WrittenScript;
 use raft_play_files::__private::typed::with_figure_2;
 use raft_play_files::__private::with_plain_figure_2;
-use raft_play_screen::__private::{StoreFor, lesson, mirror_to_temporary, showing};
+use raft_play_screen::__private::{blank_desk, lesson, mirror_to_temporary, observing, showing};
 use raft_play_screen::app::{App, Repeat, Start};
 use raft_play_screen::cluster::observed::ObservedWorld;
-use raft_play_screen::cluster::progress::Watcher;
 use raft_play_screen::cluster::session::Playable;
 use raft_play_screen::cluster::speed::Speed;
 use raft_play_screen::cluster::speed::parse_speed;
@@ -90,7 +88,7 @@ pub(super) fn show_observed(
         store: start::shelf(BYTES_MAX >> 20),
         farewell,
     };
-    let mut app = App::new(world, Box::new(desk), start);
+    let mut app = observing(world, desk, start);
     advise_on_signs(&mut app);
     if !is_live {
         // The whole recording is read once, so that the user can go to any moment.
@@ -245,7 +243,7 @@ fn screen_of<M: Inspect + Default>(
             let folder = std::env::current_dir().unwrap_or_default();
             let is_named = matches!(opening, Opening::Name(_));
             let shelf = if is_named { shelf } else { Shelf::new(folder, None) };
-            showing(opening, desk::<M>(args, shelf, replayed), None, None, start).map_err(refused)?;
+            showing::<M, _>(opening, desk(args, shelf, replayed), None, None, start).map_err(refused)?;
         }
         return Err(missing.into());
     }
@@ -257,9 +255,10 @@ fn screen_of<M: Inspect + Default>(
     keymap::install(config.keys);
     // Declared before the cluster, so that the folder is deleted after its files are closed.
     let temporary = args.data_dir.is_none().then(tempfile::tempdir);
-    let desk = desk::<M>(args, shelf.clone(), replayed);
+    let desk = desk(args, shelf.clone(), replayed);
     let history: Arc<dyn Slots> = Arc::new(shelf);
-    let mut app = showing(opening, desk, Some(history), args.data_dir.clone(), start).map_err(refused)?;
+    let mut app =
+        showing::<M, _>(opening, desk, Some(history), args.data_dir.clone(), start).map_err(refused)?;
     advise_on_signs(&mut app);
     if let Some(folder) = &temporary {
         let folder = folder.as_ref().map_err(ToString::to_string);
@@ -316,25 +315,15 @@ fn script_for<M: Inspect + Default>(
     })
 }
 
-/// Returns the library before anything is open.
-fn desk<M>(args: &ScreenArgs, shelf: Shelf, replayed: Option<&Replayed>) -> Desk<StoreFor<M, Shelf>> {
+/// Returns a desk on which nothing is open yet.
+fn desk(args: &ScreenArgs, shelf: Shelf, replayed: Option<&Replayed>) -> Desk<Shelf> {
     Desk {
-        store: StoreFor::new(shelf),
-        host: HostKind::Threads,
-        title: None,
-        notes: Vec::new(),
-        headless: String::new(),
-        task: None,
         student: args.student.clone(),
-        begun: Begun::Fresh {
-            nodes: start::NODES,
-            seed: 0,
-        },
         programs: match replayed {
             Some(replayed) => Some(Arc::clone(&replayed.source)),
             None => programs_of(&args.programs).into_source(),
         },
-        watcher: Watcher::default(),
+        ..blank_desk(shelf, HostKind::Threads)
     }
 }
 

@@ -7,47 +7,20 @@ use std::time::Duration;
 use raft_play::machine::KeyValue;
 use raft_play::playground::HostKind;
 use raft_play::save::Shelf;
-use raft_play::save::share::{Begun, Code};
 use raft_play::ui::action::Action;
 use raft_play::ui::app::{App, Start};
 use raft_play::ui::clock::Clock;
-use raft_play::ui::desk::{self, Desk};
-use raft_play::ui::library::Opened;
+use raft_play::ui::desk::Desk;
 use raft_play::ui::narrated::NarratedWorld;
 use raft_play::ui::view::Speed;
-use raft_play::ui::work::Watcher;
+use raft_play_screen::__private::blank_desk;
+use raft_play_screen::state::opening::Opening;
 
 pub struct Screen(pub App<NarratedWorld<KeyValue>>);
 
-fn desk(folder: &Path, seed: u64) -> Desk<Shelf> {
-    Desk {
-        store: Shelf::new(folder, Some(folder.join("raft-play/last.ron"))),
-        host: HostKind::Inline,
-        title: None,
-        notes: Vec::new(),
-        headless: String::new(),
-        task: None,
-        student: Some("student-1".to_owned()),
-        begun: Begun::Fresh { nodes: 5, seed },
-        programs: None,
-        watcher: Watcher::default(),
-    }
-}
-
 impl Screen {
     pub fn new(folder: &Path, seed: u64) -> Self {
-        let desk = desk(folder, seed);
-        Self::showing(desk::begin(&desk.begun, HostKind::Inline).unwrap(), desk)
-    }
-
-    /// Like [`new`](Self::new), but as the program starts it. The others use only what is released.
-    pub fn of_today(folder: &Path, seed: u64) -> Self {
-        let opening = raft_play_screen::state::opening::Opening::New(None, Some(seed));
-        let desk = desk(folder, seed);
-        let history = Arc::new(desk.store.clone());
-        let mut screen = Self(App::showing(opening, (desk, Some(history)), None, Start::default()).unwrap());
-        screen.does("pause; speed 1");
-        screen
+        Self::showing(folder, Opening::New(None, Some(seed)))
     }
 
     pub fn load(folder: &Path, name: &str) -> Self {
@@ -57,33 +30,29 @@ impl Screen {
     }
 
     pub fn shared(folder: &Path, code: &str) -> Self {
-        let mut desk = desk(folder, 0);
-        let mut screen = match Code::parse(code).unwrap() {
-            Code::Run(run) => Self::showing(desk.open_run(*run, "").unwrap(), desk),
-            Code::Commands(shared) => {
-                desk.begun = shared.begun;
-                let mut screen = Self::showing(desk::begin(&desk.begun, HostKind::Inline).unwrap(), desk);
-                screen.0.repeat_script(shared.script);
-                screen
-            }
-            other => panic!("{other:?}"),
-        };
+        let mut screen = Self::showing(folder, Opening::Code(code.to_owned()));
         screen.0.catch_up();
         screen
     }
 
-    fn showing(opened: Opened<NarratedWorld<KeyValue>>, desk: Desk<Shelf>) -> Self {
+    /// Starts the screen as the program does, paused.
+    fn showing(folder: &Path, opening: Opening) -> Self {
+        let shelf = Shelf::new(folder, Some(folder.join("raft-play/last.ron")));
+        let history = Arc::new(shelf.clone());
+        let desk = Desk {
+            student: Some("student-1".to_owned()),
+            ..blank_desk(shelf, HostKind::Inline)
+        };
         let start = Start {
             is_paused: true,
             speed: Some(Speed::Times {
                 numerator: 1,
                 denominator: 1,
             }),
-            title: opened.title,
-            notes: opened.notes,
             ..Start::default()
         };
-        let mut app = App::new(opened.world, Box::new(desk), start);
+
+        let mut app = App::showing(opening, (desk, Some(history)), None, start).unwrap();
         app.save_automatically(Clock::STOPPED);
         Self(app)
     }

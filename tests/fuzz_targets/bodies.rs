@@ -1,7 +1,6 @@
 //! The fuzz targets. Each one accepts any bytes, and panics only if the program has a bug.
 
 use std::fmt::Write as _;
-use std::path::PathBuf;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -12,17 +11,16 @@ use raft_play::playground::{
     Command, HostKind, Settings, Stop, TimedCommand, TraceEvent, World, WorldImage, WorldOptions,
 };
 use raft_play::save::script::Script;
-use raft_play::save::{self, Save};
+use raft_play::save::{self, Save, Shelf};
 use raft_play::storage::simulated::SimulatedDisk;
 use raft_play::storage::wal::{Identity, Wal, WalOptions};
 use raft_play::types::{ClusterId, Entries, Entry, Incarnation, NodeId, Term, VirtualTime, WriteSequence};
-use raft_play::ui::action::Size;
+use raft_play::ui::action::Action;
 use raft_play::ui::app::{App, Start};
 use raft_play::ui::keymap;
-use raft_play::ui::library::{Library, Opened, Overwrite, Recording, Refusal};
-use raft_play::ui::narrated::NarratedWorld;
-use raft_play::ui::view::{OpenRow, Scene};
 use raft_play::wire::{Decoder, Hello, Limits, PROTOCOL_VERSION, Versions};
+use raft_play_screen::__private::blank_desk;
+use raft_play_screen::state::opening::Opening;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 
@@ -255,19 +253,15 @@ pub fn text_on_screen(data: &[u8]) {
         "(title: {text:?}, notes: [{text:?}, \"two\"], nodes: [(role: Leader, log: [1, (1, {command:?})], commit: 2), \
          (term: 1, log: [1], commit: 1, timer: 0.2), (term: 1, timer: 0.3)])"
     );
-    let Save {
-        title, notes, image, ..
-    } = save::parse(&save, "text").expect("any text may stand there");
-    let mut world = Lab::restore(image, HostKind::Inline, None).expect("parsing has tried it");
-    let _ = world.command(Command::Propose { to: None, command });
-    let start = Start {
-        is_paused: true,
-        title,
-        notes,
-        ..Start::default()
-    };
-    world.run_until(world.now().after(Duration::from_millis(60)));
-    let app = App::new(NarratedWorld::from_here(world), Box::new(NoLibrary), start);
+    let run = save::parse(&save, "text").expect("any text may stand there");
+
+    // Nothing is saved, so the folder stays as it is.
+    let desk = blank_desk(Shelf::new(".", None), HostKind::Inline);
+    let opening = Opening::Run(Box::new(run.into()));
+    let mut app = App::showing(opening, (desk, None), None, Start::default()).expect("parsing has tried it");
+    app.update(Action::Do(Command::Propose { to: None, command }));
+    app.update(Action::Words("wait 60ms".to_owned()));
+
     for (width, height) in [(120, 36), (60, 18)] {
         let mut terminal = Terminal::new(TestBackend::new(width, height)).expect("memory has no faults");
         let drawn = terminal
@@ -331,34 +325,5 @@ fn assert_sound(world: &mut Lab) {
         {
             assert!(!reason.contains("a bug"), "{reason}");
         }
-    }
-}
-
-/// A library without saves that can't write files.
-struct NoLibrary;
-
-impl Library<NarratedWorld<KeyValue>> for NoLibrary {
-    fn list(&self) -> Vec<OpenRow> {
-        Vec::new()
-    }
-
-    fn open(&mut self, _: &str) -> Result<Opened<NarratedWorld<KeyValue>>, String> {
-        Err("nothing".into())
-    }
-
-    fn save(&mut self, _: &mut NarratedWorld<KeyValue>, _: &str, _: Overwrite) -> Result<PathBuf, Refusal> {
-        Err(Refusal::Failed("nowhere".into()))
-    }
-
-    fn save_last(&mut self, _: &mut NarratedWorld<KeyValue>) -> Result<PathBuf, String> {
-        Err("nowhere".into())
-    }
-
-    fn script(&mut self, _: &str, _: Recording<'_>) -> Result<PathBuf, Refusal> {
-        Err(Refusal::Failed("nowhere".into()))
-    }
-
-    fn export(&mut self, _: &str, _: &Scene<'_>, _: Size) -> Result<PathBuf, Refusal> {
-        Err(Refusal::Failed("nowhere".into()))
     }
 }

@@ -147,7 +147,7 @@ fn saves_and_scenes_open_with_their_messages() {
 
         // Only the program's own way to open a save restores its pace and its redo.
         if let Some(is_running) = expected["running"].as_bool() {
-            screen = Screen::of_today(folder.path(), 1);
+            screen = Screen::new(folder.path(), 1);
             screen.0.open(Opening::Name(file.clone())).unwrap();
             screen.0.catch_up();
             assert_eq!(screen.0.runs(), is_running, "{file}");
@@ -303,7 +303,7 @@ fn automatic_saves_continue_with_their_answers() {
         }
 
         let folder = unpacked(&file);
-        let mut screen = Screen::of_today(folder.path(), 1);
+        let mut screen = Screen::new(folder.path(), 1);
         screen.does("600; propose x=new; 100").0.leave().unwrap();
         let files = fs::read_dir(folder.path().join("raft-play")).unwrap();
         let kept: String = files
@@ -486,7 +486,7 @@ fn store(release: &Path) {
         let folder = tempfile::tempdir().unwrap();
         let read = |name: &str| fs::read_to_string(folder.path().join(name)).unwrap();
         fs::write(folder.path().join("own.ron"), "(nodes: 2, notes: [\"Two\"])").unwrap();
-        let mut screen = Screen::of_today(folder.path(), 42);
+        let mut screen = Screen::new(folder.path(), 42);
         let shows = shown(screen.does(lines), folder.path());
         let later = report(&folder, &["run", "shown", "--for", "8ms"]);
         put(

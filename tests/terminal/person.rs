@@ -12,15 +12,16 @@ use std::time::{Duration, Instant};
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use portable_pty::{Child, CommandBuilder, ExitStatus, MasterPty, PtySize, SlavePty, native_pty_system};
-use raft_play::machine::KeyValue;
-use raft_play::playground::{HostKind, Settings, World, WorldOptions};
-use raft_play::ui::action::Size;
+use raft_play::playground::HostKind;
+use raft_play::save::Save;
 use raft_play::ui::app::{App, Start};
+use raft_play::ui::desk::Store;
 use raft_play::ui::event_loop::{ScreenOptions, play};
-use raft_play::ui::library::{Library, Opened, Overwrite, Recording, Refusal};
-use raft_play::ui::narrated::NarratedWorld;
+use raft_play::ui::library::{Overwrite, Refusal};
 use raft_play::ui::terminal::Mouse;
-use raft_play::ui::view::{OpenRow, Scene};
+use raft_play::ui::view::OpenRow;
+use raft_play_screen::__private::blank_desk;
+use raft_play_screen::state::opening::Opening;
 use tempfile::TempDir;
 use vt100::{MouseProtocolMode, Parser};
 
@@ -362,12 +363,10 @@ fn modes(master: &dyn MasterPty) -> String {
     format!("{:?}", master.get_termios())
 }
 
-type Played = NarratedWorld<KeyValue>;
-
-/// A library that panics when the program asks for the saves.
+/// A store that panics when the program asks for the saves.
 struct Collapsing;
 
-impl Library<Played> for Collapsing {
+impl Store for Collapsing {
     fn list(&self) -> Vec<OpenRow> {
         let node = thread::Builder::new().name("node-1".to_owned());
         let fallen = node.spawn(|| panic!("a node fell over")).unwrap();
@@ -375,25 +374,33 @@ impl Library<Played> for Collapsing {
         panic!("the shelf collapsed");
     }
 
-    fn open(&mut self, name: &str) -> Result<Opened<Played>, String> {
+    fn load(&self, name: &str) -> Result<Save, String> {
         Err(name.to_owned())
     }
 
-    fn save(&mut self, _: &mut Played, name: &str, _: Overwrite) -> Result<PathBuf, Refusal> {
+    fn save(&mut self, name: &str, _: &Save, _: Overwrite) -> Result<PathBuf, Refusal> {
         Err(Refusal::Failed(name.to_owned()))
     }
 
-    fn save_last(&mut self, _: &mut Played) -> Result<PathBuf, String> {
+    fn save_last(&mut self, _: &Save) -> Result<PathBuf, String> {
         println!("saved before the end");
         Ok(PathBuf::new())
     }
 
-    fn script(&mut self, name: &str, _: Recording<'_>) -> Result<PathBuf, Refusal> {
-        Err(Refusal::Failed(name.to_owned()))
+    fn save_previous(&mut self, _: &Save) -> Result<(), String> {
+        Ok(())
     }
 
-    fn export(&mut self, name: &str, _: &Scene<'_>, _: Size) -> Result<PathBuf, Refusal> {
-        Err(Refusal::Failed(name.to_owned()))
+    fn path(&self, name: &str, _: &str) -> PathBuf {
+        name.into()
+    }
+
+    fn write(&mut self, path: &Path, _: &str, _: Overwrite) -> Result<PathBuf, Refusal> {
+        Err(Refusal::Exists(path.to_owned()))
+    }
+
+    fn seed(&self) -> u64 {
+        1
     }
 }
 
@@ -426,21 +433,14 @@ pub fn code_after_closing_the_window() -> u32 {
     }
 }
 
-/// Runs the real event loop with a library that panics.
+/// Runs the real event loop with a store that panics.
 pub fn play_until_panic() {
-    let world = World::<KeyValue>::new(WorldOptions {
-        nodes: 3,
-        seed: 1,
-        settings: Settings::default(),
-        host: HostKind::Threads,
-        data_dir: None,
-    });
+    let desk = blank_desk(Collapsing, HostKind::Threads);
     let start = Start {
         is_paused: true,
         ..Start::default()
     };
-    let world = NarratedWorld::from_the_start(world.unwrap());
-    let mut app = App::new(world, Box::new(Collapsing), start);
+    let mut app = App::showing(Opening::New(Some(3), None), (desk, None), None, start).unwrap();
     let options = ScreenOptions {
         log: None,
         mouse: Mouse::Captured,

@@ -57,6 +57,7 @@ use raft_play_files::lecture::{Lecture, SpeakerNotes};
 use raft_play_files::save::script::check_student;
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::{BYTES_MAX, SavedRun};
+use raft_play_screen::__private::{blank_desk, cluster_at, take_export, visit};
 use raft_play_screen::app::{App, AppRequest, Start};
 use raft_play_screen::cluster::progress::Watcher;
 use raft_play_screen::cluster::session::Session;
@@ -70,8 +71,7 @@ use raft_play_screen::state::action::{Action, Place, Size};
 use raft_play_screen::state::opening::Opening;
 use raft_play_screen::state::view::{Host, ThemeName};
 use raft_play_screen::store::history::Slots;
-use raft_play_screen::store::library::Opened;
-use raft_play_screen::store::simulated::{self, Desk};
+use raft_play_screen::store::simulated::Desk;
 use raft_server::machine::KeyValue;
 use raft_simulator::playground::HostKind;
 use ratatui::Terminal;
@@ -204,23 +204,13 @@ impl Lab {
         let opening = options.opening()?;
         let (requests, uploads) = (Requests::default(), Uploads::default());
         uploads.borrow_mut().extend(options.files);
+        let store = BrowserStore {
+            requests: Rc::clone(&requests),
+            uploads: Rc::clone(&uploads),
+        };
         let desk = Desk {
-            store: BrowserStore {
-                requests: Rc::clone(&requests),
-                uploads: Rc::clone(&uploads),
-            },
-            host: HostKind::Inline,
-            title: None,
-            notes: Vec::new(),
-            headless: String::new(),
-            task: None,
             student: options.student.filter(|name| check_student(name).is_ok()),
-            begun: Begun::Fresh {
-                nodes: NODES,
-                seed: 0,
-            },
-            programs: None,
-            watcher: Watcher::default(),
+            ..blank_desk(store, HostKind::Inline)
         };
         let start = Start {
             host: Host::Page,
@@ -388,7 +378,7 @@ impl Lab {
     /// Goes to an event of the story, and explains it.
     pub fn visit(&mut self, event: u32) {
         if let Some(line) = self.line_of(event) {
-            self.app.__private_visit(line);
+            visit(&mut self.app, line);
         }
     }
 
@@ -518,7 +508,7 @@ impl Lab {
             }));
         }
         if let Some(request) = self.requests.borrow_mut().pop_front() {
-            let exported = self.app.__private_take_export();
+            let exported = take_export(&mut self.app);
             return Some(json(&match request {
                 Request::Download { name, text } if exported.as_ref() == Some(&name) => {
                     Request::Export { name, text }
@@ -624,7 +614,7 @@ pub fn run_hash(scene: Option<String>, seed: u32, seconds: u32) -> Result<String
         },
         Begun::Shipped,
     );
-    let Opened { world, .. } = simulated::begin(&begun, HostKind::Inline)?;
+    let world = cluster_at(&begun).map_err(|error| error.to_string())?;
     let mut session = Session::new(world);
     let end = session
         .snapshot()

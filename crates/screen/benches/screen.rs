@@ -6,26 +6,20 @@
 //! runs in its own process for this. With `-- lesson`, it measures only how long a lesson takes to open.
 
 use std::fmt::Display;
-use std::path::PathBuf;
 use std::process::Command as Process;
 use std::time::{Duration, Instant};
 
 use raft_consensus::types::VirtualTime;
 use raft_play_files::save::Shelf;
-use raft_play_files::save::share::Begun;
+use raft_play_screen::__private::blank_desk;
 use raft_play_screen::app::{App, Start};
-use raft_play_screen::cluster::progress::Watcher;
-use raft_play_screen::cluster::session::Recording;
 use raft_play_screen::cluster::simulated::NarratedWorld;
 use raft_play_screen::cluster::speed::Speed;
 use raft_play_screen::input::keymap;
 use raft_play_screen::state::action::{Action, Size};
 use raft_play_screen::state::opening::Opening;
-use raft_play_screen::state::view::{OpenRow, Scene};
-use raft_play_screen::store::library::{Library, Opened, Overwrite, Refusal};
-use raft_play_screen::store::simulated::Desk;
 use raft_server::machine::KeyValue;
-use raft_simulator::playground::{HostKind, Settings, World, WorldOptions};
+use raft_simulator::playground::HostKind;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 
@@ -87,18 +81,7 @@ fn measure_lesson() {
     .expect("it can be written");
 
     let open = |_| {
-        let desk = Desk {
-            store: Shelf::new(folder.path(), None),
-            host: HostKind::Threads,
-            title: None,
-            notes: Vec::new(),
-            headless: String::new(),
-            task: None,
-            student: None,
-            begun: Begun::Fresh { nodes: 5, seed: 1 },
-            programs: None,
-            watcher: Watcher::default(),
-        };
+        let desk = blank_desk(Shelf::new(folder.path(), None), HostKind::Threads);
         let opening = Opening::Lecture(path.display().to_string(), (1, 100));
 
         let started = Instant::now();
@@ -228,54 +211,14 @@ fn memory() -> Option<u64> {
 }
 
 fn start_app() -> App<Playground> {
-    let options = WorldOptions {
-        nodes: 5,
-        seed: 42,
-        settings: Settings::default(),
-        host: HostKind::Threads,
-        data_dir: None,
-    };
-    let world = World::<KeyValue>::new(options).expect("a world without files can start");
+    // The benchmark saves nothing, so the folder stays as it is.
+    let desk = blank_desk(Shelf::new(".", None), HostKind::Threads);
     let start = Start {
         speed: Some(NORMAL_SPEED),
         ..Start::default()
     };
-    let mut app = App::new(NarratedWorld::from_the_start(world), Box::new(NoLibrary), start);
+    let opening = Opening::New(Some(5), Some(42));
+    let mut app = App::showing(opening, (desk, None), None, start).expect("a world without files can start");
     app.update(Action::Resize(SIZE));
     app
-}
-
-/// A library without saves.
-struct NoLibrary;
-
-impl NoLibrary {
-    fn refuse<T>() -> Result<T, Refusal> {
-        Err(Refusal::Failed("the benchmark has no library".to_owned()))
-    }
-}
-
-impl Library<Playground> for NoLibrary {
-    fn list(&self) -> Vec<OpenRow> {
-        Vec::new()
-    }
-
-    fn open(&mut self, name: &str) -> Result<Opened<Playground>, String> {
-        Err(name.to_owned())
-    }
-
-    fn save(&mut self, _: &mut Playground, _: &str, _: Overwrite) -> Result<PathBuf, Refusal> {
-        Self::refuse()
-    }
-
-    fn save_last(&mut self, _: &mut Playground) -> Result<PathBuf, String> {
-        Ok(PathBuf::new())
-    }
-
-    fn script(&mut self, _: &str, _: Recording<'_>) -> Result<PathBuf, Refusal> {
-        Self::refuse()
-    }
-
-    fn export(&mut self, _: &str, _: &Scene<'_>, _: Size) -> Result<PathBuf, Refusal> {
-        Self::refuse()
-    }
 }

@@ -5,6 +5,10 @@ pub mod lesson {
     pub use crate::store::lesson::{overflow, overflows, read_file, read_written, text_of};
 }
 
-pub use crate::app::opening::{mirror_to_temporary, show_as_failed, showing};
+pub use crate::app::exports::take_export;
+#[cfg(feature = "terminal")]
+pub use crate::app::start::observing;
+pub use crate::app::start::{mirror_to_temporary, show_as_failed, showing};
+pub use crate::app::travel::visit;
 pub use crate::cluster::details::drain_told;
-pub use crate::store::simulated::machine::StoreFor;
+pub use crate::store::begin::{blank_desk, cluster_at};

@@ -2,31 +2,32 @@
 //!
 //! [`App`] combines a session (the cluster) with a view (what the user has chosen to see). It
 //! changes only in [`App::update`] and [`App::tick`]. The same world, actions and ticks always
-//! produce the same scenes. Files are accessed only through the [`Library`]. `App` never accesses
-//! the terminal.
+//! produce the same scenes. Files are accessed only through the traits in `store::files`. `App` never
+//! accesses the terminal.
 
 use std::collections::BTreeMap;
 
 mod act;
 mod again;
 mod doing;
+pub(crate) mod exports;
 mod hand;
 mod homework;
 mod keeping;
 mod keys;
 mod lesson;
 mod links;
-pub(crate) mod opening;
+mod opening;
 mod overlay;
 mod panes;
 mod point;
 mod pointer;
 mod possible;
 mod recovery;
-mod released;
 mod saving;
+pub(crate) mod start;
 mod time;
-mod travel;
+pub(crate) mod travel;
 
 use ratatui::layout::Rect;
 
@@ -56,6 +57,7 @@ use crate::input::keymap::KeyHint;
 use crate::input::palette::Context;
 use crate::language::remedies;
 use crate::lesson::Step as Note;
+use crate::meaning::Played;
 use crate::playground::Command;
 use crate::state::action::{Action, Exit, Size};
 use crate::state::course::Learn;
@@ -68,17 +70,16 @@ use crate::state::overlay::Mode;
 use crate::state::prompt::History;
 use crate::state::servers::Servers;
 use crate::state::view::{Host, Motion, OpenRow, Overlay, Pace, Scene, Tab, View};
-use crate::store::library::Library;
-use crate::store::library::Overwrite;
-pub use crate::store::library::Repeat;
-use crate::store::open::Files;
+use crate::store::files::Owner;
+pub use crate::store::files::Repeat;
+use crate::store::host::Overwrite;
 use crate::teaching::{drill_plan, latest_plan};
 
 /// The application: a cluster, the user's view of it, and the saves.
 pub struct App<W: Playable> {
     session: Session<W>,
     view: View,
-    library: Files<W>,
+    files: Owner<W>,
     activity: Activity,
     trail: opening::Trail,
     /// All saves, unfiltered. The open dialog shows those that match its filter.
@@ -147,17 +148,10 @@ pub struct Start {
 }
 
 impl<W: Playable> App<W> {
-    /// Creates an application that shows this world.
-    pub fn new(world: W, library: Box<dyn Library<W>>, start: Start) -> Self {
-        let mut app = Self::with(world, Files::Released(library), start);
-        app.begin_play(None);
-        app.follow(Some(std::time::Duration::ZERO));
-        app
-    }
-
-    fn with(world: W, library: Files<W>, start: Start) -> Self {
+    /// Creates an application without an activity.
+    fn with(world: W, files: Owner<W>, start: Start) -> Self {
         let mut session = Session::new(world);
-        session.end_at(library.ends_at());
+        session.end_at(files.get().ends_at());
         let servers = match (session.is_live(), session.snapshot().is_observed) {
             (true, _) => Servers::Live,
             (false, true) => Servers::Recorded,
@@ -184,7 +178,7 @@ impl<W: Playable> App<W> {
             motion: start.motion,
             violation: session.violation(),
             servers,
-            permitted: library.permitted(),
+            permitted: files.get().permitted(),
             welcomes: first_steps.is_some(),
             ..View::default()
         };
@@ -193,7 +187,7 @@ impl<W: Playable> App<W> {
         let mut app = Self {
             session,
             view,
-            library,
+            files,
             activity: Activity::Free(free),
             trail: opening::Trail::default(),
             shelf: Vec::new(),
@@ -226,7 +220,7 @@ impl<W: Playable> App<W> {
         let cx = context::Context {
             session: &mut self.session,
             view: &mut self.view,
-            library: &mut self.library,
+            files: self.files.get_mut(),
             messages: &mut self.messages,
             keeping: &mut self.keeping,
             recovery: &mut self.recovery,
@@ -376,7 +370,7 @@ impl<W: Playable> App<W> {
 
     /// Reports the progress of long work to this watcher, which can stop the work.
     pub fn watch(&mut self, watcher: Watcher) {
-        self.library.watch(&watcher);
+        self.files.get_mut().watch(&watcher);
         self.session.watch(watcher);
     }
 
@@ -548,6 +542,11 @@ impl<W: Playable> App<W> {
             Action::Suspend => self.suspend(),
             Action::Repaint => self.request = Some(AppRequest::Repaint),
         }
+    }
+
+    /// Returns the state machine of the cluster.
+    fn played(&self) -> &'static Played {
+        self.session.story().played()
     }
 
     fn area(&self) -> Rect {

@@ -2,3 +2,4 @@
 
 pub mod animation;
 pub mod picture;
+pub(crate) mod screenshot;

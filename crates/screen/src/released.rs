@@ -4,4 +4,11 @@
 
 #![expect(deprecated, reason = "these forms use each other")]
 
+mod adapter;
+mod app;
+pub(crate) mod desk;
+pub(crate) mod library;
+#[cfg(feature = "terminal")]
+mod observed;
+pub(crate) mod owner;
 pub(crate) mod pictures;

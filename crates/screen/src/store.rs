@@ -1,13 +1,25 @@
 //! Saving and opening clusters.
+//!
+//! The application sees only the traits in `files`. A [`Desk`](simulated::Desk) implements them for simulated
+//! clusters, and leaves the bytes to the [`Store`](simulated::Store) of its host.
 
 pub(crate) mod begin;
+pub(crate) mod error;
+pub(crate) mod files;
 pub mod history;
-mod host;
+pub(crate) mod host;
 pub(crate) mod keeper;
 pub(crate) mod lesson;
-pub mod library;
 #[cfg(feature = "terminal")]
 pub mod observed;
 pub mod open;
 mod preview;
 pub mod simulated;
+
+/// The released paths of the interface to files.
+pub mod library {
+    pub use super::files::Repeat;
+    pub use super::host::{Overwrite, Refusal};
+    #[expect(deprecated, reason = "released paths stay")]
+    pub use crate::released::library::{Library, Opened};
+}

@@ -1,178 +1,22 @@
-//! Test driver: an application with a real cluster and in-memory files, controlled by key presses.
+//! Test driver: the application as the program starts it, with its files in memory, controlled by key presses.
 
 pub(crate) mod fixture;
+mod store;
 
-use std::cell::RefCell;
-use std::collections::BTreeMap;
-use std::path::PathBuf;
-use std::rc::Rc;
+use std::sync::Arc;
 use std::time::Duration;
 
+pub(crate) use self::store::MemoryStore;
 use crate::app::{App, Start};
-use crate::cluster::session::Recording;
 use crate::cluster::simulated::NarratedWorld;
 use crate::input::key::{KeyCode, KeyPress, Modifiers};
 use crate::machine::KeyValue;
-use crate::playground::{Command, HostKind, Settings, TimedCommand, World, WorldImage, WorldOptions};
-use crate::save::Save;
-use crate::state::action::Size;
-use crate::state::overlay::TaskProgress;
-use crate::state::view::{OpenRow, Overlay, Scene};
-use crate::store::library::{Library, Opened, Overwrite, Refusal};
-use crate::types::VirtualTime;
+use crate::playground::{HostKind, Settings, World, WorldOptions};
+use crate::state::opening::Opening;
+use crate::state::view::Overlay;
+use crate::store::begin::blank_desk;
 
 pub(crate) type Played = NarratedWorld<KeyValue>;
-
-/// The content of a [`MemoryLibrary`].
-#[derive(Default)]
-pub(crate) struct Shelf {
-    pub(crate) saves: BTreeMap<String, WorldImage>,
-    pub(crate) scripts: BTreeMap<String, Vec<TimedCommand>>,
-    pub(crate) pictures: Vec<String>,
-    /// A command that is refused, as if a task didn't permit it.
-    pub(crate) forbidden: Option<Command>,
-    pub(crate) answers: BTreeMap<usize, String>,
-    pub(crate) texts: BTreeMap<String, String>,
-    pub(crate) drawn: Vec<(VirtualTime, VirtualTime)>,
-    /// True if every run is too long for a share code.
-    pub(crate) is_crowded: bool,
-}
-
-/// A library that stores all files in memory.
-#[derive(Clone, Default)]
-pub(crate) struct MemoryLibrary(pub(crate) Rc<RefCell<Shelf>>);
-
-impl Library<Played> for MemoryLibrary {
-    fn list(&self) -> Vec<OpenRow> {
-        let held = self.0.borrow();
-        let row = |name: &String| OpenRow {
-            name: name.clone(),
-            title: "a save".to_owned(),
-            origin: "memory".to_owned(),
-        };
-        held.saves.keys().map(row).collect()
-    }
-
-    fn preview(&self, name: &str) -> Vec<String> {
-        vec![format!("what {name} holds")]
-    }
-
-    fn open(&mut self, name: &str) -> Result<Opened<Played>, String> {
-        let image = self.0.borrow().saves.get(name).cloned();
-        let image = image.ok_or_else(|| format!("there is no save `{name}`"))?;
-        let world = World::restore(image, HostKind::Inline, None).map_err(|error| error.to_string())?;
-        Ok(Opened {
-            world: NarratedWorld::from_here(world),
-            title: None,
-            notes: ["Look at it", "Run it"].map(Into::into).to_vec(),
-        })
-    }
-
-    fn new_cluster(&mut self, nodes: u64) -> Result<Opened<Played>, String> {
-        Ok(Opened {
-            world: fresh(nodes, 1),
-            title: None,
-            notes: Vec::new(),
-        })
-    }
-
-    fn save(&mut self, world: &mut Played, name: &str, overwrite: Overwrite) -> Result<PathBuf, Refusal> {
-        let path = PathBuf::from("/memory").join(name);
-        let mut held = self.0.borrow_mut();
-        if held.saves.contains_key(name) && overwrite == Overwrite::No {
-            return Err(Refusal::Exists(path));
-        }
-        let image = world.world_mut().image();
-        held.saves.insert(
-            name.to_owned(),
-            image.map_err(|error| Refusal::Failed(error.to_string()))?,
-        );
-        Ok(path)
-    }
-
-    fn save_last(&mut self, world: &mut Played) -> Result<PathBuf, String> {
-        match self.save(world, "last", Overwrite::Yes) {
-            Ok(path) => Ok(path),
-            Err(Refusal::Exists(path)) => Err(path.display().to_string()),
-            Err(Refusal::Failed(sentence)) => Err(sentence),
-        }
-    }
-
-    fn current(&mut self, world: &mut Played) -> Option<Save> {
-        Some(Save {
-            title: None,
-            notes: Vec::new(),
-            image: world.world_mut().image().ok()?,
-            then: Vec::new(),
-            solution: None,
-        })
-    }
-
-    fn save_previous(&mut self, save: &Save) -> Result<(), String> {
-        let mut held = self.0.borrow_mut();
-        held.saves.insert("previous".to_owned(), save.image.clone());
-        Ok(())
-    }
-
-    fn script(&mut self, name: &str, recording: Recording<'_>) -> Result<PathBuf, Refusal> {
-        self.0
-            .borrow_mut()
-            .scripts
-            .insert(name.to_owned(), recording.commands.to_vec());
-        Ok(PathBuf::from(name))
-    }
-
-    fn share_state(&mut self, _: &mut Played) -> Result<String, String> {
-        Ok("code of a moment".to_owned())
-    }
-
-    fn share(&mut self, recording: Recording<'_>) -> Result<String, String> {
-        if self.0.borrow().is_crowded {
-            return Err("too large".to_owned());
-        }
-        Ok(format!("code of {}", recording.commands.len()))
-    }
-
-    fn write(&mut self, name: &str, text: &str) -> Result<PathBuf, Refusal> {
-        let texts = &mut self.0.borrow_mut().texts;
-        texts.insert(name.to_owned(), text.to_owned());
-        Ok(PathBuf::from(name))
-    }
-
-    fn lamport(
-        &mut self,
-        name: &str,
-        _: Recording<'_>,
-        stretch: (VirtualTime, VirtualTime),
-    ) -> Result<PathBuf, Refusal> {
-        self.0.borrow_mut().drawn.push(stretch);
-        Ok(PathBuf::from(name))
-    }
-
-    fn permits(&self, command: &Command, _: usize) -> Result<(), String> {
-        match &self.0.borrow().forbidden {
-            Some(forbidden) if forbidden == command => Err("that is forbidden here".to_owned()),
-            Some(_) | None => Ok(()),
-        }
-    }
-
-    fn grade(&mut self, recording: Recording<'_>) -> Result<TaskProgress, String> {
-        Ok(TaskProgress {
-            summary: format!("{} commands until {}", recording.commands.len(), recording.until),
-            ..TaskProgress::default()
-        })
-    }
-
-    fn answer(&mut self, question: usize, text: &str) -> Result<String, String> {
-        self.0.borrow_mut().answers.insert(question, text.to_owned());
-        Ok("kept".to_owned())
-    }
-
-    fn export(&mut self, name: &str, _: &Scene<'_>, _: Size) -> Result<PathBuf, Refusal> {
-        self.0.borrow_mut().pictures.push(name.to_owned());
-        Ok(PathBuf::from(name))
-    }
-}
 
 pub(crate) fn fresh(nodes: u64, seed: u64) -> Played {
     let world = World::new(WorldOptions {
@@ -188,25 +32,36 @@ pub(crate) fn fresh(nodes: u64, seed: u64) -> Played {
 /// An application, controlled by key presses.
 pub(crate) struct Keyboard {
     pub(crate) app: App<Played>,
-    pub(crate) library: MemoryLibrary,
+    pub(crate) store: MemoryStore,
 }
 
 impl Keyboard {
     /// Creates a cluster that is paused at its start.
     pub(crate) fn new(nodes: u64, seed: u64) -> Self {
+        Self::showing(Opening::New(Some(nodes), Some(seed)))
+    }
+
+    /// Opens an included scene or task, paused.
+    pub(crate) fn opens(name: &str) -> Self {
+        Self::showing(Opening::Name(name.to_owned()))
+    }
+
+    pub(crate) fn showing(opening: Opening) -> Self {
         let start = Start {
             is_paused: true,
             first_steps: true,
             ..Start::default()
         };
-        Self::at(fresh(nodes, seed), start)
-    }
-
-    /// Creates an application that shows this cluster.
-    pub(crate) fn at(world: Played, start: Start) -> Self {
-        let library = MemoryLibrary::default();
-        let app = App::new(world, Box::new(library.clone()), start);
-        Self { app, library }
+        let store = MemoryStore::default();
+        let history = Arc::new(store.clone());
+        let app = App::showing(
+            opening,
+            (blank_desk(store.clone(), HostKind::Inline), Some(history)),
+            None,
+            start,
+        )
+        .unwrap();
+        Self { app, store }
     }
 
     /// Creates a cluster and runs it until some time after the first election.

@@ -8,19 +8,19 @@ use std::time::Duration;
 
 use raft_play_files::lecture::{Lecture, SpeakerNotes, shipped_names};
 use raft_play_files::lesson::{Condition, Watch};
-use raft_play_files::save::share::Begun;
 use raft_play_files::save::{self, Save};
+use raft_play_screen::__private::blank_desk;
 use raft_play_screen::app::{App, NextTurn, Start};
-use raft_play_screen::cluster::progress::Watcher;
 use raft_play_screen::cluster::simulated::NarratedWorld;
 use raft_play_screen::cluster::speed::Speed;
 use raft_play_screen::input::key::{KeyCode, KeyPress};
 use raft_play_screen::state::action::Action;
+use raft_play_screen::state::opening::Opening;
 use raft_play_screen::state::view::OpenRow;
 use raft_play_screen::store::library::{Overwrite, Refusal};
-use raft_play_screen::store::simulated::{Desk, Store};
+use raft_play_screen::store::simulated::Store;
 use raft_server::machine::KeyValue;
-use raft_simulator::playground::{HostKind, Settings, World, WorldOptions};
+use raft_simulator::playground::HostKind;
 
 /// Conditions at the end of each scene.
 const ENDS: &[(&str, &str)] = &[
@@ -123,27 +123,8 @@ impl Hall {
 
     /// Begins at a note of a scene.
     fn continues(lecture: &str, from: (usize, usize)) -> Result<Self, String> {
-        let options = WorldOptions {
-            nodes: 1,
-            seed: 1,
-            settings: Settings::default(),
-            host: HostKind::Inline,
-            data_dir: None,
-        };
-        let world = NarratedWorld::from_the_start(World::new(options).expect("one server starts"));
         let notes = Rc::default();
-        let desk = Desk {
-            store: Scenes(Rc::clone(&notes)),
-            host: HostKind::Inline,
-            title: None,
-            notes: Vec::new(),
-            headless: String::new(),
-            task: None,
-            student: None,
-            begun: Begun::Fresh { nodes: 1, seed: 1 },
-            programs: None,
-            watcher: Watcher::default(),
-        };
+        let desk = blank_desk(Scenes(Rc::clone(&notes)), HostKind::Inline);
         let start = Start {
             // Faster than on a screen. The run must not depend on the speed.
             speed: Some(Speed::Times {
@@ -152,10 +133,8 @@ impl Hall {
             }),
             ..Start::default()
         };
-        let mut app = App::new(world, Box::new(desk), start);
-        let lecture = Lecture::named(lecture).unwrap_or_else(|error| panic!("{error}"));
-        #[expect(deprecated, reason = "the released way must keep working")]
-        app.begin_lecture(lecture, from)?;
+        let opening = Opening::Lecture(lecture.to_owned(), from);
+        let app = App::showing(opening, (desk, None), None, start).map_err(|error| error.to_string())?;
         Ok(Self { app, notes })
     }
 

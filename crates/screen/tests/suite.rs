@@ -20,5 +20,6 @@ mod panels;
 mod picture;
 #[cfg(feature = "terminal")]
 mod possible;
+mod released;
 #[cfg(feature = "terminal")]
 mod stories;

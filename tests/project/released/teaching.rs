@@ -106,7 +106,7 @@ fn the_course_continues_at_its_step() {
 fn lessons_keep_their_slides() {
     let assert_slide = |opening, slide: &Value| {
         let folder = tempfile::tempdir().unwrap();
-        let mut screen = Screen::of_today(folder.path(), 1);
+        let mut screen = Screen::new(folder.path(), 1);
         screen.0.open(opening).unwrap();
         screen.0.catch_up();
 

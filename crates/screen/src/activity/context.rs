@@ -7,9 +7,8 @@ use super::notes::with_steps;
 use crate::cluster::session::{Playable, Recovery, Session};
 use crate::playground::Snapshot;
 use crate::state::view::{Pace, Selection, Toast, View};
+use crate::store::files::{Files, Opened};
 use crate::store::history::Version;
-use crate::store::library::Opened;
-use crate::store::open::Files;
 use crate::types::LogIndex;
 
 /// How long a toast is visible.
@@ -21,7 +20,7 @@ const LONG_TOAST: Duration = Duration::from_secs(60);
 pub(crate) struct Context<'a, W: Playable> {
     pub(crate) session: &'a mut Session<W>,
     pub(crate) view: &'a mut View,
-    pub(crate) library: &'a mut Files<W>,
+    pub(crate) files: &'a mut dyn Files<W>,
     pub(crate) messages: &'a mut Messages,
     pub(crate) keeping: &'a mut Keeping,
     pub(crate) recovery: &'a mut Option<Box<Recovery<W>>>,
@@ -117,7 +116,10 @@ impl<W: Playable> Context<'_, W> {
 
     /// Replaces the cluster, and pauses. The caller has [kept](Self::keep_before_opening) the current
     /// one. `continues` is the saved work that the new one was opened from.
-    pub(crate) fn show(&mut self, Opened { world, title, notes }: Opened<W>, continues: Option<Version>) {
+    pub(crate) fn show(&mut self, opened: Opened<W>, continues: Option<Version>) {
+        let Opened {
+            world, title, notes, ..
+        } = opened;
         self.note_story();
         let mut session = Session::new(world);
         if self.messages.journal.is_some() {
@@ -126,10 +128,10 @@ impl<W: Playable> Context<'_, W> {
         let before = std::mem::replace(self.session, session);
         self.session.take_over(before);
         self.session.sync_files();
-        self.session.end_at(self.library.ends_at());
+        self.session.end_at(self.files.ends_at());
         (*self.proposed, *self.recovery) = (0, None);
         let view = &mut *self.view;
-        (view.title, view.notes, view.permitted) = (title, with_steps(notes), self.library.permitted());
+        (view.title, view.notes, view.permitted) = (title, with_steps(notes), self.files.permitted());
         (view.selection, view.last_leader, view.welcomes) = (Selection::Leader, None, false);
         (view.overlay, view.toast, view.assignment, view.course) = (None, None, None, None);
         (view.log_scroll, view.story_scroll, view.disk_scroll) = (None, None, None);

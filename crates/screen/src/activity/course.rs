@@ -450,7 +450,7 @@ impl Learning {
     fn reset_progress<W: Playable>(&mut self, cx: &mut Context<'_, W>) -> Result<(), String> {
         self.progress = Progress::default();
         if self.stores {
-            let kept = cx.library.keep_course_progress(&self.progress.text());
+            let kept = cx.files.keep_course_progress(&self.progress.text());
             kept.map_err(|reason| format!("Your stored progress is not reset: {reason}"))?;
         }
         self.go_to_chapter(cx, 0)
@@ -462,14 +462,14 @@ impl Learning {
         }
         // Another window may have finished other chapters.
         let stored = cx
-            .library
+            .files
             .course_progress()
             .and_then(|text| Progress::parse(&text.ok()?).ok());
         if let Some(stored) = stored {
             self.progress.finished.extend(stored.finished);
             self.progress.solved.extend(stored.solved);
         }
-        if let Err(reason) = cx.library.keep_course_progress(&self.progress.text()) {
+        if let Err(reason) = cx.files.keep_course_progress(&self.progress.text()) {
             self.stores = false;
             cx.complain(format!("Your progress is not stored: {reason}"));
         }

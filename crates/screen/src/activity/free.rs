@@ -54,7 +54,7 @@ impl Free {
         }
         // A save has one list of notes, and the cluster's own come first.
         if own.steps.is_empty() {
-            cx.library.replace_notes(&cx.view.notes.steps);
+            cx.files.replace_notes(&cx.view.notes.steps);
         }
         cx.keeping.own_note =
             (wanted.is_some() && !own.steps.is_empty()).then_some((own.current, own.is_answered));

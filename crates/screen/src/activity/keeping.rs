@@ -51,7 +51,7 @@ impl<W: Playable> Context<'_, W> {
         self.keeping.keeper.begin(continues, mark);
     }
 
-    /// Gives the library what it needs besides the cluster. Returns the rest of the screen's state.
+    /// Gives the files what they need besides the cluster. Returns the rest of the screen's state.
     pub(crate) fn prepare_save(&mut self) -> Pose {
         let Mark {
             note: (note, is_answered),
@@ -61,7 +61,7 @@ impl<W: Playable> Context<'_, W> {
         let (past, redo) = if let Some(recovery) = &self.recovery {
             (recovery.past().clone(), recovery.redo_positions())
         } else {
-            self.library.update_progress(self.session.whole_run(), note);
+            self.files.update_progress(self.session.whole_run(), note);
             (self.session.past(), self.session.redo_positions())
         };
         self.session.world_mut().replace_past(Some(Past {
@@ -77,7 +77,7 @@ impl<W: Playable> Context<'_, W> {
     /// Returns the run, or `None` if it can't be saved.
     pub(crate) fn current_run(&mut self) -> Option<SavedRun> {
         let pose = self.prepare_save();
-        let mut run = self.library.current_run(self.session.world_mut())?;
+        let mut run = self.files.current_run(self.session.world_mut())?;
         run.pose = pose;
         Some(run)
     }
@@ -88,7 +88,7 @@ impl<W: Playable> Context<'_, W> {
         if self.keeping.keeper.is_due(wall) {
             self.begin_save();
         }
-        if self.has_work() && self.recovery.is_none() && self.library.saves_last() {
+        if self.has_work() && self.recovery.is_none() && self.files.saves_last() {
             let mark = self.mark();
             self.keeping.keeper.schedule(mark);
         }
@@ -103,8 +103,11 @@ impl<W: Playable> Context<'_, W> {
         self.session.sync_files();
         let Some(slots) = self.keeping.keeper.slots.clone() else {
             self.prepare_save();
-            let saved = self.library.save_last(self.session.world_mut());
-            return self.keeping.keeper.written(saved.map(drop), begun);
+            let saved = self.files.save_last(self.session.world_mut());
+            return self
+                .keeping
+                .keeper
+                .written(saved.map(drop).map_err(String::from), begun);
         };
         let Some(run) = self.current_run() else {
             return self
@@ -148,7 +151,7 @@ impl<W: Playable> Context<'_, W> {
     /// True if the run has work that is in no save.
     pub(crate) fn has_unsaved_work(&self) -> bool {
         let (work, keeper) = (self.session.work_done(), &self.keeping.keeper);
-        work > 0 && keeper.settled != Some(work) && (keeper.failure.is_some() || !self.library.saves_last())
+        work > 0 && keeper.settled != Some(work) && (keeper.failure.is_some() || !self.files.saves_last())
     }
 
     /// Saves the work before it leaves the screen.
@@ -160,7 +163,7 @@ impl<W: Playable> Context<'_, W> {
         if self.keeping.keeper.slots.is_none() || !self.has_work() {
             return Ok(());
         }
-        let (reason, elsewhere) = match (self.library.saves_last(), self.view.host) {
+        let (reason, elsewhere) = match (self.files.saves_last(), self.view.host) {
             (false, _) if leaving == Leaving::Quitting => return Ok(()),
             (false, _) => (
                 Err("a save can't contain your programs".to_owned()),
@@ -193,7 +196,7 @@ impl<W: Playable> Context<'_, W> {
         self.keep_before(Leaving::Opening)
     }
 
-    /// Returns the work that must become `previous`. The library must not have opened another cluster yet.
+    /// Returns the work that must become `previous`. The files must not have opened another cluster yet.
     pub(crate) fn work_to_leave(&mut self) -> Option<LeftWork> {
         match (&self.keeping.keeper.slots, self.keeping.keeper.continues) {
             (Some(_), version) => version.filter(|_| !self.has_unsaved_work()).map(LeftWork::Saved),
@@ -213,7 +216,7 @@ impl<W: Playable> Context<'_, W> {
                 })
             }
             (LeftWork::Run(run), _) => {
-                let kept = self.library.keep_previous(run);
+                let kept = self.files.save_previous(run);
                 kept.map_err(|reason| format!("The cluster that you left was not saved: {reason}"))
             }
             (LeftWork::Saved(_), None) => Ok(()),
@@ -224,7 +227,7 @@ impl<W: Playable> Context<'_, W> {
 /// Work that leaves the screen.
 pub(crate) enum LeftWork {
     Saved(Version),
-    /// The library must still save it.
+    /// It is in no save yet.
     Run(Box<SavedRun>),
 }
 

@@ -124,7 +124,7 @@ impl Lecturing {
             return;
         }
         if let Err(sentence) = cx
-            .library
+            .files
             .inform_speaker(&self.playback.speaker_notes(self.elapsed))
             && !std::mem::replace(&mut self.is_speaker_warned, true)
         {

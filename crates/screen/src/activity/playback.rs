@@ -385,7 +385,7 @@ impl<S: Starts> Playback<S> {
     ) -> Result<(), String> {
         cx.keep_before_opening()?;
         let work = cx.work_to_leave();
-        let opened = open_part(&self.source, &mut **cx.library, &self.scenes, (scene, played))?;
+        let opened = open_part(&self.source, cx.files, &self.scenes, (scene, played))?;
         let notes = std::mem::take(&mut cx.view.notes);
         cx.show(opened, None);
         cx.view.notes = notes;

@@ -1,4 +1,4 @@
-//! The user solves a task. Its solution is in the library.
+//! The user solves a task. Its solution is kept by the files.
 
 use std::time::Duration;
 
@@ -35,7 +35,7 @@ impl Solving {
             return;
         }
         (self.graded, self.age) = (moment, Duration::ZERO);
-        cx.view.assignment = cx.library.assignment(cx.session.run_so_far()).map(Box::new);
+        cx.view.assignment = cx.files.assignment(cx.session.run_so_far()).map(Box::new);
         if let (Some(Overlay::Task(progress)), Some(assignment)) = (&mut cx.view.overlay, &cx.view.assignment)
         {
             **progress = assignment.progress();

@@ -1,19 +1,11 @@
-//! Actions on the cluster and on files.
+//! Actions on the cluster.
 
-use super::{App, AppRequest};
-use crate::cluster::session::{Playable, Session};
+use super::App;
+use crate::cluster::session::Playable;
 use crate::describe::situation::can_elect;
-use crate::export::animation::Shot;
-use crate::played;
 use crate::playground::{Command, CommandError, Condition, Load, NodeView};
 use crate::state::action::Verb;
-use crate::state::view::Host;
-use crate::store::library::Refusal;
-use crate::types::{NodeId, VirtualTime};
-
-/// Length of a space-time diagram if the user gives no times. Enough for an election and its
-/// consequences.
-const RECENT_NANOS: u64 = 300_000_000;
+use crate::types::NodeId;
 
 impl<W: Playable> App<W> {
     /// Executes a command. If it fails, shows the reason.
@@ -40,7 +32,7 @@ impl<W: Playable> App<W> {
     /// Returns true if the current task permits a command. Otherwise shows the reason.
     fn is_permitted(&mut self, command: &Command) -> bool {
         let given = self.session.commands().len();
-        let permitted = self.library.permits(command, given);
+        let permitted = self.files.get().permits(command, given);
         permitted.map_err(|sentence| self.complain(sentence)).is_ok()
     }
 
@@ -87,7 +79,7 @@ impl<W: Playable> App<W> {
 
     pub(super) fn propose_next(&mut self) {
         let next = self.cx().next_value();
-        if self.propose(None, &(played().example)(next)) {
+        if self.propose(None, &(self.played().example)(next)) {
             self.proposed = next;
         }
     }
@@ -105,11 +97,11 @@ impl<W: Playable> App<W> {
         if command.is_empty() {
             self.complain(format!(
                 "Type a value to propose, for example {}",
-                (played().example)(7)
+                (self.played().example)(7)
             ));
             return false;
         }
-        if let Err(error) = played().check_command(command) {
+        if let Err(error) = self.played().check_command(command) {
             self.complain(error.to_string());
             return false;
         }
@@ -149,7 +141,7 @@ impl<W: Playable> App<W> {
                 false
             }
             Err(error @ CommandError::NoLeader) => {
-                self.complain(format!("{error}: :propose 3 {}", (played().example)(1)));
+                self.complain(format!("{error}: :propose 3 {}", (self.played().example)(1)));
                 self.cx()
                     .reword_for_buttons("There is no leader now. Press ▶ until there is one.".to_owned());
                 false
@@ -159,157 +151,5 @@ impl<W: Playable> App<W> {
                 false
             }
         }
-    }
-
-    pub(super) fn script(&mut self, name: &str) {
-        let state = crate::save::Fingerprint::of(self.session.snapshot());
-        let written = self
-            .library
-            .script_reaching(name, self.session.run_so_far(), state);
-        if written.is_ok() && !self.library.saves_last() {
-            self.keeping.keeper.settled = Some(self.session.work_done());
-        }
-        // Otherwise a user who looks at the past could hand in half of a solution.
-        let is_past = self.session.journey().past.is_some();
-        let now = self.session.snapshot().now;
-        self.report(written, &if is_past {
-            format!("This is the past, so only your commands up to {now} s are saved. End goes to the end. The file is")
-        } else {
-            "Your commands are saved in".to_owned()
-        });
-    }
-
-    /// Creates a share code, in the clipboard or in a file. If the run is too long, the code
-    /// contains only the current state.
-    pub(super) fn share(&mut self, file: Option<&str>) {
-        self.cx().prepare_save();
-        let whole = if let Some(code) = self.lesson_code() {
-            match code {
-                Ok(code) => Ok(code),
-                Err(sentence) => return self.complain(sentence),
-            }
-        } else if let Some(code) = self.library.share_run(self.session.world_mut()) {
-            Ok(code)
-        } else if self.session.is_repeatable() {
-            self.library.share(self.session.run_so_far())
-        } else {
-            Err("This run is too long for a share code. Save it with s, and share the file".to_owned())
-        };
-        let is_whole = whole.is_ok();
-        let code = match whole {
-            Ok(code) => code,
-            Err(sentence) => match self.library.share_state(self.session.world_mut()) {
-                Ok(code) => code,
-                Err(_) => return self.complain(sentence),
-            },
-        };
-        let past = if is_whole {
-            ""
-        } else {
-            " The run was too long, so the code begins at this moment."
-        };
-        if let Some(file) = file {
-            let written = self.library.write(file, &format!("{code}\n"));
-            let what = if is_whole {
-                "The share code is in"
-            } else {
-                "The run is too long. A share code that begins at this moment is in"
-            };
-            return self.report(written, what);
-        }
-        if self.view.host == Host::Page {
-            // The web page itself tells the user whether the browser has copied the link.
-            if !is_whole {
-                self.tell("The run is too long for a link, so the link begins at this moment.");
-            }
-            self.request = Some(AppRequest::Copy(code));
-            return;
-        }
-        self.tell(format!(
-            "Copied {} letters. raft-play --share CODE opens them.{past} Not in your clipboard? :share FILE saves the code",
-            code.len()
-        ));
-        self.request = Some(AppRequest::Copy(code.clone()));
-        self.shared = Some(code);
-    }
-
-    /// Writes a space-time diagram. Without times, it covers the most recent part of the run.
-    pub(super) fn lamport(&mut self, file: &str, stretch: Option<(VirtualTime, VirtualTime)>) {
-        let now = self.session.snapshot().now;
-        let recent = now.nanos().saturating_sub(RECENT_NANOS);
-        let (from, to) = stretch.unwrap_or((VirtualTime::from_nanos(recent), now));
-        if from >= now {
-            return self.complain(if from == now {
-                format!("Nothing happened between {from} s and now")
-            } else {
-                format!("{from} s is in the future. It is {now} s now")
-            });
-        }
-        let stretch = (from, to.min(now));
-        let drawn = self.library.lamport(file, self.session.run_so_far(), stretch);
-        self.report(drawn, &format!("The diagram of {from} to {} is in", stretch.1));
-    }
-
-    /// Records a part of the run, as the screen shows it now.
-    pub(super) fn record(&mut self, file: &str, (from, to): (VirtualTime, VirtualTime), steps: bool) {
-        let now = self.session.snapshot().now;
-        if to > now {
-            return self.complain(format!("{to} s is in the future. It is {now} s now"));
-        }
-        let view = crate::state::view::View {
-            overlay: None,
-            ..self.view.clone()
-        };
-        let shot = Shot {
-            from,
-            to,
-            steps,
-            size: self.size,
-            view,
-        };
-        let recorded = self.library.record(file, self.session.run_so_far(), shot);
-        self.report(recorded, &format!("The recording of {from} to {to} is in"));
-    }
-
-    pub(super) fn export(&mut self, name: &str) {
-        let written = self
-            .library
-            .export(name, &scene(&self.session, &self.view), self.size);
-        let file = written.as_ref().ok().and_then(|path| path.file_name());
-        self.exported = file.map(|file| file.to_string_lossy().into_owned());
-        self.report(written, "The picture is in");
-    }
-
-    /// Returns the file into which the screen was exported, once. A page that shows another picture
-    /// exports that one instead. This is no API.
-    #[doc(hidden)]
-    pub fn __private_take_export(&mut self) -> Option<String> {
-        self.exported.take()
-    }
-
-    fn report(&mut self, written: Result<std::path::PathBuf, Refusal>, what: &str) {
-        match written {
-            Ok(path) => self.tell(format!("{what} {}", path.display())),
-            Err(Refusal::Exists(path)) => {
-                self.complain(format!("{} already exists. Choose another name", path.display()));
-            }
-            Err(Refusal::Failed(sentence)) => self.complain(sentence),
-        }
-    }
-}
-
-/// Builds a scene from parts of the application, so that the library can be borrowed at the same
-/// time.
-fn scene<'a, W: Playable>(
-    session: &'a Session<W>,
-    view: &'a crate::state::view::View,
-) -> crate::state::view::Scene<'a> {
-    crate::state::view::Scene {
-        snapshot: session.snapshot(),
-        story: session.story(),
-        journey: session.journey(),
-        view,
-        clients: (view.tab == crate::state::view::Tab::Clients).then(|| session.clients()),
-        disk: session.disk(),
     }
 }

@@ -9,7 +9,8 @@ use crate::possible;
 use crate::save::share::Begun;
 use crate::save::{Save, SavedRun};
 use crate::state::opening::Opening;
-use crate::store::open::{Files, Found};
+use crate::store::files::{Files, Source};
+use crate::store::open::Found;
 use crate::teaching::typed::with_labels;
 
 impl<W: Playable> App<W> {
@@ -72,16 +73,16 @@ impl<W: Playable> App<W> {
         }
         let Some(past) = past else { return Ok(save) };
 
-        let mut start = self.library.begin_past(&past)?;
-        Ok(self.library.current(&mut start).ok_or(NO_SAVE)?)
+        let files = self.files.get_mut();
+        let mut start = files.begin_past(&past)?;
+        Ok(files.current_run(&mut start).ok_or(NO_SAVE)?.save)
     }
 
     fn open_start(&mut self, start: Save, has_typed_logs: bool) -> Result<(), String> {
         let labels = self.session.story().labels().cloned();
 
-        let find = |library: &mut Files<W>| {
-            let mut opened = library.open_state(start.clone())?;
-            crate::cluster::details::label(&mut opened.world, labels.clone());
+        let find = |files: &mut dyn Files<W>| {
+            let mut opened = files.open(Source::state(start.clone(), labels.clone()))?;
 
             // Typed logs stay typed logs, with a link that has the setting.
             let state = possible::plain_state(&opened.world.snapshot()).ok();

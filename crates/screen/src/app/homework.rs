@@ -17,7 +17,7 @@ pub(super) struct Replaced {
 
 impl<W: Playable> App<W> {
     pub(super) fn grade(&mut self) {
-        match self.library.grade(self.session.run_so_far()) {
+        match self.files.get_mut().grade(self.session.run_so_far()) {
             Ok(progress) => {
                 self.tell(progress.summary.clone());
                 self.view.overlay = Some(Overlay::Task(Box::new(progress)));
@@ -34,7 +34,7 @@ impl<W: Playable> App<W> {
         }
 
         let before = self.asked(question).map(|asked| asked.answer.clone());
-        match self.library.answer(question, text) {
+        match self.files.get_mut().answer(question, text) {
             Ok(sentence) => {
                 self.trail.answers.push(Replaced {
                     question,
@@ -59,7 +59,7 @@ impl<W: Playable> App<W> {
             return;
         };
         let undone = self.asked(question).map(|asked| asked.answer.clone());
-        match self.library.answer(question, &answer) {
+        match self.files.get_mut().answer(question, &answer) {
             Ok(_) => {
                 self.session.note_work();
                 self.tell(format!(

@@ -8,7 +8,6 @@ use crate::activity::Activity;
 use crate::activity::keeping::Leaving;
 use crate::cluster::clock::Clock;
 use crate::cluster::session::Playable;
-use crate::played;
 use crate::save::SavedRun;
 use crate::save::shelf::{LAST, SPARE};
 use crate::state::action::Exit;
@@ -30,7 +29,7 @@ impl<W: Playable> App<W> {
         self.keeping.keeper.wait();
         self.session.sync_files();
         self.cx().prepare_save();
-        self.library.save_last(self.session.world_mut())
+        Ok(self.files.get_mut().save_last(self.session.world_mut())?)
     }
 
     /// Asks to end the program, unless work would be lost without a warning.
@@ -47,7 +46,7 @@ impl<W: Playable> App<W> {
 
     /// Asks to suspend the program. It may never continue, so the work is saved first.
     pub(super) fn suspend(&mut self) {
-        let is_kept = self.keeping.keeper.slots.is_some() && self.library.saves_last();
+        let is_kept = self.keeping.keeper.slots.is_some() && self.files.get().saves_last();
         if is_kept
             && self.cx().has_work()
             && let Err(reason) = self.cx().flush()
@@ -73,7 +72,7 @@ impl<W: Playable> App<W> {
     }
 
     fn save_for_leaving(&mut self) -> Result<String, String> {
-        let program = &played().program;
+        let program = self.played().program;
         let unchanged = format!(
             "You changed nothing in this cluster. To continue your earlier work: {program} --load last"
         );
@@ -81,9 +80,11 @@ impl<W: Playable> App<W> {
         if self.activity.is_scripted() && !has_work {
             return Ok(self.farewell());
         }
-        if self.keeping.keeper.slots.is_none() || !self.library.saves_last() {
-            let is_needed =
-                has_work || self.trail.actions > 0 || !self.library.saves_last() || !self.library.has_last();
+        if self.keeping.keeper.slots.is_none() || !self.files.get().saves_last() {
+            let is_needed = has_work
+                || self.trail.actions > 0
+                || !self.files.get().saves_last()
+                || !self.files.get().has_last();
             return if is_needed {
                 self.save_last().map(|_| self.farewell())
             } else {
@@ -100,7 +101,7 @@ impl<W: Playable> App<W> {
         Ok(match (self.continuation(), &self.activity) {
             (Some(continuation), _) if has_work => format!("Your own actions: {saved}\n{continuation}"),
             (Some(continuation), _) => continuation,
-            (None, Activity::Task(_)) => self.library.farewell(),
+            (None, Activity::Task(_)) => self.files.get().farewell(),
             (None, _) if self.keeping.keeper.name == Some(SPARE) => {
                 format!("`{LAST}` can't be read, and stays as it is. To continue: {saved}")
             }
@@ -110,7 +111,7 @@ impl<W: Playable> App<W> {
 
     /// Returns the sentence for the user who has left the screen.
     pub fn farewell(&self) -> String {
-        self.continuation().unwrap_or_else(|| self.library.farewell())
+        self.continuation().unwrap_or_else(|| self.files.get().farewell())
     }
 
     /// Says how to continue a lecture, the course or a quiz.
@@ -150,7 +151,7 @@ impl<W: Playable> App<W> {
 
     /// Returns the rows of the list of saves.
     pub(super) fn list_saves(&self) -> Vec<OpenRow> {
-        let mut others = self.library.list();
+        let mut others = self.files.get().list();
         let mut rows = self
             .keeping
             .keeper
@@ -158,7 +159,7 @@ impl<W: Playable> App<W> {
             .as_ref()
             .map_or_else(Vec::new, |slots| slots.rows());
         for row in &mut rows {
-            // The library knows the title of a save without a label, or why it can't be read.
+            // The list of files has the title of a save without a label, or why it can't be read.
             let other = others
                 .iter()
                 .position(|other| other.name == row.name)

@@ -6,14 +6,12 @@ use super::App;
 use crate::activity::Activity;
 use crate::cluster::session::Playable;
 use crate::lessons::{First, Written, pack_lesson, write_lesson};
-use crate::played;
 use crate::save::scalar::brief;
 use crate::save::share::ShareError;
-use crate::state::servers::ONLY_KEY_VALUE;
 use crate::state::view::{Host, Notes};
+use crate::store::error::{FileError, Unsupported};
+use crate::store::host::Overwrite;
 use crate::store::lesson::{LessonFile, overflow, read_written};
-use crate::store::library::{Overwrite, Refusal};
-use crate::store::open::Files;
 
 impl<W: Playable> App<W> {
     /// Puts a slide at this moment. Without a text, deletes the last one.
@@ -59,9 +57,9 @@ impl<W: Playable> App<W> {
     }
 
     /// Writes the open lesson, or else the current branch as a lesson.
-    pub(super) fn save_lesson(&mut self, name: &str, overwrite: Overwrite) -> Result<PathBuf, Refusal> {
-        if played().is_own() {
-            return Err(Refusal::Failed(ONLY_KEY_VALUE.to_owned()));
+    pub(super) fn save_lesson(&mut self, name: &str, overwrite: Overwrite) -> Result<PathBuf, FileError> {
+        if self.played().is_own() {
+            return Err(Unsupported::OwnMachine.into());
         }
 
         let written = match self.shown_lesson() {
@@ -69,24 +67,18 @@ impl<W: Playable> App<W> {
                 text: lesson.text.clone(),
                 start: None,
             },
-            None => self.run_as_lesson(name).map_err(Refusal::Failed)?,
+            None => self.run_as_lesson(name)?,
         };
-        match &mut self.library {
-            Files::Own(library) => library.save_lesson(&written, name, overwrite),
-            Files::Released(_) => Err(Refusal::Failed(
-                "This library has saved clusters only.".to_owned(),
-            )),
-        }
+        self.files.get_mut().lesson(name, &written, overwrite)
     }
 
-    fn run_as_lesson(&mut self, name: &str) -> Result<Written, String> {
+    fn run_as_lesson(&mut self, name: &str) -> Result<Written, FileError> {
         let past = self.cx().current_run().and_then(|run| run.past);
-        let past = past.ok_or("A lesson can't contain your own programs")?;
-        let written = write_lesson(&past, self.session.story().labels(), name, First::Bookmark);
-        let written = written.map_err(|error| error.to_string())?;
+        let past = past.ok_or(Unsupported::LessonOfPrograms)?;
+        let written = write_lesson(&past, self.session.story().labels(), name, First::Bookmark)?;
 
         // A run beyond the limits of a lesson must fail now, and not in front of the class.
-        read_written(&written, name)?;
+        read_written(&written, name).map_err(FileError::Invalid)?;
         Ok(written)
     }
 

@@ -4,18 +4,13 @@
 //! and `App::open` keeps the work that is left, changes the `Activity`, and tells the page its address. An
 //! activity sees only a `Context`, never the `App`. A new kind of exercise is one variant of each enum.
 
-use std::path::PathBuf;
-use std::sync::Arc;
-
+use super::App;
 use super::homework::Replaced;
-use super::{App, Start};
 use crate::activity::Activity;
 use crate::activity::course::{Learning, Subject, make_ordinary};
 use crate::activity::free::Free;
 use crate::activity::lecture::Lecturing;
 use crate::cluster::session::{Mirrored, Playable};
-use crate::cluster::simulated::NarratedWorld;
-use crate::machine::{Inspect, KeyValue};
 use crate::quiz::Plan;
 use crate::save::past::Pose;
 use crate::save::{BYTES_MAX, SavedRun};
@@ -23,11 +18,10 @@ use crate::state::action::Action;
 use crate::state::opening::{Address, Opening};
 use crate::state::overlay::Mode;
 use crate::state::view::{Host, Notes, Pace};
+use crate::store::error::FileError;
+use crate::store::files::Files;
 use crate::store::history::{Slots, Version};
-use crate::store::library::{Library, Opened};
-use crate::store::open::{Files, Found, OpenError, Purpose};
-use crate::store::simulated::machine::{MachineStore, StoreFor};
-use crate::store::simulated::{Desk, Store};
+use crate::store::open::{Found, Purpose};
 use crate::teaching::latest_plan;
 
 /// Maximum number of edits in a series that `u` takes back.
@@ -79,137 +73,15 @@ struct Left {
 
 /// How an opening relates to the current cluster, if it is not simply another one.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Relation {
+pub(crate) enum Relation {
     /// It continues a series of edits.
     NextEdit,
     /// It is what the user has left before.
     Return,
 }
 
-impl App<NarratedWorld<KeyValue>> {
-    /// Creates an application that shows an opening. The notes of `start` follow its own.
-    ///
-    /// `history` keeps the user's work. The servers' files are in `data_dir`, if it is given.
-    ///
-    /// # Errors
-    ///
-    /// Says what can't be opened.
-    pub fn showing<S: Store + 'static>(
-        opening: Opening,
-        files: (Desk<S>, Option<Arc<dyn Slots>>),
-        data_dir: Option<PathBuf>,
-        start: Start,
-    ) -> Result<Self, OpenError> {
-        Self::with_desk(opening, files, data_dir, start)
-    }
-
-    /// Writes the servers' files to an empty folder that is deleted later.
-    ///
-    /// # Errors
-    ///
-    /// Says why the servers must run without files.
-    pub fn mirror_to_temporary(&mut self, folder: PathBuf) -> Result<(), String> {
-        mirror_to_temporary(self, folder)
-    }
-}
-
-/// Like [`App::showing`], for any state machine.
-pub fn showing<M: Inspect + Default, S: Store + 'static>(
-    opening: Opening,
-    desk: Desk<StoreFor<M, S>>,
-    history: Option<Arc<dyn Slots>>,
-    data_dir: Option<PathBuf>,
-    start: Start,
-) -> Result<App<NarratedWorld<M>>, OpenError> {
-    App::with_desk(opening, (desk, history), data_dir, start)
-}
-
-/// Makes the header say that the shown run has failed its test.
-pub fn show_as_failed<W: Playable>(app: &mut App<W>) {
-    app.session.has_failed = true;
-}
-
-/// Like [`App::mirror_to_temporary`], for any state machine.
-pub fn mirror_to_temporary<M: Inspect + Default>(
-    app: &mut App<NarratedWorld<M>>,
-    folder: PathBuf,
-) -> Result<(), String> {
-    let world = app.session.world_mut().world_mut();
-    world.mirror_to_temporary(folder).map_err(|error| {
-        // Each server would report the same.
-        world.drain_complaints();
-        error.to_string()
-    })
-}
-
-impl<M: Inspect + Default> App<NarratedWorld<M>> {
-    fn with_desk<S: MachineStore<Machine = M> + 'static>(
-        opening: Opening,
-        (mut desk, history): (Desk<S>, Option<Arc<dyn Slots>>),
-        data_dir: Option<PathBuf>,
-        mut start: Start,
-    ) -> Result<Self, OpenError>
-    where
-        Desk<S>: Library<NarratedWorld<M>>,
-    {
-        let continues = history.as_deref().and_then(|slots| version_of(&opening, slots));
-        let opening = match opening {
-            Opening::Quiz(None, count) => Opening::Quiz(Some(latest_plan(desk.store.files().seed())), count),
-            opening => opening,
-        };
-        let is_in_data_folder = data_dir.is_some();
-        let (mut found, mut library) = match (opening, data_dir) {
-            (Opening::New(nodes, seed), Some(path)) => {
-                let seed = seed.unwrap_or_else(|| desk.store.files().seed());
-                let opened = desk.open_folder(path, nodes, seed)?;
-                (
-                    Found::plain(opened, Opening::New(nodes, Some(seed))),
-                    Files::Own(Box::new(desk)),
-                )
-            }
-            (opening, data_dir) => {
-                let mut library = Files::Own(Box::new(desk));
-                let mut found = library.find(opening)?;
-                data_dir.map_or(Ok(()), |path| found.opened.world.move_to_folder(path))?;
-                (found, library)
-            }
-        };
-        if !start.notes.is_empty() {
-            found.opened.notes.append(&mut start.notes);
-            library.replace_notes(&found.opened.notes);
-        }
-        let Found {
-            opened: Opened { world, title, notes },
-            opening,
-            pose,
-            purpose,
-        } = found;
-        let runs = match &pose {
-            Some(pose) => pose.is_running,
-            // The notes of a scene may ask for a prediction.
-            None => notes.is_empty() && !matches!(opening, Opening::Code(_) | Opening::Logs(..)),
-        };
-        start.is_paused |= !runs;
-        start.first_steps &= matches!(opening, Opening::New(..));
-        let mut app = Self::with(
-            world,
-            library,
-            Start {
-                title,
-                notes,
-                ..start
-            },
-        );
-        app.keeping.keeper.slots = history;
-        app.cx().begin_keeping(continues);
-        app.begin(opening, pose, purpose);
-        (app.trail.navigation, app.trail.is_in_data_folder) = (None, is_in_data_folder);
-        Ok(app)
-    }
-}
-
 /// Returns the saved work that an opening continues.
-fn version_of(opening: &Opening, slots: &(dyn Slots + 'static)) -> Option<Version> {
+pub(super) fn version_of(opening: &Opening, slots: &(dyn Slots + 'static)) -> Option<Version> {
     match opening {
         Opening::Name(name) => slots.version(name),
         Opening::Run(run) => {
@@ -233,7 +105,7 @@ impl<W: Playable> App<W> {
             }
             opening => opening,
         };
-        self.replace(|library| library.find(opening), None)
+        self.replace(|files| files.find(opening), None)
     }
 
     /// Like [`open`](Self::open), and shows an error.
@@ -243,9 +115,9 @@ impl<W: Playable> App<W> {
         }
     }
 
-    pub(super) fn replace(
+    pub(crate) fn replace(
         &mut self,
-        find: impl FnOnce(&mut Files<W>) -> Result<Found<W>, String>,
+        find: impl FnOnce(&mut dyn Files<W>) -> Result<Found<W>, FileError>,
         relation: Option<Relation>,
     ) -> Result<(), String> {
         let is_next_edit = relation == Some(Relation::NextEdit);
@@ -261,9 +133,9 @@ impl<W: Playable> App<W> {
         let Found {
             mut opened,
             opening,
-            pose,
             purpose,
-        } = find(cx.library)?;
+        } = find(cx.files)?;
+        let pose = opened.pose.take();
         let continues = match (relation, &cx.keeping.keeper.slots, &opening) {
             (Some(Relation::NextEdit), ..) => cx.keeping.keeper.continues,
             (None, Some(slots), Opening::Name(name)) => slots.version(name),
@@ -352,7 +224,7 @@ impl<W: Playable> App<W> {
     }
 
     /// Begins the activity for a cluster that has just been shown.
-    fn begin(&mut self, opening: Opening, pose: Option<Pose>, purpose: Purpose) {
+    pub(super) fn begin(&mut self, opening: Opening, pose: Option<Pose>, purpose: Purpose) {
         if !matches!(opening, Opening::Student(_)) {
             self.trail.address = opening.address();
         }
@@ -391,12 +263,13 @@ impl<W: Playable> App<W> {
         self.follow(Some(std::time::Duration::ZERO));
     }
 
-    /// Begins free play, or the library's task.
+    /// Begins free play, or the task that was opened.
     pub(super) fn begin_play(&mut self, pose: Option<Pose>) {
-        if self.library.ends_at().is_some() || self.library.assignment(self.session.run_so_far()).is_some() {
+        let files = self.files.get_mut();
+        if files.ends_at().is_some() || files.assignment(self.session.run_so_far()).is_some() {
             self.activity = Activity::Task(Box::default());
         }
-        self.to_repeat = self.library.take_run();
+        self.to_repeat = files.take_run();
         self.warn_of_start();
         self.begin_recovery(pose.unwrap_or_default());
         self.follow_servers();
@@ -542,7 +415,7 @@ impl<W: Playable> App<W> {
             std::mem::take(&mut self.trail.left),
             std::mem::take(&mut self.trail.undone),
         );
-        let returned = self.replace(|library| library.find(opening), Some(relation));
+        let returned = self.replace(|files| files.find(opening), Some(relation));
         let current = std::mem::replace(&mut self.trail.left, earlier).pop();
         if is_edit || returned.is_err() {
             self.trail.undone = undone;

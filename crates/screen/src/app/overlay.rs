@@ -16,7 +16,7 @@ use crate::state::opening::Opening;
 use crate::state::prompt;
 use crate::state::sliders::Slider;
 use crate::state::view::{OpenDialog, Overlay, SaveDialog};
-use crate::store::library::Overwrite;
+use crate::store::host::Overwrite;
 use crate::types::NodeId;
 
 /// Input for an overlay.
@@ -105,7 +105,7 @@ impl<W: Playable> App<W> {
 
     fn open_dialog(&mut self) -> OpenDialog {
         // The names in the history must not move while the user chooses. The header shows a failure.
-        if self.keeping.keeper.clock.is_some() && self.cx().has_work() && self.library.saves_last() {
+        if self.keeping.keeper.clock.is_some() && self.cx().has_work() && self.files.get().saves_last() {
             let _ = self.cx().flush();
         }
         self.shelf = self.list_saves();
@@ -122,9 +122,9 @@ impl<W: Playable> App<W> {
     fn preview(&mut self, dialog: &mut OpenDialog) {
         dialog.preview = match dialog.rows.get(dialog.chosen) {
             Some(row) => {
-                let library = &self.library;
+                let files = self.files.get();
                 let known = self.previews.entry(row.name.clone());
-                known.or_insert_with(|| library.preview(&row.name)).clone()
+                known.or_insert_with(|| files.preview(&row.name)).clone()
             }
             None => Vec::new(),
         };

@@ -14,6 +14,7 @@ use crate::state::action::{LogEdit, Outcome};
 use crate::state::explanation::{Because, Cause};
 use crate::state::opening::Opening;
 use crate::state::view::{Host, Overlay, Pace, Selection};
+use crate::store::files::Source;
 use crate::store::open::Found;
 use crate::teaching::{EditedServer, edited, typed};
 use crate::types::{LogIndex, NodeId, Term};
@@ -159,9 +160,9 @@ impl<W: Playable> App<W> {
 
     /// Opens the cluster again with one server changed. `state` describes the result.
     fn open_edited(&mut self, server: &EditedServer, state: State) -> Result<(), String> {
-        let before = self.library.current(self.session.world_mut());
+        let before = self.files.get_mut().current_run(self.session.world_mut());
         let before = before.ok_or("The logs of your own programs can't be edited")?;
-        let mut save = edited(&before, server).map_err(|error| error.to_string())?;
+        let mut save = edited(&before.save, server).map_err(|error| error.to_string())?;
         save.title.get_or_insert_with(|| possible::TITLE.to_owned());
 
         // A series of edits is one piece of work, and one entry in the browser's history.
@@ -169,9 +170,9 @@ impl<W: Playable> App<W> {
         let notes = self.view.notes.clone();
         let is_board = self.session.story().labels().is_some();
         self.replace(
-            |library| {
-                let mut opened = library.open_state(save)?;
-                crate::cluster::details::label(&mut opened.world, is_board.then(|| typed::labels_of(&state)));
+            |files| {
+                let labels = is_board.then(|| typed::labels_of(&state));
+                let opened = files.open(Source::state(save, labels))?;
                 Ok(Found::plain(opened, Opening::Logs(state, None)))
             },
             relation,
@@ -257,10 +258,8 @@ impl<W: Playable> App<W> {
     /// Returns the answer, and true if its run can continue this one.
     fn answer_of(&mut self, question: Question) -> Result<(Answer, bool), String> {
         self.activity.check_may_ask(&self.view)?;
-        let save = self
-            .library
-            .current(self.session.world_mut())
-            .ok_or("This can't be asked about your own programs")?;
+        let run = self.files.get_mut().current_run(self.session.world_mut());
+        let save = run.ok_or("This can't be asked about your own programs")?.save;
         let has_time = (self.view.host == Host::Page).then(|| self.session.time_limit(PAGE_LIMIT));
         let mut work = self.session.begin_work("searching");
         let mut goes_on = || {

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use super::{App, Repeat};
 use crate::activity::Activity;
+use crate::cluster::details::label;
 use crate::cluster::session::{Playable, Recovery};
 use crate::save::past::Pose;
 use crate::save::script::Script;
@@ -17,7 +18,7 @@ const PER_FRAME: Duration = Duration::from_millis(80);
 const PER_ACTION: Duration = Duration::from_secs(1);
 
 impl<W: Playable> App<W> {
-    /// Begins to recover the past that the library has attached to the cluster, if there is one.
+    /// Begins to recover the past that the files have attached to the cluster, if there is one.
     pub(super) fn begin_recovery(&mut self, pose: Pose) {
         self.recovery = None;
         let Some(past) = self.session.world_mut().replace_past(None) else {
@@ -26,12 +27,12 @@ impl<W: Playable> App<W> {
         if past.note < self.view.notes.steps.len() {
             (self.view.notes.current, self.view.notes.is_answered) = (past.note, past.is_answered);
         }
-        match self.library.begin_past(&past) {
+        match self.files.get().begin_past(&past) {
             Ok(mut start) => {
-                crate::cluster::details::label(&mut start, self.session.story().labels().cloned());
+                label(&mut start, self.session.story().labels().cloned());
                 self.recovery = Some(Box::new(Recovery::new(start, past, pose)));
             }
-            Err(reason) => self.end_recovery(Err(reason)),
+            Err(error) => self.end_recovery(Err(error.to_string())),
         }
     }
 
@@ -94,8 +95,8 @@ impl<W: Playable> App<W> {
     }
 
     fn end_recovery(&mut self, past: Result<Past, String>) {
-        let task = self.library.ends_at().map_or("", |_| " or task");
-        self.library.adopt_past(past.as_ref().ok());
+        let task = self.files.get().ends_at().map_or("", |_| " or task");
+        self.files.get_mut().adopt_past(past.as_ref().ok());
         if past.is_err() {
             // This run lacks what its save has, so it must not replace that.
             self.keeping.keeper.continues = None;
@@ -103,8 +104,8 @@ impl<W: Playable> App<W> {
                 (self.activity, self.view.assignment) = (Activity::default(), None);
             }
         }
-        self.view.permitted = self.library.permitted();
-        self.session.end_at(self.library.ends_at());
+        self.view.permitted = self.files.get().permitted();
+        self.session.end_at(self.files.get().ends_at());
         self.view.violation = self.session.violation();
         self.follow_servers();
         if past.is_err() {

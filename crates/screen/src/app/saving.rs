@@ -8,9 +8,9 @@ use super::App;
 use crate::cluster::session::Playable;
 use crate::lessons::is_lesson_name;
 use crate::state::view::{Overlay, SaveDialog};
+use crate::store::error::FileError;
+use crate::store::host::{Overwrite, Refusal};
 use crate::store::keeper::POLL;
-use crate::store::library::{Overwrite, Refusal};
-use crate::store::open::Files;
 
 /// Time for which the screen waits for a save before it goes on.
 const PATIENCE: Duration = Duration::from_millis(200);
@@ -53,10 +53,10 @@ impl<W: Playable> App<W> {
             return;
         }
         let pose = self.cx().prepare_save();
-        let saved = match &mut self.library {
-            Files::Own(library) => library.save_posed(self.session.world_mut(), pose, (name, overwrite)),
-            Files::Released(library) => library.save(self.session.world_mut(), name, overwrite),
-        };
+        let saved = self
+            .files
+            .get_mut()
+            .save(self.session.world_mut(), pose, name, overwrite);
         self.report_save(name, Some(self.session.work_done()), saved);
     }
 
@@ -93,11 +93,11 @@ impl<W: Playable> App<W> {
             }
         };
         let (saving, is_written) = (self.saving.take()?, saved.is_ok());
-        self.report_save(&saving.name, saving.work, saved);
+        self.report_save(&saving.name, saving.work, saved.map_err(FileError::from));
         Some(is_written)
     }
 
-    fn report_save(&mut self, name: &str, work: Option<u64>, saved: Result<PathBuf, Refusal>) {
+    fn report_save(&mut self, name: &str, work: Option<u64>, saved: Result<PathBuf, FileError>) {
         match saved {
             Ok(path) => {
                 self.keeping.keeper.settled = work.or(self.keeping.keeper.settled);
@@ -105,13 +105,13 @@ impl<W: Playable> App<W> {
                 self.view.overlay.take_if(is_its_dialog);
                 self.tell(format!("Saved as {}", path.display()));
             }
-            Err(Refusal::Exists(path)) => {
+            Err(FileError::Exists(path)) => {
                 self.view.overlay = Some(Overlay::Save(SaveDialog {
                     name: name.to_owned().into(),
                     overwrite: Some(path.display().to_string()),
                 }));
             }
-            Err(Refusal::Failed(sentence)) => self.complain(sentence),
+            Err(error) => self.complain(error),
         }
     }
 }

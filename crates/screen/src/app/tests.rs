@@ -2,6 +2,7 @@ mod because;
 mod clients;
 mod deciding;
 mod disk;
+mod exports;
 mod faults;
 mod files;
 mod filter;

@@ -11,6 +11,11 @@ use crate::types::VirtualTime;
 /// The message for a moment that is no longer stored.
 const LOST: &str = "This moment is too long ago. It is no longer stored";
 
+/// Goes to a line of the story, and explains it.
+pub fn visit<W: Playable>(app: &mut App<W>, line: usize) {
+    app.visit(line);
+}
+
 impl<W: Playable> App<W> {
     /// Updates the view after a jump in time, and pauses.
     fn arrive(&mut self, has_arrived: bool) -> bool {
@@ -108,9 +113,7 @@ impl<W: Playable> App<W> {
         }
     }
 
-    /// Goes to a line of the story, and explains it. This is no API.
-    #[doc(hidden)]
-    pub fn __private_visit(&mut self, line: usize) {
+    fn visit(&mut self, line: usize) {
         self.view.overlay = None;
         self.view.toast = None;
         let has_arrived = self.session.go_to_line(line);

@@ -1,6 +1,6 @@
 //! A simulated cluster with its story. The user interface works on this type.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::path::PathBuf;
 
 use super::details::Details;
@@ -12,7 +12,8 @@ use crate::check::Property;
 use crate::language::Disks;
 use crate::machine::Inspect;
 use crate::meaning::{
-    Played, credit_to_script, earlier_and_latest_violations, own_disks, request_ids, tell_with_meanings,
+    Played, begin_world, credit_to_script, diagram_of, earlier_and_latest_violations, own_disks, played_in,
+    request_ids, restore_world, tell_with_meanings, with_names,
 };
 use crate::playground::{
     Calls, Checkpoint, ClientBar, ClientsView, Command, CommandError, DiskRecords, HostKind, ImageError,
@@ -21,7 +22,7 @@ use crate::playground::{
 };
 use crate::save::Past;
 use crate::story::{Told, note_in_diagram};
-use crate::teaching::Labels;
+use crate::teaching::{Labels, Names};
 use crate::types::{Envelope, NodeId, VirtualTime};
 
 /// A message that was lost.
@@ -136,7 +137,8 @@ impl<M: Inspect + Default> NarratedWorld<M> {
 
     /// Writes the cluster to an empty data folder.
     pub(crate) fn move_to_folder(&mut self, path: PathBuf) -> Result<(), ImageError> {
-        self.folder = Folder::held_by(World::restore(self.world.image()?, HostKind::Inline, Some(path))?);
+        let holder = restore_world(self.played(), self.world.image()?, HostKind::Inline, Some(path))?;
+        self.folder = Folder::held_by(holder);
         self.resume_files();
         Ok(())
     }
@@ -150,7 +152,8 @@ impl<M: Inspect + Default> NarratedWorld<M> {
             host: self.world.host(),
             data_dir: None,
         };
-        let mut there = World::new(options).map_err(|error| error.to_string())?;
+        let mut there =
+            begin_world(self.played(), options, BTreeMap::new()).map_err(|error| error.to_string())?;
         there.return_to(checkpoint).map_err(|error| error.to_string())?;
         self.folder = Folder::held_by(std::mem::replace(&mut self.world, there));
         Ok(())
@@ -160,8 +163,18 @@ impl<M: Inspect + Default> NarratedWorld<M> {
     #[must_use]
     pub fn drawn(mut self, from: VirtualTime, to: VirtualTime) -> Self {
         let snapshot = self.world.snapshot();
-        self.diagram = Some(Box::new(Spacetime::new::<M>(&snapshot, from, to)));
+        self.diagram = Some(Box::new(diagram_of::<M>(
+            &snapshot,
+            from,
+            to,
+            self.played(),
+            self.names(),
+        )));
         self
+    }
+
+    fn names(&self) -> Names {
+        self.labels.as_ref().map(Labels::shown_names).unwrap_or_default()
     }
 
     /// Returns the space-time diagram, if one was recorded.
@@ -441,7 +454,7 @@ impl<M: Inspect + Default> Details for NarratedWorld<M> {
     }
 
     fn played(&self) -> &'static Played {
-        crate::played()
+        played_in(&self.world)
     }
 
     fn labels(&self) -> Option<&Labels> {
@@ -450,6 +463,7 @@ impl<M: Inspect + Default> Details for NarratedWorld<M> {
 
     fn label(&mut self, labels: Option<Labels>) {
         self.labels = labels;
+        self.narrator = with_names(self.narrator.clone(), self.names());
     }
 }
 

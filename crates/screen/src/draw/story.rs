@@ -152,7 +152,7 @@ pub(super) fn draw_item(
             story.rows().all()[row].sentences(passed),
         ),
         Item::Event(_) | Item::Match(_) => {
-            let forms = of_event(line, &story.meaning(index).fact);
+            let forms = of_event(line, story.meaning(index));
             (Signs::of_event(line.node), forms)
         }
         Item::Gap(_) => (Signs::default(), Vec::new()),

@@ -12,12 +12,12 @@ use crate::cluster::progress::{Watcher, Work};
 use crate::homework::{self, SUBMISSION_BYTES_MAX, TaskText};
 use crate::lecture::{Lecture, SpeakerNotes};
 use crate::lessons::{LESSON_BYTES_MAX, is_lesson, is_lesson_name};
+use crate::meaning::Played;
 use crate::save::script::Script;
 use crate::save::text::{STDIN, read_text};
 use crate::save::{self, DocumentError, Listed, Origin, Save, SaveError, SavedRun, Shelf};
 use crate::state::view::OpenRow;
-use crate::store::library::{Overwrite, Refusal};
-use crate::store::simulated::Store;
+use crate::store::host::{Overwrite, Refusal, Store};
 use crate::system::shell::SHELL;
 use crate::types::VirtualTime;
 
@@ -178,6 +178,10 @@ impl Store for Shelf {
                 (is_lesson_name(&name) && self.load(&name).is_err()).then(|| Err(format!("{name}: {error}")))
             }
         }
+    }
+
+    fn __private_played(&self) -> &'static Played {
+        crate::played()
     }
 
     fn inform_speaker(&mut self, notes: &SpeakerNotes) -> Result<(), String> {

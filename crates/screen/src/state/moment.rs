@@ -76,7 +76,7 @@ impl Scene<'_> {
             return vec![self.situation()];
         };
 
-        let mut forms = of_event(&self.story[line], &self.story.meaning(line).fact);
+        let mut forms = of_event(&self.story[line], self.story.meaning(line));
         for form in &mut forms {
             form.push(plain("."));
         }

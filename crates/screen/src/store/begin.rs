@@ -2,18 +2,46 @@
 
 use std::collections::BTreeMap;
 
-use super::library::Opened;
+use super::error::FileError;
+use super::files::Opened;
+use super::open::{NODES, OpenError};
+use super::simulated::Desk;
+use crate::cluster::progress::Watcher;
 use crate::cluster::simulated::NarratedWorld;
 use crate::machine::{Inspect, KeyValue};
-use crate::played;
-use crate::playground::{HostKind, Program, Settings, World, WorldOptions};
+use crate::meaning::{Played, begin_world, restore_world};
+use crate::playground::{HostKind, Program, Settings, WorldOptions};
 use crate::save::share::Begun;
 use crate::save::{self, Save};
 use crate::types::NodeId;
 
+/// Returns a desk on which nothing is open yet.
+pub fn blank_desk<S>(store: S, host: HostKind) -> Desk<S> {
+    Desk {
+        store,
+        host,
+        title: None,
+        notes: Vec::new(),
+        headless: String::new(),
+        task: None,
+        student: None,
+        begun: Begun::Fresh {
+            nodes: NODES,
+            seed: 0,
+        },
+        programs: None,
+        watcher: Watcher::default(),
+    }
+}
+
+/// Starts a cluster of the key-value store that no screen shows.
+pub fn cluster_at(begun: &Begun) -> Result<NarratedWorld<KeyValue>, OpenError> {
+    Ok(begin_with(Played::key_value(), begun, BTreeMap::new(), HostKind::Inline)?.world)
+}
+
 /// Returns the command that runs the same cluster from its beginning without a screen.
-pub fn headless(begun: &Begun) -> String {
-    format!("{} run {}", played().program, arguments(begun))
+pub(crate) fn headless_of(played: &Played, begun: &Begun) -> String {
+    format!("{} run {}", played.program, arguments(begun))
 }
 
 /// Returns the arguments that name a start.
@@ -25,21 +53,13 @@ pub(super) fn arguments(begun: &Begun) -> String {
     }
 }
 
-/// Starts a run again from its starting point.
-///
-/// # Errors
-///
-/// Returns a message for the user if the cluster can't start, or if there is no such save.
-pub fn begin(begun: &Begun, host: HostKind) -> Result<Opened<NarratedWorld<KeyValue>>, String> {
-    begin_with(begun, BTreeMap::new(), host)
-}
-
-/// Like [`begin`], with the user's programs as servers of a new cluster.
-pub(super) fn begin_with<M: Inspect + Default>(
+/// Starts a run from its starting point. The user's programs are the servers of a new cluster.
+pub(crate) fn begin_with<M: Inspect + Default>(
+    played: &'static Played,
     begun: &Begun,
     programs: BTreeMap<NodeId, Box<dyn Program>>,
     host: HostKind,
-) -> Result<Opened<NarratedWorld<M>>, String> {
+) -> Result<Opened<NarratedWorld<M>>, FileError> {
     let save = match begun {
         Begun::Fresh { nodes, seed } => {
             let options = WorldOptions {
@@ -49,31 +69,28 @@ pub(super) fn begin_with<M: Inspect + Default>(
                 host,
                 data_dir: None,
             };
-            let world = World::with_programs(options, programs);
-            return Ok(Opened {
-                world: NarratedWorld::from_the_start(world.map_err(|error| error.to_string())?),
-                title: None,
-                notes: Vec::new(),
-            });
+            let world = begin_world(played, options, programs)?;
+            return Ok(Opened::bare(NarratedWorld::from_the_start(world)));
         }
-        Begun::Shipped(name) => match save::shipped(name) {
-            Some(save) => save.map_err(|error| error.to_string())?,
-            None => return Err(format!("there is no scene `{name}`")),
-        },
+        Begun::Shipped(name) => {
+            save::shipped(name).ok_or_else(|| FileError::UnknownScene(name.clone()))??
+        }
         Begun::Save(save) => (**save).clone(),
     };
-    opened(save, host)
+    opened(played, save, host)
 }
 
 /// Creates a cluster that continues a save.
 pub(super) fn opened<M: Inspect + Default>(
+    played: &'static Played,
     save: Save,
     host: HostKind,
-) -> Result<Opened<NarratedWorld<M>>, String> {
-    let world = World::restore(save.image, host, None).map_err(|error| error.to_string())?;
+) -> Result<Opened<NarratedWorld<M>>, FileError> {
+    let world = restore_world(played, save.image, host, None)?;
     Ok(Opened {
         world: NarratedWorld::from_here(world).followed_by(save.then),
         title: save.title,
         notes: save.notes,
+        pose: None,
     })
 }

@@ -2,10 +2,13 @@
 
 use std::path::{Path, PathBuf};
 
-use super::library::{Overwrite, Refusal};
+use raft_play_files::__private::Export;
+
+use super::error::FileError;
 use crate::cluster::progress::Watcher;
 use crate::homework::TaskText;
 use crate::lecture::{Lecture, SpeakerNotes};
+use crate::meaning::Played;
 use crate::save::script::Script;
 use crate::save::shelf::{LAST, PREVIOUS};
 use crate::save::{self, DocumentError, Save, SavedRun};
@@ -104,6 +107,12 @@ pub trait Store {
         None
     }
 
+    /// Returns the state machine that the saves belong to. This is no API.
+    #[doc(hidden)]
+    fn __private_played(&self) -> &'static Played {
+        Played::key_value()
+    }
+
     /// Passes the speaker notes of a lecture on to another window.
     fn inform_speaker(&mut self, _notes: &SpeakerNotes) -> Result<(), String> {
         Ok(())
@@ -127,4 +136,35 @@ pub trait Store {
 
     /// Returns a random seed for a new cluster.
     fn seed(&self) -> u64;
+}
+
+/// Whether an existing file can be replaced.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Overwrite {
+    /// The file is replaced.
+    Yes,
+    /// The call fails if the file exists.
+    No,
+}
+
+/// Why a file was not written. No file was changed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Refusal {
+    /// The file exists.
+    Exists(PathBuf),
+    /// Another reason, as a message for the user.
+    Failed(String),
+}
+
+/// Writes a new file that the user has named. Refuses the name of another format.
+pub(super) fn write_new(
+    store: &mut impl Store,
+    name: &str,
+    export: Export,
+    text: &str,
+) -> Result<PathBuf, FileError> {
+    let extension = if export == Export::Picture { "svg" } else { "txt" };
+    let path = store.path(name, extension);
+    export.check(&path)?;
+    Ok(store.write(&path, text, Overwrite::No)?)
 }

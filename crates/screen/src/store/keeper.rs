@@ -31,7 +31,7 @@ pub(crate) struct Mark {
 pub(crate) struct Keeper {
     /// `None` if the host wants no saves while the user works.
     pub(crate) clock: Option<Clock>,
-    /// `None` if the library keeps `last` and `previous` itself.
+    /// `None` if the files keep `last` and `previous` themselves.
     pub(crate) slots: Option<Arc<dyn Slots>>,
     /// The saved version of the shown work.
     pub(crate) continues: Option<Version>,
@@ -90,7 +90,7 @@ impl Keeper {
         self.cost.0 = self.now().saturating_sub(begun);
     }
 
-    /// Records the result of a save that the library has written since `begun`.
+    /// Records the result of a save that the files have written since `begun`.
     pub(crate) fn written(&mut self, result: Result<(), String>, begun: Duration) {
         let cost = self.now().saturating_sub(begun);
         self.cost = (cost, cost);

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use super::error::FileError;
 use super::host::Store;
 use crate::cluster::position::PRESENT;
 use crate::cluster::progress::Watcher;
@@ -138,8 +139,8 @@ fn read(text: &str, name: &str, load: Load<'_>) -> Lesson {
     Lesson::read(text, &title, &Screen(load))
 }
 
-/// Returns the mistakes of a lesson as a message, one in each line.
-pub(crate) fn check(lesson: &Lesson, name: &str) -> Result<(), String> {
+/// Fails if a lesson has mistakes.
+pub(crate) fn check(lesson: &Lesson, name: &str) -> Result<(), FileError> {
     let name = neutralised(name);
     let mistakes: Vec<String> = lesson
         .mistakes()
@@ -148,7 +149,7 @@ pub(crate) fn check(lesson: &Lesson, name: &str) -> Result<(), String> {
     if mistakes.is_empty() {
         Ok(())
     } else {
-        Err(mistakes.join("\n"))
+        Err(FileError::Mistakes(mistakes))
     }
 }
 

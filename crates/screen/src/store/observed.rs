@@ -2,15 +2,18 @@
 
 use std::path::PathBuf;
 
+use raft_play_files::__private::Export;
+
+use super::error::{FileError, Unsupported};
+use super::files::{Exports, Opened, Saves, Screenshot, Source, Tasks};
+use super::host::{Overwrite, Store, write_new};
 use crate::cluster::observed::ObservedWorld;
 use crate::cluster::session::Recording;
 use crate::recording::Recorder;
-use crate::state::action::Size;
-use crate::state::view::{OpenRow, Scene};
-use crate::store::library::{Library, Opened, Overwrite, Refusal};
-use crate::store::simulated::{Store, picture_of, write_picture};
+use crate::save::Fingerprint;
+use crate::save::past::Pose;
 
-/// A [`Library`] for real clusters. It saves recordings.
+/// The files for real clusters. It saves recordings.
 #[derive(Debug)]
 pub struct ObservedDesk<S> {
     /// Stores the files.
@@ -19,32 +22,27 @@ pub struct ObservedDesk<S> {
     pub farewell: String,
 }
 
-impl<S: Store> Library<ObservedWorld> for ObservedDesk<S> {
-    fn list(&self) -> Vec<OpenRow> {
-        Vec::new()
-    }
-
-    fn open(&mut self, name: &str) -> Result<Opened<ObservedWorld>, String> {
-        Err(format!(
-            "This screen shows a real cluster. To open a save: raft-play --load {name}"
-        ))
-    }
-
-    fn new_cluster(&mut self, _: u64) -> Result<Opened<ObservedWorld>, String> {
-        Err("This screen shows a real cluster. raft-play without options starts a simulated one".to_owned())
+impl<S: Store> Saves<ObservedWorld> for ObservedDesk<S> {
+    fn open(&mut self, source: Source) -> Result<Opened<ObservedWorld>, FileError> {
+        Err(FileError::from(match source {
+            Source::Name(name) => Unsupported::OpeningOverRealCluster(name),
+            _ => Unsupported::SimulatingOverRealCluster,
+        }))
     }
 
     fn save(
         &mut self,
         world: &mut ObservedWorld,
+        _: Pose,
         name: &str,
         overwrite: Overwrite,
-    ) -> Result<PathBuf, Refusal> {
-        let failed = |error: std::io::Error| Refusal::Failed(error.to_string());
+    ) -> Result<PathBuf, FileError> {
         let path = self.store.path(name, "ron");
         if overwrite == Overwrite::No && path.exists() {
-            return Err(Refusal::Exists(path));
+            return Err(FileError::Exists(path));
         }
+
+        let failed = |error: std::io::Error| FileError::Host(error.to_string());
         let file = std::io::BufWriter::new(std::fs::File::create(&path).map_err(failed)?);
         let mut recorder = Recorder::new(file).map_err(failed)?;
         recorder.write(world.observations()).map_err(failed)?;
@@ -52,28 +50,31 @@ impl<S: Store> Library<ObservedWorld> for ObservedDesk<S> {
     }
 
     /// The cluster runs on by itself.
-    fn save_last(&mut self, _: &mut ObservedWorld) -> Result<PathBuf, String> {
+    fn save_last(&mut self, _: &mut ObservedWorld) -> Result<PathBuf, FileError> {
         Ok(PathBuf::new())
     }
 
     fn farewell(&self) -> String {
         self.farewell.clone()
     }
+}
 
-    fn script(&mut self, _: &str, _: Recording<'_>) -> Result<PathBuf, Refusal> {
-        let reason = "A script repeats a simulated run. s saves the recording of a real one";
-        Err(Refusal::Failed(reason.to_owned()))
+impl<S> Tasks for ObservedDesk<S> {}
+
+impl<S: Store> Exports<ObservedWorld> for ObservedDesk<S> {
+    fn share_commands(&mut self, _: Recording<'_>) -> Result<String, FileError> {
+        Err(Unsupported::SharingRealCluster.into())
     }
 
-    fn share(&mut self, _: Recording<'_>) -> Result<String, String> {
-        Err(
-            "A real run is too long for a share code. s saves the recording, and you can share the file"
-                .to_owned(),
-        )
+    fn share_state(&mut self, _: &mut ObservedWorld) -> Result<String, FileError> {
+        Err(Unsupported::SharingRealCluster.into())
     }
 
-    fn export(&mut self, name: &str, scene: &Scene<'_>, size: Size) -> Result<PathBuf, Refusal> {
-        let picture = picture_of(scene, size).map_err(|error| Refusal::Failed(error.to_string()))?;
-        write_picture(&mut self.store, name, &picture)
+    fn script(&mut self, _: &str, _: Recording<'_>, _: Option<Fingerprint>) -> Result<PathBuf, FileError> {
+        Err(Unsupported::ScriptOfRealCluster.into())
+    }
+
+    fn screenshot(&mut self, name: &str, screenshot: &Screenshot<'_>) -> Result<PathBuf, FileError> {
+        write_new(&mut self.store, name, Export::Picture, screenshot.svg)
     }
 }

@@ -11,8 +11,8 @@ use crate::activity::playback::Position;
 use crate::cluster::session::Playable;
 use crate::lessons::{Finding, Part, Slide};
 use crate::state::view::Host;
+use crate::store::files::Files;
 use crate::store::lesson::{LessonFile, Origin};
-use crate::store::open::Files;
 
 /// Time between two reads.
 const INTERVAL: Duration = Duration::from_millis(200);
@@ -47,15 +47,14 @@ impl Editing {
     }
 
     /// Returns a new content once it has been read twice. An editor empties the file before it writes it.
-    fn change<W>(&mut self, library: &Files<W>, wall: Duration) -> Option<Result<String, String>> {
+    fn change<W>(&mut self, files: &dyn Files<W>, wall: Duration) -> Option<Result<String, String>> {
         self.since_read = self.since_read.saturating_add(wall);
-        let Files::Own(library) = library else { return None };
         if self.since_read < INTERVAL {
             return None;
         }
 
         self.since_read = Duration::ZERO;
-        let read = library.lesson_text(&self.name)?;
+        let read = files.lesson_text(&self.name)?.map_err(String::from);
         if read != self.seen {
             (self.seen, self.is_handled) = (read, false);
             return None;
@@ -71,7 +70,7 @@ impl Lecturing {
     pub(super) fn follow_file<W: Playable>(&mut self, cx: &mut Context<'_, W>, wall: Duration) {
         // Another cluster would close the dialog in which the user is typing.
         let editing = self.editing.as_mut().filter(|_| cx.view.overlay.is_none());
-        let Some(text) = editing.and_then(|editing| editing.change(cx.library, wall)) else {
+        let Some(text) = editing.and_then(|editing| editing.change(cx.files, wall)) else {
             return;
         };
 
@@ -85,7 +84,7 @@ impl Lecturing {
         let Some(lesson) = self.lesson.clone() else {
             return Ok(());
         };
-        let talk = cx.library.talk_of(LessonFile { text, ..lesson })?;
+        let talk = cx.files.talk_of(LessonFile { text, ..lesson })?;
 
         let mut playback = self.playback.clone();
         let change = first_change(&playback.scenes, &talk.parts);

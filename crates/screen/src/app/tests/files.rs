@@ -15,19 +15,24 @@ fn overwriting_asks_once() {
         Some(Overlay::Save(dialog)) => dialog.overwrite.clone(),
         _ => None,
     };
-    assert_eq!(overwrite(&keyboard).as_deref(), Some("/memory/mine"));
+    assert_eq!(overwrite(&keyboard).as_deref(), Some("mine"));
     keyboard.press("2 Backspace");
     assert_eq!(overwrite(&keyboard), None, "another name is another question");
     keyboard.press("Enter Enter");
-    assert_eq!(keyboard.toast(), "Saved as /memory/mine");
+    assert_eq!(keyboard.toast(), "Saved as mine");
     keyboard.type_in(":save mine").press("Enter");
-    assert_eq!(overwrite(&keyboard).as_deref(), Some("/memory/mine"));
+    assert_eq!(overwrite(&keyboard).as_deref(), Some("mine"));
 }
 
 #[test]
-fn a_save_that_is_opened_stands_shows_its_notes_and_begins_a_new_record() {
-    let mut keyboard = Keyboard::with_leader(3, 1);
+fn an_opened_save_is_paused_and_has_its_notes_and_its_past() {
+    let mut keyboard = Keyboard::new(3, 1);
+    let scene = r#"(notes: ["Look at it", "Run it"], nodes: 3)"#;
+    keyboard.store.put("start", scene);
+    keyboard.type_in(":open start").press("Enter");
+    keyboard.type_in(":elect 1").press("Enter");
     keyboard.press("n s").type_in("mine").press("Enter").wait(33);
+    let given = commands(&keyboard);
     let then = keyboard.app.scene().snapshot.trace_hash;
     keyboard
         .press("Space")
@@ -40,7 +45,7 @@ fn a_save_that_is_opened_stands_shows_its_notes_and_begins_a_new_record() {
     assert_eq!(scene.view.pace, Pace::Paused);
     assert_eq!(scene.view.notes.steps, ["Look at it", "Run it"].map(Into::into));
     assert_eq!(scene.view.title.as_deref(), Some("mine"));
-    assert!(commands(&keyboard).is_empty());
+    assert_eq!(commands(&keyboard), given);
     keyboard.press("PgDn PgDn");
     assert_eq!(keyboard.app.scene().view.notes.current, 1);
 }
@@ -59,8 +64,8 @@ fn scripts_hold_what_was_done_and_when() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     let at = keyboard.app.scene().snapshot.now;
     keyboard.press("n").type_in(":script homework.ron").press("Enter");
-    let library = keyboard.library.0.borrow();
-    let script = &library.scripts["homework.ron"];
+    let text = keyboard.store.text("homework.ron").unwrap();
+    let script = crate::save::script::Script::parse(&text).unwrap().commands;
     assert_eq!(script.len(), 1);
     assert_eq!(script[0].at, at);
 }
@@ -68,7 +73,7 @@ fn scripts_hold_what_was_done_and_when() {
 #[test]
 fn a_changed_run_is_saved_when_another_one_is_opened() {
     let mut keyboard = Keyboard::with_leader(3, 1);
-    let is_saved = |keyboard: &Keyboard| keyboard.library.0.borrow().saves.contains_key("previous");
+    let is_saved = |keyboard: &Keyboard| keyboard.store.text("previous").is_some();
     keyboard.type_in(":save start").press("Enter");
     keyboard.type_in(":open start").press("Enter");
     assert!(!is_saved(&keyboard), "nothing was changed");
@@ -106,5 +111,5 @@ fn leaving_and_sleeping_are_requests_to_the_owner_of_the_terminal() {
         Some(AppRequest::Leave(Exit::Interrupt)),
         "from anywhere"
     );
-    assert_eq!(keyboard.app.save_last(), Ok("/memory/last".into()));
+    assert_eq!(keyboard.app.save_last(), Ok("last".into()));
 }

@@ -13,20 +13,16 @@ fn a_refused_command_stays_in_its_prompt_to_be_corrected() {
     keyboard.type_in(":restart 2").press("Enter");
     assert_eq!(typed(&keyboard), "restart 2");
     assert!(keyboard.toast().contains("S2 is"), "{}", keyboard.toast());
-    keyboard.press("Backspace Backspace Esc N").type_in("x=1");
-    keyboard.library.0.borrow_mut().forbidden = Some(Command::Propose {
-        to: keyboard
-            .app
-            .scene()
-            .snapshot
-            .leaders()
-            .first()
-            .map(|leader| leader.id),
-        command: "x=1".to_owned(),
-    });
-    keyboard.press("Enter");
+
+    // Without a leader, a write is refused.
+    keyboard
+        .press("Backspace Backspace Esc c N")
+        .type_in("x=1")
+        .press("Enter");
     assert_eq!(typed(&keyboard), "x=1");
-    keyboard.press("Backspace 2 Enter");
+    keyboard.press("Esc").type_in(":restart 4").press("Enter");
+    assert_eq!(typed(&keyboard), "restart 4");
+    keyboard.press("Backspace").type_in("all").press("Enter");
     assert_eq!(keyboard.app.mode(), Mode::Main);
 }
 

@@ -2,9 +2,8 @@
 //! mention.
 
 use super::*;
-use crate::cluster::simulated::NarratedWorld;
-use crate::playground::{HostKind, World};
-use crate::save::{shipped, shipped_names};
+use crate::playground::World;
+use crate::save::shipped_names;
 use crate::state::view::Pace;
 
 /// Maximum time that a note may wait, in wall time. Users give up after this.
@@ -20,16 +19,8 @@ struct Player {
 
 impl Player {
     fn opens(scene: &str) -> Self {
-        let save = shipped(scene).unwrap().unwrap();
-        let world = World::restore(save.image, HostKind::Inline, None).unwrap();
-        let start = Start {
-            is_paused: true,
-            title: save.title,
-            notes: save.notes,
-            ..Start::default()
-        };
         Self {
-            keyboard: Keyboard::at(NarratedWorld::from_here(world), start),
+            keyboard: Keyboard::opens(scene),
             scene: scene.to_owned(),
         }
     }

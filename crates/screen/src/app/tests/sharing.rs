@@ -2,46 +2,29 @@
 
 use super::*;
 use crate::cluster::session::Recording;
+use crate::state::opening::Opening;
 use crate::types::VirtualTime;
 
 #[test]
 fn y_puts_a_code_into_the_clipboard_and_words_put_it_into_a_file() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     keyboard.press("n y");
-    assert_eq!(
-        keyboard.app.take_request(),
-        Some(AppRequest::Copy("code of 1".to_owned()))
-    );
+    let Some(AppRequest::Copy(code)) = keyboard.app.take_request() else {
+        panic!("{}", keyboard.toast())
+    };
     assert!(
         keyboard.toast().contains("raft-play --share"),
         "{}",
         keyboard.toast()
     );
-    assert_eq!(
-        keyboard.app.shared(),
-        Some("code of 1"),
-        "told on leaving as well"
-    );
+    assert_eq!(keyboard.app.shared(), Some(&*code), "told on leaving as well");
     keyboard.type_in(":share run.txt").press("Enter");
     assert_eq!(keyboard.app.take_request(), None);
-    let library = keyboard.library.0.borrow();
-    assert_eq!(library.texts["run.txt"], "code of 1\n");
-}
+    assert_eq!(keyboard.store.text("run.txt"), Some(format!("{code}\n")));
 
-#[test]
-fn a_run_that_no_code_has_room_for_is_shared_from_here_on() {
-    let mut keyboard = Keyboard::with_leader(3, 1);
-    keyboard.library.0.borrow_mut().is_crowded = true;
-    keyboard.press("y");
-    assert_eq!(
-        keyboard.app.take_request(),
-        Some(AppRequest::Copy("code of a moment".to_owned()))
-    );
-    assert!(
-        keyboard.toast().contains("the code begins at this moment"),
-        "{}",
-        keyboard.toast()
-    );
+    let mut receiver = Keyboard::showing(Opening::Code(code));
+    receiver.app.catch_up();
+    assert_eq!(commands(&receiver), commands(&keyboard));
 }
 
 /// A share code repeats the whole run. Its receiver can continue the run and go back in time.
@@ -92,50 +75,56 @@ fn what_can_not_be_done_again_or_takes_for_ever_is_refused() {
 
 #[test]
 fn a_task_lets_some_things_be_done_and_others_not() {
-    let mut keyboard = Keyboard::with_leader(3, 1);
-    let leader = leader(&keyboard);
-    keyboard.library.0.borrow_mut().forbidden = Some(Command::Crash(leader));
-    keyboard.press("c");
-    assert_eq!(keyboard.toast(), "that is forbidden here");
-    assert!(commands(&keyboard).is_empty() && keyboard.app.scene().snapshot.leaders().len() == 1);
-    let command = "x=1".to_owned();
-    let to = Some(leader);
-    keyboard.library.0.borrow_mut().forbidden = Some(Command::Propose { to, command });
-    keyboard.press("n");
-    assert_eq!(keyboard.toast(), "that is forbidden here");
-    keyboard.press("C");
-    assert_eq!(commands(&keyboard), [Command::CutPower(leader)]);
-    keyboard.type_in(":grade").press("Enter");
+    let mut keyboard = Keyboard::opens("task two-down");
+    keyboard.type_in(":isolate 1").press("Enter");
     assert!(
-        keyboard.toast().starts_with("1 commands until"),
+        keyboard.toast().contains("does not allow"),
         "{}",
         keyboard.toast()
     );
-    keyboard
-        .type_in(":answer 2 because it has a majority")
-        .press("Enter");
-    let library = keyboard.library.0.borrow();
-    assert_eq!(library.answers[&2], "because it has a majority");
+    assert!(commands(&keyboard).is_empty());
+
+    keyboard.press("Esc").type_in(":crash 1").press("Enter");
+    assert_eq!(commands(&keyboard), [Command::Crash(NodeId::new(1))]);
+
+    keyboard.type_in(":answer 2 it waits").press("Enter");
+    keyboard.type_in(":answer 3 none").press("Enter");
+    assert_eq!(
+        keyboard.toast(),
+        "There is no question 3. The questions are 1 to 2"
+    );
+    let assignment = keyboard.app.scene().view.assignment.as_ref().unwrap();
+    assert_eq!(assignment.questions[1].answer, "it waits");
 }
 
 #[test]
 fn a_diagram_is_of_a_stretch_or_of_what_led_here() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     let now = keyboard.app.scene().snapshot.now;
-    keyboard.type_in(":lamport a.svg").press("Enter");
-    keyboard.type_in(":lamport a.svg 0.1..0.25").press("Enter");
-    keyboard.type_in(":spacetime a.svg 0.1s..9999").press("Enter");
     let at = |millis: u64| VirtualTime::from_nanos(millis * 1_000_000);
     let recent = VirtualTime::from_nanos(now.nanos() - 300_000_000);
-    let expected = [(recent, now), (at(100), at(250)), (at(100), now)];
-    assert_eq!(keyboard.library.0.borrow().drawn, expected);
+    for (file, stretch, from, to) in [
+        ("b.svg", "", recent, now),
+        ("c.svg", "0.1..0.25", at(100), at(250)),
+        ("d.svg", "0.1s..9999", at(100), now),
+    ] {
+        keyboard
+            .type_in(&format!(":lamport {file} {stretch}"))
+            .press("Enter");
+        assert_eq!(
+            keyboard.toast(),
+            format!("The diagram of {from} to {to} is in {file}")
+        );
+        assert!(keyboard.store.text(file).unwrap().contains(">S3<"));
+    }
+
     keyboard.type_in(":lamport a.svg 9998..9999").press("Enter");
     assert!(
         keyboard.toast().contains("is in the future"),
         "{}",
         keyboard.toast()
     );
-    assert_eq!(keyboard.library.0.borrow().drawn.len(), 3);
+    assert_eq!(keyboard.store.text("a.svg"), None);
 }
 
 #[test]
@@ -178,21 +167,24 @@ fn words_behind_a_key_are_run_or_say_what_is_wrong() {
 /// The preview in the dialog belongs to the selected save.
 #[test]
 fn the_open_dialog_tells_what_the_chosen_save_holds() {
-    let mut keyboard = Keyboard::with_leader(3, 1);
-    keyboard
-        .type_in(":save alpha")
-        .press("Enter")
-        .type_in(":save beta")
-        .press("Enter o");
+    let mut keyboard = Keyboard::new(3, 1);
+    keyboard.store.put("alpha", r#"(notes: ["The first"], nodes: 1)"#);
+    keyboard.store.put("beta", "(nodes: 2)");
+    keyboard.press("o");
+
+    let alpha = ["1 node · term 0 · no leader · at 0.000 s · 1 note", "The first"];
     let preview = |keyboard: &Keyboard| match &keyboard.app.scene().view.overlay {
         Some(Overlay::Open(dialog)) => dialog.preview.clone(),
         _ => panic!("the dialog is open"),
     };
-    assert_eq!(preview(&keyboard), ["what alpha holds"]);
+    assert_eq!(preview(&keyboard), alpha);
     keyboard.press("↓");
-    assert_eq!(preview(&keyboard), ["what beta holds"]);
+    assert_eq!(
+        preview(&keyboard),
+        ["2 nodes · term 0 · no leader · at 0.000 s · 0 notes"]
+    );
     keyboard.type_in("alp");
-    assert_eq!(preview(&keyboard), ["what alpha holds"]);
+    assert_eq!(preview(&keyboard), alpha);
     keyboard.type_in("zzz");
     assert_eq!(preview(&keyboard), Vec::<String>::new());
 }

@@ -188,7 +188,7 @@ fn the_screen_offers_only_what_is_possible() {
         ..Start::default()
     };
     let world = ObservedWorld::recorded(recording());
-    let mut app = App::new(world, Box::new(desk), start);
+    let mut app = crate::app::start::observing(world, desk, start);
     let all = keymap::help();
     for (servers, proposes) in [(Servers::Live, true), (Servers::Recorded, false)] {
         let keys = keymap::help_for(servers);

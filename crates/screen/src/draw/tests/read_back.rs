@@ -10,14 +10,12 @@ use ratatui::layout::Rect;
 
 use super::reader::{Row, Screen};
 use super::screen;
-use crate::app::Start;
-use crate::cluster::simulated::NarratedWorld;
 use crate::course::Course;
 use crate::describe::beginner::Vocabulary;
 use crate::draw::theme::ascii;
 use crate::export::picture;
-use crate::playground::{Condition, HostKind, NodeView, Place, RoleView, Snapshot, World};
-use crate::save::{shipped, shipped_names};
+use crate::playground::{Condition, NodeView, Place, RoleView, Snapshot};
+use crate::save::shipped_names;
 use crate::state::action::Action;
 use crate::state::course::Panel;
 use crate::state::view::{Scene, ThemeName, View};
@@ -348,8 +346,7 @@ fn a_lagging_server_keeps_its_entries_and_a_difference_its_column() {
 #[test]
 fn each_included_scene_is_read_back() {
     for (place, name) in shipped_names().enumerate() {
-        let world = World::restore(shipped(name).unwrap().unwrap().image, HostKind::Inline, None);
-        let keyboard = Keyboard::at(NarratedWorld::from_here(world.unwrap()), Start::default());
+        let keyboard = Keyboard::opens(name);
         let scene = keyboard.app.scene();
         for (presents, size) in [(false, SIZES[place % 2]), (true, SIZES[0])] {
             let view = View {

@@ -169,7 +169,7 @@ impl Row {
         Self {
             id: line.ordinal,
             decided_by: line.ordinal,
-            sentence: choose(of_event(line, &meaning.fact), true),
+            sentence: choose(of_event(line, meaning), true),
             weight: weight(line.weight, line),
             part: 0,
             is_shared: false,

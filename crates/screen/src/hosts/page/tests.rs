@@ -5,26 +5,10 @@ use proptest::strategy::ValueTree;
 use proptest::test_runner::TestRunner;
 
 use super::*;
-use crate::app::Start;
-use crate::cluster::simulated::NarratedWorld;
 use crate::machine::KeyValue;
 use crate::playground::{Command, Condition, HostKind, RoleView, Settings, World, WorldOptions};
-use crate::save::shipped;
 use crate::testing::Keyboard;
 use crate::types::Term;
-
-/// Opens a built-in scene, paused.
-fn scene(name: &str) -> Keyboard {
-    let save = shipped(name).unwrap().unwrap();
-    let world = World::restore(save.image, HostKind::Inline, None).unwrap();
-    let start = Start {
-        is_paused: true,
-        title: save.title,
-        notes: save.notes,
-        ..Start::default()
-    };
-    Keyboard::at(NarratedWorld::from_here(world), start)
-}
 
 fn json(value: &impl Serialize) -> String {
     serde_json::to_string(value).unwrap()
@@ -99,7 +83,7 @@ fn the_same_moment_looks_the_same_when_it_is_visited_again() {
 /// Figure 8 (c): the entry is on three disks, but is not committed (§5.4.2).
 #[test]
 fn disks_that_hold_an_entry_are_told_apart_from_acknowledged_copies() {
-    let keyboard = scene("figure-8");
+    let keyboard = Keyboard::opens("figure-8");
     let stage = keyboard.app.stage(None);
     let leader = stage.servers.iter().find(|server| server.role == Role::Leader);
     let pending = leader.unwrap().pending.as_ref().unwrap();
@@ -193,7 +177,7 @@ fn a_committed_entry_stays_committed_if_no_running_server_knows_it() {
 /// The successor of a superseded leader crashes. Only its entry is committed.
 #[test]
 fn an_entry_of_a_superseded_leader_is_not_drawn_as_committed() {
-    let mut keyboard = scene("minority-leader");
+    let mut keyboard = Keyboard::opens("minority-leader");
     let committed = |stage: &Stage| -> Vec<Vec<u64>> {
         let of = |server: &Server| {
             let cells = server.log.iter().filter(|cell| cell.is_committed);

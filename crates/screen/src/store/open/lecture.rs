@@ -1,13 +1,15 @@
 //! From a lecture, a lesson or a save with bookmarks to slides.
 
-use super::{Files, Found, Purpose, Starts};
+use super::{Found, Purpose, Starts};
+use crate::cluster::details::labels_of;
 use crate::cluster::session::Playable;
 use crate::lecture::{Lecture, LectureScene, notes_of};
 use crate::lesson::LectureNote;
 use crate::lessons::{Finding, First, Lesson, Part, has_marks, write_lesson};
 use crate::state::opening::Opening;
+use crate::store::error::FileError;
+use crate::store::files::{Files, Opened, Source};
 use crate::store::lesson::{self, LessonFile, Origin};
-use crate::store::library::{Library, Opened};
 
 /// A lecture or a lesson that is ready to begin.
 pub(crate) struct Talk {
@@ -23,27 +25,27 @@ pub(crate) struct Talk {
 /// Opens a part, as it last began within its first `played` slides.
 pub(crate) fn open_part<W: Playable>(
     source: &impl Starts,
-    library: &mut dyn Library<W>,
+    files: &mut dyn Files<W>,
     parts: &[Part],
     (part, played): (usize, usize),
-) -> Result<Opened<W>, String> {
+) -> Result<Opened<W>, FileError> {
     let Some(beginning) = parts[part].beginning_after(played) else {
-        return source.open(library, part, played);
+        return source.open(files, part, played);
     };
 
-    let mut opened = library.open_state(beginning.start.save.clone())?;
-    crate::cluster::details::label(&mut opened.world, beginning.start.labels.clone());
+    let start = &beginning.start;
+    let mut opened = files.open(Source::state(start.save.clone(), start.labels.clone()))?;
     opened.title = Some(parts[part].title.clone());
     Ok(opened)
 }
 
-impl<W: Playable> Files<W> {
+impl<W: Playable> dyn Files<W> + '_ {
     /// Opens a lecture at the numbers of a scene and a note.
     pub(crate) fn find_lecture(
         &mut self,
         lecture: Lecture,
         from: (usize, usize),
-    ) -> Result<Found<W>, String> {
+    ) -> Result<Found<W>, FileError> {
         let parts = lecture.scenes.iter().map(|scene| self.part_of(&lecture, scene));
         let talk = Talk {
             parts: parts.collect::<Result<_, _>>()?,
@@ -56,7 +58,7 @@ impl<W: Playable> Files<W> {
         self.find_talk(talk, opening)
     }
 
-    fn part_of(&mut self, lecture: &Lecture, scene: &LectureScene) -> Result<Part, String> {
+    fn part_of(&mut self, lecture: &Lecture, scene: &LectureScene) -> Result<Part, FileError> {
         let opened = self
             .peek(&lecture.source_of(scene))
             .or_else(|_| self.peek(&scene.name));
@@ -67,11 +69,11 @@ impl<W: Playable> Files<W> {
         if let Some(past) = opened.world.replace_past(None).filter(has_marks) {
             let written = write_lesson(
                 &past,
-                crate::cluster::details::labels_of(&mut opened.world).as_ref(),
+                labels_of(&mut opened.world).as_ref(),
                 &scene.name,
                 First::Start,
             );
-            let lesson = lesson::read_written(&written.map_err(|error| error.to_string())?, &scene.name)?;
+            let lesson = lesson::read_written(&written?, &scene.name).map_err(FileError::Invalid)?;
             return Ok(lesson
                 .parts
                 .into_iter()
@@ -89,16 +91,16 @@ impl<W: Playable> Files<W> {
         Ok(Part::of(title, notes))
     }
 
-    pub(super) fn find_lesson(&mut self, file: LessonFile, opening: Opening) -> Result<Found<W>, String> {
+    pub(super) fn find_lesson(&mut self, file: LessonFile, opening: Opening) -> Result<Found<W>, FileError> {
         let talk = self.talk_of(file)?;
         self.find_talk(talk, opening)
     }
 
     /// Rehearses a lesson.
-    pub(crate) fn talk_of(&self, file: LessonFile) -> Result<Talk, String> {
-        let (name, lesson) = match (&file.origin, self) {
-            (Origin::Name(name), Self::Own(library)) => (name.clone(), library.read_lesson(name, &file.text)),
-            _ => ("this lesson".to_owned(), lesson::read_shared(&file.text)),
+    pub(crate) fn talk_of(&self, file: LessonFile) -> Result<Talk, FileError> {
+        let (name, lesson) = match &file.origin {
+            Origin::Name(name) => (name.clone(), self.read_lesson(name, &file.text)),
+            Origin::Code(_) => ("this lesson".to_owned(), lesson::read_shared(&file.text)),
         };
         lesson::check(&lesson, &name)?;
 
@@ -126,7 +128,7 @@ impl<W: Playable> Files<W> {
         })
     }
 
-    fn find_talk(&mut self, mut talk: Talk, opening: Opening) -> Result<Found<W>, String> {
+    fn find_talk(&mut self, mut talk: Talk, opening: Opening) -> Result<Found<W>, FileError> {
         let (scene, note) = match opening {
             Opening::Lecture(_, from) => talk.lecture.position_of(from),
             _ => (1, 1),
@@ -134,20 +136,19 @@ impl<W: Playable> Files<W> {
         talk.at = (scene.saturating_sub(1), note.saturating_sub(1));
 
         let Some(Part { title, slides, .. }) = talk.parts.get(talk.at.0) else {
-            let count = match talk.parts.len() {
-                1 => "1 scene".to_owned(),
-                count => format!("{count} scenes"),
-            };
-            return Err(format!("The lecture has {count}. There is no scene {scene}."));
+            let count = talk.parts.len();
+            return Err(FileError::NoSuchScene { scene, count });
         };
         if talk.at.1 >= slides.len() {
-            let count = slides.len();
-            return Err(format!(
-                "Scene {scene}, {title}, has {count} notes. There is no note {note}."
-            ));
+            return Err(FileError::NoSuchNote {
+                scene,
+                title: title.clone(),
+                note,
+                count: slides.len(),
+            });
         }
 
-        let opened = open_part(&talk.lecture, &mut **self, &talk.parts, talk.at)?;
+        let opened = open_part(&talk.lecture, self, &talk.parts, talk.at)?;
         Ok(Found {
             purpose: Purpose::Lecture(Box::new(talk)),
             ..Found::plain(opened, opening)
@@ -156,19 +157,20 @@ impl<W: Playable> Files<W> {
 }
 
 /// A name that is no scene can be a mistyped lecture.
-fn with_lectures(reason: String, lecture: &Lecture) -> String {
-    let names: Vec<&str> = crate::lecture::shipped_names().collect();
-    match &lecture.scenes[..] {
-        [scene] if scene.name == lecture.name => {
-            match crate::nearest::nearest(&scene.name, names.iter().copied()) {
-                Some(near) => format!("there is no such lecture. Did you mean `{near}`?"),
-                None => format!(
-                    "{}. The included lectures are {}",
-                    reason.trim_end_matches('.'),
-                    names.join(", ")
-                ),
-            }
-        }
-        _ => reason,
+fn with_lectures(error: FileError, lecture: &Lecture) -> FileError {
+    let [scene] = &lecture.scenes[..] else {
+        return error;
+    };
+    if scene.name != lecture.name {
+        return error;
+    }
+
+    let known: Vec<&str> = crate::lecture::shipped_names().collect();
+    match crate::nearest::nearest(&scene.name, known.iter().copied()) {
+        Some(near) => FileError::MistypedLecture(near.to_owned()),
+        None => FileError::UnknownLecture {
+            cause: Box::new(error),
+            known,
+        },
     }
 }

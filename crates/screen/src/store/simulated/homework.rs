@@ -12,7 +12,8 @@ use crate::save::scalar::neutralised;
 use crate::save::script::Script;
 use crate::save::{DocumentError, Save, UNFINISHED};
 use crate::state::assignment::{Asked, Assignment};
-use crate::store::library::Repeat;
+use crate::store::error::TaskError;
+use crate::store::files::Repeat;
 
 /// Maximum number of automatic saves for the same task and student.
 const ATTEMPTS_MOST: u32 = 9;
@@ -166,7 +167,7 @@ impl Homework {
         }
     }
 
-    pub(super) fn has_answers(&self) -> bool {
+    pub(crate) fn has_answers(&self) -> bool {
         self.answers.iter().any(|answer| !answer.is_empty())
     }
 
@@ -189,7 +190,7 @@ impl Homework {
     }
 
     /// Refuses once to replace a solution by one with fewer commands or answers.
-    pub(super) fn confirm_replacing(&mut self, earlier: &Script, new: &Script) -> Result<(), String> {
+    pub(super) fn confirm_replacing(&mut self, earlier: &Script, new: &Script) -> Result<(), TaskError> {
         let size = |script: &Script| {
             let answers = script.answers.iter().filter(|answer| !answer.is_empty());
             (script.commands.len(), answers.count())
@@ -204,9 +205,7 @@ impl Homework {
         } else {
             (("answers", had.1), has.1)
         };
-        Err(format!(
-            "Not saved: the solution in the file has more {what} than this one, {had} against {has}. To replace it, do this again"
-        ))
+        Err(TaskError::SmallerSolution { what, had, has })
     }
 
     /// Grades the solution.

@@ -1,13 +1,13 @@
 //! Turns a saved run into the current cluster, and back.
 
-use super::{Desk, Homework, MachineStore, Simulated, Store};
-use crate::cluster::session::{Playable, REPLAY_MOST};
+use super::{Desk, Homework, Store};
+use crate::cluster::details::Details as _;
+use crate::cluster::session::Playable;
 use crate::cluster::simulated::NarratedWorld;
-use crate::machine::KeyValue;
-use crate::played;
-use crate::save::share::{Begun, Shared};
+use crate::machine::Inspect;
+use crate::save::share::Begun;
 use crate::save::{self, Fingerprint, Past, Save, SavedRun};
-use crate::store::library::Opened;
+use crate::store::error::FileError;
 
 /// Returns the run to show, with its title and notes, and the task that it continues.
 pub fn continued(run: SavedRun) -> Result<(SavedRun, Option<Homework>), String> {
@@ -38,43 +38,28 @@ pub fn continued(run: SavedRun) -> Result<(SavedRun, Option<Homework>), String> 
 }
 
 impl<S: Store> Desk<S> {
-    /// Opens a save that was loaded by this name. If it is a task, the user continues it.
-    ///
-    /// # Errors
-    ///
-    /// Returns a message for the user if the save can't be opened.
-    pub fn open_save(&mut self, save: Save, name: &str) -> Result<Opened<NarratedWorld<KeyValue>>, String> {
-        self.open_run(save.into(), name)
-    }
-
-    /// Opens a run that was loaded by this name. The screen recovers its past. If it is a task, the
-    /// user continues it.
-    ///
-    /// # Errors
-    ///
-    /// Returns a message for the user if the run can't be opened.
-    pub fn open_run(&mut self, run: SavedRun, name: &str) -> Result<Opened<NarratedWorld<KeyValue>>, String> {
-        self.continue_run(run, name)
-    }
-}
-
-impl<S: MachineStore> Desk<S> {
-    pub(super) fn continue_run(&mut self, run: SavedRun, name: &str) -> Result<Opened<Simulated<S>>, String> {
-        let labels = run.__private_labels.clone();
-        let (SavedRun { save, past, .. }, task) = continued(run)?;
-        let mut opened = if let Some(homework) = task {
-            self.open_task(save, homework)?
-        } else {
-            let begun = Begun::of(name, &save);
-            self.show(save, (begun, format!("{} run {name}", played().program)), None)?
-        };
-        opened.world.replace_past(past);
-        crate::cluster::details::label(&mut opened.world, labels);
-        Ok(opened)
+    /// Returns the state of the cluster, with its title, and with its notes or its solution.
+    pub(super) fn save_of<M: Inspect + Default>(
+        &self,
+        world: &mut NarratedWorld<M>,
+    ) -> Result<Save, FileError> {
+        let solution = self.task.as_ref().map(|homework| Box::new(homework.solution()));
+        // The notes of a task follow from the task.
+        let notes = solution.is_none().then(|| self.notes.clone());
+        Ok(Save {
+            title: self.title.clone(),
+            notes: notes.unwrap_or_default(),
+            image: world.world_mut().image()?,
+            then: world.agenda().cloned().collect(),
+            solution,
+        })
     }
 
     /// Returns the cluster, with the past that the screen has attached to it.
-    pub(super) fn run_of(&self, world: &mut Simulated<S>) -> Result<SavedRun, String> {
+    pub(super) fn run_of<M: Inspect + Default>(
+        &self,
+        world: &mut NarratedWorld<M>,
+    ) -> Result<SavedRun, FileError> {
         let (mut save, mut past) = (self.save_of(world)?, world.replace_past(None));
         match (&mut past, &self.task) {
             (Some(past), None) => {
@@ -95,23 +80,7 @@ impl<S: MachineStore> Desk<S> {
         }
 
         let mut run = SavedRun::new(save, past);
-        run.__private_labels = crate::cluster::details::labels_of(world);
+        run.__private_labels = world.labels().cloned();
         Ok(run)
-    }
-
-    /// Returns the share code of the cluster. If its state is too large, the code has only a
-    /// fingerprint of it.
-    pub(super) fn code_of(&self, world: &mut Simulated<S>) -> Option<String> {
-        let run = self.run_of(world).ok()?;
-        run.code().ok().or_else(|| {
-            let past = run.past.filter(|_| run.save.image.next_ordinal <= REPLAY_MOST)?;
-            let script = past.script().reaching(Fingerprint::of(&world.snapshot()));
-            Shared {
-                begun: past.start?,
-                script,
-            }
-            .code()
-            .ok()
-        })
     }
 }

@@ -1,15 +1,24 @@
 //! Tasks on the screen, with saves in a real folder: an unfinished task is never lost.
 
+use std::path::Path;
 use std::time::Duration;
 
+use super::homework::briefing;
 use super::*;
 use crate::app::{App, Start};
 use crate::cluster::speed::Speed;
-use crate::save::{self, Shelf, UNFINISHED};
+use crate::homework::TaskText;
+use crate::machine::KeyValue;
+use crate::playground::Command;
+use crate::save::share::Shared;
+use crate::save::{Shelf, UNFINISHED};
 use crate::state::action::Action;
+use crate::state::opening::Opening;
 use crate::state::overlay::Overlay;
+use crate::state::overlay::TaskProgress;
 use crate::state::view::Pace;
-use crate::types::NodeId;
+use crate::store::begin::blank_desk;
+use crate::types::{NodeId, VirtualTime};
 
 type Screen = App<NarratedWorld<KeyValue>>;
 
@@ -32,52 +41,33 @@ impl Home {
         self.0.path().join(name).display().to_string()
     }
 
-    /// Starts the program like `raft-play --task NAME`, or like `--load NAME`.
-    fn starts(&self, task: Option<Homework>, save: Save) -> Screen {
-        let student = task.as_ref().and_then(|task| task.student().map(str::to_owned));
+    /// Starts a screen without a history of work, so that the desk makes the automatic saves.
+    fn starts(&self, opening: Opening, student: Option<&str>) -> Screen {
         let desk = Desk {
-            store: self.shelf(),
-            host: HostKind::Inline,
-            title: save.title.clone(),
-            notes: save.notes.clone(),
-            headless: String::new(),
-            task,
-            student,
-            begun: Begun::of("", &save),
-            programs: None,
-            watcher: Watcher::default(),
+            student: student.map(str::to_owned),
+            ..blank_desk(self.shelf(), HostKind::Inline)
         };
-        let Opened { world, title, notes } = opened(save, HostKind::Inline).unwrap();
         let start = Start {
             is_paused: true,
             speed: Some(Speed::Times {
                 numerator: 1,
                 denominator: 1,
             }),
-            title,
-            notes,
             ..Start::default()
         };
-        let mut app = App::new(world, Box::new(desk), start);
+        let mut app = App::showing(opening, (desk, None), None, start).unwrap();
         app.catch_up();
         app
     }
 
+    /// Starts the program like `raft-play --task NAME`.
     fn begins(&self, task: &str, student: Option<&str>) -> Screen {
-        let task = Homework::named(task, student).unwrap();
-        let start = task.start();
-        self.starts(Some(task), start)
+        self.starts(Opening::Task(TaskText::named(task).unwrap()), student)
     }
 
+    /// Starts the program like `raft-play --load NAME`.
     fn loads(&self, name: &str) -> Screen {
-        let save = Store::load(&self.shelf(), name).unwrap();
-        match Homework::saved_in(&save).unwrap() {
-            Some(task) => {
-                let start = task.start();
-                self.starts(Some(task), start)
-            }
-            None => self.starts(None, save),
-        }
+        self.starts(Opening::Name(name.to_owned()), None)
     }
 }
 
@@ -150,8 +140,7 @@ fn a_task_survives_a_break_and_other_clusters() {
     );
     check_continued(&mut home.loads("last"), left);
 
-    let other = save::parse("(nodes: 3)", "other").unwrap();
-    let mut other = home.starts(None, other);
+    let mut other = home.starts(Opening::New(Some(3), Some(1)), None);
     run(&mut other, 1);
     other.save_last().unwrap();
     assert!(home.loads("last").scene().snapshot.nodes.len() == 3);
@@ -259,8 +248,7 @@ fn a_save_contains_the_task_of_a_teacher() {
     };
     let task = Homework::saved_in(&save).unwrap().expect("a task");
     assert_eq!((task.student(), task.task.title.as_str()), (Some("anna"), "Mine"));
-    let start = task.start();
-    assert_eq!(hash(&home.starts(Some(task), start)), hash(&app));
+    assert_eq!(hash(&home.starts(Opening::Code(code), None)), hash(&app));
 }
 
 #[test]
@@ -314,10 +302,7 @@ fn every_task_that_a_student_opens_is_the_own_variant() {
     let home = Home::new();
     let mut app = home.begins("two-down", Some("anna"));
     app.update(Action::Open("task grow".to_owned()));
-    let own = tasks::TaskText::named("grow")
-        .unwrap()
-        .task(Some("anna"))
-        .unwrap();
+    let own = TaskText::named("grow").unwrap().task(Some("anna")).unwrap();
     assert_eq!(app.scene().view.notes.steps, briefing(&own));
     assert_eq!(
         app.scene().snapshot.trace_hash,

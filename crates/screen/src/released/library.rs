@@ -1,4 +1,4 @@
-//! File access. The user interface reads and writes files only through this trait.
+//! The released interface to files.
 
 use std::path::PathBuf;
 
@@ -7,15 +7,19 @@ use crate::cluster::session::Recording;
 use crate::export::animation::Shot;
 use crate::lecture::{Lecture, SpeakerNotes};
 use crate::lesson::CommandKind;
-use crate::playground::{Command, TimedCommand};
+use crate::playground::Command;
 use crate::save::{Fingerprint, Past, Save, SavedRun};
 use crate::state::action::Size;
 use crate::state::assignment::Assignment;
 use crate::state::overlay::TaskProgress;
 use crate::state::view::{OpenRow, Scene};
+use crate::store::error::FileError;
+use crate::store::files::{self, Repeat};
+use crate::store::host::{Overwrite, Refusal};
 use crate::types::VirtualTime;
 
 /// A store of saves, which also writes other files.
+#[deprecated = "implement `Store`, and pass a `Desk` to `App::showing`"]
 pub trait Library<W> {
     /// Returns the saves that can be opened.
     fn list(&self) -> Vec<OpenRow>;
@@ -297,21 +301,9 @@ pub trait Library<W> {
     fn export(&mut self, name: &str, scene: &Scene<'_>, size: Size) -> Result<PathBuf, Refusal>;
 }
 
-/// A recorded run that must be repeated.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Repeat {
-    /// The commands, in order of time.
-    pub commands: Vec<TimedCommand>,
-    /// The time at which the run ended.
-    pub until: VirtualTime,
-    /// The number of events that had been executed at that time.
-    pub events: u32,
-    /// The time to go back to after that. `None` stays at the end.
-    pub back_to: Option<VirtualTime>,
-}
-
 /// An opened save.
 #[derive(Debug)]
+#[deprecated = "`App::showing` and `App::open` open clusters"]
 pub struct Opened<W> {
     /// The cluster.
     pub world: W,
@@ -321,20 +313,31 @@ pub struct Opened<W> {
     pub notes: Vec<crate::lesson::Step>,
 }
 
-/// Whether an existing file can be replaced.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Overwrite {
-    /// The file is replaced.
-    Yes,
-    /// The call fails if the file exists.
-    No,
+impl<W> From<files::Opened<W>> for Opened<W> {
+    fn from(
+        files::Opened {
+            world, title, notes, ..
+        }: files::Opened<W>,
+    ) -> Self {
+        Self { world, title, notes }
+    }
 }
 
-/// Why a file was not written. No file was changed.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Refusal {
-    /// The file exists.
-    Exists(PathBuf),
-    /// Another reason, as a message for the user.
-    Failed(String),
+impl<W> From<Opened<W>> for files::Opened<W> {
+    fn from(Opened { world, title, notes }: Opened<W>) -> Self {
+        Self {
+            title,
+            notes,
+            ..Self::bare(world)
+        }
+    }
+}
+
+impl From<FileError> for Refusal {
+    fn from(error: FileError) -> Self {
+        match error {
+            FileError::Exists(path) => Self::Exists(path),
+            other => Self::Failed(other.to_string()),
+        }
+    }
 }

@@ -1,12 +1,21 @@
-//! The released ways to open something. All of them lead to [`App::open`].
+//! The released ways to create an application, and to open something in it.
 
-use super::App;
+use super::adapter::Adapter;
+use super::library::Library;
+use super::owner::Owner;
+use crate::app::{App, Start};
 use crate::cluster::session::Playable;
 use crate::lecture::Lecture;
 use crate::possible::State;
 use crate::state::opening::Opening;
 
 impl<W: Playable> App<W> {
+    /// Creates an application that shows this world.
+    #[deprecated = "use `showing`"]
+    pub fn new(world: W, library: Box<dyn Library<W>>, start: Start) -> Self {
+        Self::playing(world, Owner::of_adapter(Adapter(library)), start)
+    }
+
     /// Begins a lecture in presenter mode, at a note of a scene. Both are numbers from 1.
     ///
     /// # Errors
@@ -14,7 +23,7 @@ impl<W: Playable> App<W> {
     /// Returns a message for the user if a scene can't be opened, or if there is no such note.
     #[deprecated = "use `open`"]
     pub fn begin_lecture(&mut self, lecture: Lecture, from: (usize, usize)) -> Result<(), String> {
-        self.replace(|library| library.find_lecture(lecture, from), None)
+        self.replace(|files| files.find_lecture(lecture, from), None)
     }
 
     /// Begins the course at a chapter and a step, both from 1. `None` continues from the stored progress.
@@ -36,7 +45,7 @@ impl<W: Playable> App<W> {
     /// Returns a message for the user if the number is 0.
     #[deprecated = "use `open`"]
     pub fn begin_quiz(&mut self, seed: Option<u64>, count: usize) -> Result<(), String> {
-        let seed = seed.unwrap_or(self.session.snapshot().seed);
+        let seed = seed.unwrap_or(self.scene().snapshot.seed);
         self.open(Opening::Quiz(Some(crate::quiz::Plan::first(seed)), count))
     }
 

@@ -1,0 +1,73 @@
+//! An exported picture and a recording show what the screen shows.
+
+use super::*;
+use crate::export::screenshot;
+use crate::state::action::Size;
+
+const SIZE: Size = Size {
+    width: 120,
+    height: 36,
+};
+
+fn does(keyboard: &mut Keyboard, lines: &str) {
+    keyboard.app.update(Action::Resize(SIZE));
+    for line in lines.split("; ") {
+        keyboard.app.update(Action::Words(line.to_owned()));
+        let toast = keyboard.app.scene().view.toast.as_ref();
+        assert!(!toast.is_some_and(|toast| toast.is_error), "{line}: {toast:?}");
+    }
+}
+
+/// Exports the screen, and checks that the file is the picture of the terminal.
+fn exported(keyboard: &mut Keyboard) -> String {
+    does(keyboard, "export picture.svg");
+    keyboard.app.view.toast = None;
+
+    let app = &keyboard.app;
+    let shown = screenshot::svg(SIZE, app.view.theme, |canvas| app.draw(&app.keys(), canvas));
+    assert_eq!(keyboard.store.text("picture.svg").as_ref(), Some(&shown));
+    shown
+}
+
+fn recorded(keyboard: &mut Keyboard) -> String {
+    let now = keyboard.app.scene().snapshot.now;
+    does(keyboard, &format!("record film.cast 0..{now} steps"));
+    keyboard.store.text("film.cast").unwrap()
+}
+
+#[test]
+fn pictures_show_the_fault_of_one_disk() {
+    let mut keyboard = Keyboard::new(3, 1);
+    does(&mut keyboard, "disk 2 50..80; elect 1; wait 100ms");
+
+    assert!(exported(&mut keyboard).contains("50–80"));
+    assert!(
+        recorded(&mut keyboard).matches("50–80").count() > 1,
+        "the Story alone names it once"
+    );
+}
+
+#[test]
+fn pictures_show_the_heading_of_a_lesson() {
+    let mut keyboard = Keyboard::new(3, 1);
+    let lesson = "# Raft\n\n## Quorums\n\n```raft\nnodes 3\nelect 1\nwait 50ms\n```\n\nLook.\n";
+    keyboard.store.put("talk.md", lesson);
+    does(&mut keyboard, "open talk.md");
+    keyboard.press("PgDn").wait(5_000);
+
+    assert!(exported(&mut keyboard).contains("Quorums"));
+    assert!(recorded(&mut keyboard).contains("Quorums"));
+}
+
+#[test]
+fn a_picture_of_a_comparison_shows_the_requests_of_both_branches() {
+    let mut keyboard = Keyboard::new(3, 1);
+    does(
+        &mut keyboard,
+        "elect 1; write first=1; wait 100ms; undo; write second=2; wait 100ms",
+    );
+    does(&mut keyboard, "compare main");
+
+    let picture = exported(&mut keyboard);
+    assert!(picture.contains("Comparison") && picture.contains("first=1") && picture.contains("second=2"));
+}

@@ -1,0 +1,267 @@
+//! The released ways to use a [`Desk`].
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use super::library::{Library, Opened};
+use super::pictures::export;
+use crate::cluster::progress::Watcher;
+use crate::cluster::session::Recording;
+use crate::cluster::simulated::NarratedWorld;
+use crate::export::animation::Shot;
+use crate::lecture::{Lecture, SpeakerNotes};
+use crate::lesson::{CommandKind, Step};
+use crate::machine::KeyValue;
+use crate::meaning::Played;
+use crate::playground::{Command, HostKind};
+use crate::save::past::Pose;
+use crate::save::share::Begun;
+use crate::save::{Fingerprint, Past, Save, SavedRun};
+use crate::state::action::Size;
+use crate::state::assignment::Assignment;
+use crate::state::overlay::TaskProgress;
+use crate::state::view::{OpenRow, Scene};
+use crate::store::begin::{begin_with, headless_of};
+use crate::store::error::FileError;
+use crate::store::files::{self, Exports, Repeat, Rerun, Saves, Source, Tasks};
+use crate::store::host::{Overwrite, Refusal, Store};
+use crate::store::simulated::{Desk, Homework};
+use crate::types::VirtualTime;
+
+type Cluster = NarratedWorld<KeyValue>;
+
+/// Starts a run again from its starting point.
+///
+/// # Errors
+///
+/// Returns a message for the user if the cluster can't start, or if there is no such save.
+#[deprecated = "use `App::showing`"]
+pub fn begin(begun: &Begun, host: HostKind) -> Result<Opened<NarratedWorld<KeyValue>>, String> {
+    released(begin_with(Played::key_value(), begun, BTreeMap::new(), host))
+}
+
+/// Returns the command that runs the same cluster from its beginning without a screen.
+#[deprecated = "`App::showing` fills in `Desk::headless`"]
+pub fn headless(begun: &Begun) -> String {
+    headless_of(Played::key_value(), begun)
+}
+
+fn released(opened: Result<files::Opened<Cluster>, FileError>) -> Result<Opened<Cluster>, String> {
+    Ok(opened?.into())
+}
+
+const fn rerun(recording: Recording<'_>) -> Rerun<'_> {
+    Rerun {
+        recording,
+        labels: None,
+        heading: None,
+    }
+}
+
+impl<S: Store> Desk<S> {
+    /// Opens a save that was loaded by this name. If it is a task, the user continues it.
+    ///
+    /// # Errors
+    ///
+    /// Returns a message for the user if the save can't be opened.
+    #[deprecated = "use `App::open`"]
+    pub fn open_save(&mut self, save: Save, name: &str) -> Result<Opened<NarratedWorld<KeyValue>>, String> {
+        self.open_run(save.into(), name)
+    }
+
+    /// Opens a run that was loaded by this name. The screen recovers its past. If it is a task, the
+    /// user continues it.
+    ///
+    /// # Errors
+    ///
+    /// Returns a message for the user if the run can't be opened.
+    #[deprecated = "use `App::open`"]
+    pub fn open_run(&mut self, run: SavedRun, name: &str) -> Result<Opened<NarratedWorld<KeyValue>>, String> {
+        released(self.continue_run(run, name))
+    }
+}
+
+impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
+    fn list(&self) -> Vec<OpenRow> {
+        Saves::<Cluster>::list(self)
+    }
+
+    fn preview(&self, name: &str) -> Vec<String> {
+        Saves::<Cluster>::preview(self, name)
+    }
+
+    fn open(&mut self, name: &str) -> Result<Opened<Cluster>, String> {
+        released(Saves::open(self, Source::Name(name.to_owned())))
+    }
+
+    fn peek(&mut self, name: &str) -> Result<Opened<Cluster>, String> {
+        released(Saves::peek(self, name))
+    }
+
+    fn new_cluster(&mut self, nodes: u64) -> Result<Opened<Cluster>, String> {
+        released(Saves::open(self, Source::New { nodes, seed: None }))
+    }
+
+    fn open_for(&mut self, student: &str) -> Result<Opened<Cluster>, String> {
+        released(Saves::open(self, Source::Student(student.to_owned())))
+    }
+
+    fn open_state(&mut self, save: Save) -> Result<Opened<Cluster>, String> {
+        released(Saves::open(self, Source::state(save, None)))
+    }
+
+    fn begin_past(&self, past: &Past) -> Result<Cluster, String> {
+        Ok(Saves::begin_past(self, past)?)
+    }
+
+    fn adopt_past(&mut self, past: Option<&Past>) {
+        Saves::<Cluster>::adopt_past(self, past);
+    }
+
+    fn save(&mut self, world: &mut Cluster, name: &str, overwrite: Overwrite) -> Result<PathBuf, Refusal> {
+        Ok(Saves::save(self, world, Pose::default(), name, overwrite)?)
+    }
+
+    fn save_last(&mut self, world: &mut Cluster) -> Result<PathBuf, String> {
+        Ok(Saves::save_last(self, world)?)
+    }
+
+    fn farewell(&self) -> String {
+        Saves::<Cluster>::farewell(self)
+    }
+
+    fn current(&mut self, world: &mut Cluster) -> Option<Save> {
+        Saves::current_run(self, world).map(|run| run.save)
+    }
+
+    fn current_run(&mut self, world: &mut Cluster) -> Option<SavedRun> {
+        Saves::current_run(self, world)
+    }
+
+    fn save_previous(&mut self, save: &Save) -> Result<(), String> {
+        self.store.save_previous(save)
+    }
+
+    fn keep_previous(&mut self, run: &SavedRun) -> Result<(), String> {
+        Ok(Saves::<Cluster>::save_previous(self, run)?)
+    }
+
+    fn saves_last(&self) -> bool {
+        Saves::<Cluster>::saves_last(self)
+    }
+
+    fn has_last(&self) -> bool {
+        Saves::<Cluster>::has_last(self)
+    }
+
+    fn update_progress(&mut self, recording: Recording<'_>, note: usize) {
+        Saves::<Cluster>::update_progress(self, recording, note);
+    }
+
+    fn replace_notes(&mut self, notes: &[Step]) {
+        Saves::<Cluster>::replace_notes(self, notes);
+    }
+
+    fn lecture(&self, name: &str) -> Option<Result<Lecture, String>> {
+        Some(Saves::<Cluster>::lecture(self, name)?.map_err(String::from))
+    }
+
+    fn watch(&mut self, watcher: &Watcher) {
+        Saves::<Cluster>::watch(self, watcher);
+    }
+
+    fn take_run(&mut self) -> Option<Repeat> {
+        Tasks::take_run(self)
+    }
+
+    fn has_answers(&self) -> bool {
+        self.task.as_ref().is_some_and(Homework::has_answers)
+    }
+
+    fn ends_at(&self) -> Option<VirtualTime> {
+        Tasks::ends_at(self)
+    }
+
+    fn permitted(&self) -> Option<Vec<CommandKind>> {
+        Tasks::permitted(self)
+    }
+
+    fn permits(&self, command: &Command, given: usize) -> Result<(), String> {
+        Ok(Tasks::permits(self, command, given)?)
+    }
+
+    fn grade(&mut self, recording: Recording<'_>) -> Result<TaskProgress, String> {
+        Ok(Tasks::grade(self, recording)?)
+    }
+
+    fn assignment(&mut self, recording: Recording<'_>) -> Option<Assignment> {
+        Tasks::assignment(self, recording)
+    }
+
+    fn answer(&mut self, question: usize, text: &str) -> Result<String, String> {
+        Ok(Tasks::answer(self, question, text)?)
+    }
+
+    fn course_progress(&self) -> Option<Result<String, String>> {
+        Some(Tasks::course_progress(self)?.map_err(String::from))
+    }
+
+    fn keep_course_progress(&mut self, text: &str) -> Result<(), String> {
+        Ok(Tasks::keep_course_progress(self, text)?)
+    }
+
+    fn share_run(&mut self, world: &mut Cluster) -> Option<String> {
+        Exports::share_run(self, world)
+    }
+
+    fn share(&mut self, recording: Recording<'_>) -> Result<String, String> {
+        Ok(Exports::<Cluster>::share_commands(self, recording)?)
+    }
+
+    fn share_state(&mut self, world: &mut Cluster) -> Result<String, String> {
+        Ok(Exports::share_state(self, world)?)
+    }
+
+    fn script(&mut self, name: &str, recording: Recording<'_>) -> Result<PathBuf, Refusal> {
+        Ok(Exports::<Cluster>::script(self, name, recording, None)?)
+    }
+
+    fn script_reaching(
+        &mut self,
+        name: &str,
+        recording: Recording<'_>,
+        state: Fingerprint,
+    ) -> Result<PathBuf, Refusal> {
+        Ok(Exports::<Cluster>::script(self, name, recording, Some(state))?)
+    }
+
+    fn write(&mut self, name: &str, text: &str) -> Result<PathBuf, Refusal> {
+        Ok(Exports::<Cluster>::text(self, name, text)?)
+    }
+
+    fn lamport(
+        &mut self,
+        name: &str,
+        recording: Recording<'_>,
+        stretch: (VirtualTime, VirtualTime),
+    ) -> Result<PathBuf, Refusal> {
+        Ok(Exports::<Cluster>::diagram(
+            self,
+            name,
+            rerun(recording),
+            stretch,
+        )?)
+    }
+
+    fn record(&mut self, name: &str, recording: Recording<'_>, shot: Shot) -> Result<PathBuf, Refusal> {
+        Ok(Exports::<Cluster>::animation(self, name, rerun(recording), shot)?)
+    }
+
+    fn export(&mut self, name: &str, scene: &Scene<'_>, size: Size) -> Result<PathBuf, Refusal> {
+        export::<Cluster>(self, name, scene, size)
+    }
+
+    fn inform_speaker(&mut self, notes: &SpeakerNotes) -> Result<(), String> {
+        Ok(Exports::<Cluster>::inform_speaker(self, notes)?)
+    }
+}

@@ -1,0 +1,158 @@
+//! Why something can't be opened, saved or exported.
+
+use std::path::PathBuf;
+
+use raft_play_files::__private::OtherFormat;
+
+use super::host::Refusal;
+use crate::lessons::WriteError;
+use crate::playground::{ImageError, WorldError};
+use crate::save::script::FormatError;
+use crate::save::share::ShareError;
+use crate::save::{DocumentError, SaveError};
+use crate::state::servers::ONLY_KEY_VALUE;
+
+/// A failure of [`Files`](super::files::Files). Its text is for the user.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum FileError {
+    /// The file exists, and was left as it is.
+    #[error("{} already exists. Choose another name", .0.display())]
+    Exists(PathBuf),
+    /// The host's store has failed. That trait is released, and gives only a sentence.
+    #[error("{0}")]
+    Host(String),
+    /// A name or a content is wrong, according to a released function that gives only a sentence.
+    #[error("{0}")]
+    Invalid(String),
+    /// A run can't be repeated or recorded, or the user has stopped that.
+    #[error("{0}")]
+    Replay(String),
+
+    #[error(transparent)]
+    Save(#[from] SaveError),
+    #[error(transparent)]
+    Document(#[from] DocumentError),
+    #[error(transparent)]
+    Share(#[from] ShareError),
+    #[error(transparent)]
+    Format(#[from] FormatError),
+    #[error("the script was not saved: {0}")]
+    Script(FormatError),
+    #[error(transparent)]
+    OtherFormat(#[from] OtherFormat),
+    #[error(transparent)]
+    Lesson(#[from] WriteError),
+    #[error(transparent)]
+    World(#[from] WorldError),
+    #[error(transparent)]
+    Image(#[from] ImageError),
+
+    #[error("there is no scene `{0}`")]
+    UnknownScene(String),
+    #[error("There is no task called `{name}`. The tasks are {}", known.join(", "))]
+    UnknownTask { name: String, known: Vec<&'static str> },
+    #[error("there is no such lecture. Did you mean `{0}`?")]
+    MistypedLecture(String),
+    #[error("{}. The included lectures are {}", cause.to_string().trim_end_matches('.'), known.join(", "))]
+    UnknownLecture {
+        cause: Box<Self>,
+        known: Vec<&'static str>,
+    },
+    #[error("The lecture has {count} scene{}. There is no scene {scene}.", if *count == 1 { "" } else { "s" })]
+    NoSuchScene { scene: usize, count: usize },
+    #[error("Scene {scene}, {title}, has {count} notes. There is no note {note}.")]
+    NoSuchNote {
+        scene: usize,
+        title: String,
+        note: usize,
+        count: usize,
+    },
+    /// The mistakes of a lesson, each with its file and line.
+    #[error("{}", .0.join("\n"))]
+    Mistakes(Vec<String>),
+    #[error("This program can't open this kind of code")]
+    UnknownCode,
+    #[error("A quiz needs at least one question")]
+    EmptyQuiz,
+    /// All names for an automatic save are taken by files that can't be read.
+    #[error("{0} can't be read. Delete one")]
+    Unreadable(&'static str),
+
+    #[error(transparent)]
+    Task(#[from] TaskError),
+    #[error(transparent)]
+    Unsupported(#[from] Unsupported),
+}
+
+/// Why the current task refuses something.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum TaskError {
+    #[error("This is not a task. o lists the tasks.")]
+    NothingToGrade,
+    #[error("This is not a task, so there are no questions")]
+    NothingToAnswer,
+    #[error("This is not a task, so it needs no name")]
+    NeedsNoName,
+    #[error("this program does not have its task")]
+    Missing,
+    #[error("This task has no questions")]
+    NoQuestions,
+    #[error("There is no question {number}. The questions are 1 to {count}")]
+    NoSuchQuestion { number: usize, count: usize },
+    #[error("This task allows {most} commands, and you have given them. u undoes the last one")]
+    NoCommandsLeft { most: usize },
+    #[error(
+        "Not saved: the solution in the file has more {what} than this one, {had} against {has}. To replace it, \
+         do this again"
+    )]
+    SmallerSolution {
+        what: &'static str,
+        had: usize,
+        has: usize,
+    },
+}
+
+/// Something that these files can never do for the current cluster.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum Unsupported {
+    #[error("{ONLY_KEY_VALUE}")]
+    OwnMachine,
+    #[error("a save can't contain your programs. To start again: {again}")]
+    SavingPrograms { again: String },
+    #[error("A share code can't contain your programs. `:script` saves the commands")]
+    SharingPrograms,
+    #[error("Runs with your own programs can't be recorded")]
+    RecordingPrograms,
+    #[error("A lesson can't contain your own programs")]
+    LessonOfPrograms,
+    #[error("this is the log of another program. The same command opens it again")]
+    SavingLog,
+    #[error("This screen shows a real cluster. To open a save: raft-play --load {0}")]
+    OpeningOverRealCluster(String),
+    #[error("This screen shows a real cluster. raft-play without options starts a simulated one")]
+    SimulatingOverRealCluster,
+    #[error("A script repeats a simulated run. s saves the recording of a real one")]
+    ScriptOfRealCluster,
+    #[error("A real run is too long for a share code. s saves the recording, and you can share the file")]
+    SharingRealCluster,
+    #[error("This library has saved clusters only.")]
+    OnlySaves,
+    #[error("Files can't be written here")]
+    Writing,
+}
+
+impl From<Refusal> for FileError {
+    fn from(refusal: Refusal) -> Self {
+        match refusal {
+            Refusal::Exists(path) => Self::Exists(path),
+            Refusal::Failed(reason) => Self::Host(reason),
+        }
+    }
+}
+
+/// For toasts, and for the released functions that return a sentence.
+impl From<FileError> for String {
+    fn from(error: FileError) -> Self {
+        error.to_string()
+    }
+}

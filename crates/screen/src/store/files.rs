@@ -1,0 +1,309 @@
+//! The one way in which the application reaches files: [`Saves`], [`Tasks`] and [`Exports`].
+//!
+//! A method with a default is one that a real cluster has no use for.
+
+use std::path::PathBuf;
+
+use super::error::{FileError, TaskError, Unsupported};
+use super::host::Overwrite;
+use crate::cluster::progress::Watcher;
+use crate::cluster::session::Recording;
+use crate::export::animation::Shot;
+use crate::homework::TaskText;
+use crate::lecture::{Lecture, SpeakerNotes};
+use crate::lesson::{CommandKind, Step};
+use crate::lessons::{Lesson, Written};
+use crate::meaning::Played;
+use crate::playground::{Command, TimedCommand};
+pub(crate) use crate::released::owner::Owner;
+use crate::save::past::Pose;
+use crate::save::share::Begun;
+use crate::save::{Fingerprint, Past, Save, SavedRun};
+use crate::state::action::Size;
+use crate::state::assignment::Assignment;
+use crate::state::overlay::TaskProgress;
+use crate::state::view::{OpenRow, Scene};
+use crate::teaching::Labels;
+use crate::types::VirtualTime;
+
+/// All files of a screen that shows clusters of the type `W`.
+pub(crate) trait Files<W>: Saves<W> + Tasks + Exports<W> {}
+
+impl<W, F: Saves<W> + Tasks + Exports<W>> Files<W> for F {}
+
+/// Opens clusters, and keeps the user's work. It remembers where the current cluster came from.
+pub(crate) trait Saves<W> {
+    /// Returns the state machine that the saves belong to.
+    fn played(&self) -> &'static Played {
+        Played::key_value()
+    }
+
+    /// Returns the saves that can be opened.
+    fn list(&self) -> Vec<OpenRow> {
+        Vec::new()
+    }
+
+    /// Describes a save in a few lines, or says why it can't be read.
+    fn preview(&self, _name: &str) -> Vec<String> {
+        Vec::new()
+    }
+
+    /// Opens a cluster, which becomes the current one. After a failure, the current one stays.
+    fn open(&mut self, source: Source) -> Result<Opened<W>, FileError>;
+
+    /// Opens a save, but the current cluster stays the one that is saved and shared.
+    fn peek(&mut self, name: &str) -> Result<Opened<W>, FileError> {
+        self.open(Source::Name(name.to_owned()))
+    }
+
+    /// Returns a cluster at the start of the current cluster's past.
+    fn begin_past(&self, _past: &Past) -> Result<W, FileError> {
+        Err(Unsupported::OnlySaves.into())
+    }
+
+    /// Must be called when the past of the current cluster is recovered, or with `None` if it is given up.
+    fn adopt_past(&mut self, _past: Option<&Past>) {}
+
+    /// Replaces the notes that the current cluster is saved with.
+    fn replace_notes(&mut self, _notes: &[Step]) {}
+
+    /// Updates the solution of the current task, and the current note. Must be called before a save or a share
+    /// code is made, because it contains them.
+    fn update_progress(&mut self, _recording: Recording<'_>, _note: usize) {}
+
+    /// Returns the cluster with its attached past, or `None` if it can't be saved.
+    fn current_run(&mut self, _world: &mut W) -> Option<SavedRun> {
+        None
+    }
+
+    /// Writes a save that the user has named, and returns its path.
+    fn save(
+        &mut self,
+        world: &mut W,
+        pose: Pose,
+        name: &str,
+        overwrite: Overwrite,
+    ) -> Result<PathBuf, FileError>;
+
+    /// True if the current cluster can be saved as `last`.
+    fn saves_last(&self) -> bool {
+        false
+    }
+
+    /// True if there is a save named `last`.
+    fn has_last(&self) -> bool {
+        false
+    }
+
+    /// Replaces the save named `last`. Only a screen without a history of work needs this.
+    fn save_last(&mut self, world: &mut W) -> Result<PathBuf, FileError>;
+
+    /// Writes the save named `previous`. Only a screen without a history of work needs this.
+    fn save_previous(&mut self, _run: &SavedRun) -> Result<(), FileError> {
+        Err(Unsupported::Writing.into())
+    }
+
+    /// Returns the sentence for the user who has left the screen.
+    fn farewell(&self) -> String;
+
+    /// Returns the lecture in this file, or `None` if it is something else.
+    fn lecture(&self, _name: &str) -> Option<Result<Lecture, FileError>> {
+        None
+    }
+
+    /// Returns the text of the lesson with this name, or `None` if the name means something else.
+    fn lesson_text(&self, _name: &str) -> Option<Result<String, FileError>> {
+        None
+    }
+
+    /// Rehearses the text of a lesson's file. By default, it can open only included scenes.
+    fn read_lesson(&self, _name: &str, text: &str) -> Lesson {
+        super::lesson::read_shared(text)
+    }
+
+    /// Reports the progress of long work to this watcher, which can stop the work.
+    fn watch(&mut self, _watcher: &Watcher) {}
+}
+
+/// The task that the user is solving, and the progress in the course.
+pub(crate) trait Tasks {
+    /// Returns the time at which the current task ends, or `None` without a task.
+    fn ends_at(&self) -> Option<VirtualTime> {
+        None
+    }
+
+    /// Returns the run to repeat if the user continues a task. Returns it only once.
+    fn take_run(&mut self) -> Option<Repeat> {
+        None
+    }
+
+    /// Returns the kinds of commands that are permitted, or `None` if all are.
+    fn permitted(&self) -> Option<Vec<CommandKind>> {
+        None
+    }
+
+    /// Checks if the current task permits another command after `given` ones.
+    fn permits(&self, _command: &Command, _given: usize) -> Result<(), FileError> {
+        Ok(())
+    }
+
+    /// Returns the content of the task's panel, or `None` without a task.
+    fn assignment(&mut self, _recording: Recording<'_>) -> Option<Assignment> {
+        None
+    }
+
+    /// Grades the run, because the user has asked for that.
+    fn grade(&mut self, _recording: Recording<'_>) -> Result<TaskProgress, FileError> {
+        Err(TaskError::NothingToGrade.into())
+    }
+
+    /// Stores the answer to a question, and returns a confirmation. Questions are numbered from 1.
+    fn answer(&mut self, _question: usize, _text: &str) -> Result<String, FileError> {
+        Err(TaskError::NothingToAnswer.into())
+    }
+
+    /// Returns the stored progress in the course, or `None` if there is none.
+    fn course_progress(&self) -> Option<Result<String, FileError>> {
+        None
+    }
+
+    /// Stores the progress in the course.
+    fn keep_course_progress(&mut self, _text: &str) -> Result<(), FileError> {
+        Ok(())
+    }
+}
+
+/// Gives a run to others, as a code or as a file. A method that writes a file returns its path.
+pub(crate) trait Exports<W> {
+    /// Returns a share code for the cluster and its attached past, or `None` if they are too large.
+    fn share_run(&mut self, _world: &mut W) -> Option<String> {
+        None
+    }
+
+    /// Returns a share code for the start of the run and its commands.
+    fn share_commands(&mut self, recording: Recording<'_>) -> Result<String, FileError>;
+
+    /// Returns a share code for the current state, without the run that led to it.
+    fn share_state(&mut self, world: &mut W) -> Result<String, FileError>;
+
+    /// Writes the commands to a script. A solution also records the state that it has reached.
+    fn script(
+        &mut self,
+        name: &str,
+        recording: Recording<'_>,
+        state: Option<Fingerprint>,
+    ) -> Result<PathBuf, FileError>;
+
+    /// Writes a text.
+    fn text(&mut self, _name: &str, _text: &str) -> Result<PathBuf, FileError> {
+        Err(Unsupported::Writing.into())
+    }
+
+    /// Writes a lesson, and the save that it starts from.
+    fn lesson(
+        &mut self,
+        _name: &str,
+        _written: &Written,
+        _overwrite: Overwrite,
+    ) -> Result<PathBuf, FileError> {
+        Err(Unsupported::OnlySaves.into())
+    }
+
+    /// Writes a picture of the screen.
+    fn screenshot(&mut self, name: &str, screenshot: &Screenshot<'_>) -> Result<PathBuf, FileError>;
+
+    /// Writes a space-time diagram of the run between two times.
+    fn diagram(
+        &mut self,
+        _name: &str,
+        _run: Rerun<'_>,
+        _stretch: (VirtualTime, VirtualTime),
+    ) -> Result<PathBuf, FileError> {
+        Err(Unsupported::Writing.into())
+    }
+
+    /// Records a part of the run as an animated image or a terminal recording.
+    fn animation(&mut self, _name: &str, _run: Rerun<'_>, _shot: Shot) -> Result<PathBuf, FileError> {
+        Err(Unsupported::Writing.into())
+    }
+
+    /// Shows the speaker notes of a lecture in another window.
+    fn inform_speaker(&mut self, _notes: &SpeakerNotes) -> Result<(), FileError> {
+        Ok(())
+    }
+}
+
+/// The origin of a cluster.
+pub(crate) enum Source {
+    /// A new cluster. Without a seed, it gets a random one.
+    New { nodes: u64, seed: Option<u64> },
+    /// The start of a share code.
+    Start(Begun),
+    /// A row of the list of saves, or a file with a save or a task.
+    Name(String),
+    /// A run that has no file.
+    Run(Box<SavedRun>),
+    /// A task, in the variant of the current student.
+    Task(TaskText),
+    /// The current task again, in the variant of this student.
+    Student(String),
+}
+
+impl Source {
+    /// Returns a state without a past, with the labels of its typed logs.
+    pub(crate) fn state(save: Save, labels: Option<Labels>) -> Self {
+        let mut run = SavedRun::from(save);
+        run.__private_labels = labels;
+        Self::Run(Box::new(run))
+    }
+}
+
+/// An opened cluster.
+pub(crate) struct Opened<W> {
+    pub(crate) world: W,
+    pub(crate) title: Option<String>,
+    pub(crate) notes: Vec<Step>,
+    /// How the user left the screen. Only a save with a past has this.
+    pub(crate) pose: Option<Pose>,
+}
+
+impl<W> Opened<W> {
+    /// Returns a cluster without a title or notes.
+    pub(crate) const fn bare(world: W) -> Self {
+        Self {
+            world,
+            title: None,
+            notes: Vec::new(),
+            pose: None,
+        }
+    }
+}
+
+/// The current run, for a picture that is drawn by playing it again from its start.
+#[derive(Clone, Copy)]
+pub(crate) struct Rerun<'a> {
+    pub(crate) recording: Recording<'a>,
+    pub(crate) labels: Option<&'a Labels>,
+    /// The heading of the part, in a lesson.
+    pub(crate) heading: Option<&'a str>,
+}
+
+/// A picture of the screen, and what it shows.
+pub(crate) struct Screenshot<'a> {
+    pub(crate) svg: &'a str,
+    pub(crate) scene: Scene<'a>,
+    pub(crate) size: Size,
+}
+
+/// A recorded run that must be repeated.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Repeat {
+    /// The commands, in order of time.
+    pub commands: Vec<TimedCommand>,
+    /// The time at which the run ended.
+    pub until: VirtualTime,
+    /// The number of events that had been executed at that time.
+    pub events: u32,
+    /// The time to go back to after that. `None` stays at the end.
+    pub back_to: Option<VirtualTime>,
+}

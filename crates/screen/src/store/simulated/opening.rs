@@ -1,0 +1,152 @@
+//! Makes a cluster the current one of a [`Desk`].
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use super::runs::continued;
+use super::{Desk, Homework, Store};
+use crate::cluster::details::Details as _;
+use crate::cluster::session::Playable as _;
+use crate::cluster::simulated::NarratedWorld;
+use crate::homework::{self as tasks, TaskText};
+use crate::machine::Inspect;
+use crate::meaning::{begin_world, stored_nodes_of};
+use crate::playground::{Settings, WorldError, WorldOptions};
+use crate::save::scalar::neutralised;
+use crate::save::script::check_student;
+use crate::save::share::Begun;
+use crate::save::{Save, SavedRun};
+use crate::state::opening::TASK;
+use crate::store::begin::{headless_of, opened};
+use crate::store::error::{FileError, TaskError};
+use crate::store::files::Opened;
+use crate::store::open::{NODES, OpenError};
+
+type Opening<M> = Result<Opened<NarratedWorld<M>>, FileError>;
+
+impl<S: Store> Desk<S> {
+    pub(super) fn open_start<M: Inspect + Default>(&mut self, begun: Begun) -> Opening<M> {
+        let opened = self.begin(&begun, self.host)?;
+        self.adopt_start(begun, &opened);
+        Ok(opened)
+    }
+
+    fn adopt_start<W>(&mut self, begun: Begun, opened: &Opened<W>) {
+        self.headless = headless_of(self.played(), &begun);
+        self.begun = begun;
+        self.headless += &self.program_options().unwrap_or_default();
+        (self.title, self.notes, self.task) = (opened.title.clone(), opened.notes.clone(), None);
+    }
+
+    /// Opens a row of the list of saves, or a file with a save or a task.
+    pub(super) fn open_by_name<M: Inspect + Default>(&mut self, name: &str) -> Opening<M> {
+        let included_task = name.strip_prefix(TASK);
+        let ready = self.store.check_ready(included_task.unwrap_or(name));
+        ready.map_err(FileError::Host)?;
+
+        if let Some(task) = included_task {
+            let text = TaskText::included(task).ok_or_else(|| FileError::UnknownTask {
+                name: neutralised(task).to_string(),
+                known: tasks::shipped_names().collect(),
+            });
+            return self.open_text(text?);
+        }
+        if let Some(text) = self.store.task(name) {
+            return self.open_text(text);
+        }
+
+        let run = self
+            .store
+            .load_run(name, &self.watcher)
+            .map_err(FileError::Host)?;
+        self.store.remember(name);
+        self.continue_run(run, name)
+    }
+
+    /// Opens a run that was loaded by this name. The screen recovers its past. If it is a task, the user
+    /// continues it.
+    pub(crate) fn continue_run<M: Inspect + Default>(&mut self, run: SavedRun, name: &str) -> Opening<M> {
+        let labels = run.__private_labels.clone();
+        let pose = run.past.is_some().then(|| run.pose.clone());
+        let (SavedRun { save, past, .. }, task) = continued(run).map_err(FileError::Invalid)?;
+
+        let mut opened = if let Some(homework) = task {
+            self.open_task(save, homework)?
+        } else {
+            let headless = format!("{} run {name}", self.played().program);
+            self.open_described(save, name, headless, None)?
+        };
+
+        opened.world.replace_past(past);
+        opened.world.label(labels);
+        Ok(Opened { pose, ..opened })
+    }
+
+    pub(super) fn open_text<M: Inspect + Default>(&mut self, text: TaskText) -> Opening<M> {
+        let homework = Homework::new(text, self.student.as_deref())?.with_reminder(&self.store);
+        self.open_task(homework.start(), homework)
+    }
+
+    /// Begins the current task again, in the variant for a student.
+    pub(super) fn open_variant<M: Inspect + Default>(&mut self, student: &str) -> Opening<M> {
+        let current = self.task.as_ref().ok_or(TaskError::NeedsNoName)?;
+        check_student(student)?;
+
+        let homework = current.for_student(student.trim())?.with_reminder(&self.store);
+        self.open_task(homework.start(), homework)
+    }
+
+    fn open_task<M: Inspect + Default>(&mut self, save: Save, homework: Homework) -> Opening<M> {
+        let headless = format!(
+            "raft-play grade {} {}",
+            homework.source(),
+            homework.task.solution_file()
+        );
+        let student = homework.student().map(str::to_owned);
+
+        let opened = self.open_described(save, "", headless, Some(homework))?;
+        self.student = student.or(self.student.take());
+        Ok(opened)
+    }
+
+    /// Opens a save. The desk changes only if that works.
+    fn open_described<M: Inspect + Default>(
+        &mut self,
+        save: Save,
+        name: &str,
+        headless: String,
+        task: Option<Homework>,
+    ) -> Opening<M> {
+        let begun = Begun::of(name, &save);
+        let opened = opened(self.played(), save, self.host)?;
+
+        (self.begun, self.headless, self.task) = (begun, headless, task);
+        (self.title, self.notes) = (opened.title.clone(), opened.notes.clone());
+        Ok(opened)
+    }
+
+    /// Opens the cluster in a data folder, or founds one there.
+    pub(crate) fn open_folder<M: Inspect + Default>(
+        &mut self,
+        path: PathBuf,
+        nodes: Option<u64>,
+        seed: u64,
+    ) -> Result<Opened<NarratedWorld<M>>, OpenError> {
+        let stored = stored_nodes_of(self.played(), &path).map_err(WorldError::from)?;
+        let options = WorldOptions {
+            nodes: nodes.or(stored).unwrap_or(NODES),
+            seed,
+            settings: Settings::default(),
+            host: self.host,
+            data_dir: Some(path),
+        };
+        let world = begin_world(self.played(), options, BTreeMap::new())?;
+        let mut opened = Opened::bare(NarratedWorld::from_the_start(world).in_data_folder());
+
+        // Saves and share codes can't refer to a folder, so the run begins at this state.
+        (self.title, self.notes, self.task) = (None, Vec::new(), None);
+        let start = self.save_of(&mut opened.world)?;
+        self.adopt_start(Begun::Save(Box::new(start)), &opened);
+        Ok(opened)
+    }
+}

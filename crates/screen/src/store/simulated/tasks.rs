@@ -1,0 +1,80 @@
+//! How a [`Desk`] applies the rules of the current task.
+
+use super::{Desk, Homework, Store};
+use crate::cluster::session::Recording;
+use crate::lesson::CommandKind;
+use crate::playground::Command;
+use crate::save::script::Script;
+use crate::state::assignment::Assignment;
+use crate::state::overlay::TaskProgress;
+use crate::store::error::{FileError, TaskError};
+use crate::store::files::{Repeat, Tasks};
+use crate::types::VirtualTime;
+
+impl<S: Store> Tasks for Desk<S> {
+    fn ends_at(&self) -> Option<VirtualTime> {
+        let task = &self.task.as_ref()?.task;
+        Some(task.start.image.now.after(task.time))
+    }
+
+    fn take_run(&mut self) -> Option<Repeat> {
+        self.task.as_mut()?.to_repeat.take()
+    }
+
+    fn permitted(&self) -> Option<Vec<CommandKind>> {
+        // A log has happened already, so no command can change it.
+        if self.shows_log() && self.program_options().is_some() {
+            return Some(Vec::new());
+        }
+        Some(self.task.as_ref()?.task.permit.clone())
+    }
+
+    fn permits(&self, command: &Command, given: usize) -> Result<(), FileError> {
+        let Some(Homework { task, .. }) = &self.task else {
+            return Ok(());
+        };
+        if given >= task.most {
+            return Err(TaskError::NoCommandsLeft { most: task.most }.into());
+        }
+        task.permits(command).map_err(FileError::Invalid)
+    }
+
+    fn assignment(&mut self, recording: Recording<'_>) -> Option<Assignment> {
+        self.task.as_ref()?.assignment(recording, &self.watcher).ok()
+    }
+
+    fn grade(&mut self, recording: Recording<'_>) -> Result<TaskProgress, FileError> {
+        let homework = self.task.as_ref().ok_or(TaskError::NothingToGrade)?;
+        Ok(homework.assignment(recording, &self.watcher)?.progress())
+    }
+
+    fn answer(&mut self, number: usize, text: &str) -> Result<String, FileError> {
+        let homework = self.task.as_mut().ok_or(TaskError::NothingToAnswer)?;
+        let place = match homework.answers.len() {
+            0 => return Err(TaskError::NoQuestions.into()),
+            count if (1..=count).contains(&number) => number - 1,
+            count => return Err(TaskError::NoSuchQuestion { number, count }.into()),
+        };
+
+        // An answer that no solution can contain must fail now, and not when the user hands it in.
+        let given = Script {
+            answer: text.to_owned(),
+            ..Script::default()
+        };
+        given.check()?;
+        homework.task.questions[place]
+            .check(text)
+            .map_err(FileError::Invalid)?;
+
+        text.clone_into(&mut homework.answers[place]);
+        Ok(format!("Answer {number} is stored"))
+    }
+
+    fn course_progress(&self) -> Option<Result<String, FileError>> {
+        Some(self.store.course_progress()?.map_err(FileError::Host))
+    }
+
+    fn keep_course_progress(&mut self, text: &str) -> Result<(), FileError> {
+        self.store.keep_course_progress(text).map_err(FileError::Host)
+    }
+}

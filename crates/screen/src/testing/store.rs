@@ -1,0 +1,141 @@
+//! The files of a host, in memory. They hold the same texts as files on a disk.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, MutexGuard};
+
+use crate::cluster::progress::Watcher;
+use crate::lessons::is_lesson_name;
+use crate::save::{self, BYTES_MAX, Save, SavedRun};
+use crate::state::view::OpenRow;
+use crate::store::history::Slots;
+use crate::store::host::{Overwrite, Refusal, Store};
+
+/// Texts by their names. Clones share them.
+#[derive(Clone, Default)]
+pub(crate) struct MemoryStore(Arc<Mutex<BTreeMap<String, String>>>);
+
+impl MemoryStore {
+    fn texts(&self) -> MutexGuard<'_, BTreeMap<String, String>> {
+        self.0.lock().unwrap()
+    }
+
+    pub(crate) fn text(&self, name: &str) -> Option<String> {
+        self.texts().get(name).cloned()
+    }
+
+    pub(crate) fn put(&self, name: &str, text: &str) {
+        self.texts().insert(name.to_owned(), text.to_owned());
+    }
+
+    fn replace(&mut self, name: &str, save: &Save) -> Result<PathBuf, String> {
+        self.save_automatic(name, &save.clone().into())
+    }
+}
+
+impl Store for MemoryStore {
+    fn list(&self) -> Vec<OpenRow> {
+        let row = |name: &String| OpenRow {
+            name: name.clone(),
+            title: "a save".to_owned(),
+            origin: "memory".to_owned(),
+        };
+        self.texts().keys().map(row).collect()
+    }
+
+    fn load(&self, name: &str) -> Result<Save, String> {
+        self.load_run(name, &Watcher::default()).map(|run| run.save)
+    }
+
+    fn load_run(&self, name: &str, _: &Watcher) -> Result<SavedRun, String> {
+        let run = match (self.text(name), save::shipped(name)) {
+            (Some(text), _) => SavedRun::parse(&text, name),
+            (None, Some(scene)) => scene.map(SavedRun::from),
+            (None, None) => return Err(format!("there is no save `{name}`")),
+        };
+        run.map_err(|error| error.to_string())
+    }
+
+    fn load_automatic(&self, name: &str) -> Option<Result<SavedRun, String>> {
+        self.text(name).map(|_| self.load_run(name, &Watcher::default()))
+    }
+
+    fn __private_lesson(&self, name: &str) -> Option<Result<String, String>> {
+        self.text(name).filter(|_| is_lesson_name(name)).map(Ok)
+    }
+
+    fn save(&mut self, name: &str, save: &Save, overwrite: Overwrite) -> Result<PathBuf, Refusal> {
+        self.save_run(name, &save.clone().into(), overwrite)
+    }
+
+    fn save_run(&mut self, name: &str, run: &SavedRun, overwrite: Overwrite) -> Result<PathBuf, Refusal> {
+        Store::write(self, Path::new(name), &run.text(BYTES_MAX).unwrap(), overwrite)
+    }
+
+    fn save_automatic(&mut self, name: &str, run: &SavedRun) -> Result<PathBuf, String> {
+        self.put(name, &run.text(BYTES_MAX).unwrap());
+        Ok(name.into())
+    }
+
+    fn save_last(&mut self, save: &Save) -> Result<PathBuf, String> {
+        self.replace("last", save)
+    }
+
+    fn save_previous(&mut self, save: &Save) -> Result<(), String> {
+        self.replace("previous", save).map(drop)
+    }
+
+    fn path(&self, name: &str, extension: &str) -> PathBuf {
+        match Path::new(name) {
+            path if path.extension().is_some() => path.to_owned(),
+            path => path.with_extension(extension),
+        }
+    }
+
+    fn write(&mut self, path: &Path, text: &str, overwrite: Overwrite) -> Result<PathBuf, Refusal> {
+        let name = path.to_str().unwrap();
+        if overwrite == Overwrite::No && self.text(name).is_some() {
+            return Err(Refusal::Exists(path.to_owned()));
+        }
+
+        self.put(name, text);
+        Ok(path.to_owned())
+    }
+
+    fn seed(&self) -> u64 {
+        1
+    }
+}
+
+impl Slots for MemoryStore {
+    fn size(&self, name: &str) -> Option<u64> {
+        self.texts().get(name).map(|text| text.len() as u64)
+    }
+
+    fn read(&self, name: &str, most: usize) -> Option<String> {
+        Some(self.texts().get(name)?.chars().take(most).collect())
+    }
+
+    fn write(&self, name: &str, text: &str) -> Result<(), String> {
+        self.put(name, text);
+        Ok(())
+    }
+
+    fn rename(&self, from: &str, to: &str) -> Result<(), String> {
+        let text = self.texts().remove(from).ok_or("no such save")?;
+        self.put(to, &text);
+        Ok(())
+    }
+
+    fn remove(&self, name: &str) {
+        self.texts().remove(name);
+    }
+
+    fn limits(&self) -> (u64, u64) {
+        (BYTES_MAX, BYTES_MAX)
+    }
+
+    fn date(&self) -> String {
+        "2026-01-01 09:00".to_owned()
+    }
+}
