@@ -46,9 +46,9 @@ fn the_settings_shown_are_the_defaults() {
 }
 
 #[test]
-fn every_scene_and_task_is_in_the_table() {
+fn every_task_and_experiment_is_in_the_table() {
     let root = env!("CARGO_MANIFEST_DIR");
-    for folder in ["saves", "assets/tasks", "assets/experiments"] {
+    for folder in ["assets/tasks", "assets/experiments"] {
         for file in std::fs::read_dir(format!("{root}/{folder}")).expect("the folder exists") {
             let path = file.expect("the folder can be read").path();
             let name = path

@@ -67,6 +67,7 @@ pub(crate) mod render;
 pub mod revision;
 #[doc(hidden)]
 pub mod scalar;
+mod scenes;
 pub mod script;
 #[doc(hidden)]
 pub mod seconds;

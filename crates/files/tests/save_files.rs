@@ -592,49 +592,27 @@ fn what_is_saved_under_a_name_is_loaded_by_it() {
     fs::write(folder.path().join("broken.ron"), "(nodes").unwrap();
     let listed = shelf.list();
     let names: Vec<&str> = listed.iter().map(|save| save.name.as_str()).collect();
-    let expected = [
-        "last",
-        "five-nodes",
-        "election",
-        "one-node",
-        "split-vote",
-        "minority-leader",
-        "disruptive-server",
-        "one-way-link",
-        "three-groups",
-        "slow-network",
-        "partial-connectivity",
-        "figure-7",
-        "figure-8",
-        "lost-vote",
-        "lost-entry",
-        "stale-read",
-        "duplicate-command",
-        "naive-swap",
-        "single-server-bug",
-        "behind-compaction",
-        "broken",
-        "mine",
-    ];
+    let scenes: Vec<&str> = save::shipped_names().collect();
+    let expected = [&["last"], &scenes[..], &["broken", "mine"]].concat();
     assert_eq!(names, expected, "a script is no save, and a broken save is one");
-    assert!(matches!(listed[0].origin, Origin::Last(_)) && matches!(listed[11].origin, Origin::File(_)));
-    assert!(
-        listed[20].title.is_err()
-            && listed[21]
-                .title
-                .as_ref()
-                .is_ok_and(|title| title.as_deref() == Some("Mine"))
-    );
+
+    let row = |name: &str| listed.iter().find(|save| save.name == name).unwrap();
+    assert!(matches!(row("last").origin, Origin::Last(_)));
+    assert!(matches!(row("figure-7").origin, Origin::File(_)));
+    assert!(row("broken").title.is_err());
+    assert_eq!(row("mine").title.as_ref().unwrap().as_deref(), Some("Mine"));
 }
 
 #[test]
 fn an_unknown_name_is_answered_with_those_there_are() {
     let Place { shelf, .. } = place();
     let error = shelf.load("figure7").unwrap_err().to_string();
+    let scenes = save::shipped_names().collect::<Vec<_>>().join(", ");
     assert_eq!(
         error,
-        "there is no save called `figure7`. Did you mean `figure-7`? The included saves are \
-         five-nodes, election, one-node, split-vote, minority-leader, disruptive-server, one-way-link, three-groups, slow-network, partial-connectivity, figure-7, figure-8, lost-vote, lost-entry, stale-read, duplicate-command, naive-swap, single-server-bug, behind-compaction"
+        format!(
+            "there is no save called `figure7`. Did you mean `figure-7`? The included saves are {scenes}"
+        )
     );
     assert!(
         !shelf

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use raft_consensus::types::{LogIndex, NodeId, SessionId, VirtualTime};
-use raft_play_files::save::{Origin, Save, Shelf};
+use raft_play_files::save::{Origin, Save, Shelf, shipped_names};
 use raft_server::machine::KeyValue;
 use raft_simulator::playground::{Command, Condition, HostKind, NodeView, RoleView, Snapshot, World};
 
@@ -59,30 +59,7 @@ fn propose(world: &mut World<KeyValue>, to: u64, command: &str) {
 fn each_has_a_title_and_notes_that_fit_their_strip() {
     let listed = shipped().list();
     let names: Vec<&str> = listed.iter().map(|save| save.name.as_str()).collect();
-    assert_eq!(
-        names,
-        [
-            "five-nodes",
-            "election",
-            "one-node",
-            "split-vote",
-            "minority-leader",
-            "disruptive-server",
-            "one-way-link",
-            "three-groups",
-            "slow-network",
-            "partial-connectivity",
-            "figure-7",
-            "figure-8",
-            "lost-vote",
-            "lost-entry",
-            "stale-read",
-            "duplicate-command",
-            "naive-swap",
-            "single-server-bug",
-            "behind-compaction",
-        ]
-    );
+    assert_eq!(names, shipped_names().collect::<Vec<_>>());
     for save in listed {
         assert_eq!(save.origin, Origin::Shipped);
         assert!(save.title.expect("it can be read").is_some());

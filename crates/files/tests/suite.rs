@@ -17,6 +17,7 @@ mod crash_points {
 }
 
 mod broken_rules;
+mod every_scene;
 mod homework;
 mod possible;
 mod save_exact;

@@ -22,7 +22,7 @@ use raft_play_screen::store::simulated::Store;
 use raft_server::machine::KeyValue;
 use raft_simulator::playground::HostKind;
 
-/// Conditions at the end of each scene.
+/// Conditions at the end of scenes, by their titles. Any other scene must end safely, unless it breaks a rule.
 const ENDS: &[(&str, &str)] = &[
     (
         "Elections and commits",
@@ -185,9 +185,14 @@ impl Hall {
     /// Checks what must be true at the end of the current scene.
     fn check_end(&self) {
         let scene = self.speaker().scene;
-        let (_, end) = ENDS.iter().find(|(title, _)| *title == scene).expect(&scene);
-        let condition: Condition = end.parse().unwrap_or_else(|error| panic!("{error}"));
         let snapshot = self.app.scene().snapshot;
+        let end = match ENDS.iter().find(|(title, _)| *title == scene) {
+            Some((_, end)) => *end,
+            None if snapshot.settings.rules.broken().next().is_some() => return,
+            None => "no violation",
+        };
+
+        let condition: Condition = end.parse().unwrap_or_else(|error| panic!("{error}"));
         let leaders: Vec<_> = snapshot
             .leaders()
             .iter()
@@ -258,6 +263,16 @@ fn every_lecture_needs_only_a_clicker() {
             patient, impatient,
             "{lecture}: the run must not depend on the lecturer"
         );
+    }
+}
+
+/// Otherwise a new title would turn off the check of its scene.
+#[test]
+fn each_listed_end_belongs_to_a_scene() {
+    let title_of = |name| save::shipped(name).unwrap().unwrap().title;
+    let titles: BTreeSet<String> = save::shipped_names().filter_map(title_of).collect();
+    for (title, _) in ENDS {
+        assert!(titles.contains(*title), "no scene has the title `{title}`");
     }
 }
 

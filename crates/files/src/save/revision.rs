@@ -2,6 +2,9 @@
 //!
 //! Links and solutions name a scene or a task, and do not contain it. So an edit makes a new revision,
 //! and the earlier text moves to `assets/revisions`. The name `figure-8@1` means one revision.
+//!
+//! `digests.txt` there protects each revision against edits. A new scene is not in it, and can change freely,
+//! because no link names it yet. `tools/long-tests` asks for its line before a release.
 
 /// The revision of the first release, whose files name none.
 pub(crate) const FIRST: u32 = 1;
@@ -92,25 +95,56 @@ impl Included {
     }
 }
 
+/// The name and the digest of each revision that must not change, one on each line.
+#[cfg(test)]
+const DIGESTS: &str = crate::included!("assets/revisions/digests.txt");
+
+/// True if a revision of this scene has a digest, so that links can rely on the scene.
+#[cfg(test)]
+pub(crate) fn is_protected(scene: &str) -> bool {
+    DIGESTS.lines().any(|line| name_in(line) == scene)
+}
+
+#[cfg(test)]
+fn name_in(line: &str) -> &str {
+    line.split_once('@').map_or(line, |(name, _)| name)
+}
+
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeSet;
+    use super::{DIGESTS, is_protected, name_in};
+    use crate::homework::TASKS;
+    use crate::save::SCENES;
+
+    #[track_caller]
+    fn assert_stored(mut lines: Vec<String>) {
+        lines.retain(|line| DIGESTS.lines().all(|stored| stored != line));
+        assert!(
+            lines.is_empty(),
+            "add to assets/revisions/digests.txt:\n{}",
+            lines.join("\n")
+        );
+    }
 
     #[test]
     fn revisions_never_change() {
-        let found = [crate::save::SCENES.digests(), crate::homework::TASKS.digests()].concat();
-        let found: BTreeSet<&str> = found.iter().map(String::as_str).collect();
-        let stored: BTreeSet<&str> = crate::included!("assets/revisions/digests.txt").lines().collect();
-        let changed: Vec<_> = stored.difference(&found).collect();
+        let mut scenes = SCENES.digests();
+        scenes.retain(|line| is_protected(name_in(line)));
+        let found = [scenes, TASKS.digests()].concat();
+
+        let is_changed = |stored: &&str| found.iter().all(|line| line != stored);
+        let changed: Vec<_> = DIGESTS.lines().filter(is_changed).collect();
         assert!(
             changed.is_empty(),
             "make a new revision, see CONTRIBUTING.md: {changed:?}"
         );
-        let new: Vec<_> = found.difference(&stored).copied().collect();
-        assert!(
-            new.is_empty(),
-            "add to assets/revisions/digests.txt:\n{}",
-            new.join("\n")
-        );
+
+        assert_stored(found);
+    }
+
+    #[test]
+    #[ignore = "only a release must protect its new scenes"]
+    fn a_release_protects_every_scene() {
+        assert_stored(SCENES.digests());
     }
 }

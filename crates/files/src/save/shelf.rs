@@ -11,39 +11,13 @@ use super::migration::last_task;
 use super::place::{RealFolder, put};
 use super::revision::{Included, earlier};
 use super::text::{STDIN, TextError, read_text};
-use super::{BYTES_MAX, Save, SaveError, SavedRun, head_of, neutralised, parse, text_of};
-use crate::included;
+use super::{BYTES_MAX, Save, SaveError, SavedRun, head_of, neutralised, parse, scenes, text_of};
 use crate::nearest::nearest;
 
-/// Saves that are part of the program, easier ones first.
-const SHIPPED: &[(&str, &str)] = &[
-    ("five-nodes", included!("saves/five-nodes.ron")),
-    ("election", included!("saves/election.ron")),
-    ("one-node", included!("saves/one-node.ron")),
-    ("split-vote", included!("saves/split-vote.ron")),
-    ("minority-leader", included!("saves/minority-leader.ron")),
-    ("disruptive-server", included!("saves/disruptive-server.ron")),
-    ("one-way-link", included!("saves/one-way-link.ron")),
-    ("three-groups", included!("saves/three-groups.ron")),
-    ("slow-network", included!("saves/slow-network.ron")),
-    (
-        "partial-connectivity",
-        included!("saves/partial-connectivity.ron"),
-    ),
-    ("figure-7", included!("saves/figure-7.ron")),
-    ("figure-8", included!("saves/figure-8.ron")),
-    ("lost-vote", included!("saves/lost-vote.ron")),
-    ("lost-entry", included!("saves/lost-entry.ron")),
-    ("stale-read", included!("saves/stale-read.ron")),
-    ("duplicate-command", included!("saves/duplicate-command.ron")),
-    ("naive-swap", included!("saves/naive-swap.ron")),
-    ("single-server-bug", included!("saves/single-server-bug.ron")),
-    ("behind-compaction", included!("saves/behind-compaction.ron")),
-];
-/// The same saves, with their earlier revisions.
+/// The saves that are part of the program, with their earlier revisions.
 #[doc(hidden)]
 pub const SCENES: Included = Included {
-    current: SHIPPED,
+    current: scenes::TEXTS,
     earlier: earlier!("scenes": 1 => [
         "behind-compaction", "disruptive-server", "duplicate-command", "figure-7", "figure-8", "five-nodes",
         "lost-entry", "lost-vote", "minority-leader", "naive-swap", "one-node", "one-way-link",
@@ -273,7 +247,7 @@ impl Shelf {
             let name = path.to_str()?.to_owned();
             list_file(&name, &path, Origin::Recent(path.clone()), &mut room)
         }));
-        for (name, text) in SHIPPED.iter().filter(|_| !played().is_own()) {
+        for (name, text) in scenes::TEXTS.iter().filter(|_| !played().is_own()) {
             match files.iter().position(|(file, _)| file == name) {
                 Some(place) => {
                     let (name, path) = files.remove(place);
@@ -420,7 +394,7 @@ impl Shelf {
     }
 
     fn unknown(&self, name: &str) -> SaveError {
-        let shipped: Vec<&str> = SHIPPED.iter().map(|(name, _)| *name).collect();
+        let shipped: Vec<&str> = shipped_names().collect();
         // Only the names are needed, so no file is opened.
         let mut files = files_in(&self.folder.join(FOLDER));
         files.extend(files_in(&self.folder));
@@ -450,7 +424,7 @@ pub fn shipped_text(name: &str) -> Option<&'static str> {
 /// Returns the names of the saves that are part of the program.
 #[doc(hidden)]
 pub fn shipped_names() -> impl Iterator<Item = &'static str> {
-    SHIPPED.iter().map(|(name, _)| *name)
+    scenes::TEXTS.iter().map(|(name, _)| *name)
 }
 
 /// Calls [`Shelf::load`] for the current directory.

@@ -62,7 +62,9 @@ fn each_mistake_has_its_line_and_its_remedy() {
             findings(text).join("\n    ")
         )
     };
-    insta::assert_snapshot!(texts.iter().chain(&others).map(report).collect::<String>());
+    let reports: String = texts.iter().chain(&others).map(report).collect();
+    let scenes: Vec<&str> = raft_play_files::save::shipped_names().collect();
+    insta::assert_snapshot!(reports.replace(&scenes.join(", "), "SCENES"));
 }
 
 #[test]

@@ -1,7 +1,8 @@
 //! The numbers by which links name included notes and the scenes of included lectures.
 //!
 //! A number is an identity: it stays with its note if notes are reordered or reworded. They are listed in
-//! `assets/revisions/numbers.ron`. In a user's own files, a number is a position.
+//! `assets/revisions/numbers.ron`. In a user's own files, and in a scene that no release has yet, a number
+//! is a position.
 
 use std::collections::BTreeMap;
 
@@ -89,6 +90,7 @@ impl Lecture {
 mod tests {
     use super::super::{notes_of, shipped_names};
     use super::*;
+    use crate::save::revision::is_protected;
 
     /// Returns the texts of a scene's notes, on the screen and in a lecture.
     fn texts(scene: &str) -> [Vec<String>; 2] {
@@ -98,10 +100,11 @@ mod tests {
     }
 
     #[test]
-    fn each_included_note_and_scene_has_a_number() {
+    fn each_protected_note_and_scene_has_a_number() {
         let numbers = Numbers::included();
         let mut missing = Vec::new();
-        for scene in save::shipped_names().map(|scene| SCENES.pinned(scene)) {
+        let protected = save::shipped_names().filter(|scene| is_protected(scene));
+        for scene in protected.map(|scene| SCENES.pinned(scene)) {
             let [notes, shown] = texts(&scene).map(|texts| (1..=texts.len()).collect::<Vec<_>>());
             let mut listed = numbers.notes.get(&scene).cloned().unwrap_or_default();
             listed.0.sort_unstable();
