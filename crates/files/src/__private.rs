@@ -10,6 +10,8 @@ pub use crate::quiz::plan::{drill_plan, latest_plan, usual_count};
 pub use crate::save::board::{Labels, Names};
 pub use crate::save::edit::{EditedServer, edited};
 pub use crate::save::export::{Export, OtherFormat};
+pub use crate::save::run::{labelled, labels_in, machine_of, parse_run, with_machine};
+pub use crate::save::shelf::{played_by, playing};
 pub use crate::save::start::start_after;
 pub use crate::without::any::{all_stories, rule_of, story_of};
 pub use crate::without::steps::story_as_course;

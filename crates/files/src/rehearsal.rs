@@ -9,6 +9,8 @@ mod facts;
 use std::collections::VecDeque;
 use std::time::Duration;
 
+use raft_simulator::__private::Played;
+
 pub(crate) use self::effect::{comes_first, takes_time};
 pub(crate) use self::facts::summary;
 use crate::language::{Cluster, Order, OrderError, TimedOrder, WAIT_MAX, Wait};
@@ -65,6 +67,7 @@ pub(crate) enum Mishap {
 pub struct Rehearsal<M = KeyValue> {
     world: World<M>,
     names: Names,
+    played: &'static Played,
     progress: Progress,
     /// The records of the last command or event.
     records: Vec<Record>,
@@ -102,6 +105,7 @@ impl<M: Inspect + Default> Rehearsal<M> {
         Self {
             world,
             names: Names::default(),
+            played: Played::key_value(),
             progress: Progress {
                 agenda: agenda.iter().cloned().collect(),
                 ..Progress::default()
@@ -115,6 +119,12 @@ impl<M: Inspect + Default> Rehearsal<M> {
     #[must_use]
     pub fn up_to(self, budget: u64) -> Self {
         Self { budget, ..self }
+    }
+
+    /// Lets this state machine check typed proposals. It must be `M`, and the default is the key-value store.
+    #[must_use]
+    pub fn playing(self, played: &'static Played) -> Self {
+        Self { played, ..self }
     }
 
     /// Lets commands use these names for the servers.
@@ -196,6 +206,7 @@ impl<M: Inspect + Default> Rehearsal<M> {
             snapshot: &self.world.snapshot(),
             selected: None,
             disks: &raft_simulator::__private::own_disks(&self.world),
+            played: self.played,
         })
     }
 

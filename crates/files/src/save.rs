@@ -65,6 +65,7 @@ mod recent;
 pub(crate) mod render;
 #[doc(hidden)]
 pub mod revision;
+pub(crate) mod run;
 #[doc(hidden)]
 pub mod scalar;
 mod scenes;
@@ -85,7 +86,7 @@ mod typed;
 use std::ops::Range;
 use std::sync::Arc;
 
-use raft_simulator::__private::played;
+use raft_simulator::__private::Played;
 use ron::Options;
 use ron::error::SpannedError;
 use ron::extensions::Extensions;
@@ -99,6 +100,7 @@ use self::format::{Head, PastFile, SaveFile};
 use self::from_file::Located;
 use self::locate::{Place, locate};
 pub use self::past::{Past, SavedRun};
+use self::run::parse_run;
 use self::scalar::neutralised;
 use self::script::Script;
 pub use self::shelf::{
@@ -157,28 +159,28 @@ impl SavedRun {
     ///
     /// Those of [`parse`].
     pub fn parse(text: &str, name: &str) -> Result<Self, SaveError> {
-        check_length(text.len() as u64, name, BYTES_MAX)?;
-        Self::parse_any(text, name)
+        parse_run(text, name, Played::key_value())
     }
 
-    /// Like [`parse`](Self::parse), without a limit for the length.
-    fn parse_any(text: &str, name: &str) -> Result<Self, SaveError> {
+    /// Like [`parse_run`], without a limit for the length.
+    fn parse_any(text: &str, name: &str, played: &'static Played) -> Result<Self, SaveError> {
         let mut file = file_of(text, name)?;
-        let past = file.past.take().map(PastFile::into_past).transpose();
+        let past = file.past.take().map(|past| past.into_past(played)).transpose();
         let past = past.map_err(|problem| SaveError::Scene {
             name: name.to_owned(),
             place: place_of(text, "past"),
             problem: format!("{problem}. Delete `past` to open only the cluster"),
         })?;
         let labels = file.labels.take().or_else(|| file.nodes.labels());
-        let save = save_of(file, text, name)?;
+        let save = save_of(file, text, name, played)?;
 
         let (past, pose) = past.unzip();
         Ok(Self {
             save,
             past,
             pose: pose.unwrap_or_default(),
-            __private_labels: labels,
+            labels,
+            played,
         })
     }
 
@@ -192,14 +194,14 @@ impl SavedRun {
     }
 
     fn file(&self) -> Result<SaveFile, SaveError> {
-        let mut file = to_file::file_of(&self.save);
+        let mut file = to_file::file_of(&self.save, self.played);
         if let Some(past) = &self.past {
             let is_plain = self.pose == past::Pose::default();
             let version = if is_plain { PAST_VERSION } else { POSE_VERSION };
             file.version = file.version.max(Some(version));
-            file.past = Some(PastFile::of(past, &self.pose)?);
+            file.past = Some(PastFile::of(past, &self.pose, self.played)?);
         }
-        if let Some(labels) = &self.__private_labels {
+        if let Some(labels) = &self.labels {
             (file.version, file.labels) = (Some(SAVE_VERSION), Some(labels.clone()));
         }
         Ok(file)
@@ -313,18 +315,18 @@ fn number_of(word: &str) -> Option<u64> {
 }
 
 /// Creates a save from its structure. Errors contain the position in the text.
-fn save_of(file: SaveFile, text: &str, name: &str) -> Result<Save, SaveError> {
+fn save_of(file: SaveFile, text: &str, name: &str, played: &Played) -> Result<Save, SaveError> {
     let refused = |problem: String| SaveError::Scene {
         name: name.to_owned(),
         place: String::new(),
         problem,
     };
-    played()
+    played
         .check_name(file.machine.as_deref())
         .map_err(|error| refused(error.to_string()))?;
 
     let written = typed::Written::of(&file);
-    if played().is_own() && written.is_typed() {
+    if played.is_own() && written.is_typed() {
         return Err(refused(
             "only raft-play itself reads typed commands in a save. Use a script".to_owned(),
         ));
@@ -338,7 +340,7 @@ fn save_of(file: SaveFile, text: &str, name: &str) -> Result<Save, SaveError> {
         place: place_in(text, place),
         problem: problem.0,
     })?;
-    let trial = (played().try_image)(image.clone());
+    let trial = (played.try_image)(image.clone());
     let trial = trial.map_err(|source| SaveError::Image {
         name: name.to_owned(),
         place: place_in(text, source.node().map(Place::Node)),
@@ -425,7 +427,7 @@ impl Template {
     pub fn parse(text: &str, name: &str) -> Result<Self, SaveError> {
         check_length(text.len() as u64, name, BYTES_MAX)?;
         let file = file_of(text, name)?;
-        save_of(file.clone(), text, name)?;
+        save_of(file.clone(), text, name, Played::key_value())?;
         Ok(Self {
             file: Arc::new(file),
             name: name.to_owned(),
@@ -484,7 +486,7 @@ impl Template {
             seed,
             ..(*self.file).clone()
         };
-        save_of(file, "", &self.name)
+        save_of(file, "", &self.name, Played::key_value())
     }
 }
 
@@ -521,7 +523,12 @@ pub fn render(save: &Save) -> String {
 ///
 /// Describes the part that exceeds the limits of the format.
 pub fn text_of(save: &Save, most: u64) -> Result<String, SaveError> {
-    checked_text(&to_file::file_of(save), most)
+    text_for(save, most, Played::key_value())
+}
+
+/// Like [`text_of`], for a save of this state machine.
+fn text_for(save: &Save, most: u64, played: &Played) -> Result<String, SaveError> {
+    checked_text(&to_file::file_of(save, played), most)
 }
 
 fn checked_text(file: &SaveFile, most: u64) -> Result<String, SaveError> {

@@ -28,4 +28,5 @@ mod scenarios;
 mod scenes;
 mod script;
 mod shortcuts;
+mod two_machines;
 mod without;

@@ -4,6 +4,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use raft_simulator::__private::Played;
+
 use super::faults::Disks;
 use crate::playground::{CommandError, LinkSettings, Snapshot, Span};
 use crate::types::NodeId;
@@ -20,6 +22,8 @@ pub struct Cluster<'a> {
     pub selected: Option<NodeId>,
     /// The disks with their own settings.
     pub disks: &'a Disks,
+    /// The state machine, which checks proposals.
+    pub played: &'static Played,
 }
 
 impl Cluster<'_> {

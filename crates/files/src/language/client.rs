@@ -1,8 +1,6 @@
 //! Client commands: proposals, sessions and reads. They go to the leader, unless another server is
 //! named.
 
-use raft_simulator::__private::played;
-
 use super::arguments::{Cluster, names_node, optional, required, time_in_millis};
 use crate::consensus::ReadWay;
 use crate::playground::{Command, Load};
@@ -17,12 +15,13 @@ pub(super) fn propose(text: &str, cluster: &Cluster<'_>) -> Result<Command, Stri
     };
     Ok(Command::Propose {
         to,
-        command: known(command)?,
+        command: known(command, cluster)?,
     })
 }
 
-fn known(command: &str) -> Result<String, String> {
-    played()
+fn known(command: &str, cluster: &Cluster<'_>) -> Result<String, String> {
+    cluster
+        .played
         .check_command(command)
         .map_err(|error| error.to_string())?;
     Ok(command.to_owned())
@@ -108,7 +107,7 @@ pub(super) fn propose_in(text: &str, cluster: &Cluster<'_>) -> Result<Command, S
         to,
         session,
         serial: serial.map(SerialNumber::new),
-        command: known(command)?,
+        command: known(command, cluster)?,
     })
 }
 

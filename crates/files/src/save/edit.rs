@@ -1,5 +1,7 @@
 //! Changes the log, the term and the commit index of one server in a save.
 
+use raft_simulator::__private::Played;
+
 use super::format::{EntryFile, NodeCountersFile, NodeFile, NodesFile, PayloadFile};
 use super::scalar::{Hash, List};
 use super::{Save, SaveError, save_of, to_file};
@@ -22,8 +24,8 @@ pub struct EditedServer {
 
 /// Returns a save in which one server has a new state. Everything else stays, except what tells of its old
 /// state: its messages, its pending writes and requests, and what a leader knows of it.
-pub fn edited(save: &Save, server: &EditedServer) -> Result<Save, SaveError> {
-    let mut file = to_file::file_of(save);
+pub fn edited(save: &Save, server: &EditedServer, played: &Played) -> Result<Save, SaveError> {
+    let mut file = to_file::file_of(save, played);
 
     // No run has led to the new state.
     file.counters.records = 0;
@@ -49,7 +51,7 @@ pub fn edited(save: &Save, server: &EditedServer) -> Result<Save, SaveError> {
             *node = rebuilt(std::mem::take(node), server, &before);
         }
     }
-    save_of(file, "", "the edited logs")
+    save_of(file, "", "the edited logs", played)
 }
 
 /// Returns a node as a person would write it, so that its disk follows from its log.

@@ -12,6 +12,11 @@ use crate::syntax::past;
 impl SavedRun {
     /// Returns the shortest text with the same past and the same visible state.
     pub(super) fn short_text(&self, most: u64) -> Result<String, SaveError> {
+        // Only the key-value store can be rebuilt from an outline.
+        if self.played.is_own() {
+            return Ok(without_blanks(&self.text(most)?));
+        }
+
         let text = render::text_of(&outline(self.file()?)).map_err(SaveError::Unsavable)?;
         // With broken rules, servers reach states that a scene can't describe.
         let is_same = Self::parse(&text, "").is_ok_and(|short| short.fingerprint() == self.fingerprint());

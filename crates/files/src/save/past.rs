@@ -3,6 +3,8 @@
 //! A run depends only on these, so repeating it brings back the Story and time travel. A later
 //! simulator can lead to another run. So a past is always stored with the state that it led to.
 
+use raft_simulator::__private::Played;
+
 use super::board::Labels;
 use super::script::Script;
 use super::{Fingerprint, Save, shipped};
@@ -18,9 +20,10 @@ pub struct SavedRun {
     pub past: Option<Past>,
     /// How the user left the screen. It is stored only together with a past.
     pub pose: Pose,
-    /// The labels of typed logs. This is no API.
-    #[doc(hidden)]
-    pub __private_labels: Option<Labels>,
+    /// The labels of typed logs.
+    pub(crate) labels: Option<Labels>,
+    /// The state machine of `save` and of the start of `past`.
+    pub(crate) played: &'static Played,
 }
 
 /// The state of the screen that is no part of the run.
@@ -122,7 +125,8 @@ impl SavedRun {
             save,
             past,
             pose,
-            __private_labels: None,
+            labels: None,
+            played: Played::key_value(),
         }
     }
 }

@@ -5,13 +5,14 @@ use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
-use raft_simulator::__private::played;
+use raft_simulator::__private::Played;
 
 use super::migration::last_task;
 use super::place::{RealFolder, put};
 use super::revision::{Included, earlier};
+use super::run::{parse_run, with_machine};
 use super::text::{STDIN, TextError, read_text};
-use super::{BYTES_MAX, Save, SaveError, SavedRun, head_of, neutralised, parse, scenes, text_of};
+use super::{BYTES_MAX, Save, SaveError, SavedRun, head_of, neutralised, parse, scenes, text_for, text_of};
 use crate::nearest::nearest;
 
 /// The saves that are part of the program, with their earlier revisions.
@@ -96,8 +97,22 @@ pub struct Listed {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Shelf {
     folder: PathBuf,
+    /// The automatic save of the key-value store.
     last: Option<PathBuf>,
     bytes_max: u64,
+    /// The state machine of all saves that it reads and writes.
+    played: &'static Played,
+}
+
+/// Returns a shelf for the saves of this state machine.
+#[must_use]
+pub fn playing(shelf: Shelf, played: &'static Played) -> Shelf {
+    Shelf { played, ..shelf }
+}
+
+/// Returns the state machine of a shelf.
+pub const fn played_by(shelf: &Shelf) -> &'static Played {
+    shelf.played
 }
 
 impl Shelf {
@@ -107,6 +122,7 @@ impl Shelf {
             folder: folder.into(),
             last,
             bytes_max: BYTES_MAX,
+            played: Played::key_value(),
         }
     }
 
@@ -128,8 +144,19 @@ impl Shelf {
     }
 
     /// Returns the path of the automatic save, whether it exists or not.
-    pub(super) fn last(&self) -> Option<&Path> {
-        self.last.as_deref()
+    pub(super) fn last(&self) -> Option<PathBuf> {
+        let last = self.last.as_ref()?;
+        let Some(machine) = self.played.name else {
+            return Some(last.clone());
+        };
+
+        // Each state machine has its own, because it can't open that of another.
+        let folder = machine.replace(|sign: char| !sign.is_alphanumeric(), "-");
+        Some(
+            last.with_file_name("machines")
+                .join(folder)
+                .join(last.file_name()?),
+        )
     }
 
     /// Uses the current directory and the automatic save of this user.
@@ -170,7 +197,7 @@ impl Shelf {
         let file = self.candidates(name).into_iter().find(|path| path.is_file());
         match (file, shipped_text(name)) {
             (Some(path), _) => self.read(&path),
-            (None, Some(text)) => SavedRun::parse(text, name),
+            (None, Some(text)) => parse_run(text, name, self.played),
             (None, None) => Err(self.unknown(name)),
         }
     }
@@ -217,7 +244,8 @@ impl Shelf {
     /// files. A file replaces the shipped save with the same name.
     pub fn list(&self) -> Vec<Listed> {
         let (mut listed, mut room) = (Vec::new(), TITLES_MAX);
-        if let Some(path) = self.last.as_ref().filter(|path| path.is_file()) {
+        let last = self.last();
+        if let Some(path) = last.as_ref().filter(|path| path.is_file()) {
             let origin = Origin::Last(path.clone());
             listed.extend(list_file(LAST, path, origin, &mut room));
         }
@@ -240,14 +268,14 @@ impl Shelf {
         let is_here = |path: &PathBuf| {
             let same =
                 |(_, file): &(String, PathBuf)| std::path::absolute(file).is_ok_and(|file| file == *path);
-            files.iter().any(same) || self.last.as_ref() == Some(path)
+            files.iter().any(same) || last.as_ref() == Some(path)
         };
         let recent = self.recent().into_iter().filter(|path| !is_here(path));
         listed.extend(recent.filter_map(|path| {
             let name = path.to_str()?.to_owned();
             list_file(&name, &path, Origin::Recent(path.clone()), &mut room)
         }));
-        for (name, text) in scenes::TEXTS.iter().filter(|_| !played().is_own()) {
+        for (name, text) in scenes::TEXTS.iter().filter(|_| !self.played.is_own()) {
             match files.iter().position(|(file, _)| file == name) {
                 Some(place) => {
                     let (name, path) = files.remove(place);
@@ -280,7 +308,7 @@ impl Shelf {
     ///
     /// If there is no folder for it, or if the file can't be written.
     pub fn write_last(&self, save: &Save) -> Result<PathBuf, SaveError> {
-        self.write_automatic(LAST, &save.clone().into())
+        self.write_automatic(LAST, &self.run_of(save))
     }
 
     /// Writes the save of the cluster that the user left by opening another one. Keeps the two
@@ -298,7 +326,7 @@ impl Shelf {
                 let _ = fs::rename(from, to);
             }
         }
-        self.write_automatic(PREVIOUS[0], &save.clone().into())
+        self.write_automatic(PREVIOUS[0], &self.run_of(save))
     }
 
     /// Writes the automatic save of an unfinished task, and replaces the previous one. The name begins
@@ -309,7 +337,7 @@ impl Shelf {
     /// If there is no folder for it, or if the file can't be written.
     pub fn write_unfinished(&self, name: &str, save: &Save) -> Result<PathBuf, SaveError> {
         if is_unfinished(name) {
-            self.write_automatic(name, &save.clone().into())
+            self.write_automatic(name, &self.run_of(save))
         } else {
             Err(bad_name(name))
         }
@@ -317,7 +345,8 @@ impl Shelf {
 
     /// Returns the automatic saves of unfinished tasks, ordered by name.
     fn unfinished(&self) -> Vec<(String, PathBuf)> {
-        let folder = self.last.as_deref().and_then(Path::parent);
+        let last = self.last();
+        let folder = last.as_deref().and_then(Path::parent);
         let files = folder.map_or_else(Vec::new, ron_files_in);
         let unfinished = files.into_iter().filter(|(name, _)| is_unfinished(name));
         unfinished.take(LISTED_MAX).collect()
@@ -326,7 +355,7 @@ impl Shelf {
     /// Returns the path of an automatic save, whether it exists or not.
     #[doc(hidden)]
     pub fn automatic(&self, name: &str) -> Option<PathBuf> {
-        let last = self.last.as_ref()?;
+        let last = self.last()?;
         Some(last.with_file_name(format!("{name}.{EXTENSION}")))
     }
 
@@ -339,7 +368,7 @@ impl Shelf {
                 source,
             })?;
         }
-        write_text(&path, &run.text(self.bytes_max)?, Overwrite::Replace)
+        write_text(&path, &self.text_of(run)?, Overwrite::Replace)
     }
 
     /// Writes a save with its past. Replaces only a file that is empty, or a save that can be read.
@@ -360,7 +389,7 @@ impl Shelf {
                 source: io::Error::other(reason),
             });
         }
-        write_text(path, &run.text(self.bytes_max)?, overwrite)
+        write_text(path, &self.text_of(run)?, overwrite)
     }
 
     /// Like [`write()`], with the size limit of this shelf.
@@ -369,17 +398,28 @@ impl Shelf {
     ///
     /// Those of [`write()`].
     pub fn write(&self, path: &Path, save: &Save, overwrite: Overwrite) -> Result<PathBuf, SaveError> {
-        write_text(path, &text_of(save, self.bytes_max)?, overwrite)
+        write_text(path, &text_for(save, self.bytes_max, self.played)?, overwrite)
+    }
+
+    fn run_of(&self, save: &Save) -> SavedRun {
+        with_machine(save.clone().into(), self.played)
+    }
+
+    /// Returns the text of a run, if this shelf could read it again.
+    fn text_of(&self, run: &SavedRun) -> Result<String, SaveError> {
+        let is_own = self.played.check_name(run.played.name);
+        is_own.map_err(|error| SaveError::Unsavable(error.to_string()))?;
+        run.text(self.bytes_max)
     }
 
     fn read(&self, path: &Path) -> Result<SavedRun, SaveError> {
         let text = text_in(path, self.bytes_max)?;
-        let run = SavedRun::parse_any(&text, &path.display().to_string())?;
-        if self.last() == Some(path)
+        let run = SavedRun::parse_any(&text, &path.display().to_string(), self.played)?;
+        if self.last().as_deref() == Some(path)
             && let Some(solution) = last_task::solution_beside(path, &text)?
         {
             let solution = Some(Box::new(solution));
-            return Ok(Save { solution, ..run.save }.into());
+            return Ok(self.run_of(&Save { solution, ..run.save }));
         }
         Ok(run)
     }
@@ -462,15 +502,7 @@ pub fn write_last(save: &Save) -> Result<PathBuf, SaveError> {
 /// Returns the path of this user's automatic save, whether it exists or not. Returns `None` if the
 /// environment defines no folder for it, or without the feature `cli`.
 pub fn last_path() -> Option<PathBuf> {
-    let mut folder = state_folder()?.join("raft-play");
-
-    // Each state machine has its own, because it can't open that of another.
-    if let Some(name) = played().name {
-        folder.extend([
-            "machines",
-            &name.replace(|sign: char| !sign.is_alphanumeric(), "-"),
-        ]);
-    }
+    let folder = state_folder()?.join("raft-play");
     Some(folder.join(format!("{LAST}.{EXTENSION}")))
 }
 

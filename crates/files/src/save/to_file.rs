@@ -1,7 +1,7 @@
 //! Converts a world to the structs of a save. Writes all fields whose defaults can change in a
 //! later version.
 
-use raft_simulator::__private::played;
+use raft_simulator::__private::Played;
 
 use super::Save;
 use super::format::{
@@ -25,7 +25,7 @@ use crate::storage::simulated::SimulatedDisk;
 use crate::types::{Configuration, LogPosition, NodeId, SessionCommand, Term};
 
 /// Converts a save.
-pub(super) fn file_of(save: &Save) -> SaveFile {
+pub(super) fn file_of(save: &Save, played: &Played) -> SaveFile {
     let image = &save.image;
     let counters = CountersFile {
         records: image.next_ordinal,
@@ -37,13 +37,13 @@ pub(super) fn file_of(save: &Save) -> SaveFile {
     let groups = image.partition.iter();
     let joining = image.joining.iter();
     SaveFile {
-        version: Some(if is_plain_figure_2(image.settings.rules) || played().is_own() {
+        version: Some(if is_plain_figure_2(image.settings.rules) || played.is_own() {
             super::SAVE_VERSION
         } else {
             super::STATE_VERSION
         }),
         trace: Some(u64::from(TRACE_VERSION)),
-        machine: played().name.map(str::to_owned),
+        machine: played.name.map(str::to_owned),
         title: save.title.clone(),
         notes: save.notes.iter().cloned().map(Into::into).collect(),
         labels: None,

@@ -1,12 +1,13 @@
 //! The field `past` of a save.
 
+use raft_simulator::__private::Played;
 use ron::value::RawValue;
 use serde::{Deserialize, Serialize};
 
 use super::super::past::{Begun, Past, PastBranch, Pose, Position};
 use super::super::scalar::{List, Seconds, is_default, neutralised};
 use super::super::script::LineFile;
-use super::super::{Fingerprint, SCENES, SaveError, file_of, save_of, text_of};
+use super::super::{Fingerprint, SCENES, SaveError, file_of, save_of, text_for};
 use super::MANY;
 use crate::playground::{Moment, TimedCommand};
 
@@ -109,7 +110,7 @@ fn last_position(branches: &[PastBranch]) -> Option<Position> {
 }
 
 impl PastFile {
-    pub(in crate::save) fn of(past: &Past, pose: &Pose) -> Result<Self, SaveError> {
+    pub(in crate::save) fn of(past: &Past, pose: &Pose, played: &Played) -> Result<Self, SaveError> {
         let branch = |branch: &PastBranch| BranchFile {
             from: branch.from.map(PositionFile::from),
             commands: branch.commands.iter().cloned().map(LineFile::from).collect(),
@@ -128,7 +129,7 @@ impl PastFile {
                 }
             }
             Some(Begun::Save(save)) => {
-                let state = RawValue::from_boxed_ron(text_of(save, u64::MAX)?.into());
+                let state = RawValue::from_boxed_ron(text_for(save, u64::MAX, played)?.into());
                 StartFile::Save {
                     state: state
                         .map_err(|error| SaveError::Unsavable(error.to_string()))?
@@ -154,7 +155,7 @@ impl PastFile {
     }
 
     /// Checks the invariant of [`Past`].
-    pub(in crate::save) fn into_past(self) -> Result<(Past, Pose), String> {
+    pub(in crate::save) fn into_past(self, played: &Played) -> Result<(Past, Pose), String> {
         let mut branches = Vec::new();
         for file in self.branches {
             let from = file.from.map(|from| from.within(&branches)).transpose()?;
@@ -183,7 +184,7 @@ impl PastFile {
             }
             StartFile::Save { state } => {
                 let (text, name) = (state.get_ron(), "its start");
-                let save = file_of(text, name).and_then(|file| save_of(file, text, name));
+                let save = file_of(text, name).and_then(|file| save_of(file, text, name, played));
                 Some(Begun::Save(Box::new(save.map_err(|error| error.to_string())?)))
             }
         };

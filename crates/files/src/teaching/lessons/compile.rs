@@ -43,7 +43,7 @@ pub(super) struct Stage {
 
 impl Stage {
     fn new(recipe: Recipe, run: SavedRun, budget: u64) -> Result<Self, String> {
-        let (mut save, labels) = (run.save, run.__private_labels);
+        let (mut save, labels) = (run.save, run.labels);
         let names = labels.clone().unwrap_or_default().names;
         let rehearsal = Rehearsal::of(&save).map_err(|error| error.to_string())?;
 

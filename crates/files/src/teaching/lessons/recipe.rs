@@ -62,7 +62,7 @@ impl Recipe {
                     .map_or(Ok(()), Err)?;
                 let save = for_screen(state).save_with_seed(self.seed.unwrap_or_default());
                 let mut run = SavedRun::from(save.map_err(|error| error.to_string())?);
-                run.__private_labels = Some(labels_of(state));
+                run.labels = Some(labels_of(state));
                 run
             }
             Origin::Scene(name) => {

@@ -130,7 +130,7 @@ pub fn write_lesson(
 
     let rehearsal =
         Rehearsal::of(&start.save).map_err(|error| WriteError::Unrepeatable(error.to_string()))?;
-    let mut rehearsal = rehearsal.named(start.__private_labels.clone().unwrap_or_default().names);
+    let mut rehearsal = rehearsal.named(start.labels.clone().unwrap_or_default().names);
     let Branch {
         commands,
         mut marks,
@@ -184,7 +184,7 @@ fn recipe_of(past: &Past, labels: Option<&Labels>, stem: &str) -> Result<Recipe,
 
     Ok(Recipe::of(&save, labels).unwrap_or_else(|| {
         let mut start = SavedRun::new(save, None);
-        start.__private_labels = labels.cloned();
+        start.labels = labels.cloned();
         Origin::File(format!("{stem}-start.ron"), Box::new(start)).into()
     }))
 }

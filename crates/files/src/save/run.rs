@@ -1,0 +1,37 @@
+//! What a [`SavedRun`] knows beyond its released fields: its state machine, and the labels of typed logs.
+//!
+//! A run that was read has the state machine of its reader. A run from a released constructor has the
+//! key-value store. Writers take the state machine from the run.
+
+use raft_simulator::__private::Played;
+
+use super::board::Labels;
+use super::{BYTES_MAX, SaveError, SavedRun, check_length};
+
+/// Like [`SavedRun::parse`], for a save of this state machine.
+pub fn parse_run(text: &str, name: &str, played: &'static Played) -> Result<SavedRun, SaveError> {
+    check_length(text.len() as u64, name, BYTES_MAX)?;
+    SavedRun::parse_any(text, name, played)
+}
+
+/// Returns a run as one of this state machine.
+#[must_use]
+pub fn with_machine(run: SavedRun, played: &'static Played) -> SavedRun {
+    SavedRun { played, ..run }
+}
+
+/// Returns the state machine of a run.
+pub const fn machine_of(run: &SavedRun) -> &'static Played {
+    run.played
+}
+
+/// Returns a run with the labels of typed logs, or without any.
+#[must_use]
+pub fn labelled(run: SavedRun, labels: Option<Labels>) -> SavedRun {
+    SavedRun { labels, ..run }
+}
+
+/// Returns the labels of a run that began with typed logs.
+pub const fn labels_in(run: &SavedRun) -> Option<&Labels> {
+    run.labels.as_ref()
+}
