@@ -26,7 +26,7 @@ pub use self::faults::{Disks, is_delayed, remedies};
 pub use self::goal::{Goal, GoalError, Lookout, SIGNS};
 pub(crate) use self::message::empty_link;
 pub use self::message::{message_kind, message_label};
-pub use self::names::with_usual_words;
+pub use self::names::Naming;
 pub use self::order::{Order, OrderError, Orders, TimedOrder, locate_orders};
 pub use self::rule::{any_rule_named, rule_named};
 pub(crate) use self::spelling::spelling_of;

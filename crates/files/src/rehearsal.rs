@@ -12,11 +12,8 @@ use std::time::Duration;
 use raft_simulator::__private::Played;
 
 pub(crate) use self::effect::{comes_first, takes_time};
-pub(crate) use self::facts::summary;
-use crate::language::{Cluster, Order, OrderError, TimedOrder, WAIT_MAX, Wait};
-use crate::language::{
-    command_in, commands_of, empty_link, find_verb, spelling_of, time_of, with_usual_words,
-};
+use crate::language::{Cluster, Naming, Order, OrderError, TimedOrder, WAIT_MAX, Wait};
+use crate::language::{commands_of, empty_link, spelling_of, time_of};
 use crate::lesson::{CommandKind, Condition, LectureNote, Watch, latest_leader};
 use crate::machine::{Inspect, KeyValue};
 use crate::playground::{
@@ -51,8 +48,8 @@ pub(crate) enum Mishap {
     Unreadable(String),
     #[error("No server leads at this moment. Give the command later, or name a server")]
     NoLeader,
-    #[error(transparent)]
-    Refused(CommandError),
+    #[error("{0}")]
+    Refused(String),
     #[error("This does not happen within {} s. Instead, {instead}", WAIT_MAX.as_secs())]
     Unmet { instead: String },
     #[error("Time stands still in manual mode. `manual off` ends it")]
@@ -127,9 +124,10 @@ impl<M: Inspect + Default> Rehearsal<M> {
         Self { played, ..self }
     }
 
-    /// Lets commands use these names for the servers.
+    /// Lets commands use these names for the servers. They are those of [`Labels`](crate::save::board::Labels),
+    /// as the user has typed them.
     #[must_use]
-    pub(crate) fn named(self, names: Names) -> Self {
+    pub fn named(self, names: Names) -> Self {
         Self { names, ..self }
     }
 
@@ -161,51 +159,39 @@ impl<M: Inspect + Default> Rehearsal<M> {
 
     /// Returns the commands that a typed line means now.
     pub(crate) fn read(&mut self, line: &str) -> Result<Vec<Command>, Mishap> {
-        // The value of a write is the user's own text.
-        let is_write = find_verb(command_in(line).0).is_ok_and(|verb| verb.name == "propose");
-        let line = match line.split_once(' ') {
-            Some((verb, arguments)) if is_write => match arguments.split_once(' ') {
-                Some((server, value)) => format!("{verb} {} {value}", self.usual(server)),
-                None => line.to_owned(),
-            },
-            Some((verb, arguments)) => format!("{verb} {}", self.usual(arguments)),
-            None => line.to_owned(),
-        };
-
         self.with_cluster(|cluster| {
             let names_leader = line
                 .split(|sign: char| !sign.is_alphabetic())
                 .any(|word| word == "leader");
-            match commands_of(&line, cluster) {
+            match commands_of(line, cluster) {
                 Err(_) if names_leader && cluster.snapshot.leaders().is_empty() => Err(Mishap::NoLeader),
                 commands => commands.map_err(Mishap::Unreadable),
             }
         })
     }
 
-    /// Returns a text with the usual names of the servers.
-    pub(crate) fn usual(&self, text: &str) -> String {
-        with_usual_words(text, &self.names)
+    /// Returns the names of the servers for sentences.
+    pub(crate) fn shown_names(&self) -> Names {
+        Naming::in_file(&self.names).shown()
     }
 
     /// Returns the line that a person would type for a command now.
     pub(crate) fn spell(&mut self, command: &Command) -> String {
-        let line = self.with_cluster(|cluster| spelling_of(command, cluster));
-
-        // Own names can hide the usual ones: in a cluster from S0 to S4, `S1` is the second server.
-        let is_meant = self.read(&line).is_ok_and(|meant| meant == [command.clone()]);
-        if is_meant {
-            line
-        } else {
-            Order::from(command.clone()).text()
-        }
+        self.with_cluster(|cluster| spelling_of(command, cluster))
     }
 
-    fn with_cluster<T>(&mut self, work: impl FnOnce(&Cluster<'_>) -> T) -> T {
+    /// Describes the cluster in a few words.
+    pub(crate) fn summary(&mut self) -> String {
+        facts::summary(&self.world.snapshot(), &self.shown_names())
+    }
+
+    /// Lends the cluster of this moment to the parser.
+    pub(crate) fn with_cluster<T>(&mut self, work: impl FnOnce(&Cluster<'_>) -> T) -> T {
         work(&Cluster {
             snapshot: &self.world.snapshot(),
             selected: None,
             disks: &raft_simulator::__private::own_disks(&self.world),
+            names: Naming::in_file(&self.names),
             played: self.played,
         })
     }
@@ -222,7 +208,7 @@ impl<M: Inspect + Default> Rehearsal<M> {
         };
         self.world.command(command).map_err(|error| match error {
             CommandError::NoLeader => Mishap::NoLeader,
-            error => Mishap::Refused(error),
+            error => Mishap::Refused(self.shown_names().apply(&error.to_string())),
         })?;
         self.progress.given.push(timed);
         self.collect_records();
@@ -231,7 +217,8 @@ impl<M: Inspect + Default> Rehearsal<M> {
 
     /// Says why a server has refused the request that was just given, or returns `None` if none has.
     pub(crate) fn refusal(&self) -> Option<String> {
-        self.records.iter().find_map(facts::refusal_in)
+        let refusal = self.records.iter().find_map(facts::refusal_in)?;
+        Some(self.shown_names().apply(&refusal))
     }
 
     fn collect_records(&mut self) {
@@ -296,7 +283,7 @@ impl<M: Inspect + Default> Rehearsal<M> {
             } else if is_early && !self.is_due_by(earliest) {
                 self.run_into(earliest, 0)?;
             } else if !self.is_due_by(latest) || !self.step()? {
-                let instead = facts::instead_of(condition, &self.world.snapshot());
+                let instead = facts::instead_of(condition, &self.world.snapshot(), &self.shown_names());
                 return Err(Mishap::Unmet { instead });
             }
         }
@@ -304,8 +291,7 @@ impl<M: Inspect + Default> Rehearsal<M> {
 
     /// Returns the link of a command for a message, if no message is on it yet.
     pub(crate) fn empty_link(&mut self, arguments: &str) -> Option<(NodeId, NodeId)> {
-        let arguments = self.usual(arguments);
-        self.with_cluster(|cluster| empty_link(&arguments, cluster))
+        self.with_cluster(|cluster| empty_link(arguments, cluster))
     }
 
     /// Executes all events before `time` and the first `events` at `time`, and moves time there.

@@ -171,7 +171,7 @@ impl SavedRun {
             place: place_of(text, "past"),
             problem: format!("{problem}. Delete `past` to open only the cluster"),
         })?;
-        let labels = file.labels.take().or_else(|| file.nodes.labels());
+        let labels = file.labels.clone().or_else(|| file.nodes.labels());
         let save = save_of(file, text, name, played)?;
 
         let (past, pose) = past.unzip();

@@ -19,6 +19,7 @@ mod crash_points {
 mod broken_rules;
 mod every_scene;
 mod homework;
+mod named_servers;
 mod possible;
 mod save_exact;
 mod save_files;

@@ -7,6 +7,7 @@ use std::time::Duration;
 use raft_simulator::__private::Played;
 
 use super::faults::Disks;
+use super::names::Naming;
 use crate::playground::{CommandError, LinkSettings, Snapshot, Span};
 use crate::types::NodeId;
 
@@ -22,31 +23,83 @@ pub struct Cluster<'a> {
     pub selected: Option<NodeId>,
     /// The disks with their own settings.
     pub disks: &'a Disks,
+    /// The names of its servers.
+    pub names: Naming<'a>,
     /// The state machine, which checks proposals.
     pub played: &'static Played,
 }
 
 impl Cluster<'_> {
-    /// Parses an existing server: `3`, `S3` or `leader`.
+    /// Parses an existing server: `3`, `S3`, `leader` or its own name.
     pub fn node(&self, text: &str) -> Result<NodeId, String> {
-        if text == LEADER {
+        let own = self.node_called(text);
+        if own.is_none() && text == LEADER {
             let leaders = self.snapshot.leaders();
             let leader = leaders.first().map(|leader| leader.id);
             return leader.ok_or_else(|| CommandError::NoLeader.to_string());
         }
-        let id = number_of_node(text)
-            .ok_or_else(|| format!("`{text}` is not a server. Name one as 3, S3 or leader."))?;
+
+        let id = own.or_else(|| number_of_node(text));
+        let id = id.ok_or_else(|| format!("`{text}` is not a server. Name one as {}.", self.examples()))?;
         if self.snapshot.node(id).is_some() {
             return Ok(id);
         }
+
         let nodes = &self.snapshot.nodes;
         match (nodes.first(), nodes.last()) {
             (Some(first), Some(last)) => Err(format!(
                 "There is no {id}. The servers are {} to {}",
-                first.id, last.id
+                self.name(first.id),
+                self.name(last.id)
             )),
             _ => Err(format!("There is no {id}, because there are no servers")),
         }
+    }
+
+    /// Returns the server that a word means by an own name.
+    pub(crate) fn node_called(&self, word: &str) -> Option<NodeId> {
+        let exists = |id| self.snapshot.node(id).is_some();
+        let is_usual = word == LEADER || number_of_node(word).is_some_and(exists);
+        self.names.find(word, is_usual)
+    }
+
+    /// True if the text has the form of a server's name. The server may not exist.
+    pub(super) fn names_node(&self, text: &str) -> bool {
+        text == LEADER || number_of_node(text).is_some() || self.node_called(text).is_some()
+    }
+
+    /// Returns the name of a server for a sentence.
+    pub(super) fn name(&self, id: NodeId) -> String {
+        self.names.shown().of(id).to_string()
+    }
+
+    /// Returns a server as an example of a command has it: its own name, or its number.
+    pub(super) fn argument(&self, id: NodeId) -> String {
+        let names = self.names.spelled();
+        if names.is_empty() {
+            id.number().to_string()
+        } else {
+            names.of(id).to_string()
+        }
+    }
+
+    /// Lists the ways to name a server.
+    fn examples(&self) -> String {
+        let names = self.names.spelled();
+        let own: Vec<&str> = names.all().map(|(_, name)| name).collect();
+        if own.is_empty() {
+            "3, S3 or leader".to_owned()
+        } else {
+            format!("{} or leader", own.join(", "))
+        }
+    }
+
+    /// Splits a text at a separator between two servers. A name such as `node-1` can contain one, too.
+    fn two_nodes<'t>(&self, text: &'t str, separators: &[char]) -> Option<(&'t str, &'t str)> {
+        let mut splits = text
+            .match_indices(separators)
+            .map(|(place, separator)| (text[..place].trim(), text[place + separator.len()..].trim()));
+        splits.find(|(first, second)| self.names_node(first) && self.names_node(second))
     }
 
     /// Like [`node`](Self::node). An empty text means the selected server.
@@ -55,7 +108,7 @@ impl Cluster<'_> {
             Some(text) => self.node(text),
             None => self
                 .selected
-                .ok_or_else(|| "Name a server: 3, S3 or leader".to_owned()),
+                .ok_or_else(|| format!("Name a server: {}", self.examples())),
         }
     }
 
@@ -63,9 +116,8 @@ impl Cluster<'_> {
     pub(super) fn nodes(&self, text: &str) -> Result<Vec<NodeId>, String> {
         let mut nodes = Vec::new();
         for part in text.split([',', ' ']).filter(|part| !part.is_empty()) {
-            let range = part.split_once('-');
-            let Some((first, last)) = range.filter(|(first, last)| names_node(first) && names_node(last))
-            else {
+            let range = self.two_nodes(part, &['-']);
+            let Some((first, last)) = range.filter(|_| !self.names_node(part)) else {
                 nodes.push(self.node(part)?);
                 continue;
             };
@@ -91,7 +143,7 @@ impl Cluster<'_> {
             .collect::<Result<_, _>>()?;
         let mut seen = BTreeSet::new();
         if let Some(twice) = groups.iter().flatten().find(|id| !seen.insert(**id)) {
-            return Err(format!("{twice} is in two groups"));
+            return Err(format!("{} is in two groups", self.name(*twice)));
         }
         if groups.len() < 2 && seen.len() == self.snapshot.nodes.len() {
             return Err("A partition needs two groups. Separate them with |, as in 1,2|3,4,5".to_owned());
@@ -111,14 +163,17 @@ impl Cluster<'_> {
     pub(super) fn link(&self, text: &str) -> Result<Ends, String> {
         let (from, to, ways) = if let Some((from, to)) = text.split_once(['>', '→']) {
             (from.trim_end_matches(['-', '=']), to, Ways::One)
-        } else if let Some((from, to)) = text.split_once(['-', ' ']) {
+        } else if let Some((from, to)) = self
+            .two_nodes(text, &['-', ' '])
+            .or_else(|| text.split_once(['-', ' ']))
+        {
             (from, to, Ways::Both)
         } else {
             return Err(format!("`{text}` is not a link. Write 1>4 (one way) or 1-4"));
         };
         let (from, to) = (self.node(from.trim())?, self.node(to.trim())?);
         if from == to {
-            return Err(format!("{from} has no link to itself"));
+            return Err(format!("{} has no link to itself", self.name(from)));
         }
         Ok(Ends { from, to, ways })
     }
@@ -132,8 +187,8 @@ impl Cluster<'_> {
                 ends @ Ends { ways: Ways::One, .. } => Ok((Some(ends), rest)),
                 Ends { from, to, .. } => Err(format!(
                     "Name a direction, as in {}>{}",
-                    from.number(),
-                    to.number()
+                    self.argument(from),
+                    self.argument(to)
                 )),
             },
         }
@@ -153,11 +208,6 @@ pub(super) struct Ends {
 pub(super) enum Ways {
     One,
     Both,
-}
-
-/// Returns true if the text has the form of a server's name. The server may not exist.
-pub(super) fn names_node(text: &str) -> bool {
-    text == LEADER || number_of_node(text).is_some()
 }
 
 /// Parses `3` or `S3`.

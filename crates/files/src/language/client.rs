@@ -1,22 +1,36 @@
 //! Client commands: proposals, sessions and reads. They go to the leader, unless another server is
 //! named.
 
-use super::arguments::{Cluster, names_node, optional, required, time_in_millis};
+use super::arguments::{Cluster, optional, required, time_in_millis};
 use crate::consensus::ReadWay;
+use crate::machine::KeyValueCommand;
 use crate::playground::{Command, Load};
-use crate::types::{SerialNumber, SessionId};
+use crate::types::{NodeId, SerialNumber, SessionId};
 
 /// Parses `x=7` (proposed to the leader) or `2 x=7` (proposed to S2).
 pub(super) fn propose(text: &str, cluster: &Cluster<'_>) -> Result<Command, String> {
     let text = required(text)?;
-    let (to, command) = match text.split_once(char::is_whitespace) {
-        Some((first, rest)) if names_node(first) => (Some(cluster.node(first)?), rest.trim()),
-        Some(_) | None => (None, text),
-    };
+    let (to, command) = addressed(text, cluster)?;
     Ok(Command::Propose {
         to,
         command: known(command, cluster)?,
     })
+}
+
+/// Splits a server from the beginning of a user's text. A single word is always the user's text.
+fn addressed<'t>(text: &'t str, cluster: &Cluster<'_>) -> Result<(Option<NodeId>, &'t str), String> {
+    let Some((first, rest)) = text.split_once(char::is_whitespace) else {
+        return Ok((None, text));
+    };
+    let rest = rest.trim();
+
+    // A server can be called `Set` or `(a)`, but `set x 1` and `a = 1` do not name it.
+    let is_command = KeyValueCommand::parse(text.as_bytes()).is_ok() || rest.starts_with('=');
+    let is_coincidence = is_command && cluster.node_called(first).is_some();
+    if !cluster.names_node(first) || is_coincidence {
+        return Ok((None, text));
+    }
+    Ok((Some(cluster.node(first)?), rest))
 }
 
 fn known(command: &str, cluster: &Cluster<'_>) -> Result<String, String> {
@@ -99,10 +113,7 @@ pub(super) fn propose_in(text: &str, cluster: &Cluster<'_>) -> Result<Command, S
         None => (place, None),
     };
     let session = session_of(session).ok_or_else(unreadable)?;
-    let (to, command) = match rest.trim().split_once(char::is_whitespace) {
-        Some((first, rest)) if names_node(first) => (Some(cluster.node(first)?), rest.trim()),
-        Some(_) | None => (None, rest.trim()),
-    };
+    let (to, command) = addressed(rest.trim(), cluster)?;
     Ok(Command::ProposeIn {
         to,
         session,
@@ -125,10 +136,7 @@ pub(super) fn read(text: &str, cluster: &Cluster<'_>) -> Result<Command, String>
         }
         None => (text, ReadWay::Index),
     };
-    let (at, query) = match rest.split_once(char::is_whitespace) {
-        Some((first, rest)) if names_node(first) => (Some(cluster.node(first)?), rest.trim()),
-        Some(_) | None => (None, rest),
-    };
+    let (at, query) = addressed(rest, cluster)?;
     let query = query.to_owned();
     Ok(Command::Read { at, query, way })
 }

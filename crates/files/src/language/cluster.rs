@@ -12,12 +12,20 @@ pub(super) fn asked(
     cluster: &Cluster<'_>,
     read: impl Fn(&str) -> Result<Command, String>,
 ) -> Result<Command, String> {
-    let Some((what, node)) = text.rsplit_once("via ") else {
+    // `via` and `force` can also be the end of a name, as in `Olivia`.
+    let via = text.rsplit_once("via ");
+    let Some((what, node)) = via.filter(|(what, _)| !ends_with_name(what, "via", cluster)) else {
         return read(required(text)?);
     };
     let node = cluster.node(node.trim())?;
     let command = Box::new(read(required(what.trim())?)?);
     Ok(Command::Via { node, command })
+}
+
+/// True if the last word of a text is a server's own name, once `ending` is added.
+fn ends_with_name(text: &str, ending: &str, cluster: &Cluster<'_>) -> bool {
+    let beginning = text.rsplit([' ', ',', '+']).next().unwrap_or_default();
+    !beginning.is_empty() && cluster.node_called(&format!("{beginning}{ending}")).is_some()
 }
 
 /// Like [`asked`], for commands whose only argument is a server.
@@ -32,7 +40,7 @@ pub(super) fn about_node(
 /// Parses `2`, or `2 force` for a learner that is down or far behind.
 pub(super) fn promote(text: &str, cluster: &Cluster<'_>) -> Result<Command, String> {
     asked(text, cluster, |text| {
-        let (text, is_forced) = forced(text);
+        let (text, is_forced) = forced(text, cluster);
         let command = if is_forced {
             Command::ForcePromote
         } else {
@@ -43,10 +51,10 @@ pub(super) fn promote(text: &str, cluster: &Cluster<'_>) -> Result<Command, Stri
 }
 
 /// Removes a trailing `force`. Returns true if it was there.
-fn forced(text: &str) -> (&str, bool) {
+fn forced<'t>(text: &'t str, cluster: &Cluster<'_>) -> (&'t str, bool) {
     match text.trim_end().strip_suffix("force") {
-        Some(text) => (text.trim_end(), true),
-        None => (text, false),
+        Some(rest) if !ends_with_name(rest, "force", cluster) => (rest.trim_end(), true),
+        Some(_) | None => (text, false),
     }
 }
 
@@ -57,7 +65,7 @@ pub(super) fn voters(text: &str, cluster: &Cluster<'_>) -> Result<Command, Strin
 }
 
 fn configuration(text: &str, cluster: &Cluster<'_>) -> Result<Command, String> {
-    let (text, is_forced) = forced(text);
+    let (text, is_forced) = forced(text, cluster);
     let (voters, learners) = text.split_once('+').unwrap_or((text, ""));
     let (voters, learners) = (cluster.nodes(voters)?, cluster.nodes(learners)?);
     if voters.is_empty() {

@@ -3,6 +3,7 @@
 //! The facts of a condition are released and closed. The further ones are [`Sign`]s, which only `until`
 //! knows.
 
+mod servers;
 mod sign;
 
 use std::fmt;
@@ -10,6 +11,7 @@ use std::str::FromStr;
 
 pub use self::sign::SIGNS;
 use self::sign::{Before, Sign};
+use super::Cluster;
 use crate::lesson::{Condition, Watch};
 use crate::playground::Snapshot;
 use crate::save::scalar::brief;
@@ -101,6 +103,25 @@ impl fmt::Display for Goal {
 }
 
 impl Goal {
+    /// Parses a text in which servers can have their own names.
+    pub(super) fn parse(text: &str, cluster: &Cluster<'_>) -> Result<Self, GoalError> {
+        let usual = servers::renamed(text, |word| cluster.node_called(word).map(|id| id.to_string()));
+        Ok(Self {
+            text: text.split_whitespace().collect::<Vec<_>>().join(" "),
+            ..usual.parse()?
+        })
+    }
+
+    /// Returns the goal for a condition as a person would type it, or `None` if that text can't be read.
+    pub(crate) fn spelled(condition: &Condition, cluster: &Cluster<'_>) -> Option<Self> {
+        let names = cluster.names.spelled();
+        let own_name = |word: &str| {
+            let id = super::number_of_node(word).filter(|_| !names.is_empty())?;
+            Some(names.of(id).to_string())
+        };
+        Self::parse(&servers::renamed(&condition.to_string(), own_name), cluster).ok()
+    }
+
     /// Returns the goal that a message is on its way on this link.
     pub(crate) fn message(from: NodeId, to: NodeId) -> Self {
         Self {

@@ -2,11 +2,12 @@
 
 use super::arguments::{Cluster, Ends, Ways, required};
 use crate::playground::{Command, MessageId, MessageView, Whereabouts};
+use crate::save::board::Names;
 use crate::types::{Message, MessageKind, NodeId};
 
 /// Names a message by its kind and its link: `append S1→S3`.
-pub fn message_label(message: &MessageView) -> String {
-    let (from, to) = (message.envelope.from, message.envelope.to);
+pub fn message_label(message: &MessageView, names: &Names) -> String {
+    let (from, to) = (names.of(message.envelope.from), names.of(message.envelope.to));
     format!("{} {from}→{to}", message_kind(&message.envelope.message))
 }
 
@@ -51,12 +52,25 @@ pub(super) fn on_message(
     let message = messages.find(|message| message.id == MessageId(id));
     let message = message.ok_or_else(|| format!("Message {id} has already arrived"))?;
 
-    let (label, expected) = (label.trim(), message_label(message));
-    if label.is_empty() || label == expected {
+    let (label, expected) = (label.trim(), message_label(message, &cluster.names.shown()));
+    if label.is_empty() || label == expected || is_label_of(message, label, cluster) {
         Ok(command(message.id))
     } else {
         Err(format!("Message {id} is {expected}, not {label}"))
     }
+}
+
+/// True if a label has the kind and the link of a message, with any names for its servers.
+fn is_label_of(message: &MessageView, label: &str, cluster: &Cluster<'_>) -> bool {
+    let Some((kind, link)) = label.split_once(' ') else {
+        return false;
+    };
+    let ends = Ends {
+        from: message.envelope.from,
+        to: message.envelope.to,
+        ways: Ways::One,
+    };
+    kind == message_kind(&message.envelope.message) && cluster.link(link) == Ok(ends)
 }
 
 /// Returns the link that the arguments of a command name, if no message is on it.
@@ -80,7 +94,9 @@ fn oldest_on(
     let mut on_link = cluster.snapshot.messages.iter().filter(is_on_link).peekable();
     let Some(oldest) = on_link.peek().copied() else {
         return Err(format!(
-            "No message is on its way from {from} to {to}. `wait 5ms` lets time run"
+            "No message is on its way from {} to {}. `wait 5ms` lets time run",
+            cluster.name(from),
+            cluster.name(to)
         ));
     };
 

@@ -1,21 +1,90 @@
-//! Lets commands use a lecturer's own names for the servers.
+//! Finds the server that a lecturer's own name means.
+//!
+//! A server can have a typed name (`0`, `Alice`), a shown name (`S0`, `Alice`) and a short one (`S0`, `Al`).
+//! The parser asks only where it expects a server, so keys and values are never rewritten.
 
-use crate::save::board::Names;
+#[cfg(test)]
+mod tests;
 
-/// Returns a text with the usual names in place of these.
-pub fn with_usual_words(text: &str, names: &Names) -> String {
-    // The short form of a name such as Tom must not capture the word `to`.
-    let is_named = |word: &str, name: &str| {
-        let is_word = name.chars().all(char::is_alphabetic) && !name.starts_with('S');
-        word == name || (!is_word && word.eq_ignore_ascii_case(name))
-    };
-    let rename = |piece: &str| {
-        let word = piece.trim_end_matches(|sign: char| !sign.is_alphanumeric());
-        match names.own().find(|(_, name)| is_named(word, name)) {
-            Some((id, _)) if !piece.ends_with('=') => format!("{id}{}", &piece[word.len()..]),
-            Some(_) | None => piece.to_owned(),
+use super::arguments::LEADER;
+use crate::save::board::{Names, shown_names};
+use crate::types::NodeId;
+
+/// Words of the language. Only a name with the same capitals means a server, so `To` does not capture `to`.
+const KEYWORDS: [&str; 8] = [LEADER, "all", "at", "by", "force", "of", "to", "via"];
+
+/// The names of the servers, and where a command was typed.
+#[derive(Clone, Copy, Debug)]
+pub struct Naming<'a> {
+    names: &'a Names,
+    source: Source,
+}
+
+/// Decides which names hide the usual ones. For rows from `0` to `4`, released files mean the second server
+/// by `1` and the first by `S1`. On the screen it is the reverse, because the second one is shown as `S1`.
+#[derive(Clone, Copy, Debug)]
+enum Source {
+    File,
+    Screen,
+}
+
+impl<'a> Naming<'a> {
+    /// For servers without own names.
+    pub fn usual() -> Self {
+        Self::on_screen(Names::usual())
+    }
+
+    /// For commands that a user types on the screen. `names` are the typed or the shown ones.
+    pub const fn on_screen(names: &'a Names) -> Self {
+        let source = Source::Screen;
+        Self { names, source }
+    }
+
+    /// For commands in a file. `names` are the typed ones.
+    pub(crate) const fn in_file(names: &'a Names) -> Self {
+        let source = Source::File;
+        Self { names, source }
+    }
+
+    /// Returns the names for sentences.
+    pub fn shown(self) -> Names {
+        shown_names(self.names)
+    }
+
+    /// Returns the names that always read back as their servers.
+    pub(super) fn spelled(self) -> Names {
+        match self.source {
+            Source::File => self.names.clone(),
+            Source::Screen => self.shown(),
         }
-    };
-    let pieces = text.split_inclusive(|sign: char| !sign.is_alphanumeric());
-    pieces.map(rename).collect()
+    }
+
+    /// Returns the server that a word means by an own name. `is_usual` says that the word also means a server
+    /// without own names, as `3`, `S3` and `leader` do.
+    pub(super) fn find(self, word: &str, is_usual: bool) -> Option<NodeId> {
+        if self.names.is_empty() {
+            return None;
+        }
+
+        let shown = self.shown();
+        let short = shown.shortened();
+        let (forms, hiding) = match self.source {
+            Source::File => ([self.names, &shown, &short], 1),
+            Source::Screen => ([&short, &shown, self.names], 2),
+        };
+        let forms = if is_usual { &forms[..hiding] } else { &forms[..] };
+
+        let all = || forms.iter().flat_map(|names| names.all());
+        let exact = all().find(|(_, name)| *name == word);
+        if exact.is_some() || KEYWORDS.contains(&word) {
+            return exact.map(|(id, _)| id);
+        }
+
+        let lower = word.to_lowercase();
+        let in_other_capitals = all().find(|(_, name)| name.to_lowercase() == lower);
+
+        // `a` means `(a)`. But `1` stays the first server, whichever one is called `(1)`.
+        let without_brackets = || self.names.find(word).filter(|_| !is_usual);
+        in_other_capitals.map(|(id, _)| id).or_else(without_brackets)
+    }
 }

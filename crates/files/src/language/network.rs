@@ -27,7 +27,7 @@ pub(super) fn isolate(text: &str, cluster: &Cluster<'_>) -> Result<Command, Stri
     let ids = cluster.snapshot.nodes.iter().map(|node| node.id);
     let others: Vec<NodeId> = ids.filter(|other| *other != id).collect();
     if others.is_empty() {
-        return Err(format!("{id} is the only server"));
+        return Err(format!("{} is the only server", cluster.name(id)));
     }
     Ok(Command::Partition(vec![vec![id], others]))
 }

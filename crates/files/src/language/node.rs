@@ -25,7 +25,7 @@ pub(super) fn on_nodes(
                 Condition::Frozen => "frozen",
                 Condition::Down => "down",
             };
-            return Err(format!("{} is {condition}. Leave it out.", node.id));
+            return Err(format!("{} is {condition}. Leave it out.", cluster.name(node.id)));
         }
         named
     };
@@ -57,7 +57,9 @@ pub(super) fn elect(text: &str, cluster: &Cluster<'_>) -> Result<Command, String
     let id = cluster.node_or_selected(text)?;
     if cluster.snapshot.leaders().iter().any(|leader| leader.id == id) {
         return Err(format!(
-            "{id} is the leader already. Name another server, as in `elect 3`."
+            "{} is the leader already. Name another server, as in `elect {}`.",
+            cluster.name(id),
+            cluster.argument(NodeId::new(3))
         ));
     }
     Ok(Command::FireTimer(id))

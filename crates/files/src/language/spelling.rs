@@ -8,6 +8,7 @@ use ron::extensions::Extensions;
 use super::{Cluster, commands_of};
 use crate::consensus::ReadWay;
 use crate::playground::{Command, DiskFault, LinkSettings, Load, MessageId, Span, Switch};
+use crate::save::board::Names;
 use crate::types::NodeId;
 
 /// Returns a line that means exactly this command in a cluster. A command for which the palette has no
@@ -34,11 +35,23 @@ pub(super) fn released(command: &Command) -> String {
 
 /// Returns lines that may mean a command, the most natural one first.
 fn guesses(command: &Command, cluster: &Cluster<'_>) -> Vec<String> {
+    let names = cluster.names.spelled();
+    if let Some(line) = of_client(command, &names) {
+        return vec![line];
+    }
+
+    // No other line contains a user's text, so each `S1` in it is a server.
+    let lines = with_usual_names(command, cluster, &names);
+    lines.iter().map(|line| names.apply(line)).collect()
+}
+
+/// Like [`guesses`], for a command of no client. The lines name each server as `S1` does.
+fn with_usual_names(command: &Command, cluster: &Cluster<'_>, names: &Names) -> Vec<String> {
     match command {
         Command::FireTimer(id) => vec![format!("elect {id}"), format!("fire-timer {id}")],
         Command::Partition(groups) => {
             let alone = groups.iter().flatten().take(1).map(|id| format!("isolate {id}"));
-            let groups: Vec<String> = groups.iter().map(|group| list(group)).collect();
+            let groups: Vec<String> = groups.iter().map(|group| list(group, names)).collect();
             alone.chain([format!("partition {}", groups.join("|"))]).collect()
         }
         Command::CutOnly(_) => {
@@ -54,24 +67,21 @@ fn guesses(command: &Command, cluster: &Cluster<'_>) -> Vec<String> {
         Command::Deliver(id) => of_message("deliver", *id, cluster),
         Command::Duplicate(id) => of_message("duplicate", *id, cluster),
         Command::Via { node, command } => {
-            let lines = guesses(command, cluster).into_iter();
+            let lines = with_usual_names(command, cluster, names).into_iter();
             lines.map(|line| format!("{line} via {node}")).collect()
         }
-        _ => {
-            let line = of_client(command).or_else(|| of_server(command));
-            Vec::from_iter(line.or_else(|| of_cluster(command)))
-        }
+        _ => Vec::from_iter(of_server(command, names).or_else(|| of_cluster(command, names))),
     }
 }
 
-fn of_client(command: &Command) -> Option<String> {
+fn of_client(command: &Command, names: &Names) -> Option<String> {
     Some(match command {
-        Command::Propose { to, command } => format!("write{} {command}", server(*to)),
+        Command::Propose { to, command } => format!("write{} {command}", server(*to, names)),
         Command::OpenSession { timeout_ms, .. } if *timeout_ms == Command::SESSION_TIMEOUT_MS => {
             "open-session".to_owned()
         }
         Command::OpenSession { timeout_ms, .. } => format!("open-session {timeout_ms}ms"),
-        Command::CloseSession { to, session } => format!("close-session {session}{}", server(*to)),
+        Command::CloseSession { to, session } => format!("close-session {session}{}", server(*to, names)),
         Command::ProposeIn {
             to,
             session,
@@ -79,19 +89,19 @@ fn of_client(command: &Command) -> Option<String> {
             command,
         } => {
             let serial = serial.map(|serial| serial.to_string()).unwrap_or_default();
-            format!("propose-in {session}{serial}{} {command}", server(*to))
+            format!("propose-in {session}{serial}{} {command}", server(*to, names))
         }
-        Command::Retry { to } => format!("retry{}", server(*to)),
+        Command::Retry { to } => format!("retry{}", server(*to, names)),
         Command::Read { at, query, way } => {
             let way = match way {
                 ReadWay::Index => "",
                 ReadWay::Log => " by log",
                 ReadWay::Lease => " by lease",
             };
-            format!("read{} {query}{way}", server(*at))
+            format!("read{} {query}{way}", server(*at, names))
         }
         Command::Load(None) => "workload off".to_owned(),
-        Command::Load(Some(load)) => of_workload(load),
+        Command::Load(Some(load)) => names.apply(&of_workload(load)),
         _ => return None,
     })
 }
@@ -108,7 +118,7 @@ fn of_workload(load: &Load) -> String {
     format!("workload {}{parts}", load.per_second)
 }
 
-fn of_server(command: &Command) -> Option<String> {
+fn of_server(command: &Command, names: &Names) -> Option<String> {
     Some(match command {
         Command::Crash(id) => format!("crash {id}"),
         Command::CutPower(id) => format!("cut-power {id}"),
@@ -116,9 +126,11 @@ fn of_server(command: &Command) -> Option<String> {
         Command::Restart(id) => format!("restart {id}"),
         Command::Freeze(id) => format!("freeze {id}"),
         Command::Thaw(id) => format!("thaw {id}"),
-        Command::TieTimers(ids) => format!("tie-timers {}", list(ids)).trim_end().to_owned(),
+        Command::TieTimers(ids) => format!("tie-timers {}", list(ids, names)).trim_end().to_owned(),
         Command::SpreadTimers => "spread-timers".to_owned(),
-        Command::Disk { node, settings } => format!("disk{} {}", server(*node), span(settings.latency)),
+        Command::Disk { node, settings } => {
+            format!("disk{} {}", server(*node, Names::usual()), span(settings.latency))
+        }
         Command::DiskFault { node, fault } => match fault {
             DiskFault::SyncsFail => format!("disk {node} fails"),
             DiskFault::Full(0) => format!("disk {node} full"),
@@ -136,12 +148,12 @@ fn of_server(command: &Command) -> Option<String> {
     })
 }
 
-fn of_cluster(command: &Command) -> Option<String> {
+fn of_cluster(command: &Command, names: &Names) -> Option<String> {
     let switch =
         |name: &str, switch: &Switch| format!("{name} {}", if switch.is_on() { "on" } else { "off" });
     let members = |voters: &[NodeId], learners: &[NodeId]| match learners {
-        [] => format!("reconfigure {}", list(voters)),
-        _ => format!("reconfigure {} + {}", list(voters), list(learners)),
+        [] => format!("reconfigure {}", list(voters, names)),
+        _ => format!("reconfigure {} + {}", list(voters, names), list(learners, names)),
     };
 
     Some(match command {
@@ -202,13 +214,20 @@ fn of_message(verb: &str, id: MessageId, cluster: &Cluster<'_>) -> Vec<String> {
 }
 
 /// Returns a server after a space, or nothing.
-fn server(id: Option<NodeId>) -> String {
-    id.map(|id| format!(" {id}")).unwrap_or_default()
+fn server(id: Option<NodeId>, names: &Names) -> String {
+    id.map(|id| format!(" {}", names.of(id))).unwrap_or_default()
 }
 
-fn list(ids: &[NodeId]) -> String {
-    let numbers: Vec<String> = ids.iter().map(|id| id.number().to_string()).collect();
-    numbers.join(",")
+/// Returns `1,2`, or `S1,S2` if own names will replace them.
+fn list(ids: &[NodeId], names: &Names) -> String {
+    let word = |id: &NodeId| {
+        if names.is_empty() {
+            id.number().to_string()
+        } else {
+            id.to_string()
+        }
+    };
+    ids.iter().map(word).collect::<Vec<_>>().join(",")
 }
 
 fn span(span: Span) -> String {

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use super::Goal;
+use super::{Cluster, Goal};
 use crate::lesson::{Condition, Fact};
 use crate::save::scalar::brief;
 use crate::save::seconds;
@@ -27,13 +27,13 @@ pub enum Wait {
 
 impl Wait {
     /// Parses the text after `until`.
-    pub fn until(text: &str) -> Result<Self, String> {
+    pub fn until(text: &str, cluster: &Cluster<'_>) -> Result<Self, String> {
         if let Ok(wait) = Self::time(text) {
             return Err(format!("`{text}` is no condition. Write: {wait}"));
         }
-        text.parse()
+        Goal::parse(text, cluster)
             .map(Self::Until)
-            .map_err(|error: super::GoalError| error.to_string())
+            .map_err(|error| error.to_string())
     }
 
     /// Parses the text after `wait`: `300ms`, `1.5s` or `3 events`.

@@ -3,14 +3,15 @@
 use crate::lesson::{Condition, Fact, has_entry};
 use crate::playground::{ClientAnswer, Condition as NodeCondition, NodeView, Record, Snapshot};
 use crate::playground::{RoleView, TraceEvent};
+use crate::save::board::Names;
 use crate::types::ProposalRefusal;
 
 /// Names the leaders, the candidates, the faults, and what is wrong with the logs.
-pub(crate) fn summary(snapshot: &Snapshot) -> String {
+pub(super) fn summary(snapshot: &Snapshot, names: &Names) -> String {
     let leaders = snapshot.leaders();
     let mut facts: Vec<String> = leaders
         .iter()
-        .map(|leader| format!("{} leads term {}", leader.id, leader.term))
+        .map(|leader| format!("{} leads term {}", names.of(leader.id), leader.term))
         .collect();
     if facts.is_empty() {
         facts.push("no server leads".to_owned());
@@ -23,7 +24,7 @@ pub(crate) fn summary(snapshot: &Snapshot) -> String {
             .filter(|node| node.condition != NodeCondition::Down)
     };
     let candidates = running().filter(|node| matches!(node.role, RoleView::Candidate { .. }));
-    facts.extend(candidates.map(|node| format!("{} campaigns in term {}", node.id, node.term)));
+    facts.extend(candidates.map(|node| format!("{} campaigns in term {}", names.of(node.id), node.term)));
 
     let mut pairs = running().zip(running().skip(1));
     if pairs.any(|(one, other)| one.log.last_position() != other.log.last_position()) {
@@ -31,7 +32,9 @@ pub(crate) fn summary(snapshot: &Snapshot) -> String {
     }
 
     for (condition, word) in [(NodeCondition::Down, "down"), (NodeCondition::Frozen, "frozen")] {
-        facts.extend(those(snapshot, |node| node.condition == condition).map(|ids| format!("{ids} {word}")));
+        facts.extend(
+            those(snapshot, names, |node| node.condition == condition).map(|ids| format!("{ids} {word}")),
+        );
     }
     if !snapshot.cut.is_empty() {
         facts.push("links are cut".to_owned());
@@ -43,10 +46,10 @@ pub(crate) fn summary(snapshot: &Snapshot) -> String {
 }
 
 /// Describes the cluster, and the things that a condition is about.
-pub(super) fn instead_of(condition: Option<&Condition>, snapshot: &Snapshot) -> String {
+pub(super) fn instead_of(condition: Option<&Condition>, snapshot: &Snapshot, names: &Names) -> String {
     let facts = condition.into_iter().flat_map(Condition::facts);
-    let details = facts.filter_map(|fact| detail(fact, snapshot));
-    let parts: Vec<String> = details.chain([summary(snapshot)]).collect();
+    let details = facts.filter_map(|fact| detail(fact, snapshot, names));
+    let parts: Vec<String> = details.chain([summary(snapshot, names)]).collect();
     parts.join(", ")
 }
 
@@ -66,21 +69,26 @@ pub(super) fn refusal_in(record: &Record) -> Option<String> {
     })
 }
 
-fn detail(fact: &Fact, snapshot: &Snapshot) -> Option<String> {
+fn detail(fact: &Fact, snapshot: &Snapshot, names: &Names) -> Option<String> {
     Some(match fact {
-        Fact::Entry(command, _) => match those(snapshot, |node| has_entry(node, command)) {
+        Fact::Entry(command, _) => match those(snapshot, names, |node| has_entry(node, command)) {
             Some(holders) => format!("{command} is in the log of {holders}"),
             None => format!("{command} is in no log"),
         },
-        Fact::Commit(_, id) => format!("{id} has committed up to {}", snapshot.node(*id)?.commit),
+        Fact::Commit(_, id) => format!(
+            "{} has committed up to {}",
+            names.of(*id),
+            snapshot.node(*id)?.commit
+        ),
         Fact::Value { key, node, .. } => {
             let mut contents = snapshot.node(*node)?.contents.iter();
+            let node = names.of(*node);
             match contents.find(|(known, _)| known == key) {
                 Some((_, value)) => format!("{key} is {value} at {node}"),
                 None => format!("{node} has no value of {key}"),
             }
         }
-        Fact::ReachedAt(_, id) => format!("{id} is in term {}", snapshot.node(*id)?.term),
+        Fact::ReachedAt(_, id) => format!("{} is in term {}", names.of(*id), snapshot.node(*id)?.term),
         Fact::Reached(_) => format!(
             "the highest term is {}",
             snapshot.nodes.iter().map(|node| node.term).max()?
@@ -90,8 +98,8 @@ fn detail(fact: &Fact, snapshot: &Snapshot) -> Option<String> {
 }
 
 /// Names the servers that pass a test, or returns `None` if all fail it.
-fn those(snapshot: &Snapshot, test: impl Fn(&NodeView) -> bool) -> Option<String> {
+fn those(snapshot: &Snapshot, names: &Names, test: impl Fn(&NodeView) -> bool) -> Option<String> {
     let nodes = snapshot.nodes.iter().filter(|node| test(node));
-    let ids: Vec<String> = nodes.map(|node| node.id.to_string()).collect();
+    let ids: Vec<String> = nodes.map(|node| names.of(node.id).to_string()).collect();
     (!ids.is_empty()).then(|| ids.join(" "))
 }

@@ -21,7 +21,7 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 
 pub use self::names::Names;
-pub(crate) use self::names::{is_name, number_in};
+pub(crate) use self::names::{is_name, number_in, shown_names};
 pub(crate) use self::row::{Row, RowEntry, RowError};
 use crate::playground::NODES_MAX;
 

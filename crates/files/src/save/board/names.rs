@@ -10,20 +10,25 @@ use crate::types::NodeId;
 
 impl Labels {
     /// Returns the names for the sentences and the pictures of a run.
-    ///
-    /// A number would read as an index or a term, so `7` becomes `S7`. A row named `Leader` may not lead for
-    /// long, so it gets its usual name.
     pub fn shown_names(&self) -> Names {
-        let shown = |(id, name): (NodeId, &str)| match name {
-            _ if is_number(name) => format!("S{name}"),
-            _ if is_attribute(name) && name.len() > 2 => id.to_string(),
-            _ => name.to_owned(),
-        };
-
-        // If two names have become equal, all stay as they were typed.
-        let names: Vec<String> = self.names.all().map(shown).collect();
-        Names::try_from(names).unwrap_or_else(|_| self.names.clone())
+        shown_names(&self.names)
     }
+}
+
+/// Returns typed names as a run shows them.
+///
+/// A number would read as an index or a term, so `7` becomes `S7`. A row named `Leader` may not lead for
+/// long, so it gets its usual name.
+pub(crate) fn shown_names(typed: &Names) -> Names {
+    let shown = |(id, name): (NodeId, &str)| match name {
+        _ if is_number(name) => format!("S{name}"),
+        _ if is_attribute(name) && name.len() > 2 => id.to_string(),
+        _ => name.to_owned(),
+    };
+
+    // If two names have become equal, all stay as they were typed.
+    let names: Vec<String> = typed.all().map(shown).collect();
+    Names::try_from(names).unwrap_or_else(|_| typed.clone())
 }
 
 /// Returns the 2 of `S2`, `node2` and `2`.

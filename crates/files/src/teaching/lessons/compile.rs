@@ -13,7 +13,7 @@ use super::slide::{Beginning, Part, Slide, Start, lettered};
 use super::{
     Finding, LESSON_BYTES_MAX, LINES_MAX, Lesson, MISTAKES_TOLD, PARTS_MAX, SLIDES_MAX, Surroundings,
 };
-use crate::rehearsal::{EVENTS_MAX, Rehearsal, Run, summary};
+use crate::rehearsal::{EVENTS_MAX, Rehearsal, Run};
 use crate::save::SavedRun;
 
 /// A lesson while it is being rehearsed.
@@ -207,7 +207,7 @@ impl<'a> Compiler<'a> {
         let mut slide = Slide {
             view: self.view.clone(),
             line,
-            state: summary(&self.stage.rehearsal.snapshot()),
+            state: self.stage.rehearsal.summary(),
             ..Slide::default()
         };
         (slide.note.show, slide.note.say) = (show, std::mem::take(&mut self.notes));

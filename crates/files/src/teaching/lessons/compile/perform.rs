@@ -2,7 +2,7 @@
 
 use super::Compiler;
 use super::block::Meaning;
-use crate::language::{Goal, Verb, Wait};
+use crate::language::{Cluster, Goal, Verb, Wait};
 use crate::lesson::CommandKind;
 use crate::machine::KeyValueCommand;
 use crate::playground::{Command, NODES_MAX};
@@ -72,12 +72,13 @@ impl Compiler<'_> {
                 self.give(line, vec![command], between)
             }
             Meaning::Until(text) => {
-                let wait = Wait::until(&rehearsal.usual(&text)).map_err(Mishap::Unreadable)?;
+                let wait = rehearsal.with_cluster(|cluster| Wait::until(&text, cluster));
+                let wait = wait.map_err(Mishap::Unreadable)?;
                 self.wait(&wait, line, between)
             }
             Meaning::Wait(wait) => self.wait(&wait, line, between),
             Meaning::View(text) => {
-                let text = rehearsal.usual(&text);
+                let text = rehearsal.with_cluster(|cluster| with_usual_server(text, cluster));
                 let checked = self.surroundings.check_view(&text, &rehearsal.snapshot());
                 checked.map(|()| self.view.push(text)).map_err(Mishap::Unreadable)
             }
@@ -114,12 +115,15 @@ impl Compiler<'_> {
         let is_for_message = matches!(verb.kind, Drop | Hold | Deliver | Duplicate) && verb.name != "release";
         let rehearsal = &mut self.stage.rehearsal;
         if let Some((from, to)) = rehearsal.empty_link(arguments).filter(|_| is_for_message) {
+            let names = rehearsal.shown_names();
             rehearsal
                 .wait(&Wait::Until(Goal::message(from, to)))
                 .map_err(|mishap| match mishap {
                     Mishap::TooLong => mishap,
                     _ => Mishap::Unreadable(format!(
-                        "No message is on its way from {from} to {to}, and none follows"
+                        "No message is on its way from {} to {}, and none follows",
+                        names.of(from),
+                        names.of(to)
                     )),
                 })?;
         }
@@ -190,7 +194,7 @@ impl Compiler<'_> {
             servers
         };
         if let Some(problem) = goal.impossible_with(servers, most) {
-            return Err(Mishap::Unreadable(problem));
+            return Err(Mishap::Unreadable(rehearsal.shown_names().apply(&problem)));
         }
 
         let before = rehearsal.moment();
@@ -207,6 +211,14 @@ impl Compiler<'_> {
         }
         Ok(())
     }
+}
+
+/// Returns a line about the view for a player that knows no names. Only `node` has a server.
+fn with_usual_server(line: String, cluster: &Cluster<'_>) -> String {
+    let server = line
+        .strip_prefix("node ")
+        .and_then(|word| cluster.node_called(word));
+    server.map_or(line, |id| format!("node {id}"))
 }
 
 /// Says so if the key-value store does not read a write as its author may think.

@@ -1,6 +1,6 @@
 //! Finds the words for the moment at which a user has stopped.
 
-use crate::language::Wait;
+use crate::language::{Goal, Wait};
 use crate::lesson::{Condition, Watch};
 use crate::playground::{NodeView, Snapshot};
 use crate::rehearsal::{Mishap, Rehearsal};
@@ -52,16 +52,14 @@ pub(super) fn wait_until(
     let last_but_one = rehearsal.snapshot();
     conditions.retain(|it| !holds(it, &last_but_one));
 
-    let found = conditions
-        .into_iter()
-        .take(TRIES)
-        .map(|it| Wait::Until(it.into()))
-        .find(|wait| {
-            rehearsal.return_to(&mark);
-            // In a cluster from S0 to S4, the line would mean another server.
-            let text = wait.to_string();
-            rehearsal.usual(&text) == text && rehearsal.wait(wait).is_ok() && rehearsal.moment() == reached
-        });
+    let goals: Vec<Goal> = rehearsal.with_cluster(|cluster| {
+        let tried = conditions.iter().take(TRIES);
+        tried.filter_map(|it| Goal::spelled(it, cluster)).collect()
+    });
+    let found = goals.into_iter().map(Wait::Until).find(|wait| {
+        rehearsal.return_to(&mark);
+        rehearsal.wait(wait).is_ok() && rehearsal.moment() == reached
+    });
     rehearsal.return_to(&end);
     Ok(Some(found.unwrap_or(Wait::Events(events))))
 }

@@ -1,0 +1,43 @@
+//! Finds the words of a condition that name servers. Its keys and values can look like names, too.
+
+/// The words that can follow a server at the beginning of a fact.
+const PREDICATES: &str = "accepts becomes candidate catches caught denies elected follower has is leader leads \
+                          matches refuses rejects steps times votes wins";
+
+/// Returns a condition in which `rename` has replaced each server for which it returns a word.
+pub(super) fn renamed(text: &str, rename: impl Fn(&str) -> Option<String>) -> String {
+    let words: Vec<&str> = text.split_whitespace().collect();
+    let word_at = |place: usize| {
+        if !is_server(&words[..place], words[place], &words[place + 1..]) {
+            return words[place].to_owned();
+        }
+
+        // A comma separates voters, and the facts from their timing.
+        let parts = words[place].split(',');
+        let parts = parts.map(|part| rename(part).unwrap_or_else(|| part.to_owned()));
+        parts.collect::<Vec<_>>().join(",")
+    };
+    (0..words.len()).map(word_at).collect::<Vec<_>>().join(" ")
+}
+
+fn is_server(before: &[&str], word: &str, after: &[&str]) -> bool {
+    let ends_fact = word.ends_with(',') || matches!(after, [] | ["and" | "or" | "earlier" | "for", ..]);
+    match before {
+        [] | [.., "and" | "or" | "not"] => is_subject(word, after),
+        [.., "at" | "matches" | "voters"] | [.., "votes", "for"] => ends_fact,
+        [.., "when"] => matches!(after, ["deposes", ..]),
+        _ => false,
+    }
+}
+
+/// True if the first word of a fact names a server.
+fn is_subject(word: &str, after: &[&str]) -> bool {
+    match after {
+        // `x is 1 at S2` begins with a key.
+        ["is", _, "at", ..] => false,
+        // `a leader` is any leader, even if a server is called `a`.
+        ["leader" | "candidate", ..] if ["a", "the", "no", "new", "1"].contains(&word) => false,
+        [next, ..] => word != "entry" && PREDICATES.split(' ').any(|it| it == next.trim_end_matches(',')),
+        [] => false,
+    }
+}

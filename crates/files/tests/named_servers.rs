@@ -1,0 +1,71 @@
+//! A lecturer's names for the servers in lessons and saves.
+
+use raft_consensus::types::NodeId;
+use raft_play_files::__private::language::find_verb;
+use raft_play_files::__private::lessons::{Beginning, First, Lesson, Surroundings, write_lesson};
+use raft_play_files::save::share::Begun;
+use raft_play_files::save::{self, Past, SavedRun};
+use raft_simulator::playground::{Command, Snapshot};
+
+/// Has no files and no commands for the view.
+struct NoScreen;
+
+impl Surroundings for NoScreen {
+    fn name_of(&self, typed: &str) -> Result<&'static str, String> {
+        let mut others = ["logs", "seed", "until", "wait"].into_iter();
+        let other = others.find(|name| *name == typed);
+        other.map_or_else(|| find_verb(typed).map(|verb| verb.name), Ok)
+    }
+
+    fn check_view(&self, line: &str, _: &Snapshot) -> Result<(), String> {
+        Err(format!("no screen can do `{line}`"))
+    }
+
+    fn load(&self, name: &str) -> Result<SavedRun, String> {
+        Err(format!("there is no file {name}"))
+    }
+}
+
+/// Returns the run before the first slide of a lesson.
+fn beginning_of(text: &str) -> Beginning {
+    let mut lesson = Lesson::read(text, "lesson.md", &NoScreen);
+    assert_eq!(lesson.mistakes().next(), None, "{text}");
+    lesson.parts.remove(0).beginning.unwrap()
+}
+
+#[test]
+fn a_written_lesson_has_the_names_and_plays_the_same_run() {
+    for [first, second, third] in [
+        ["Tom", "Bob", "Olivia"],
+        ["(a)", "(b)", "(c)"],
+        ["S0", "S1", "S2"],
+    ] {
+        let block = format!(
+            "logs {first}: 1 / {second}: 1 / {third}: 1\nelect {second}\nuntil {second} leads\n\
+             write {second} owner=S1\nuntil entry owner=S1 at {third}"
+        );
+        let Beginning { start, run, .. } = beginning_of(&format!("```raft\n{block}\n```\nEnd"));
+
+        let mut past = Past::new(Some(Begun::Save(Box::new(start.save.clone()))));
+        past.extend(run.commands.clone(), run.until, run.events);
+        past.bookmarks.push(("End".to_owned(), past.shown));
+        let written = write_lesson(&past, start.labels.as_ref(), "lesson.md", First::Bookmark);
+
+        let text = written.unwrap().text;
+        assert!(
+            text.contains(&format!("until {second} leads\nwrite {second} owner=S1")),
+            "{text}"
+        );
+        assert_eq!(beginning_of(&text).run, run, "{text}");
+    }
+}
+
+#[test]
+fn typed_commands_in_a_save_use_its_labels() {
+    let text = r#"(nodes: 2, labels: (names: ["Tom", "Bob"]), then: [(at: 1, do: "write bob owner=Bob")])"#;
+    let expected = Command::Propose {
+        to: Some(NodeId::new(2)),
+        command: "owner=Bob".to_owned(),
+    };
+    assert_eq!(save::parse(text, "named").unwrap().then[0].command, expected);
+}
