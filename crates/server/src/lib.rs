@@ -72,7 +72,7 @@ pub use network::links::LinkError;
 pub use network::tcp::{MutualTls, TlsStream};
 pub use network::tcp::{PlainTcp, StreamLayer, TcpLinks, TcpTransport};
 pub use network::transport::{ByteLinks, LocalNetwork, Transport};
-pub use node::budget::Shortage;
+pub use node::shortage::Shortage;
 pub use options::ServerOptions;
 pub use reporting::journal::{JournalPage, JournalWrite, NodeState, Step, Summary, unix_time};
 pub use reporting::status::{Health, PeerStatus, ReplicationStatus, Status};

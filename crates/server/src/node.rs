@@ -12,9 +12,12 @@ mod gossip;
 #[cfg(feature = "simulation")]
 mod image;
 mod io;
+mod log_room;
 mod proposals;
 mod routes;
+pub(crate) mod shortage;
 pub mod snapshot;
+mod snapshot_timing;
 mod start;
 mod substitutes;
 mod volume;

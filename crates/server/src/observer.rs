@@ -2,7 +2,7 @@
 
 use crate::consensus::{Event, Observer};
 use crate::network::links::LinkError;
-use crate::node::budget::Shortage;
+use crate::node::shortage::Shortage;
 use crate::types::{LogIndex, NodeId, Term};
 
 /// Logs the events of one server.

@@ -33,7 +33,7 @@ use std::task::{Context, Poll};
 
 use bytes::{BufMut, Bytes, BytesMut};
 
-use super::budget::Timing;
+use super::snapshot_timing::Timing;
 use super::{Backoff, ClientAnswer, Effects, Node, NodeError};
 use crate::consensus::__private::take_failing_follower;
 use crate::consensus::durable::{SnapshotWriter, Store};

@@ -6,7 +6,7 @@ use std::time::Instant;
 use metrics::{Counter, Gauge, Histogram};
 
 use crate::consensus::RoleName;
-use crate::node::budget::Shortage;
+use crate::node::shortage::Shortage;
 use crate::reporting::status::Status;
 use crate::types::{LogIndex, NodeId};
 

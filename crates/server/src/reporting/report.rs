@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::{Duration, Instant};
 
 use crate::network::links::LinkError;
-use crate::node::budget::Shortage;
+use crate::node::shortage::Shortage;
 use crate::observer::TracingObserver;
 use crate::reporting::lag::Lag;
 #[cfg(feature = "metrics")]

@@ -9,7 +9,7 @@ use crate::consensus::{Progress, ReplicationState, Role, RoleName};
 use crate::machine::StateMachine;
 use crate::network::links::{LinkError, Links};
 use crate::node::Node;
-use crate::node::budget::Shortage;
+use crate::node::shortage::Shortage;
 use crate::types::{ClusterId, Configuration, LocalTime, LogIndex, NodeId, Term};
 
 /// Status of a server.

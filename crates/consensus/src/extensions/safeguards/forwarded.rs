@@ -1,0 +1,36 @@
+//! Limits for forwarded requests: when a leader refuses them, and how long a follower waits for them.
+
+use std::time::Duration;
+
+use crate::raft::Raft;
+use crate::types::{NodeId, ProposalRefusal};
+
+impl Raft {
+    /// Refuses new forwarded requests, until it is called with `None`. This is no API.
+    ///
+    /// The host can't answer them itself, because it does not know if a copy was accepted before.
+    #[doc(hidden)]
+    pub fn __private_refuse_forwarded(&mut self, refusal: Option<ProposalRefusal>) {
+        if let Some(safeguards) = &mut self.safeguards {
+            safeguards.refusal = refusal;
+        }
+    }
+
+    /// Returns why a leader must refuse a new request of this server, or `None`.
+    pub(crate) fn reason_to_refuse_forwarded(&self, from: NodeId) -> Option<ProposalRefusal> {
+        if self.has_removed(from) {
+            return Some(ProposalRefusal::NotAMember);
+        }
+        self.safeguards.as_ref()?.refusal
+    }
+
+    /// Returns how long the forwarded requests may need to reach the leader.
+    pub(crate) fn forwarding_time(&self) -> Duration {
+        if self.safeguards.is_none() {
+            return Duration::ZERO;
+        }
+        let requests = self.state.volatile.passed_on.iter();
+        let bytes: u64 = requests.map(|forwarded| forwarded.request.command_bytes()).sum();
+        Duration::from_secs(bytes >> 20)
+    }
+}

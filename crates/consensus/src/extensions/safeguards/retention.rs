@@ -1,0 +1,90 @@
+//! The entries that stay in the log behind a snapshot (§7).
+//!
+//! With them, a follower that lags catches up without a snapshot. They cost memory or disk space, so their
+//! weight is limited.
+
+use std::sync::Arc;
+
+use crate::progress::ReplicationState;
+use crate::raft::Raft;
+use crate::state::Role;
+use crate::types::{LogIndex, Round};
+
+/// Maximum weight of the entries that stay in the log behind a snapshot, in bytes.
+const RETAINED_WEIGHT_MAX: u64 = 32 << 20;
+
+impl Raft {
+    /// Lets up to this weight of entries stay behind a snapshot, for followers that answer. This is no API.
+    #[doc(hidden)]
+    pub fn __private_keep_for_followers(&mut self, weight: u64) {
+        if let Some(safeguards) = &mut self.safeguards {
+            safeguards.kept_weight = weight;
+        }
+    }
+
+    /// While the disk is short, only a few entries stay behind a snapshot, and only for a follower that needs
+    /// them. A single one can keep a whole file of the log. This is no API.
+    #[doc(hidden)]
+    pub fn __private_note_short_disk(&mut self, is_short: bool) {
+        if let Some(safeguards) = &mut self.safeguards {
+            safeguards.is_disk_short = is_short;
+        }
+    }
+
+    fn is_disk_short(&self) -> bool {
+        self.safeguards
+            .as_ref()
+            .is_some_and(|safeguards| safeguards.is_disk_short)
+    }
+
+    /// Returns the weight that may stay behind a snapshot for followers, in bytes.
+    pub(crate) fn kept_weight(&self) -> u64 {
+        self.safeguards
+            .as_ref()
+            .map_or(0, |safeguards| safeguards.kept_weight)
+    }
+
+    /// Returns the last entry that a snapshot through `last` removes from the log.
+    pub(crate) fn last_compacted(&self, last: LogIndex) -> LogIndex {
+        let (log, policy) = (&self.state.persistent.log, self.settings.limits.compaction);
+        let retain = if self.is_disk_short() { 0 } else { policy.retain };
+        let mut base = LogIndex::new(last.number().saturating_sub(retain)).max(log.base().index);
+        let most = policy.weight.unwrap_or(u64::MAX).min(RETAINED_WEIGHT_MAX);
+        while self.safeguards.is_some() && log.weight_between(base, last) > most {
+            base = LogIndex::new(base.number() + last.since(base).div_ceil(8));
+        }
+        self.oldest_needed(last).map_or(base, |needed| base.min(needed))
+    }
+
+    /// Returns the entry after which the slowest follower continues, of those for which the leader keeps
+    /// its log. Without these entries, a follower would need the next snapshot as soon as it has this one.
+    fn oldest_needed(&self, last: LogIndex) -> Option<LogIndex> {
+        let most = if self.is_disk_short() {
+            RETAINED_WEIGHT_MAX
+        } else {
+            self.kept_weight()
+        };
+        let (1.., Role::Leader(leader)) = (most, &self.state.role) else {
+            return None;
+        };
+        let (log, now) = (&self.state.persistent.log, self.batch.now);
+
+        // `heard` is also set when the leadership begins.
+        let peers = leader.peers.values().filter(|peer| peer.round > Round::default());
+        let answering = peers.filter(|peer| now.since(peer.heard) < self.settings.election_timeout);
+        let needed = answering.map(|peer| match peer.flow {
+            ReplicationState::Replicate { .. } => peer.matched,
+            ReplicationState::Probe(_) | ReplicationState::Snapshot(_) => peer.next.previous(),
+        });
+        needed
+            .filter(|&after| after >= log.base().index && log.weight_between(after, last) <= most)
+            .min()
+    }
+}
+
+/// Removes all entries that the snapshot covers, even if a follower needs them.
+pub fn compact_through_snapshot(raft: &mut Raft) {
+    if let Some(snapshot) = &raft.state.persistent.snapshot {
+        raft.compact_log(snapshot.last, Arc::clone(&snapshot.configuration));
+    }
+}

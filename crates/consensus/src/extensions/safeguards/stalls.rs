@@ -1,0 +1,85 @@
+//! A leader's record of the servers that lack entries and store none, including its own disk.
+
+use std::time::Duration;
+
+use crate::extensions::setbacks::Setbacks;
+use crate::raft::Raft;
+use crate::state::Role;
+use crate::types::{ChangeRefusal, LocalTime, NodeId};
+
+impl Raft {
+    /// Notes which servers lack entries, including the leader's own disk. A server whose disk hangs or
+    /// whose log is full still answers, so only its match index shows the trouble.
+    pub(crate) fn note_stalls(&mut self) {
+        let (Some(safeguards), Role::Leader(leader)) = (&mut self.safeguards, &self.state.role) else {
+            return;
+        };
+        let last = self.state.persistent.log.last_index();
+        let own = (self.settings.id, self.state.volatile.durability.through);
+        let stored = leader.peers.iter().map(|(id, peer)| (*id, peer.matched));
+
+        let earlier = std::mem::take(&mut safeguards.stalls);
+        for (server, index) in stored.chain([own]).filter(|(_, index)| *index < last) {
+            let same = earlier.get(&server).filter(|(before, _)| *before == index);
+            let stall = same.copied().unwrap_or((index, self.batch.now));
+            safeguards.stalls.insert(server, stall);
+        }
+    }
+
+    pub(crate) fn forget_stalls(&mut self) {
+        if let Some(safeguards) = &mut self.safeguards {
+            safeguards.stalls.clear();
+            safeguards.setbacks = Setbacks::default();
+        }
+    }
+
+    /// Refuses a voter that lacks entries, and has made no progress for an election timeout. Also refuses
+    /// this leader while its log is full.
+    pub(crate) fn check_storing(&self, server: NodeId) -> Result<(), ChangeRefusal> {
+        let Some(safeguards) = &self.safeguards else {
+            return Ok(());
+        };
+        if server == self.settings.id && safeguards.throttle.is_full() {
+            return Err(ChangeRefusal::LagsBehind { server, entries: 0 });
+        }
+
+        match safeguards.stalls.get(&server) {
+            Some(&(stored, since)) if self.batch.now.since(since) >= self.settings.election_timeout => {
+                let entries = self.state.persistent.log.last_index().since(stored);
+                Err(ChangeRefusal::LagsBehind { server, entries })
+            }
+            Some(_) | None => Ok(()),
+        }
+    }
+
+    /// True if this leader's disk has stored nothing for `time`, and another voter is ahead of it. This is
+    /// no API.
+    #[doc(hidden)]
+    pub fn __private_is_disk_stalled(&self, now: LocalTime, time: Duration) -> bool {
+        let (Some(safeguards), Role::Leader(leader)) = (&self.safeguards, &self.state.role) else {
+            return false;
+        };
+        let Some(&(stored, since)) = safeguards.stalls.get(&self.settings.id) else {
+            return false;
+        };
+        let mut voters = leader
+            .peers
+            .iter()
+            .filter(|(id, _)| self.configuration().is_voter(**id));
+        now.since(since) >= time && voters.any(|(_, peer)| peer.matched > stored)
+    }
+
+    /// True if this leader can commit nothing, because too many voters have stored nothing for an election
+    /// timeout. This is no API.
+    #[doc(hidden)]
+    pub fn __private_lacks_storing_majority(&self, now: LocalTime) -> bool {
+        let (Some(safeguards), true) = (&self.safeguards, self.is_leader()) else {
+            return false;
+        };
+        let configuration = self.configuration();
+        let stalled = safeguards.stalls.iter().filter(|(server, (_, since))| {
+            now.since(*since) >= self.settings.election_timeout && configuration.voters.contains(server)
+        });
+        configuration.voters.len() - stalled.count() < configuration.majority()
+    }
+}

@@ -1,0 +1,30 @@
+//! Refuses a change of the voters that would leave no working majority.
+//!
+//! A configuration counts as soon as it is in the log (§6), so such a change would stop the cluster at once.
+
+use crate::raft::Raft;
+use crate::state::Role;
+use crate::types::{ChangeRefusal, Configuration, NodeId};
+
+impl Raft {
+    /// Refuses voters that could commit nothing, not even the change that would undo this one.
+    pub(crate) fn check_running_majority(&self, after: &Configuration) -> Result<(), ChangeRefusal> {
+        let (Some(safeguards), Role::Leader(leader)) = (&self.safeguards, &self.state.role) else {
+            return Ok(());
+        };
+        let silence_of = |server: NodeId| {
+            let silence = self.batch.now.since(leader.peers.get(&server)?.heard);
+            let is_down =
+                silence >= self.settings.election_timeout / 2 || safeguards.disconnected.contains(&server);
+            let silent_ms = u64::try_from(silence.as_millis()).unwrap_or(u64::MAX);
+            is_down.then_some(ChangeRefusal::NotAnswering { server, silent_ms })
+        };
+        let trouble_of = |&server: &NodeId| silence_of(server).or_else(|| self.check_storing(server).err());
+
+        let troubles: Vec<_> = after.voters.iter().filter_map(trouble_of).collect();
+        match troubles.first() {
+            Some(&first) if after.voters.len() - troubles.len() < after.majority() => Err(first),
+            Some(_) | None => Ok(()),
+        }
+    }
+}

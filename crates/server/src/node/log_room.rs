@@ -1,0 +1,82 @@
+//! Keeps the log within its share of the [memory limit](super::budget).
+//!
+//! The log fills while the disk or the state machine is slow. Without a [cache](super::cache), only a
+//! snapshot frees it, so slow or failing snapshots have the same effect. Then a leader lets writers wait, and
+//! a follower lets its leader wait. They do the same if their [volume](super::volume) is nearly full.
+
+use super::Node;
+use super::budget::{Budget, OVERHEAD, Share};
+use super::cache::bytes_in_memory;
+use crate::consensus::__private::Room;
+use crate::consensus::Role;
+use crate::consensus::durable::Store;
+use crate::machine::StateMachine;
+use crate::types::ProposalRefusal;
+
+impl<M: StateMachine, S: Store> Node<M, S> {
+    /// Returns the limit for the writes that wait, in bytes.
+    pub(crate) fn room_for_waiting_writes(&self) -> u64 {
+        let borrowed = self.log_bytes().saturating_sub(self.share(Share::FOLLOWERS_LOG));
+        self.share(Share::WAITING_WRITES).saturating_sub(borrowed)
+    }
+
+    /// Returns the number of bytes that writers may still add to the log's memory.
+    pub(crate) fn room_in_memory(&self) -> u64 {
+        self.log_limit().saturating_sub(self.log_bytes())
+    }
+
+    /// Returns the answer to a writer if the log fills its memory.
+    pub(crate) fn refusal_of_log(&self) -> Option<ProposalRefusal> {
+        let (weight, limit) = (self.log_bytes(), self.log_limit());
+        (weight >= limit).then_some(ProposalRefusal::TooMuchUncommitted { weight, limit })
+    }
+
+    /// Lets the leader wait while the log is full.
+    pub(super) fn throttle_leader(&mut self) {
+        if self.budget == Budget::Unlimited {
+            return;
+        }
+
+        // After a restart, no entry is known to be committed, and only an acknowledgement changes that.
+        let volatile = &self.state().volatile;
+        let freed = if self.needs_snapshots_for_memory() {
+            self.snapshot_index()
+        } else {
+            volatile.applied
+        };
+        let is_memory_full = volatile.commit > freed && self.room_in_memory() == 0;
+
+        let room = if is_memory_full && self.log_bytes() >= self.share(Share::LOG_WITH_RESERVE) {
+            Room::Exhausted
+        } else if is_memory_full || !self.has_disk_room(1) {
+            Room::Reserve
+        } else {
+            Room::Enough
+        };
+        self.raft.__private_throttle(room);
+    }
+
+    fn log_limit(&self) -> u64 {
+        let leads = matches!(self.state().role, Role::Leader(_));
+        self.share(if leads {
+            Share::LEADERS_LOG
+        } else {
+            Share::FOLLOWERS_LOG
+        })
+    }
+
+    /// Returns what the log counts towards the limit.
+    pub(super) fn log_bytes(&self) -> u64 {
+        let log = &self.state().persistent.log;
+        if self.cache.is_some() {
+            return bytes_in_memory(log);
+        }
+        if self.can_compact() {
+            return log.weight() + OVERHEAD * log.last_index().since(self.snapshot_index());
+        }
+
+        let applied = self.state().volatile.applied;
+        log.weight() - log.weight_between(log.base().index, applied)
+            + OVERHEAD * log.last_index().since(applied)
+    }
+}

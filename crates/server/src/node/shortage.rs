@@ -1,0 +1,42 @@
+//! Tells the application why a server can't take writes.
+
+use std::time::Duration;
+
+use super::Node;
+use crate::consensus::durable::Store;
+use crate::machine::StateMachine;
+use crate::types::LocalTime;
+
+/// Reason why a server can't take writes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum Shortage {
+    /// The log has reached its share of the [memory limit](crate::ServerOptions::memory_limit). Writers
+    /// wait, and are then refused.
+    #[error("the log fills the memory, because the disk, the state machine or the snapshots fall behind")]
+    Memory,
+    /// The volume of the log is nearly full, or the last snapshot did not fit. The server still takes
+    /// commands for a while, so that you can delete data. Stop sending those that add to the state.
+    #[error("the disk is nearly full, or has no room for a snapshot")]
+    Disk,
+    /// The server leads, but too many voters do not store its entries. The health of each voter says why.
+    #[error("too many voters store no entries, for example because their disks are full or hang")]
+    Majority,
+}
+
+impl<M: StateMachine, S: Store> Node<M, S> {
+    /// True if this leader's disk has stored nothing for `time`, while that of a follower works.
+    pub(crate) fn is_disk_stalled(&self, now: LocalTime, time: Duration) -> bool {
+        self.raft.__private_is_disk_stalled(now, time)
+    }
+
+    pub(crate) fn shortage(&self, now: LocalTime) -> Option<Shortage> {
+        if self.volume.is_short() {
+            Some(Shortage::Disk)
+        } else if self.raft.__private_lacks_storing_majority(now) {
+            Some(Shortage::Majority)
+        } else {
+            (self.room_in_memory() == 0).then_some(Shortage::Memory)
+        }
+    }
+}
