@@ -46,6 +46,7 @@ pub(crate) struct Safeguards {
 impl Safeguards {
     pub(crate) fn note(&mut self, input: &Input) {
         if let Input::Receive(message) = input {
+            // A message proves that the server has a connection again.
             self.disconnected.remove(&message.get().from);
             self.throttle.note(message.get());
         } else if let Input::Disconnected(from) = input {

@@ -33,7 +33,8 @@ impl Share {
     pub(super) const LEADERS_LOG: Self = Self(12);
     /// It is larger than the leader's. So if all snapshots fail, writers get a refusal without effect.
     pub(super) const FOLLOWERS_LOG: Self = Self(14);
-    /// The same with the [reserve](crate::consensus::__private::Room::Reserve). It borrows from the waiting writes.
+    /// The same with the [reserve](crate::consensus::__private::Room::Reserve). It borrows from the waiting
+    /// writes.
     pub(super) const LOG_WITH_RESERVE: Self = Self(22);
     pub(super) const WAITING_WRITES: Self = Self(8);
     pub(crate) const WAITING_READS: Self = Self(4);
@@ -66,6 +67,8 @@ impl Budget {
     fn fit(self, mut limits: Limits, has_cache: bool) -> Limits {
         if let Self::Fixed(limit) = self {
             let part = Share::PART_OF_LOG.of(limit);
+            // With a cache, applied entries leave memory without a snapshot. Without one, a snapshot must
+            // come before they fill their share.
             let weight = limits.compaction.weight;
             limits.compaction.weight = Some(if has_cache {
                 weight.unwrap_or(SNAPSHOT_WEIGHT)
@@ -92,6 +95,7 @@ impl Budget {
             Self::Unlimited => u64::MAX,
             Self::Fixed(limit) => limit,
             Self::Automatic | Self::WithoutSnapshots => {
+                // The limit grows until its shares hold what the options ask for.
                 let part = limits
                     .uncommitted_weight
                     .max(limits.compaction.weight.unwrap_or(0));
@@ -117,6 +121,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 
     /// Returns a share of the current limit, in bytes.
     pub(crate) fn share(&self, share: Share) -> u64 {
+        // Only a log without a cache must hold entries of the size of a snapshot in memory.
         let snapshot = if self.cache.is_some() {
             0
         } else {

@@ -16,6 +16,7 @@ use crate::types::ProposalRefusal;
 impl<M: StateMachine, S: Store> Node<M, S> {
     /// Returns the limit for the writes that wait, in bytes.
     pub(crate) fn room_for_waiting_writes(&self) -> u64 {
+        // A log that uses its reserve takes that memory from the waiting writes.
         let borrowed = self.log_bytes().saturating_sub(self.share(Share::FOLLOWERS_LOG));
         self.share(Share::WAITING_WRITES).saturating_sub(borrowed)
     }
@@ -46,6 +47,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         };
         let is_memory_full = volatile.commit > freed && self.room_in_memory() == 0;
 
+        // The reserve is for the entries that can end the shortage, such as the no-op of a new leader.
         let room = if is_memory_full && self.log_bytes() >= self.share(Share::LOG_WITH_RESERVE) {
             Room::Exhausted
         } else if is_memory_full || !self.has_disk_room(1) {
@@ -71,10 +73,13 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         if self.cache.is_some() {
             return bytes_in_memory(log);
         }
+
+        // All entries are in memory until a snapshot replaces them.
         if self.can_compact() {
             return log.weight() + OVERHEAD * log.last_index().since(self.snapshot_index());
         }
 
+        // Nothing can free the applied entries. If they counted, the server would stop taking writes forever.
         let applied = self.state().volatile.applied;
         log.weight() - log.weight_between(log.base().index, applied)
             + OVERHEAD * log.last_index().since(applied)

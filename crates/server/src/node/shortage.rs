@@ -31,6 +31,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     }
 
     pub(crate) fn shortage(&self, now: LocalTime) -> Option<Shortage> {
+        // A full disk or a stalled majority also fills the memory, so name these causes first.
         if self.volume.is_short() {
             Some(Shortage::Disk)
         } else if self.raft.__private_lacks_storing_majority(now) {

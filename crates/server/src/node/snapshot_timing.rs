@@ -60,6 +60,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             return self.log_bytes() >= self.share(Share::OVERDUE_LOG) && is_worth_it();
         }
 
+        // With a cache, the log costs disk space instead of memory.
         let most = if self.is_disk_tight() {
             self.volume.space.reserve() / 2
         } else {

@@ -29,6 +29,8 @@ impl Raft {
         if self.safeguards.is_none() {
             return Duration::ZERO;
         }
+
+        // A large request that is still on its way is not lost. Allow for a link of 1 MiB per second.
         let requests = self.state.volatile.passed_on.iter();
         let bytes: u64 = requests.map(|forwarded| forwarded.request.command_bytes()).sum();
         Duration::from_secs(bytes >> 20)

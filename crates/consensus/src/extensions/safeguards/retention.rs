@@ -49,10 +49,14 @@ impl Raft {
         let (log, policy) = (&self.state.persistent.log, self.settings.limits.compaction);
         let retain = if self.is_disk_short() { 0 } else { policy.retain };
         let mut base = LogIndex::new(last.number().saturating_sub(retain)).max(log.base().index);
+
+        // The policy counts entries, which can be of any size. Drop the oldest eighth until the rest fits.
         let most = policy.weight.unwrap_or(u64::MAX).min(RETAINED_WEIGHT_MAX);
         while self.safeguards.is_some() && log.weight_between(base, last) > most {
             base = LogIndex::new(base.number() + last.since(base).div_ceil(8));
         }
+
+        // Entries that a follower still needs have their own limit.
         self.oldest_needed(last).map_or(base, |needed| base.min(needed))
     }
 
@@ -71,11 +75,17 @@ impl Raft {
 
         // `heard` is also set when the leadership begins.
         let peers = leader.peers.values().filter(|peer| peer.round > Round::default());
+        // A follower that is down must not keep the log from shrinking.
         let answering = peers.filter(|peer| now.since(peer.heard) < self.settings.election_timeout);
+
+        // Entries in flight can be lost, so only the match index counts while they flow. In the other states
+        // it can be unknown, and the next request begins at the next index.
         let needed = answering.map(|peer| match peer.flow {
             ReplicationState::Replicate { .. } => peer.matched,
             ReplicationState::Probe(_) | ReplicationState::Snapshot(_) => peer.next.previous(),
         });
+
+        // A follower whose entries are gone or too heavy needs a snapshot anyway.
         needed
             .filter(|&after| after >= log.base().index && log.weight_between(after, last) <= most)
             .min()

@@ -18,6 +18,8 @@ impl Raft {
         };
         let last_round = std::mem::replace(&mut safeguards.round, round);
 
+        // The response claims only what is on the disk already, so it is safe to send now. One for each round
+        // is enough.
         let durable = self.state.volatile.durability.through;
         if round != last_round && durable < through {
             let reply = AppendEntriesResponse::Matched {
@@ -44,12 +46,17 @@ impl Raft {
                 peer.heard = now;
             }
         } else if self.state.role.leader() == Some(from) {
+            // The message counts as a heartbeat.
             self.batch.election = Some(TimerChange::Restart);
             let volatile = &mut self.state.volatile;
             (volatile.heard, volatile.contact) = (Some(now), Some(now));
+
+            // The answers to forwarded requests wait behind it, too. So their time limits begin again.
             for request in &mut volatile.passed_on {
                 (request.since, request.sent) = (now, now);
             }
+
+            // The leader gets no other response until its message is complete.
             let sign = Message::AppendEntriesResponse(AppendEntriesResponse::StaleTerm);
             self.draft(from, sign, DurabilityRequirement::Metadata);
         }

@@ -18,6 +18,7 @@ impl Raft {
         let own = (self.settings.id, self.state.volatile.durability.through);
         let stored = leader.peers.iter().map(|(id, peer)| (*id, peer.matched));
 
+        // A server that has everything is idle, not stalled. Any progress begins the wait again.
         let earlier = std::mem::take(&mut safeguards.stalls);
         for (server, index) in stored.chain([own]).filter(|(_, index)| *index < last) {
             let same = earlier.get(&server).filter(|(before, _)| *before == index);
@@ -39,6 +40,8 @@ impl Raft {
         let Some(safeguards) = &self.safeguards else {
             return Ok(());
         };
+
+        // A full log stores no further commands, even if it lacks nothing now.
         if server == self.settings.id && safeguards.throttle.is_full() {
             return Err(ChangeRefusal::LagsBehind { server, entries: 0 });
         }
@@ -62,6 +65,8 @@ impl Raft {
         let Some(&(stored, since)) = safeguards.stalls.get(&self.settings.id) else {
             return false;
         };
+
+        // If no voter is ahead, another leader would do no better.
         let mut voters = leader
             .peers
             .iter()

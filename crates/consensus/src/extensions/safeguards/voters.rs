@@ -12,6 +12,9 @@ impl Raft {
         let (Some(safeguards), Role::Leader(leader)) = (&self.safeguards, &self.state.role) else {
             return Ok(());
         };
+
+        // The leader is not among its peers, so it is never silent. A closed connection shows a crash before
+        // any timeout does.
         let silence_of = |server: NodeId| {
             let silence = self.batch.now.since(leader.peers.get(&server)?.heard);
             let is_down =
@@ -21,6 +24,7 @@ impl Raft {
         };
         let trouble_of = |&server: &NodeId| silence_of(server).or_else(|| self.check_storing(server).err());
 
+        // A minority in trouble does no harm. Otherwise name the first one, so that the operator can act.
         let troubles: Vec<_> = after.voters.iter().filter_map(trouble_of).collect();
         match troubles.first() {
             Some(&first) if after.voters.len() - troubles.len() < after.majority() => Err(first),
