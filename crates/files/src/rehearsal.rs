@@ -124,8 +124,7 @@ impl<M: Inspect + Default> Rehearsal<M> {
         Self { played, ..self }
     }
 
-    /// Lets commands use these names for the servers. They are those of [`Labels`](crate::save::board::Labels),
-    /// as the user has typed them.
+    /// Lets commands use these names for the servers. They must be the typed ones, not the shown ones.
     #[must_use]
     pub fn named(self, names: Names) -> Self {
         Self { names, ..self }

@@ -22,7 +22,7 @@ use raft_play_screen::store::simulated::Store;
 use raft_server::machine::KeyValue;
 use raft_simulator::playground::HostKind;
 
-/// Conditions at the end of scenes, by their titles. Any other scene must end safely, unless it breaks a rule.
+/// Conditions at the end of scenes, by their titles. Any other must end safely, unless it breaks a rule.
 const ENDS: &[(&str, &str)] = &[
     (
         "Elections and commits",

@@ -7,7 +7,8 @@ macro_rules! scenes {
         /// The name and the text of each scene.
         pub(super) const TEXTS: &[(&str, &str)] = &[$(($name, crate::included!("saves/", $name, ".ron"))),+];
         /// The name and the description of each scene.
-        pub(super) const DESCRIPTIONS: &[(&str, About)] = &[$(($name, About { topic: $topic, shows: $shows })),+];
+        pub(super) const DESCRIPTIONS: &[(&str, About)] =
+            &[$(($name, About { topic: $topic, shows: $shows })),+];
     };
 }
 

@@ -1,8 +1,8 @@
 //! Finds the words of a condition that name servers. Its keys and values can look like names, too.
 
 /// The words that can follow a server at the beginning of a fact.
-const PREDICATES: &str = "accepts becomes candidate catches caught denies elected follower has is leader leads \
-                          matches refuses rejects steps times votes wins";
+const PREDICATES: &str = "accepts becomes candidate catches caught denies elected follower has is leader \
+                          leads matches refuses rejects steps times votes wins";
 
 /// Returns a condition in which `rename` has replaced each server for which it returns a word.
 pub(super) fn renamed(text: &str, rename: impl Fn(&str) -> Option<String>) -> String {
