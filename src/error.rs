@@ -3,14 +3,20 @@
 use std::io;
 use std::path::PathBuf;
 
+use raft_play_labs::__private::programs::FailedStart;
+
 use crate::bench::BenchError;
 use crate::experiment::RunError;
+use crate::golab::GoLabError;
+use crate::grade::GradeError;
 use crate::linear::ReadError;
 use crate::playground::{CommandError, DataDirError, ImageError, WorldError};
 use crate::recording::RecordingError;
 use crate::replay::ReplayError;
 use crate::save::script::ScriptError;
 use crate::save::{DocumentError, SaveError};
+#[cfg(feature = "serve")]
+use crate::serve::{self, ServeError, SetupError};
 use crate::types::VirtualTime;
 
 /// Why a command failed.
@@ -181,5 +187,58 @@ impl CliError {
             | Self::Bench(_)
             | Self::Write(_) => 1,
         }
+    }
+}
+
+// `CliError` is exhaustive, so it can't get a variant for each crate. Their errors become the variants that
+// have the right exit code.
+
+impl From<FailedStart> for CliError {
+    fn from(error: FailedStart) -> Self {
+        Self::Usage(error.to_string())
+    }
+}
+
+impl From<GoLabError> for CliError {
+    fn from(error: GoLabError) -> Self {
+        Self::Usage(error.to_string())
+    }
+}
+
+impl From<GradeError> for CliError {
+    fn from(error: GradeError) -> Self {
+        match error {
+            GradeError::Task(error) => Self::Document(error),
+            GradeError::Start(error) => Self::Image(error),
+            GradeError::Gradebook { .. } | GradeError::Answers { .. } => Self::Usage(error.to_string()),
+            GradeError::Save(error) => Self::Save(error),
+            GradeError::Write(error) => Self::Write(error),
+        }
+    }
+}
+
+#[cfg(feature = "serve")]
+impl From<ServeError> for CliError {
+    fn from(error: ServeError) -> Self {
+        match error {
+            ServeError::Setup(error) => error.into(),
+            ServeError::Run(error) => error.into(),
+            ServeError::Save(error) => Self::Save(error),
+            ServeError::Io(error) => Self::Write(error),
+        }
+    }
+}
+
+#[cfg(feature = "serve")]
+impl From<SetupError> for CliError {
+    fn from(error: SetupError) -> Self {
+        Self::Usage(error.to_string())
+    }
+}
+
+#[cfg(feature = "serve")]
+impl From<serve::RunError> for CliError {
+    fn from(error: serve::RunError) -> Self {
+        Self::Serve(error.to_string())
     }
 }

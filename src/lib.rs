@@ -1,7 +1,7 @@
-//! The program `raft-play`: its command line, programs of users, experiments and a key-value service.
+//! The program `raft-play`: its command line, its experiments and its benchmarks.
 //!
-//! The algorithm, the servers, the simulator, the check of client histories, the files and the screen
-//! are crates of their own. This crate re-exports their modules.
+//! The algorithm, the servers, the simulator, the check of client histories, the files, the screen, the labs,
+//! grading and the key-value service are crates of their own. This crate re-exports their modules.
 
 #[cfg(feature = "cli")]
 pub mod bench;
@@ -11,32 +11,7 @@ pub mod cli;
 mod error;
 #[cfg(feature = "cli")]
 pub mod experiment;
-#[cfg(feature = "cli")]
-mod golab;
-#[cfg(feature = "cli")]
-mod grade;
-#[cfg(feature = "serve")]
-mod http_client;
-#[cfg(any(feature = "serve", feature = "web"))]
-mod http_server;
-#[cfg(feature = "cli")]
-mod lab;
-#[cfg(any(feature = "serve", feature = "web"))]
-mod network;
-#[cfg(feature = "cli")]
-mod output;
-#[cfg(feature = "cli")]
-pub mod programs;
 mod renamed;
-#[cfg(feature = "cli")]
-pub mod replay;
-#[cfg(feature = "serve")]
-mod serve;
-#[cfg(feature = "serve")]
-pub mod service;
-#[cfg(all(test, feature = "cli"))]
-#[path = "../tests/common/tools.rs"]
-mod tools;
 #[cfg(feature = "screen")]
 pub mod ui;
 #[cfg(all(feature = "serve", feature = "tui"))]
@@ -54,6 +29,20 @@ use raft_play_files::digest;
 #[cfg(feature = "cli")]
 pub use raft_play_files::recording;
 pub use raft_play_files::{homework, lecture, lesson, save};
+#[cfg(feature = "cli")]
+use raft_play_grading::__private::grade;
+#[cfg(feature = "cli")]
+use raft_play_labs::__private::{golab, lab, output};
+#[cfg(feature = "cli")]
+pub use raft_play_labs::{programs, replay};
+#[cfg(feature = "web")]
+use raft_play_service::__private::http_server;
+#[cfg(any(feature = "web", all(feature = "serve", feature = "tui")))]
+use raft_play_service::__private::network;
+#[cfg(feature = "serve")]
+use raft_play_service::__private::{http_client, serve};
+#[cfg(feature = "serve")]
+pub use raft_play_service::service;
 #[cfg(feature = "cli")]
 use raft_play_system as system;
 pub use raft_server as server;

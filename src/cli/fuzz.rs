@@ -13,6 +13,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use raft_play_labs::__private::programs::{check_starts, clusters_at_once, is_for_labrpc};
 use raft_simulator::__private::{Examined, examined_in, played};
 
 use super::progress::ProgressLine;
@@ -22,7 +23,7 @@ use crate::consensus::{Rule, RuleSet};
 use crate::error::CliError;
 use crate::fuzz::{Campaign, Counter, Coverage, Options, Run, Workload};
 use crate::playground::ProgramSource;
-use crate::programs::{NamedProgram, Programs, TimeTravel, clusters_at_once};
+use crate::programs::{NamedProgram, Programs, TimeTravel};
 use crate::system::signals::{self, Signal};
 
 pub(super) const EXAMPLES: &str = "\
@@ -121,7 +122,7 @@ pub(super) fn fuzz<M: Workload>(
     let mut tally = Tally::new();
     let mut progress = ProgressLine::new(true);
     campaign.run::<M>(|run| {
-        if abandoned.load(Ordering::Relaxed) || programs.check_starts().is_err() {
+        if abandoned.load(Ordering::Relaxed) || check_starts(&programs).is_err() {
             // Its programs were ended or could not start, which is no mistake of theirs.
             return ControlFlow::Break(());
         }
@@ -138,7 +139,7 @@ pub(super) fn fuzz<M: Workload>(
         }
     });
     drop(progress);
-    programs.check_starts().map_err(CliError::Usage)?;
+    check_starts(&programs)?;
     if abandoned.load(Ordering::Relaxed) {
         return Ok(ExitCode::from(INTERRUPTED));
     }
@@ -162,7 +163,7 @@ pub(super) fn fuzz<M: Workload>(
             Duration::ZERO
         };
         let commands = failure::write_down::<M>(args, &campaign.options, run, patience, &abandoned, out)?;
-        if let Some(remark) = crate::golab::network::remark(&commands).filter(|_| programs.is_for_labrpc()) {
+        if let Some(remark) = crate::golab::network::remark(&commands).filter(|_| is_for_labrpc(&programs)) {
             writeln!(out, "  {remark}")?;
         }
         if abandoned.load(Ordering::Relaxed) {

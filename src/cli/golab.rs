@@ -14,7 +14,7 @@ use clap::{Args, Subcommand};
 
 use super::progress::timed;
 use crate::error::CliError;
-use crate::golab::{Hints, Lab};
+use crate::golab::Lab;
 use crate::programs::interrupt_on_signals;
 use crate::system::shell::SHELL;
 
@@ -56,6 +56,14 @@ pub(super) struct BuildArgs {
     vet: bool,
 }
 
+/// The student's hints about the solution.
+#[derive(Clone, Debug, Default, clap::Args)]
+struct Hints {
+    /// A field whose name is not a usual one: `log=history`, or with its value for yes: `success=Err=0`
+    #[arg(long, value_name = "MEANING=FIELD")]
+    map: Vec<String>,
+}
+
 pub(super) fn golab(task: &Task, out: &mut impl Write) -> Result<ExitCode, CliError> {
     let interrupted = Arc::new(AtomicBool::new(false));
     interrupt_on_signals(&interrupted)?;
@@ -66,7 +74,7 @@ pub(super) fn golab(task: &Task, out: &mut impl Write) -> Result<ExitCode, CliEr
     if interrupted.load(Ordering::Relaxed) {
         return Err(CliError::Interrupted);
     }
-    let lab = lab.map_err(CliError::Usage)?;
+    let lab = lab?;
     match task {
         Task::Test(args) => test::test(&lab, args, &interrupted, out),
         Task::Show(args) => show::show(lab, args, out),
@@ -76,9 +84,9 @@ pub(super) fn golab(task: &Task, out: &mut impl Write) -> Result<ExitCode, CliEr
 
 /// Returns the tests that match a pattern. There is at least one.
 fn tests(lab: &Lab<'_>, pattern: &str) -> Result<Vec<String>, CliError> {
-    let tests = lab.list(pattern).map_err(CliError::Usage)?;
+    let tests = lab.list(pattern)?;
     if tests.is_empty() {
-        let all = lab.list(".").map_err(CliError::Usage)?;
+        let all = lab.list(".")?;
         let start: String = pattern
             .to_lowercase()
             .trim_start_matches("test")
@@ -112,13 +120,11 @@ fn show_command(folder: &Path, test: &str, seed: u64, hints: &Hints) -> String {
 }
 
 fn build(lab: &Lab<'_>, args: &BuildArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
-    let probe = lab
-        .probe(&args.hints, args.no_persistence)
-        .map_err(CliError::Usage)?;
+    let probe = lab.probe(&args.hints.map, args.no_persistence)?;
     if args.vet {
-        lab.vet().map_err(CliError::Usage)?;
+        lab.vet()?;
     }
-    lab.write_program(&probe, &args.out).map_err(CliError::Usage)?;
+    lab.write_program(&probe, &args.out)?;
     writeln!(out, "Understood, as MEANING=FIELD. --map corrects it:")?;
     for (name, fields) in &probe.fields {
         writeln!(out, "  {name}: {}", fields.join(" "))?;

@@ -22,7 +22,7 @@ use crate::grade::gradebook::Gradebook;
 use crate::grade::graded::{Graded, Row, grade_one};
 use crate::grade::roster::Roster;
 use crate::grade::submissions::Submission;
-use crate::grade::{copies, line_of, marks, problem_in, students, submissions};
+use crate::grade::{copies, line_of, marks, students, submissions};
 use crate::homework::{self, Grade, Task, TaskText, plain_name};
 use crate::save::scalar::neutralised;
 
@@ -127,15 +127,13 @@ pub(super) fn grade(
         return check_task(&text, args.student.as_deref(), out);
     }
 
-    let read =
-        |path| Gradebook::read(path, teacher.column.as_deref()).map_err(|error| problem_in(path, error));
+    let read = |path| Gradebook::read(path, teacher.column.as_deref());
     let gradebook = teacher.gradebook.as_deref().map(read).transpose()?;
-    let open = |path| Answers::open(path).map_err(|error| problem_in(path, error));
     // A table that exists is read, whatever its name is.
     if let Some(new) = teacher.answers.as_ref().filter(|path| !path.exists()) {
         super::outputs::check_format(new, raft_play_files::__private::Export::Table)?;
     }
-    let mut answers = teacher.answers.as_deref().map(open).transpose()?;
+    let mut answers = teacher.answers.as_deref().map(Answers::open).transpose()?;
     let sheets = [
         teacher
             .gradebook

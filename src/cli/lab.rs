@@ -29,6 +29,7 @@ use crate::save::script::SCRIPT_BYTES_MAX;
 use crate::save::{self, Overwrite, SaveError};
 use crate::system::shell::{SHELL, with_python};
 use crate::types::NodeId;
+use raft_play_labs::__private::programs::{check_starts, last_words};
 
 /// Options for testing a program of the user.
 #[derive(Clone, Debug, clap::Args)]
@@ -351,7 +352,7 @@ impl Tester<'_> {
                 );
                 if let Some(mistake) = self.mistake((number, stage), situation, &programs, &mark.name)? {
                     // A program that hangs would use up its time limit in each test.
-                    is_over = !self.goes_on || mistake.is_protocol && programs.last_words().is_empty();
+                    is_over = !self.goes_on || mistake.is_protocol && last_words(&programs).is_empty();
                     let file = first.as_ref().map_or(format!("stage-{number}.ron"), |_| {
                         format!("stage-{number}-{place}.ron")
                     });
@@ -429,11 +430,11 @@ impl Tester<'_> {
         mut mistake: Mistake,
         programs: &Programs,
     ) -> Result<Failure, CliError> {
-        programs.check_starts().map_err(CliError::Usage)?;
+        check_starts(programs)?;
         mistake.wrong_steps.retain(|step| applies(stage, step.rule));
         mistake.wrong_steps.truncate(EXPLAINED_MAX);
 
-        let printed = programs.last_words().iter().filter(|_| mistake.is_protocol);
+        let printed = last_words(programs).iter().filter(|_| mistake.is_protocol);
         let failure = Failure {
             expected: expected.to_owned(),
             printed: printed

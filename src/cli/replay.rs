@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::{Arc, LazyLock};
 
+use raft_play_labs::__private::replay::{Evidence, Logs, Run, Suspicion, read_all};
 use regex::{Captures, Regex};
 use serde::Serialize;
 
@@ -20,8 +21,7 @@ use crate::output;
 use crate::playground::{
     Cause, HostKind, ProgramSource, RecordedPrint, RecordedServers, RecordedStep, Recording, Unknown, Weight,
 };
-use crate::replay::suspicion::{Evidence, Suspicion};
-use crate::replay::{self, Logs, Mapping, Run};
+use crate::replay::Mapping;
 use crate::types::VirtualTime;
 use crate::words::counted;
 use crate::words::shell_word;
@@ -87,12 +87,7 @@ pub(super) fn replay(args: &ReplayArgs, out: &mut impl Write) -> Result<ExitCode
     let mapping = args.mapping.as_deref().map(Mapping::read).transpose()?;
     let paths = [std::slice::from_ref(&args.file), &args.more].concat();
     let again = format!("raft-play replay {}", shell_word(&args.file));
-    present(
-        replay::read_all(&paths, mapping.as_ref())?,
-        (args, &again),
-        &[],
-        out,
-    )
+    present(read_all(&paths, mapping.as_ref())?, (args, &again), &[], out)
 }
 
 /// Shows what was read. `again` is the command, and `notes` come first on the screen.

@@ -33,6 +33,7 @@ use crate::save::{self, Overwrite};
 use crate::types::VirtualTime;
 use raft_play_files::__private::language::{Rehearsal, WrittenScript};
 use raft_play_files::possible;
+use raft_play_labs::__private::programs::check_starts;
 use raft_simulator::__private::history_in;
 
 pub(super) const EXAMPLES: &str = "\
@@ -505,7 +506,7 @@ impl<M: Inspect + Default, O: Write> Run<'_, M, O> {
         if self.interrupted.load(Ordering::Relaxed) {
             return Err(CliError::Interrupted);
         }
-        self.programs.check_starts().map_err(CliError::Usage)
+        Ok(check_starts(&self.programs)?)
     }
 
     fn steps_before(&mut self, time: VirtualTime) -> bool {

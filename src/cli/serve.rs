@@ -15,8 +15,8 @@ use crate::http_client::server_address;
 use crate::serve::join::Cluster;
 use crate::serve::stored::{ELECTION_TIMEOUTS_MS, Stored};
 use crate::serve::{
-    HTTP_PORT, LISTEN_PORT, check, checked_address, demo, join, output, read_token, recovery, running,
-    with_free_port,
+    HTTP_PORT, LISTEN_PORT, RunError, check, checked_address, demo, join, output, read_token, recovery,
+    running, with_free_port,
 };
 use crate::system::signals::{self, Signal};
 use crate::types::NodeId;
@@ -129,7 +129,7 @@ fn peer(text: &str) -> Result<(u64, String), String> {
         .ok_or("write ID=HOST:PORT, such as 2=10.0.0.2:7101")?;
     let id = id.parse().ok().filter(|id| *id > 0);
     let id = id.ok_or_else(|| "the ID must be a number from 1 on".to_owned())?;
-    checked_address(address)?;
+    checked_address(address).map_err(|error| error.to_string())?;
     Ok((id, address.to_owned()))
 }
 
@@ -158,7 +158,7 @@ pub(super) fn serve(args: &ServeArgs, out: &mut impl Write) -> Result<ExitCode, 
     })?;
     let out = &mut output::Optional(out);
     if let Some(servers) = args.demo {
-        return demo::run(servers, args.data_dir.as_deref(), &is_over, out);
+        return Ok(demo::run(servers, args.data_dir.as_deref(), &is_over, out)?);
     }
     if args.supervised {
         let is_over = Arc::clone(&is_over);
@@ -194,7 +194,7 @@ pub(super) fn serve(args: &ServeArgs, out: &mut impl Write) -> Result<ExitCode, 
             stored.may_be_copy = args.address.is_none();
             Ok(stored)
         };
-        return recovery::run(directory, args.accept_data_loss, updated, out);
+        return Ok(recovery::run(directory, args.accept_data_loss, updated, out)?);
     }
     let is_alone = cluster.is_err();
     let stored = options(args, directory, cluster, &is_over)?;
@@ -210,7 +210,7 @@ pub(super) fn serve(args: &ServeArgs, out: &mut impl Write) -> Result<ExitCode, 
         restore: args.restore.as_deref(),
         temporary: args.temporary,
     };
-    running::run(&stored, once, directory, &is_over, out)
+    Ok(running::run(&stored, once, directory, &is_over, out)?)
 }
 
 /// Returns the stored options of the server, updated with those of the command line. `cluster` is the one
@@ -218,7 +218,7 @@ pub(super) fn serve(args: &ServeArgs, out: &mut impl Write) -> Result<ExitCode, 
 fn options(
     args: &ServeArgs,
     directory: &Path,
-    cluster: Result<Option<Cluster>, CliError>,
+    cluster: Result<Option<Cluster>, RunError>,
     is_over: &AtomicBool,
 ) -> Result<Stored, CliError> {
     let before = Stored::read(directory)?;
@@ -283,12 +283,12 @@ fn options(
             }
         }
     };
-    with_options(args, stored)
+    Ok(with_options(args, stored)?)
 }
 
 /// Updates the options of a server with those of the command line, and fills in the default
 /// addresses.
-fn with_options(args: &ServeArgs, mut stored: Stored) -> Result<Stored, CliError> {
+fn with_options(args: &ServeArgs, mut stored: Stored) -> io::Result<Stored> {
     let own = |port: u16| format!("127.0.0.1:{}", u64::from(port) + stored.id.number());
     let (listen, http) = (own(LISTEN_PORT), own(HTTP_PORT));
     let chosen = |given: &Option<String>, before: Option<String>| given.clone().or(before);

@@ -1,5 +1,5 @@
 //! The stage of the lab that teaches a rule must find each mistake against it, with any first seed.
-//! `src/lab/tests.rs` finds each mistake with one run.
+//! `crates/labs/src/lab/tests.rs` finds each mistake with one run.
 
 use std::path::Path;
 use std::process::Command as Process;

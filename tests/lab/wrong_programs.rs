@@ -439,13 +439,10 @@ pub const MISTAKES: &[Mistake] = &[
 
 const ON_ENTRIES: &str = "    def on_AppendEntries(self, leader, request_id, request):\n";
 
-fn solution() -> String {
-    let text = std::fs::read_to_string(format!("{}/tests/lab/raft.py", env!("CARGO_MANIFEST_DIR")));
-    text.expect("the solution")
-}
+const SOLUTION: &str = include_str!("raft.py");
 
 pub fn changed(changes: &[(&str, &str)]) -> String {
-    changes.iter().fold(solution(), |text, (right, wrong)| {
+    changes.iter().fold(SOLUTION.to_owned(), |text, (right, wrong)| {
         assert_eq!(text.matches(right).count(), 1, "{right}");
         text.replace(right, wrong)
     })

@@ -255,17 +255,17 @@ fn limits() {
         ),
         (
             "Grading",
-            "crates/files/src/teaching/homework.rs crates/files/src/teaching/homework/grade.rs src/grade/submissions.rs",
+            "crates/files/src/teaching/homework.rs crates/files/src/teaching/homework/grade.rs crates/grading/src/grade/submissions.rs",
         ),
         ("Experiments", "src/experiment/file.rs src/experiment/trial.rs"),
         ("Animations", "crates/screen/src/export/animation.rs"),
         (
             "Programs of students",
-            "src/programs/process.rs crates/simulator/src/playground/program/server.rs",
+            "crates/labs/src/programs/process.rs crates/simulator/src/playground/program/server.rs",
         ),
         (
             "Logs of other implementations",
-            "src/replay.rs src/replay/mapping.rs",
+            "crates/labs/src/replay/logs.rs crates/labs/src/replay.rs crates/labs/src/replay/mapping.rs",
         ),
     ];
     let mut body = "[The HTTP interface](http.md#limits) has the limits of the service.\n".to_owned();
@@ -286,8 +286,9 @@ fn limits_of_the_service_are_those_of_its_page() {
         .replace("4 KiB", "4096");
     let table = page.split_once("## Limits").unwrap().1;
     let words = format!(" {} ", table.split_whitespace().collect::<Vec<_>>().join(" "));
-    let files = "src/http_server.rs src/service/http.rs src/service/keys.rs src/service/members.rs";
-    for [meaning, value] in files.split(' ').flat_map(limits_in) {
+    let files = ["http_server", "service/http", "service/keys", "service/members"];
+    let files = files.map(|module| format!("crates/service/src/{module}.rs"));
+    for [meaning, value] in files.iter().flat_map(|file| limits_in(file)) {
         assert!(
             words.contains(&format!(" {} ", value.replace(',', ""))),
             "{meaning}: {value}"
@@ -297,7 +298,7 @@ fn limits_of_the_service_are_those_of_its_page() {
 
 #[test]
 fn routes_are_those_of_the_page() {
-    let source = source("src/service/http.rs");
+    let source = source("crates/service/src/service/http.rs");
     let help = source
         .split("const HELP: &str = \"\\\n")
         .nth(1)

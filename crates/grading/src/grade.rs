@@ -1,26 +1,20 @@
 //! Grades the homework of a class: it finds the submissions and their students, and fills in a gradebook.
 
-pub(crate) mod answers;
-pub(crate) mod copies;
-pub(crate) mod gradebook;
-pub(crate) mod graded;
-pub(crate) mod marks;
-pub(crate) mod roster;
+pub mod answers;
+pub mod copies;
+mod error;
+pub mod gradebook;
+pub mod graded;
+pub mod marks;
+pub mod roster;
 mod spreadsheet;
-pub(crate) mod students;
-pub(crate) mod submissions;
+pub mod students;
+pub mod submissions;
 
-use std::fmt::Display;
-use std::path::Path;
-
-use crate::error::CliError;
+pub use self::error::GradeError;
 use crate::save::scalar::neutralised;
 
-pub(crate) fn problem_in(path: &Path, problem: impl Display) -> CliError {
-    CliError::Usage(format!("{}: {problem}", path.display()))
-}
-
 /// Returns a text of a student in one line, so that it can't look like a line of the output.
-pub(crate) fn line_of(text: &str) -> String {
+pub fn line_of(text: &str) -> String {
     neutralised(text).replace('\n', " ")
 }

@@ -1,10 +1,10 @@
 //! The tests of a student's program: directed situations in stages, and random runs.
 
-pub(crate) mod random;
-pub(crate) mod situation;
-pub(crate) mod stages;
+pub mod random;
+pub mod situation;
+pub mod stages;
 #[cfg(test)]
 mod tests;
 
 /// Each situation is repeated with this number of seeds. They change the timing.
-pub(crate) const SEEDS: u64 = 10;
+pub const SEEDS: u64 = 10;

@@ -9,7 +9,7 @@ use crate::save::text::{read_output, tidy};
 const EXAMPLES: usize = 10;
 
 /// Reads a log of up to `most` bytes, without colours and stray bytes. All lines keep their numbers.
-pub(crate) fn read(path: &Path, most: u64) -> Result<String, TextError> {
+pub fn read(path: &Path, most: u64) -> Result<String, TextError> {
     let text = read_output(path, most)?;
     let is_plain = |text: &str| {
         text.bytes()
@@ -28,7 +28,7 @@ pub(crate) fn read(path: &Path, most: u64) -> Result<String, TextError> {
 }
 
 /// Names lines by their numbers: `12 lines (1, 2, …)`.
-pub(crate) fn lines(numbers: &[usize]) -> String {
+pub fn lines(numbers: &[usize]) -> String {
     let named: Vec<String> = numbers.iter().take(EXAMPLES).map(ToString::to_string).collect();
     match numbers.len() {
         1 => format!("line {}", named[0]),

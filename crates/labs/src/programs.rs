@@ -9,16 +9,16 @@ mod history;
 mod json;
 mod lines;
 mod message;
+pub(crate) mod observed;
+pub(crate) mod open_files;
 mod process;
 
 use std::collections::BTreeMap;
 use std::io;
-use std::num::NonZeroUsize;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use crate::playground::{Program, ProgramSource};
-use crate::system::process::allow_open_files;
 use crate::system::shell::{SHELL, with_python};
 use crate::system::signals::{self, Signal};
 use crate::types::NodeId;
@@ -91,21 +91,6 @@ pub fn interrupt_on_signals(interrupted: &Arc<AtomicBool>) -> io::Result<()> {
     })
 }
 
-/// Returns how many clusters of programs can run at once within the limit of open files, up to
-/// `wanted`.
-pub(crate) fn clusters_at_once(wanted: NonZeroUsize, nodes: u64) -> NonZeroUsize {
-    const OWN_FILES: u64 = 16;
-    // A process needs three files, and five more while it starts. The two pipes of the process that
-    // it replaces can still be open.
-    let per_cluster = 5 * nodes + 5;
-    let needed = per_cluster
-        .saturating_mul(wanted.get() as u64)
-        .saturating_add(OWN_FILES);
-    let possible = allow_open_files(needed).saturating_sub(OWN_FILES) / per_cluster;
-    let possible = NonZeroUsize::new(usize::try_from(possible).unwrap_or(usize::MAX));
-    possible.unwrap_or(NonZeroUsize::MIN).min(wanted)
-}
-
 /// All programs that the user named.
 #[derive(Clone, Debug)]
 pub struct Programs {
@@ -133,27 +118,6 @@ impl Programs {
             has_clock: Arc::default(),
             is_for_labrpc: Arc::default(),
         }
-    }
-
-    /// Returns what the first program that failed had printed, for example a traceback.
-    pub(crate) fn last_words(&self) -> &[String] {
-        self.last_words.get().map_or(&[], Vec::as_slice)
-    }
-
-    /// True if a program has a clock of its own, so that the settings for timers don't apply to it.
-    pub(crate) fn has_clock(&self) -> bool {
-        self.has_clock.load(Ordering::Relaxed)
-    }
-
-    /// True if a program has said that it was written for the network of the Go lab.
-    pub(crate) fn is_for_labrpc(&self) -> bool {
-        self.is_for_labrpc.load(Ordering::Relaxed)
-    }
-
-    /// Returns the reason if a process could not start. The simulator reports that as a failed
-    /// server, but it says nothing about the program. So callers must check this before a verdict.
-    pub(crate) fn check_starts(&self) -> Result<(), String> {
-        self.failed_start.get().cloned().map_or(Ok(()), Err)
     }
 
     /// True if the user named no program.

@@ -10,12 +10,12 @@ use crate::recording::CONNECTION_REFUSED;
 
 /// Returns a client whose requests take at most this long. A response with an error status is no
 /// error of the request, because its body says what is wrong.
-pub(crate) fn agent(patience: Duration) -> ureq::Agent {
+pub fn agent(patience: Duration) -> ureq::Agent {
     agent_with(patience, None)
 }
 
 /// The same client, which sends the secret of the cluster with each request.
-pub(crate) fn agent_with(patience: Duration, secret: Option<&str>) -> ureq::Agent {
+pub fn agent_with(patience: Duration, secret: Option<&str>) -> ureq::Agent {
     let header = secret.map(|secret| format!("Bearer {secret}"));
     let authorize = move |mut request: Request<ureq::SendBody>, next: ureq::middleware::MiddlewareNext| {
         if let Some(header) = &header {
@@ -36,7 +36,7 @@ pub(crate) fn agent_with(patience: Duration, secret: Option<&str>) -> ureq::Agen
 }
 
 /// Returns the address without a slash at the end. Without a protocol, it is HTTP.
-pub(crate) fn url_of(server: &str) -> String {
+pub fn url_of(server: &str) -> String {
     let server = server.trim_end_matches('/');
     if server.contains("://") {
         server.to_owned()
@@ -45,20 +45,23 @@ pub(crate) fn url_of(server: &str) -> String {
     }
 }
 
+/// The address of a server has neither a port nor a protocol.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+#[error("the port is missing. A server prints its address, such as {0}:7101")]
+pub struct MissingPort(String);
+
 /// Checks the address of a server on the command line.
-pub(crate) fn server_address(text: &str) -> Result<String, String> {
+pub fn server_address(text: &str) -> Result<String, MissingPort> {
     let address = text.trim_end_matches('/');
     let port = address.rsplit_once(':').map(|(_, port)| port.parse::<u16>());
     if address.contains("://") || matches!(port, Some(Ok(_))) {
         return Ok(address.to_owned());
     }
-    Err(format!(
-        "the port is missing. A server prints its address, such as {address}:7101"
-    ))
+    Err(MissingPort(address.to_owned()))
 }
 
 /// Says in a few words why a server did not answer.
-pub(crate) fn reason_of(error: &ureq::Error) -> String {
+pub fn reason_of(error: &ureq::Error) -> String {
     match error {
         ureq::Error::Timeout(_) => "no answer".to_owned(),
         ureq::Error::Io(error) => match error.kind() {
@@ -81,13 +84,13 @@ pub(crate) fn reason_of(error: &ureq::Error) -> String {
 }
 
 /// Returns the reason in the body of a response with an error status.
-pub(crate) fn refusal_in(body: &str) -> Option<String> {
+pub fn refusal_in(body: &str) -> Option<String> {
     let body: serde_json::Value = serde_json::from_str(body).ok()?;
     Some(body.get("error")?.as_str()?.to_owned())
 }
 
 /// Returns true if the request can have an effect, although the response has an error status.
-pub(crate) fn is_effect_unknown(body: &str) -> bool {
+pub fn is_effect_unknown(body: &str) -> bool {
     let body: Option<serde_json::Value> = serde_json::from_str(body).ok();
     body.is_some_and(|body| body["effect"] == "unknown")
 }
@@ -103,7 +106,7 @@ mod tests {
         }
         assert_eq!(server_address("laptop:7101/").as_deref(), Ok("laptop:7101"));
         for address in ["10.0.0.1", "laptop", "laptop:", "laptop:x", "[::1]"] {
-            let error = server_address(address).unwrap_err();
+            let error = server_address(address).unwrap_err().to_string();
             assert!(error.contains("the port is missing"), "{address}: {error}");
         }
     }

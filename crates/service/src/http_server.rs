@@ -45,7 +45,7 @@ pub(crate) fn connections_max() -> usize {
 }
 
 /// Opens a port whose queue has room for a whole lecture hall.
-pub(crate) fn bind(address: impl ToSocketAddrs) -> io::Result<std::net::TcpListener> {
+pub fn bind(address: impl ToSocketAddrs) -> io::Result<std::net::TcpListener> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_io()
         .build()?;
@@ -70,7 +70,7 @@ pub(crate) fn bind(address: impl ToSocketAddrs) -> io::Result<std::net::TcpListe
 /// Answers requests until `stop` changes. Each connection keeps a copy of `stop` until its open request
 /// is complete. `passed_on` brings connections from other ports. `answer` also learns if the client runs
 /// on this computer. A request with a query has its [`Socket`] as an extension.
-pub(crate) async fn serve<A, F, B>(
+pub async fn serve<A, F, B>(
     listener: TcpListener,
     mut passed_on: UnboundedReceiver<std::net::TcpStream>,
     mut stop: watch::Receiver<bool>,

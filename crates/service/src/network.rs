@@ -7,7 +7,7 @@ const ELSEWHERE: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::new(192, 0, 2
 
 /// Returns the address of this computer in its network, or `None` without a network. In a network
 /// without a router, there is no way to the rest of the internet. Then it is the first address.
-pub(crate) fn own_address() -> Option<IpAddr> {
+pub fn own_address() -> Option<IpAddr> {
     own_address_for(ELSEWHERE).or_else(|| {
         let interfaces = if_addrs::get_if_addrs().ok()?;
         let mut addresses = interfaces
@@ -20,7 +20,7 @@ pub(crate) fn own_address() -> Option<IpAddr> {
 
 /// Returns the address under which another computer reaches this one. No packet is sent, because
 /// connecting a UDP socket only selects the network interface.
-pub(crate) fn own_address_for(other: SocketAddr) -> Option<IpAddr> {
+pub fn own_address_for(other: SocketAddr) -> Option<IpAddr> {
     let any: IpAddr = match other {
         SocketAddr::V4(_) => Ipv4Addr::UNSPECIFIED.into(),
         SocketAddr::V6(_) => std::net::Ipv6Addr::UNSPECIFIED.into(),

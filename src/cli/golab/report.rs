@@ -7,9 +7,10 @@ use std::time::Duration;
 
 use serde_json::json;
 
+use super::Hints;
 use super::show_command;
 use crate::golab::run::{End, Ran};
-use crate::golab::{Hints, failure, finding, folders};
+use crate::golab::{failure, finding, folders};
 use crate::types::VirtualTime;
 use crate::words::counted;
 

@@ -11,15 +11,17 @@ use raft_simulator::__private::{Fault, with_network};
 use super::super::Format;
 use super::super::progress::timed;
 use super::super::replay::{ReplayArgs, present};
+use super::Hints;
 use super::{show_command, tests};
 use crate::error::CliError;
 use crate::golab::finding::{self, Explanation};
 use crate::golab::output::Note;
 use crate::golab::run::{End, Ran};
-use crate::golab::{Hints, Lab, failure};
+use crate::golab::{Lab, failure};
 use crate::playground::{RecordedPrint, node_names};
-use crate::replay::{self, Logs, ReplayError};
+use crate::replay::ReplayError;
 use crate::types::NodeId;
+use raft_play_labs::__private::replay::{Logs, parse_all};
 
 #[derive(Clone, Debug, Args)]
 pub(in crate::cli) struct ShowArgs {
@@ -53,12 +55,12 @@ pub(super) fn show(lab: Lab<'_>, args: &ShowArgs, out: &mut impl Write) -> Resul
         }
     };
     if !lab.is_raft() {
-        let ran = timed("running", || lab.test(&test, args.seed, None)).map_err(CliError::Usage)?;
+        let ran = timed("running", || lab.test(&test, args.seed, None))?;
         return show_prints(&ran, &test, args, out);
     }
 
-    let probe = lab.probe(&args.hints, false);
-    let ran = timed("running", || lab.log(&test, args.seed, probe.as_ref().ok())).map_err(CliError::Usage)?;
+    let probe = lab.probe(&args.hints.map, false);
+    let ran = timed("running", || lab.log(&test, args.seed, probe.as_ref().ok()))?;
     if ran.output.json().is_empty() {
         return show_prints(&ran, &test, args, out);
     }
@@ -190,11 +192,11 @@ fn connections(reached: &BTreeMap<NodeId, BTreeSet<NodeId>>) -> String {
 /// Reads the log of a run, up to a state that no Raft can have. The verdict is its last print.
 fn logs_of(test: &str, ran: &Ran, explanation: &Explanation, notes: &mut Vec<String>) -> Option<Logs> {
     let (log, mut prints) = (ran.output.json(), ran.output.lines());
-    let mut logs = match replay::parse_all(&[(test, &log)], None) {
+    let mut logs = match parse_all(&[(test, &log)], None) {
         Err(ReplayError::Line { line, problem, .. }) => {
             notes.push(format!("The servers are shown only until {problem}"));
             let before: String = log.split_inclusive('\n').take(line - 1).collect();
-            replay::parse_all(&[(test, &before)], None).ok()?
+            parse_all(&[(test, &before)], None).ok()?
         }
         whole => whole.ok()?,
     };

@@ -17,11 +17,12 @@ use std::time::Duration;
 use super::super::Format;
 use super::super::progress::ProgressLine;
 use super::super::values::{self, Seeds};
+use super::Hints;
 use super::report::{Report, STOPPED_MAX, Tally};
 use super::tests;
 use crate::error::CliError;
 use crate::golab::run::End;
-use crate::golab::{Hints, Lab};
+use crate::golab::{GoLabError, Lab};
 use crate::words::counted;
 
 #[derive(Clone, Debug, clap::Args)]
@@ -66,8 +67,8 @@ pub(super) fn test(
 ) -> Result<ExitCode, CliError> {
     const LOCK: &str = "no thread panics with it";
     let names = tests(lab, &args.run)?;
-    let probe = match lab.probe(&args.hints, false) {
-        Err(problem) if !args.hints.map.is_empty() => return Err(CliError::Usage(problem)),
+    let probe = match lab.probe(&args.hints.map, false) {
+        Err(problem) if !args.hints.map.is_empty() => return Err(problem.into()),
         probe => probe.ok(),
     };
     let (first, end) = args
@@ -88,7 +89,7 @@ pub(super) fn test(
             .then(|| jobs.find(|(_, test)| is_open(&tallies[*test])))
             .flatten()
     };
-    let worker = || {
+    let worker = || -> Result<(), GoLabError> {
         while let Some((seed, test)) = next() {
             let ran = lab.test(&names[test], seed, probe.as_ref())?;
             // Ctrl-C also ends the process, which looks like a failure. The flag is set soon after.
@@ -109,8 +110,7 @@ pub(super) fn test(
         workers
             .into_iter()
             .try_for_each(|worker| worker.join().expect(LOCK))
-    })
-    .map_err(CliError::Usage)?;
+    })?;
     let work = work.into_inner().expect(LOCK);
     let (runs, failed, real) = (
         work.total(|tally| tally.runs),

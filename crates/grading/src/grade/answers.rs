@@ -13,7 +13,7 @@ use super::graded::{Graded, Marked, Row};
 use super::line_of;
 use super::spreadsheet::{Spreadsheet, SpreadsheetError};
 use crate::digest::digest;
-use crate::error::CliError;
+use crate::grade::GradeError;
 use crate::grade::marks::cell;
 use crate::homework::plain_name;
 use crate::save::{self, Overwrite};
@@ -23,7 +23,7 @@ const COLUMNS: [&str; 6] = ["question", "answer", "out_of", "points", "comment",
 const KEY_LENGTH: usize = 17;
 
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum AnswersError {
+pub enum AnswersError {
     #[error(transparent)]
     File(#[from] SpreadsheetError),
     #[error("the column `{0}` is missing. Restore it, or name a new file for a new table")]
@@ -40,9 +40,9 @@ pub(crate) enum AnswersError {
     Mixed(usize),
 }
 
-pub(crate) struct Answers {
+pub struct Answers {
     path: PathBuf,
-    pub(crate) sheet: Spreadsheet,
+    pub sheet: Spreadsheet,
     keys: BTreeSet<String>,
     /// For each key with points: its row, from 1, and what the teacher has entered.
     marks: BTreeMap<String, (usize, Marked)>,
@@ -56,7 +56,11 @@ pub(crate) struct Answers {
 
 impl Answers {
     /// Reads the table, or begins one if there is no such file.
-    pub(crate) fn open(path: &Path) -> Result<Self, AnswersError> {
+    pub fn open(path: &Path) -> Result<Self, GradeError> {
+        Self::read(path).map_err(|error| problem_in(path, error))
+    }
+
+    fn read(path: &Path) -> Result<Self, AnswersError> {
         let sheet = if path.exists() {
             Spreadsheet::read(path)?
         } else {
@@ -101,16 +105,16 @@ impl Answers {
     }
 
     /// Gives the solutions their marks, and adds the answers that the file does not have yet.
-    pub(crate) fn exchange(&mut self, rows: &mut [Row]) -> Result<(), CliError> {
+    pub fn exchange(&mut self, rows: &mut [Row]) -> Result<(), GradeError> {
         let graded = rows.iter_mut().filter_map(|row| row.result.as_mut().ok());
         for graded in graded.filter(|graded| !graded.is_of_other_task) {
             for question in 0..graded.grade.questions.len() {
                 let result = self.mark(graded, question);
-                result.map_err(|error| super::problem_in(&self.path, error))?;
+                result.map_err(|error| problem_in(&self.path, error))?;
             }
         }
         if let Some(row) = self.mixed_row() {
-            return Err(super::problem_in(&self.path, AnswersError::Mixed(row)));
+            return Err(problem_in(&self.path, AnswersError::Mixed(row)));
         }
         if self.new.is_empty() && self.path.exists() {
             return Ok(());
@@ -207,12 +211,23 @@ impl fmt::Display for Answers {
         match self.open.len() {
             0 => write!(formatter, "{path}: all answers have their points"),
             open => {
-                let answers = crate::words::counted(open, "answer");
+                let answers = if open == 1 {
+                    "1 answer".to_owned()
+                } else {
+                    format!("{open} answers")
+                };
                 write!(
                     formatter,
                     "{path}: enter the points for {answers}, and run this command again"
                 )
             }
         }
+    }
+}
+
+fn problem_in(path: &Path, source: AnswersError) -> GradeError {
+    GradeError::Answers {
+        path: path.to_owned(),
+        source,
     }
 }

@@ -10,7 +10,7 @@ use crate::homework::plain_name;
 const NAMED_COPIES: usize = 3;
 
 /// Notes which solutions could be copies. That never changes a grade.
-pub(crate) fn note(rows: &mut [Row], roster: &Roster) {
+pub fn note(rows: &mut [Row], roster: &Roster) {
     note_equal(rows, roster, "is of the same student", |graded| {
         graded.task.variant.student.as_deref().map(plain_name)
     });

@@ -5,6 +5,7 @@ mod fill;
 
 use std::path::Path;
 
+use super::GradeError;
 use super::line_of;
 use super::roster::{Name, Person, Roster};
 use super::spreadsheet::{Spreadsheet, SpreadsheetError, is_blank};
@@ -22,7 +23,7 @@ const ALIASES: [&str; 5] = [
 ];
 
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum GradebookError {
+pub enum GradebookError {
     #[error(transparent)]
     File(#[from] SpreadsheetError),
     #[error("row {row} has {cells} cells, but the first has {expected}. Use the file as it was exported")]
@@ -44,9 +45,9 @@ pub(crate) enum GradebookError {
     Unknown,
 }
 
-pub(crate) struct Gradebook {
-    pub(crate) sheet: Spreadsheet,
-    pub(crate) roster: Roster,
+pub struct Gradebook {
+    pub sheet: Spreadsheet,
+    pub roster: Roster,
     columns: Columns,
 }
 
@@ -66,7 +67,14 @@ enum Maximum {
 
 impl Gradebook {
     /// `name` is that of the column for the points.
-    pub(crate) fn read(path: &Path, name: Option<&str>) -> Result<Self, GradebookError> {
+    pub fn read(path: &Path, name: Option<&str>) -> Result<Self, GradeError> {
+        Self::parse(path, name).map_err(|source| GradeError::Gradebook {
+            path: path.to_owned(),
+            source,
+        })
+    }
+
+    fn parse(path: &Path, name: Option<&str>) -> Result<Self, GradebookError> {
         let mut sheet = Spreadsheet::read(path)?;
         let expected = sheet.rows[0].len();
         sheet.rows.retain(|row| expected == 0 || !is_blank(row));

@@ -9,25 +9,25 @@ use super::line_of;
 use super::roster::Signature;
 use super::students::Owner;
 use crate::digest::digest;
-use crate::error::CliError;
+use crate::grade::GradeError;
 use crate::grade::marks::{Mark, Outcome, Points, Sheet};
 use crate::homework::{self, Grade, Solution, Task, TaskText, plain_name};
 use crate::save::script::Script;
 
 /// A submission with its grade, or with the reason why it has none.
-pub(crate) struct Row {
-    pub(crate) file: String,
-    pub(crate) result: Result<Graded, String>,
-    pub(crate) owner: Option<Owner>,
+pub struct Row {
+    pub file: String,
+    pub result: Result<Graded, String>,
+    pub owner: Option<Owner>,
     /// The plain name in the solution.
-    pub(crate) author: Option<String>,
-    pub(crate) signature: Signature,
-    pub(crate) doubts: Vec<String>,
+    pub author: Option<String>,
+    pub signature: Signature,
+    pub doubts: Vec<String>,
 }
 
 impl Row {
     /// `scale` is for a file that can't be read.
-    pub(crate) fn sheet(&self, scale: &Scale) -> Sheet {
+    pub fn sheet(&self, scale: &Scale) -> Sheet {
         let unreadable = |error: &String| {
             let mut points = Score::default();
             for part in scale.goals.iter().chain(&scale.questions) {
@@ -47,7 +47,7 @@ impl Row {
     }
 
     /// In anonymous marking, removes the name that the student has typed.
-    pub(crate) fn hide_name(&mut self) {
+    pub fn hide_name(&mut self) {
         if let (
             Some(Owner {
                 is_anonymous: true, ..
@@ -69,19 +69,19 @@ pub(crate) struct Marked {
 
 /// A graded solution, with the student's variant of the task.
 #[derive(Clone)]
-pub(crate) struct Graded {
-    pub(crate) task: Task,
-    pub(crate) scale: Scale,
+pub struct Graded {
+    pub task: Task,
+    pub scale: Scale,
     /// What the program has found, without the teacher's marks.
-    pub(crate) grade: Grade,
+    pub grade: Grade,
     /// The teacher's marks, by the position of the question.
     pub(crate) marked: BTreeMap<usize, Marked>,
     /// Hash of the commands, if there are any.
-    pub(crate) commands: Option<u128>,
+    pub commands: Option<u128>,
     /// Other files that could be copies, in one sentence each.
-    pub(crate) alike: Vec<String>,
+    pub alike: Vec<String>,
     /// Remarks for the teacher about the version of the task or the program.
-    pub(crate) remarks: Vec<String>,
+    pub remarks: Vec<String>,
     /// True if it meets only goals that waiting meets, too. These earn nothing by themselves.
     is_idle: bool,
     pub(crate) is_of_other_task: bool,
@@ -98,7 +98,7 @@ impl Graded {
     }
 
     /// Returns the grade with the teacher's marks. An answer is wrong if she gave none of its points.
-    pub(crate) fn decided(&self) -> Grade {
+    pub fn decided(&self) -> Grade {
         let mut grade = self.grade.clone();
         for (&place, marked) in &self.marked {
             let is_right = marked.points > Score::default() || marked.points == self.scale.questions[place];
@@ -107,16 +107,16 @@ impl Graded {
         grade
     }
 
-    pub(crate) fn verdict(&self) -> Option<bool> {
+    pub fn verdict(&self) -> Option<bool> {
         self.decided().verdict()
     }
 
-    pub(crate) fn points(&self) -> Points {
+    pub fn points(&self) -> Points {
         Points::of(&self.marks())
     }
 
     /// Returns a mark for each goal and question. A script with problems gets no points for its goals.
-    pub(crate) fn marks(&self) -> Vec<Mark> {
+    pub fn marks(&self) -> Vec<Mark> {
         let grade = self.decided();
         let problems = [&grade.faults[..], &self.remarks].concat().join("; ");
         let goals = grade
@@ -158,12 +158,12 @@ impl Graded {
     }
 }
 
-pub(crate) fn grade_one(
+pub fn grade_one(
     text: &TaskText,
     solution: &Solution,
     expected: Option<&str>,
     limit: Duration,
-) -> Result<Graded, CliError> {
+) -> Result<Graded, GradeError> {
     let script = &solution.script;
     let today = text.task(script.student.as_deref())?;
     let task = solution.task(text)?;
@@ -227,7 +227,7 @@ pub(crate) fn grade_one(
 }
 
 /// True if a solution meets some goals, and an empty one meets these, too.
-pub(crate) fn is_idle(task: &Task, grade: &Grade) -> bool {
+pub fn is_idle(task: &Task, grade: &Grade) -> bool {
     let met = grade.goals.iter().filter(|goal| goal.is_met).count();
     let waiting = || {
         homework::grade(

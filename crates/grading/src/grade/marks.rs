@@ -14,7 +14,7 @@ use crate::save::scalar::neutralised;
 const CELL_MAX: usize = 32_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Outcome {
+pub enum Outcome {
     Passed,
     Failed,
     /// The teacher has given a part of the points.
@@ -26,13 +26,13 @@ pub(crate) enum Outcome {
 }
 
 /// The result of a goal, a question or a test.
-pub(crate) struct Mark {
-    pub(crate) name: String,
+pub struct Mark {
+    pub name: String,
     /// Points for passing.
-    pub(crate) points: Score,
-    pub(crate) outcome: Outcome,
+    pub points: Score,
+    pub outcome: Outcome,
     /// An explanation for the student.
-    pub(crate) output: String,
+    pub output: String,
 }
 
 impl Mark {
@@ -46,20 +46,20 @@ impl Mark {
         }
     }
 
-    pub(crate) fn cell(&self) -> String {
+    pub fn cell(&self) -> String {
         self.earned()
             .map_or_else(String::new, |points| points.to_string())
     }
 }
 
 /// The marks of a solution or a stage.
-pub(crate) struct Sheet {
-    pub(crate) name: String,
-    pub(crate) marks: Vec<Mark>,
+pub struct Sheet {
+    pub name: String,
+    pub marks: Vec<Mark>,
 }
 
 #[derive(Clone, Copy, Default, Serialize)]
-pub(crate) struct Points {
+pub struct Points {
     #[serde(rename = "points")]
     earned: Score,
     /// Points about which a person must decide.
@@ -70,9 +70,9 @@ pub(crate) struct Points {
 }
 
 impl Points {
-    pub(crate) const COLUMNS: [&str; 3] = ["points", "points_open", "points_possible"];
+    pub const COLUMNS: [&str; 3] = ["points", "points_open", "points_possible"];
 
-    pub(crate) fn of<'a>(marks: impl IntoIterator<Item = &'a Mark>) -> Self {
+    pub fn of<'a>(marks: impl IntoIterator<Item = &'a Mark>) -> Self {
         let mut sum = Self::default();
         for mark in marks {
             sum.possible += mark.points;
@@ -107,7 +107,7 @@ impl Points {
         format!("{earned} of {possible} points.{rest}")
     }
 
-    pub(crate) fn cells(self) -> [String; 3] {
+    pub fn cells(self) -> [String; 3] {
         [self.earned, self.open, self.possible].map(|points| points.to_string())
     }
 }
@@ -123,11 +123,7 @@ impl fmt::Display for Points {
 }
 
 /// Writes rows as CSV. Excel needs a byte order mark to recognise UTF-8.
-pub(crate) fn write_table(
-    rows: Vec<Vec<String>>,
-    is_for_excel: bool,
-    out: &mut impl Write,
-) -> io::Result<()> {
+pub fn write_table(rows: Vec<Vec<String>>, is_for_excel: bool, out: &mut impl Write) -> io::Result<()> {
     let mut builder = csv::WriterBuilder::new();
     if is_for_excel {
         out.write_all("\u{feff}".as_bytes())?;
@@ -143,7 +139,7 @@ pub(crate) fn write_table(
 
 /// Puts an apostrophe before a text that spreadsheets would execute, or that Excel would change: it
 /// turns `3/5` into a date, and `007` into 7.
-pub(crate) fn cell(text: String, is_for_excel: bool) -> String {
+pub fn cell(text: String, is_for_excel: bool) -> String {
     let is_formula = text.starts_with(['=', '+', '-', '@', '\t', '\r']) && text.parse::<f64>().is_err();
     let is_like_number =
         text.starts_with(|first: char| first.is_ascii_digit()) && !text.contains(char::is_alphabetic);
@@ -166,11 +162,7 @@ pub(crate) fn cell(text: String, is_for_excel: bool) -> String {
 
 /// Writes the `results.json` of an autograder. Unknown marks have no score, and are not "passed".
 /// Students see the first `shown` marks at once, and the others when the grades are published.
-pub(crate) fn write_gradescope(
-    sheets: &[Sheet],
-    shown: Option<usize>,
-    out: &mut impl Write,
-) -> io::Result<()> {
+pub fn write_gradescope(sheets: &[Sheet], shown: Option<usize>, out: &mut impl Write) -> io::Result<()> {
     let (marks, shown) = (
         || sheets.iter().flat_map(|sheet| &sheet.marks),
         shown.unwrap_or(usize::MAX),
@@ -203,7 +195,7 @@ pub(crate) fn write_gradescope(
 }
 
 /// Writes a report in the XML of `JUnit`, with a suite for each sheet. Unknown marks are skipped tests.
-pub(crate) fn write_junit(sheets: &[Sheet], out: &mut impl Write) -> io::Result<()> {
+pub fn write_junit(sheets: &[Sheet], out: &mut impl Write) -> io::Result<()> {
     let xml = |text: &str| {
         encode_double_quoted_attribute(&neutralised(text).replace(['\u{fffe}', '\u{ffff}'], ""))
             .replace('\n', "&#10;")

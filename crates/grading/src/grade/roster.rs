@@ -13,10 +13,10 @@ use crate::homework::plain_name;
 
 /// The words of a name, without case, accents and punctuation.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Name(Vec<String>);
+pub struct Name(Vec<String>);
 
 impl Name {
-    pub(crate) fn of(text: &str) -> Self {
+    pub fn of(text: &str) -> Self {
         let is_kept = |letter: &char| !matches!(letter, '\u{300}'..='\u{36f}' | '\'' | '’');
         let text: String = plain_name(text).nfd().filter(is_kept).nfc().collect();
         // Unicode does not separate the strokes of these letters.
@@ -45,14 +45,14 @@ impl Name {
     }
 }
 
-pub(crate) struct Person {
+pub struct Person {
     /// Position in the gradebook.
-    pub(crate) row: usize,
-    pub(crate) id: u64,
+    pub row: usize,
+    pub id: u64,
     /// The word before the number, which stands for the name in anonymous marking.
-    pub(crate) title: Name,
+    pub title: Name,
     /// Empty in anonymous marking.
-    pub(crate) name: String,
+    pub name: String,
     /// Logins, addresses and numbers that a student may type in place of the name.
     pub(crate) aliases: Vec<Name>,
     /// Empty unless groups hand in together.
@@ -75,7 +75,7 @@ impl Person {
 
 /// How the name in a solution fits the people who have handed it in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Signature {
+pub enum Signature {
     /// It is theirs, or there is no name.
     Own,
     /// It says nothing about them or their classmates, such as a nickname.
@@ -86,7 +86,7 @@ pub(crate) enum Signature {
 
 /// Why a submission has no row in the gradebook.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum Mismatch {
+pub enum Mismatch {
     #[error("its name is not that of a file in a download for this gradebook")]
     Form,
     #[error("the gradebook has no student with the number in this name")]
@@ -103,7 +103,7 @@ pub(crate) enum Mismatch {
 
 /// Without a gradebook, the roster is empty.
 #[derive(Default)]
-pub(crate) struct Roster {
+pub struct Roster {
     platform: Option<Platform>,
     pub(crate) people: Vec<Person>,
     /// Positions in `people`.
@@ -124,7 +124,7 @@ fn folder_name(group: &str) -> String {
 }
 
 impl Roster {
-    pub(crate) fn new(platform: Platform, people: Vec<Person>) -> Self {
+    pub fn new(platform: Platform, people: Vec<Person>) -> Self {
         let mut roster = Self {
             platform: Some(platform),
             is_anonymous: people.iter().all(|person| person.name.is_empty()),
@@ -149,7 +149,7 @@ impl Roster {
         Self { people, ..roster }
     }
 
-    pub(crate) fn has(&self, platform: Platform, id: u64) -> bool {
+    pub fn has(&self, platform: Platform, id: u64) -> bool {
         self.platform == Some(platform) && self.by_id.contains_key(&id)
     }
 
@@ -168,7 +168,7 @@ impl Roster {
     }
 
     /// Returns the people who get the grade of a submission: one student, or all members of a group.
-    pub(crate) fn find(&self, owner: Option<&Owner>) -> Result<Vec<&Person>, Mismatch> {
+    pub fn find(&self, owner: Option<&Owner>) -> Result<Vec<&Person>, Mismatch> {
         let owner = owner
             .filter(|owner| Some(owner.platform) == self.platform)
             .ok_or(Mismatch::Form)?;
@@ -213,7 +213,7 @@ impl Roster {
     }
 
     /// Compares the name in a solution with the people who have handed it in.
-    pub(crate) fn signature(&self, owner: &Owner, signed: &str) -> Signature {
+    pub fn signature(&self, owner: &Owner, signed: &str) -> Signature {
         let signed = Name::of(signed.split_once('@').map_or(signed, |(login, _)| login));
         let known = self.find(Some(owner)).ok().filter(|_| !owner.is_anonymous);
         let Some(mut people) = known else {

@@ -17,7 +17,7 @@ const BYTES_MAX: u64 = 16 << 20;
 const SAMPLE_MAX: usize = 30;
 
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum SpreadsheetError {
+pub enum SpreadsheetError {
     #[error(transparent)]
     Text(#[from] TextError),
     #[error(transparent)]
@@ -26,24 +26,24 @@ pub(crate) enum SpreadsheetError {
     Office,
 }
 
-pub(crate) struct Spreadsheet {
+pub struct Spreadsheet {
     /// The head, and then the other rows. Never empty.
-    pub(crate) rows: Vec<Vec<String>>,
+    pub rows: Vec<Vec<String>>,
     delimiter: u8,
     /// Excel recognises UTF-8 only by a byte order mark.
     pub(crate) has_byte_order_mark: bool,
-    pub(crate) guess: Option<Guess>,
+    pub guess: Option<Guess>,
 }
 
 /// The encoding of a file that does not name its own. Excel uses that of the system's language.
-pub(crate) struct Guess {
+pub struct Guess {
     encoding: &'static str,
     /// The first word that depends on it.
     sample: String,
 }
 
 impl Spreadsheet {
-    pub(crate) fn new(head: &[&str]) -> Self {
+    pub fn new(head: &[&str]) -> Self {
         Self {
             rows: vec![head.iter().map(|name| (*name).to_owned()).collect()],
             delimiter: b',',
@@ -52,7 +52,7 @@ impl Spreadsheet {
         }
     }
 
-    pub(crate) fn read(path: &Path) -> Result<Self, SpreadsheetError> {
+    pub fn read(path: &Path) -> Result<Self, SpreadsheetError> {
         let bytes = read_bytes(path, BYTES_MAX)?;
         if bytes.starts_with(b"PK\x03\x04") {
             return Err(SpreadsheetError::Office);
@@ -86,13 +86,13 @@ impl Spreadsheet {
     }
 
     /// Returns the position of the column with this name.
-    pub(crate) fn column(&self, name: &str) -> Option<usize> {
+    pub fn column(&self, name: &str) -> Option<usize> {
         self.rows[0]
             .iter()
             .position(|own| own.trim().eq_ignore_ascii_case(name))
     }
 
-    pub(crate) fn write(&self, out: &mut impl Write) -> io::Result<()> {
+    pub fn write(&self, out: &mut impl Write) -> io::Result<()> {
         if self.has_byte_order_mark {
             out.write_all("\u{feff}".as_bytes())?;
         }

@@ -13,25 +13,25 @@ use super::submissions::Submission;
 const MOODLE_MARK: &str = "_assignsubmission_";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Platform {
+pub enum Platform {
     Moodle,
     Canvas,
 }
 
 /// A student or a group, as the names of the files say.
 #[derive(Clone, Debug)]
-pub(crate) struct Owner {
+pub struct Owner {
     pub(crate) platform: Platform,
     /// The number of the participant or the group in Moodle, or that of the user in Canvas.
-    pub(crate) id: u64,
-    pub(crate) name: String,
+    pub id: u64,
+    pub name: String,
     /// True if the teacher must not learn who this is.
     pub(crate) is_anonymous: bool,
 }
 
 impl Owner {
     /// Returns the owner of a path. What a student has handed in comes later in it, so it can't change that.
-    pub(crate) fn of(path: &Path, roster: &Roster) -> Option<Self> {
+    pub fn of(path: &Path, roster: &Roster) -> Option<Self> {
         static NAMES: LazyLock<[(Platform, Regex); 2]> = LazyLock::new(|| {
             let regex = |pattern: &str| Regex::new(pattern).expect("a valid pattern");
             [
@@ -103,7 +103,7 @@ pub(crate) fn one_each(all: Vec<Submission>, skipped: &mut Vec<String>) -> Vec<S
 }
 
 /// Returns the one solution among the files of a student, or else the most telling error.
-pub(crate) fn choose(mut files: Vec<Submission>, skipped: &mut Vec<String>) -> Option<Submission> {
+pub fn choose(mut files: Vec<Submission>, skipped: &mut Vec<String>) -> Option<Submission> {
     files.sort_by_key(|file| {
         (
             file.script.is_err(),

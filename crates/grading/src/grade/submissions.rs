@@ -22,22 +22,22 @@ const UNPACKED_MAX: u64 = 512 << 20;
 const INNER_ARCHIVE_MAX: u64 = 32 << 20;
 
 /// A file that gets a row.
-pub(crate) struct Submission {
-    pub(crate) file: String,
+pub struct Submission {
+    pub file: String,
     /// The solution, or a sentence with the name of the file that says why there is none.
-    pub(crate) script: Result<Solution, String>,
+    pub script: Result<Solution, String>,
     /// The student, if the file comes from Moodle or Canvas.
-    pub(crate) owner: Option<Owner>,
-    pub(crate) signature: Signature,
+    pub owner: Option<Owner>,
+    pub signature: Signature,
     /// Remarks that a teacher should read.
-    pub(crate) doubts: Vec<String>,
+    pub doubts: Vec<String>,
     /// True if it has the fields of a solution, even if it can't be read.
     has_fields: bool,
 }
 
 impl Submission {
     /// Returns the name in the solution.
-    pub(crate) fn student(&self) -> Option<&str> {
+    pub fn student(&self) -> Option<&str> {
         self.script.as_ref().ok()?.script.student.as_deref()
     }
 
@@ -57,11 +57,11 @@ impl Submission {
     }
 }
 
-pub(crate) struct Found<'a> {
+pub struct Found<'a> {
     roster: &'a Roster,
-    pub(crate) submissions: Vec<Submission>,
+    pub submissions: Vec<Submission>,
     /// The files without a row, each with the reason.
-    pub(crate) skipped: Vec<String>,
+    pub skipped: Vec<String>,
     /// Number of entries and bytes that were taken from the current archive, for each student in it.
     unpacked: BTreeMap<Option<u64>, (usize, u64)>,
     /// The folders above the current argument. Their names don't belong to a student.
@@ -69,7 +69,7 @@ pub(crate) struct Found<'a> {
 }
 
 /// Returns the submissions in the order of the arguments, and in each of them by name.
-pub(crate) fn find<'a>(named: &[PathBuf], roster: &'a Roster) -> Found<'a> {
+pub fn find<'a>(named: &[PathBuf], roster: &'a Roster) -> Found<'a> {
     let mut found = Found {
         roster,
         submissions: Vec::new(),

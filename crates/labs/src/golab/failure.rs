@@ -20,7 +20,7 @@ const LIBRARY: [&str; 5] = ["runtime/", "internal/", "sync/", "reflect/", "testi
 /// Maximum length of a sentence, in characters.
 const SENTENCE_MAX: usize = 300;
 
-pub(crate) fn sentence(ran: &Ran) -> String {
+pub fn sentence(ran: &Ran) -> String {
     match ran.end {
         End::Passed => "passed".to_owned(),
         End::Failed => {
@@ -74,7 +74,7 @@ fn cause(lines: &[String]) -> String {
 }
 
 /// Returns what failures of one kind have in common: their place, and their words without numbers.
-pub(crate) fn kind(sentence: &str) -> String {
+pub fn kind(sentence: &str) -> String {
     let [fatal, _, number] = &*PATTERNS;
     let (place, rest) = sentence.split_at(fatal.find(sentence).map_or(0, |found| found.end()));
     // Lists of entries differ in their length, too.

@@ -22,30 +22,30 @@ const COMMANDS: &str = "SameCommands";
 
 /// A step against Figure 2, or a harm.
 #[derive(Clone, Deserialize)]
-pub(crate) struct Broken {
+pub struct Broken {
     /// The name of a [`StepRule`], of a [`Property`], or of a harm on `applyCh`.
-    pub(crate) rule: String,
-    pub(crate) server: u64,
-    pub(crate) sentence: String,
+    pub rule: String,
+    pub server: u64,
+    pub sentence: String,
     nanos: u64,
     /// The wrong steps that have led to a harm, the earliest first.
     #[serde(default)]
-    pub(crate) causes: Vec<Broken>,
+    pub causes: Vec<Broken>,
     /// True if some testers allow it.
-    pub(crate) is_doubtful: bool,
+    pub is_doubtful: bool,
 }
 
 /// Why a run has failed.
 #[derive(Default)]
-pub(crate) struct Explanation {
-    pub(crate) harm: Option<Broken>,
-    pub(crate) lines: Vec<String>,
+pub struct Explanation {
+    pub harm: Option<Broken>,
+    pub lines: Vec<String>,
     has_hang: bool,
 }
 
 impl Explanation {
     /// Returns what the explanations of one mistake have in common. It is empty if the cause is unknown.
-    pub(crate) fn root(&self) -> &str {
+    pub fn root(&self) -> &str {
         if self.has_hang {
             return "Hang";
         }
@@ -55,12 +55,12 @@ impl Explanation {
 }
 
 impl Broken {
-    pub(crate) fn at(&self) -> VirtualTime {
+    pub fn at(&self) -> VirtualTime {
         VirtualTime::from_nanos(self.nanos)
     }
 
     /// `None` for a harm.
-    pub(crate) fn step_rule(&self) -> Option<StepRule> {
+    pub fn step_rule(&self) -> Option<StepRule> {
         StepRule::ALL
             .iter()
             .copied()
@@ -68,7 +68,7 @@ impl Broken {
     }
 
     /// Returns the guarantee that a harm on `applyCh` violates. A log of the run does not show those.
-    pub(crate) fn on_channel(&self) -> Option<Property> {
+    pub fn on_channel(&self) -> Option<Property> {
         match self.rule.as_str() {
             ORDER => Some(Property::IndexOrder),
             COMMANDS => Some(Property::StateMachineSafety),
@@ -77,13 +77,13 @@ impl Broken {
     }
 
     /// Returns its rule, and those of its causes.
-    pub(crate) fn rules(&self) -> impl Iterator<Item = String> {
+    pub fn rules(&self) -> impl Iterator<Item = String> {
         let causes = self.causes.iter().take(CAUSES_MAX);
         [self].into_iter().chain(causes).map(|own| own.rule.clone())
     }
 
     /// Tells what has happened, how it came about, and what the paper demands.
-    pub(crate) fn lines(&self) -> Vec<String> {
+    pub fn lines(&self) -> Vec<String> {
         let mut lines = vec![format!("At {} s, {}.", self.at(), self.sentence)];
         for (cause, lead) in self.causes.iter().zip(["The cause", "And then"]) {
             lines.push(format!("{lead}, at {} s: {}.", cause.at(), cause.sentence));
@@ -110,7 +110,7 @@ impl Broken {
 }
 
 /// Returns only what has to do with the failure. Other broken rules may be unrelated.
-pub(crate) fn explain(ran: &Ran) -> Explanation {
+pub fn explain(ran: &Ran) -> Explanation {
     let output = &ran.output;
     if ran.end == End::Passed {
         return Explanation::default();

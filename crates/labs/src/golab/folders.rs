@@ -27,7 +27,7 @@ pub(super) struct Folders {
 }
 
 /// The folders of one run.
-pub(crate) struct Copy {
+pub struct Copy {
     root: TempDir,
     before: Listing,
 }
@@ -120,7 +120,7 @@ impl Copy {
     }
 
     /// Returns the files that the run has written, each with its name for the student.
-    pub(crate) fn written(&self) -> Vec<(PathBuf, PathBuf)> {
+    pub fn written(&self) -> Vec<(PathBuf, PathBuf)> {
         let mut files = listing(self.root.path());
         files.retain(|path, now| now.is_some() && self.before.get(path) != Some(now));
 
@@ -134,7 +134,7 @@ impl Copy {
     }
 
     /// Copies the written files to a folder that stays, and returns it. `None` if there are none.
-    pub(crate) fn keep(&self) -> io::Result<Option<PathBuf>> {
+    pub fn keep(&self) -> io::Result<Option<PathBuf>> {
         let files = self.written();
         if files.is_empty() {
             return Ok(None);

@@ -9,7 +9,7 @@ const DELAY_MAX: Duration = Duration::from_millis(27);
 
 /// Says so if the course's tests could cause the faults of a failed run. A run with other faults proves
 /// nothing, because the mistake may not need them.
-pub(crate) fn remark(commands: &[TimedCommand]) -> Option<&'static str> {
+pub fn remark(commands: &[TimedCommand]) -> Option<&'static str> {
     let is_possible = commands.iter().all(|timed| is_of_labrpc(&timed.command));
     is_possible.then_some("The course's network can cause this.")
 }

@@ -22,7 +22,7 @@ static CLOCK: LazyLock<Regex> =
 
 /// An observation of our hooks.
 #[derive(Deserialize)]
-pub(crate) enum Note {
+pub enum Note {
     /// A line for the Story.
     Seen(String),
     Broken(Broken),
@@ -47,10 +47,10 @@ struct Frame {
 }
 
 #[derive(Default)]
-pub(crate) struct Output {
+pub struct Output {
     frames: Vec<Frame>,
     /// Time of the last frame.
-    pub(crate) now: VirtualTime,
+    pub now: VirtualTime,
     /// The time at which earlier prints were last dropped.
     dropped: VirtualTime,
     /// Size of the prints that are kept, and of the log, in bytes.
@@ -100,7 +100,7 @@ impl Output {
     }
 
     /// Returns the lines of JSON.
-    pub(crate) fn json(&self) -> String {
+    pub fn json(&self) -> String {
         let frames = self.frames.iter().filter(|frame| frame.source == JSON);
         frames
             .map(|frame| String::from_utf8_lossy(&frame.text) + "\n")
@@ -108,7 +108,7 @@ impl Output {
     }
 
     /// Returns each note with its time, and the number of lines of JSON before it.
-    pub(crate) fn notes(&self) -> Vec<(VirtualTime, usize, Note)> {
+    pub fn notes(&self) -> Vec<(VirtualTime, usize, Note)> {
         let mut steps = 0;
         let mut notes = Vec::new();
         for frame in &self.frames {
@@ -130,7 +130,7 @@ impl Output {
     }
 
     /// Returns the first step against each rule, and the first harm of each kind, in order.
-    pub(crate) fn broken(&self) -> Vec<Broken> {
+    pub fn broken(&self) -> Vec<Broken> {
         self.picked(|_, note| match note {
             Note::Broken(broken) => Some(broken),
             _ => None,
@@ -164,7 +164,7 @@ impl Output {
         all.pop().unwrap_or_default()
     }
 
-    pub(crate) fn unchecked(&self) -> Vec<String> {
+    pub fn unchecked(&self) -> Vec<String> {
         self.picked(|_, note| match note {
             Note::Unchecked(what) => Some(what),
             _ => None,
@@ -176,7 +176,7 @@ impl Output {
     }
 
     /// Returns the printed lines. A line can be printed in pieces.
-    pub(crate) fn lines(&self) -> Vec<RecordedPrint> {
+    pub fn lines(&self) -> Vec<RecordedPrint> {
         let (mut lines, mut steps, mut begun) = (Vec::new(), 0, BTreeMap::<u8, Vec<u8>>::new());
         let mut add = |at, steps, source: u8, text: &[u8]| {
             let node = (source != 0).then(|| NodeId::new(source.into()));

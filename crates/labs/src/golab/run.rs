@@ -14,6 +14,7 @@ use std::time::{Duration, Instant};
 
 use crossbeam_channel::{RecvTimeoutError, bounded};
 
+use super::GoLabError;
 use super::Lab;
 use super::folders::Copy;
 use super::output::Output;
@@ -32,7 +33,7 @@ const CHECK: Duration = Duration::from_millis(100);
 
 /// How a run ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum End {
+pub enum End {
     Passed,
     Failed,
     Hung,
@@ -45,20 +46,25 @@ pub(crate) enum End {
 
 impl End {
     /// True if the run was stopped at a limit.
-    pub(crate) fn is_stopped(self) -> bool {
+    pub fn is_stopped(self) -> bool {
         !matches!(self, Self::Passed | Self::Failed)
     }
 }
 
-pub(crate) struct Ran {
-    pub(crate) end: End,
-    pub(crate) output: Output,
+pub struct Ran {
+    pub end: End,
+    pub output: Output,
     /// Its folders, if it has changed them.
-    pub(crate) changed: Option<Copy>,
+    pub changed: Option<Copy>,
 }
 
 impl Lab<'_> {
-    pub(super) fn execute(&self, option: &str, seed: u64, variables: &[(&str, &str)]) -> Result<Ran, String> {
+    pub(super) fn execute(
+        &self,
+        option: &str,
+        seed: u64,
+        variables: &[(&str, &str)],
+    ) -> Result<Ran, GoLabError> {
         let run = || {
             let copy = self.folders.take(self.folder.path())?;
             let mut child = Command::new(self.tests())
@@ -80,7 +86,7 @@ impl Lab<'_> {
                 changed: self.folders.give_back(copy),
             })
         };
-        run().map_err(|error: io::Error| format!("can't run the tests in a temporary folder: {error}"))
+        run().map_err(GoLabError::Run)
     }
 
     /// Reads the output until the process ends, or passes a limit.

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use regex::{Captures, Regex};
 
-use super::{read, write};
+use super::{GoLabError, read, write};
 
 /// How far below the named folder the Raft package can be.
 const DEPTH_MAX: usize = 3;
@@ -65,16 +65,18 @@ fn pattern(text: &str) -> Regex {
     Regex::new(text).expect("the patterns are constants")
 }
 
-fn entries(folder: &Path) -> Result<Vec<PathBuf>, String> {
-    let entries =
-        fs::read_dir(folder).map_err(|error| format!("can't read {}: {error}", folder.display()))?;
+fn entries(folder: &Path) -> Result<Vec<PathBuf>, GoLabError> {
+    let entries = fs::read_dir(folder).map_err(|source| GoLabError::Read {
+        path: folder.to_owned(),
+        source,
+    })?;
     let entries = entries
         .flatten()
         .filter(|entry| !entry.file_name().to_string_lossy().starts_with(['.', '_']));
     Ok(entries.map(|entry| entry.path()).collect())
 }
 
-fn package(folder: &Path) -> Result<Package, String> {
+fn package(folder: &Path) -> Result<Package, GoLabError> {
     let files = entries(folder)?
         .into_iter()
         .filter(|path| path.is_file() && path.extension().is_some_and(|ending| ending == "go"));
@@ -92,9 +94,9 @@ fn package(folder: &Path) -> Result<Package, String> {
 }
 
 /// Returns the nearest folders with a Raft package, or else the folder itself if it has tests.
-fn candidates(folder: &Path) -> Result<BTreeSet<PathBuf>, String> {
+fn candidates(folder: &Path) -> Result<BTreeSet<PathBuf>, GoLabError> {
     let (make, mut level) = (pattern(MAKE), vec![folder.to_owned()]);
-    entries(folder).map_err(|problem| format!("{problem}. Name the folder of your lab"))?;
+    entries(folder).map_err(|problem| GoLabError::NoFolder(Box::new(problem)))?;
     for _ in 0..=DEPTH_MAX {
         let is_raft = |folder: &&PathBuf| {
             package(folder).is_ok_and(|files| files.values().any(|text| make.is_match(text)))
@@ -120,23 +122,18 @@ fn candidates(folder: &Path) -> Result<BTreeSet<PathBuf>, String> {
 
 impl Solution {
     /// Reads the solution in or below a folder.
-    pub(super) fn find(folder: &Path) -> Result<Self, String> {
+    pub(super) fn find(folder: &Path) -> Result<Self, GoLabError> {
         let found = match &Vec::from_iter(candidates(folder)?)[..] {
             [] => {
-                return Err(format!(
-                    "there is no Go file with `func Make(peers []*labrpc.ClientEnd, …)` in or below {}. Name the folder of your lab, or that of a package with tests",
-                    folder.display()
-                ));
+                return Err(GoLabError::NoSolution(folder.to_owned()));
             }
-            [only] => only
-                .canonicalize()
-                .map_err(|error| format!("{}: {error}", only.display()))?,
+            [only] => only.canonicalize().map_err(|source| GoLabError::Path {
+                path: only.clone(),
+                source,
+            })?,
             several => {
                 let names: Vec<_> = several.iter().map(|path| path.display().to_string()).collect();
-                return Err(format!(
-                    "there are several Rafts. Name one of them: {}",
-                    names.join(", ")
-                ));
+                return Err(GoLabError::SeveralSolutions(names));
             }
         };
 
@@ -154,18 +151,18 @@ impl Solution {
         Ok(solution)
     }
 
-    fn of_module(root: &Path) -> Result<Self, String> {
+    fn of_module(root: &Path) -> Result<Self, GoLabError> {
         let path = root.join("go.mod");
         Ok(Self {
             root: root.to_owned(),
             go_mod: read(&path)?,
-            module: module_in(root).ok_or_else(|| format!("{} names no module", path.display()))?,
+            module: module_in(root).ok_or_else(|| GoLabError::NoModule(path.clone()))?,
             ..Self::default()
         })
     }
 
     /// Makes one module of a package and those beside it, which have no `go.mod`, or one each.
-    fn of_siblings(package: &Path) -> Result<Self, String> {
+    fn of_siblings(package: &Path) -> Result<Self, GoLabError> {
         let root = package.parent().unwrap_or(package);
         let own = read(&package.join("go.mod")).unwrap_or_default();
         let language = own
@@ -208,7 +205,7 @@ impl Solution {
     }
 
     /// Adds a package and those that it imports.
-    fn add(&mut self, name: String) -> Result<(), String> {
+    fn add(&mut self, name: String) -> Result<(), GoLabError> {
         let mut wanted = vec![name];
         while let Some(name) = wanted.pop() {
             if self.packages.contains_key(&name) {
@@ -262,7 +259,7 @@ impl Solution {
     }
 
     /// Writes the copy.
-    pub(super) fn copy_to(mut self, root: &Path) -> Result<Copied, String> {
+    pub(super) fn copy_to(mut self, root: &Path) -> Result<Copied, GoLabError> {
         let in_stacks = |(package, file): (String, String)| {
             Path::new(&self.module)
                 .join(package)

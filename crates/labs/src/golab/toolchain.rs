@@ -7,28 +7,17 @@ use std::process::{Command, Stdio};
 use serde::Deserialize;
 use serde_json::json;
 
-use super::{read, write};
+use super::{GoLabError, read, write};
+use crate::included;
 
 /// Files that the overlay adds.
 const ADDED: [(&str, &str); 6] = [
-    (
-        "runtime/sim_waits.go",
-        include_str!("../../assets/golab/runtime/waits.go"),
-    ),
-    (
-        "runtime/sim_sleep.go",
-        include_str!("../../assets/golab/runtime/sleep.go"),
-    ),
-    (
-        "encoding/gob/sim.go",
-        include_str!("../../assets/golab/runtime/gob.go"),
-    ),
-    (
-        "runtime/sim.go",
-        include_str!("../../assets/golab/runtime/runtime.go"),
-    ),
-    ("sync/sim.go", include_str!("../../assets/golab/runtime/sync.go")),
-    ("time/sim.go", include_str!("../../assets/golab/runtime/time.go")),
+    ("runtime/sim_waits.go", included!("assets/golab/runtime/waits.go")),
+    ("runtime/sim_sleep.go", included!("assets/golab/runtime/sleep.go")),
+    ("encoding/gob/sim.go", included!("assets/golab/runtime/gob.go")),
+    ("runtime/sim.go", included!("assets/golab/runtime/runtime.go")),
+    ("sync/sim.go", included!("assets/golab/runtime/sync.go")),
+    ("time/sim.go", included!("assets/golab/runtime/time.go")),
 ];
 
 #[derive(Deserialize)]
@@ -53,25 +42,48 @@ pub(super) struct Toolchain {
     root: PathBuf,
     overlay: PathBuf,
     /// For a Go that is newer than our patches: the message if it turns out not to work.
-    pub(super) doubt: Option<String>,
+    pub(super) doubt: Option<Doubt>,
+}
+
+/// A Go that is newer than all patches. It is used only if it passes a self-test.
+pub(super) struct Doubt {
+    version: String,
+    supported: String,
+}
+
+impl Doubt {
+    /// Returns the error for a Go that has failed the self-test.
+    pub(super) fn error(&self) -> GoLabError {
+        unusable(GoLabError::NewGo(self.version.clone()), &self.supported)
+    }
+}
+
+/// Adds the advice about supported versions to a problem with the student's Go.
+fn unusable(problem: GoLabError, supported: &str) -> GoLabError {
+    GoLabError::UnusableGo {
+        problem: Box::new(problem),
+        supported: supported.to_owned(),
+    }
 }
 
 impl Toolchain {
     /// Writes the overlay to a folder, for the Go that the student gets in the folder of the lab.
-    pub(super) fn patched(folder: &Path, lab: &Path) -> Result<Self, String> {
+    pub(super) fn patched(folder: &Path, lab: &Path) -> Result<Self, GoLabError> {
         let Table {
             oldest,
             newest,
             patches,
-        } = ron::from_str(include_str!("../../assets/golab/patches.ron")).expect("a test builds with them");
+        } = ron::from_str(included!("assets/golab/patches.ron")).expect("a test builds with them");
         let supported = format!(
             "raft-play needs Go 1.{oldest} to 1.{newest}. Any Go from 1.21 on gets one with:\n  \
              export GOTOOLCHAIN=go1.{newest}.0 && go version"
         );
 
+        let unusable = |problem| unusable(problem, &supported);
+
         // The lab can name a toolchain that is not downloaded. Another one may do.
         let found = selected(lab).or_else(|_| selected(folder));
-        let found = found.map_err(|problem| format!("{problem}. {supported}"))?;
+        let found = found.map_err(unusable)?;
         let mut lines = found.lines();
         let [version, root, cache] = std::array::from_fn(|_| lines.next().unwrap_or_default());
         let minor = version
@@ -80,13 +92,18 @@ impl Toolchain {
         let minor = minor
             .and_then(|minor| minor.parse().ok())
             .filter(|minor| *minor >= oldest);
-        let minor = minor.ok_or_else(|| format!("your Go is `{version}`. {supported}"))?;
-        let doubt = (minor > newest).then(|| {
-            format!("your {version} is newer than raft-play, and does not work with it. {supported}")
+        let minor = minor.ok_or_else(|| unusable(GoLabError::OldGo(version.to_owned())))?;
+        let doubt = (minor > newest).then(|| Doubt {
+            version: version.to_owned(),
+            supported: supported.clone(),
         });
 
-        let root = outside_of_cache(Path::new(root), Path::new(cache), folder)
-            .map_err(|error| format!("can't link to {root}: {error}"))?;
+        let root = outside_of_cache(Path::new(root), Path::new(cache), folder).map_err(|source| {
+            GoLabError::Link {
+                root: root.to_owned(),
+                source,
+            }
+        })?;
         let library = root.join("src");
         let mut files: BTreeMap<&str, String> = ADDED
             .iter()
@@ -96,12 +113,13 @@ impl Toolchain {
             let text = files
                 .remove(&*patch.file)
                 .map_or_else(|| read(&library.join(&patch.file)), Ok)
-                .map_err(|problem| format!("{problem}. {supported}"))?;
+                .map_err(unusable)?;
             if text.matches(&patch.find).count() != 1 {
-                let Patch { file, reason, .. } = patch;
-                return Err(format!(
-                    "{file} of your {version} differs from the releases that we know, so a patch does not fit (\"{reason}\"). {supported}"
-                ));
+                return Err(unusable(GoLabError::Patch {
+                    file: patch.file.clone(),
+                    version: version.to_owned(),
+                    reason: patch.reason.clone(),
+                }));
             }
             files.insert(
                 &patch.file,
@@ -123,28 +141,31 @@ impl Toolchain {
     }
 
     /// Builds the tests of a package as a program.
-    pub(super) fn compile(&self, package: &Path, program: &Path, linker_flags: &str) -> Result<(), String> {
+    pub(super) fn compile(
+        &self,
+        package: &Path,
+        program: &Path,
+        linker_flags: &str,
+    ) -> Result<(), GoLabError> {
         let mut command = self.command(package, "test");
         command
             .args(["-c", "-vet=off", &format!("-ldflags=-w {linker_flags}"), "-o"])
             .arg(program);
-        execute(&mut command).map(drop).map_err(|problem| {
+        match execute(&mut command) {
             // Go quotes this setting if it lacks a module.
-            let remedy = if problem.contains("GOPROXY=off") {
-                "\nraft-play downloads nothing. Run `go mod download` in your folder"
-            } else {
-                ""
-            };
-            format!("{problem}{remedy}")
-        })
+            Err(GoLabError::Go(output)) if output.contains("GOPROXY=off") => {
+                Err(GoLabError::MissingModule(output))
+            }
+            result => result.map(drop),
+        }
     }
 
     /// Builds only the patched library, so that its errors are not taken for the student's.
-    pub(super) fn compile_library(&self, folder: &Path) -> Result<(), String> {
+    pub(super) fn compile_library(&self, folder: &Path) -> Result<(), GoLabError> {
         execute(self.command(folder, "build").args(["testing", "encoding/gob"])).map(drop)
     }
 
-    pub(super) fn vet(&self, module: &Path) -> Result<(), String> {
+    pub(super) fn vet(&self, module: &Path) -> Result<(), GoLabError> {
         execute(self.command(module, "vet").arg("./...")).map(drop)
     }
 
@@ -159,7 +180,7 @@ impl Toolchain {
 }
 
 /// Returns the version, the root and the module cache of the Go that `GOTOOLCHAIN` and `go.mod` select.
-fn selected(folder: &Path) -> Result<String, String> {
+fn selected(folder: &Path) -> Result<String, GoLabError> {
     let mut command = Command::new("go");
     command
         .args(["env", "GOVERSION", "GOROOT", "GOMODCACHE"])
@@ -200,17 +221,13 @@ fn go(root: &Path, folder: &Path) -> Command {
     command
 }
 
-fn execute(command: &mut Command) -> Result<String, String> {
-    let output = command
-        .output()
-        .map_err(|error| format!("can't start `go`: {error}"))?;
+fn execute(command: &mut Command) -> Result<String, GoLabError> {
+    let output = command.output().map_err(GoLabError::NoGo)?;
     let text = |bytes| String::from_utf8_lossy(bytes).into_owned();
     if output.status.success() {
         Ok(text(&output.stdout))
     } else {
-        Err(format!(
-            "Go says:\n{}",
-            (text(&output.stderr) + &text(&output.stdout)).trim_end()
-        ))
+        let printed = text(&output.stderr) + &text(&output.stdout);
+        Err(GoLabError::Go(printed.trim_end().to_owned()))
     }
 }

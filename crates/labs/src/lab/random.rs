@@ -11,11 +11,12 @@ use super::situation::{Mistake, rule_of};
 use crate::check::Property;
 use crate::fuzz::{Broken, Campaign, Options, Run, shrink};
 use crate::machine::KeyValue;
-use crate::programs::{Programs, clusters_at_once};
+use crate::programs::Programs;
+use crate::programs::open_files::clusters_at_once;
 use crate::save::script::Script;
 
 /// The rule behind a failure that is not a violated guarantee.
-pub(crate) const RULE: &str = "§5.2, §5.3: while a majority of the servers is up and connected, they elect a \
+pub const RULE: &str = "§5.2, §5.3: while a majority of the servers is up and connected, they elect a \
     leader, commit commands, and get the same log.";
 
 /// Numbers of servers. Some mistakes need three, and others need five: if one vote counts twice, it makes
@@ -28,19 +29,14 @@ const PATIENCE: Duration = Duration::from_secs(10);
 
 /// Runs the program with random faults. Returns its first mistake, in a run that is as short as
 /// possible.
-pub(crate) fn mistake(
-    programs: &Programs,
-    seed: u64,
-    runs: u64,
-    interrupted: &AtomicBool,
-) -> Option<Mistake> {
+pub fn mistake(programs: &Programs, seed: u64, runs: u64, interrupted: &AtomicBool) -> Option<Mistake> {
     let runs = runs / NODES.len() as u64;
     let mut clusters = NODES.into_iter();
     clusters.find_map(|nodes| mistake_of(programs, nodes, seed..seed + runs, interrupted))
 }
 
 /// Returns the options of a run with this number of servers.
-pub(crate) fn options(programs: &Programs, nodes: u64) -> Options {
+pub fn options(programs: &Programs, nodes: u64) -> Options {
     Options {
         nodes: Some(nodes),
         length: LENGTH,

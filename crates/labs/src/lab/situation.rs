@@ -9,12 +9,13 @@ use crate::playground::{
     Command, HostKind, ProgramSource, Settings, TimedCommand, World, WorldOptions, WrongStep,
 };
 use crate::programs::Programs;
+use crate::programs::observed::has_clock;
 use crate::save::script::Script;
 use crate::types::VirtualTime;
 
 /// Why a cluster of the user's programs can't start.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum StartError {
+pub enum StartError {
     #[error("{0}")]
     Programs(String),
     #[error(transparent)]
@@ -22,25 +23,25 @@ pub(crate) enum StartError {
 }
 
 /// A run in which the program made a mistake.
-pub(crate) struct Mistake {
+pub struct Mistake {
     /// What is wrong, in a sentence.
-    pub(crate) sentence: String,
+    pub sentence: String,
     /// The steps that broke a rule of Figure 2. They led to the mistake.
-    pub(crate) wrong_steps: Vec<WrongStep>,
+    pub wrong_steps: Vec<WrongStep>,
     /// The rule that the program broke, if a check found the mistake.
-    pub(crate) rule: Option<String>,
+    pub rule: Option<String>,
     /// True if the program crashed, hung, or gave an answer that the protocol does not have.
-    pub(crate) is_protocol: bool,
-    pub(crate) nodes: u64,
-    pub(crate) seed: u64,
+    pub is_protocol: bool,
+    pub nodes: u64,
+    pub seed: u64,
     /// The commands, up to the mistake.
-    pub(crate) script: Script,
+    pub script: Script,
 }
 
 impl Situation {
     /// Runs the situation. Returns the first mistake of the program, if it makes one. Adds the steps
     /// that break a rule of a later stage to `wrong_steps`.
-    pub(crate) fn mistake(
+    pub fn mistake(
         &self,
         programs: &Programs,
         (stage, seed): (usize, u64),
@@ -110,14 +111,14 @@ impl Situation {
     }
 
     /// False if the facts depend on timers that the programs don't use, because they have a clock.
-    pub(crate) fn is_staged(&self, programs: &Programs) -> bool {
+    pub fn is_staged(&self, programs: &Programs) -> bool {
         let sets_timers = |timed: &TimedCommand| {
             matches!(
                 timed.command,
                 Command::ElectionTimeout { .. } | Command::Heartbeat { .. }
             )
         };
-        !programs.has_clock() || !self.script().iter().any(sets_timers)
+        !has_clock(programs) || !self.script().iter().any(sets_timers)
     }
 
     fn script(&self) -> Vec<TimedCommand> {

@@ -7,32 +7,32 @@ mod safety;
 use crate::playground::StepRule;
 
 /// The latest revision. A new situation needs a new one, so that a class can keep its scale.
-pub(crate) const REVISION: u8 = 4;
+pub const REVISION: u8 = 4;
 
 /// A part of Raft, which can be tested without the later ones.
-pub(crate) struct Stage {
-    pub(crate) title: &'static str,
+pub struct Stage {
+    pub title: &'static str,
     /// Abilities that the program needs.
-    pub(crate) task: &'static str,
-    pub(crate) situations: &'static [Situation],
+    pub task: &'static str,
+    pub situations: &'static [Situation],
     /// Number of additional runs with random faults.
-    pub(crate) random_runs: u64,
+    pub random_runs: u64,
 }
 
 /// Commands, and what must be true afterwards.
-pub(crate) struct Situation {
+pub struct Situation {
     /// Behaviour of a correct program.
-    pub(crate) expected: &'static str,
+    pub expected: &'static str,
     /// The first revision of the lab that has this situation.
-    pub(crate) since: u8,
+    pub since: u8,
     /// The rule of the paper that decides here.
-    pub(crate) rule: &'static str,
+    pub rule: &'static str,
     /// Number of servers.
-    pub(crate) nodes: u64,
+    pub nodes: u64,
     /// The server that runs the program, among ours. `None` means that all servers run it.
-    pub(crate) server: Option<u64>,
+    pub server: Option<u64>,
     /// The commands of a [`Script`](crate::save::script::Script).
-    pub(crate) commands: &'static str,
+    pub commands: &'static str,
     /// Facts that must be true at a time in milliseconds, in order of time. The last one ends the
     /// run.
     pub(crate) facts: &'static [(u64, &'static str)],
@@ -43,7 +43,7 @@ pub(crate) struct Situation {
 /// The situations leave all freedom that the paper leaves. For example, a server may ignore candidates
 /// while it has a leader (§6). So before `FireTimer`, the voters that have heard from a leader restart:
 /// they forget it.
-pub(crate) const STAGES: &[Stage] = &[
+pub const STAGES: &[Stage] = &[
     elections::VOTE,
     elections::ELECT,
     elections::KEEP,
@@ -55,7 +55,7 @@ pub(crate) const STAGES: &[Stage] = &[
 ];
 
 /// Returns the first stage that fails if a step breaks a rule.
-pub(crate) fn stage_of(rule: StepRule) -> usize {
+pub fn stage_of(rule: StepRule) -> usize {
     use StepRule as Rule;
     match rule {
         Rule::TermIncreases | Rule::VoteOnce | Rule::RecordVote | Rule::ResetVote | Rule::GrantVote => 1,

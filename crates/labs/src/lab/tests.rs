@@ -1,6 +1,6 @@
 //! Single runs of the lab's tests. `tests/lab` has the slow tests of whole stages.
 
-#[path = "../../tests/lab/wrong_programs.rs"]
+#[path = "../../../../tests/lab/wrong_programs.rs"]
 mod wrong_programs;
 
 use std::fs;
@@ -130,7 +130,7 @@ fn assert_styles_pass(step: usize) {
         return;
     }
     for (place, &(name, old, new)) in STYLES.iter().enumerate() {
-        let source = format!("{}/tests/lab/styles/{name}", env!("CARGO_MANIFEST_DIR"));
+        let source = format!("{}/../../tests/lab/styles/{name}", env!("CARGO_MANIFEST_DIR"));
         let text = fs::read_to_string(source).expect("the program");
         assert!(text.contains(old), "{name}: {old}");
         let tests = |stage: usize| (0..STAGES[stage - 1].situations.len()).map(move |test| (stage, test));

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use super::Run;
+use super::logs::Run;
 use super::names::Names;
 use super::suspicion::Source;
 use crate::consensus::RoleName;

@@ -22,7 +22,7 @@ use crate::types::{NodeId, Term, VirtualTime};
 
 /// What a line of a library says besides its event.
 #[derive(Default)]
-pub(crate) struct Source {
+pub struct Source {
     /// Position of its file among all files.
     pub(super) file: usize,
     /// The beginning of the line.
@@ -42,7 +42,7 @@ pub(crate) struct Source {
 
 #[derive(Clone, Copy, Debug, Serialize, thiserror::Error)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Doubt {
+pub enum Doubt {
     #[error("the order of these lines is not certain")]
     Order,
     #[error("these lines may come from different clusters")]
@@ -51,31 +51,31 @@ pub(crate) enum Doubt {
 
 /// A violation that may come from reading the log wrongly.
 #[derive(Serialize)]
-pub(crate) struct Suspicion {
+pub struct Suspicion {
     pub(crate) property: Property,
-    pub(crate) detail: String,
-    pub(crate) doubt: Doubt,
-    pub(crate) lines: [Quote; 2],
+    pub detail: String,
+    pub doubt: Doubt,
+    pub lines: [Quote; 2],
     /// Position of the step that would violate the property.
     #[serde(skip)]
-    pub(crate) step: usize,
+    pub step: usize,
 }
 
 #[derive(Serialize)]
-pub(crate) struct Quote {
-    pub(crate) line: usize,
-    pub(crate) text: String,
+pub struct Quote {
+    pub line: usize,
+    pub text: String,
 }
 
 /// The steps of a run, each with its source.
-pub(crate) struct Evidence<'a> {
-    pub(crate) steps: &'a [RecordedStep],
-    pub(crate) sources: &'a [Source],
+pub struct Evidence<'a> {
+    pub steps: &'a [RecordedStep],
+    pub sources: &'a [Source],
 }
 
 impl Evidence<'_> {
     /// Returns `None` if the violation, which was found at this time, is certain.
-    pub(crate) fn suspicion(&self, violation: &Violation, at: VirtualTime) -> Option<Suspicion> {
+    pub fn suspicion(&self, violation: &Violation, at: VirtualTime) -> Option<Suspicion> {
         let pair = self.pair(violation);
         let found = self.steps.iter().position(|step| step.at == at)?;
         let doubt = match pair {

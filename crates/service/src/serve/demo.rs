@@ -10,8 +10,7 @@ use std::time::Duration;
 
 use tempfile::TempDir;
 
-use super::{DATA, HTTP_PORT, LISTEN_PORT, retry};
-use crate::error::CliError;
+use super::{DATA, HTTP_PORT, LISTEN_PORT, RunError, ServeError, retry};
 use crate::storage::real::{DirectoryError, RealDisk};
 
 /// Maximum time until the servers have elected a leader.
@@ -33,12 +32,12 @@ struct Member {
     has_ended: bool,
 }
 
-pub(crate) fn run(
+pub fn run(
     servers: u64,
     directory: Option<&Path>,
     is_over: &AtomicBool,
     out: &mut impl Write,
-) -> Result<ExitCode, CliError> {
+) -> Result<ExitCode, ServeError> {
     if let Some(directory) = directory {
         return run_in(directory, servers, is_over, out);
     }
@@ -49,7 +48,7 @@ pub(crate) fn run(
 }
 
 /// Deletes the files of all servers, unless the user has started one of them again.
-fn delete_unless_used(folder: TempDir, servers: u64, out: &mut impl Write) -> Result<(), CliError> {
+fn delete_unless_used(folder: TempDir, servers: u64, out: &mut impl Write) -> Result<(), ServeError> {
     // No server can start while its directory is locked here.
     let (mut locks, mut running) = (Vec::new(), Vec::new());
     for id in 1..=servers {
@@ -85,7 +84,7 @@ fn run_in(
     servers: u64,
     is_over: &AtomicBool,
     out: &mut impl Write,
-) -> Result<ExitCode, CliError> {
+) -> Result<ExitCode, ServeError> {
     let ids = 1..=servers;
     let usual = |base: u64| ids.clone().map(move |id| base + id);
     // Only one demonstration at a time uses the usual ports, also those of its crashed servers. It
@@ -155,7 +154,7 @@ fn begin(
     directory: &Path,
     is_over: &AtomicBool,
     out: &mut impl Write,
-) -> Result<(), CliError> {
+) -> Result<(), ServeError> {
     writeln!(
         out,
         "Starting {} servers; their files are in {}",
@@ -175,7 +174,10 @@ fn begin(
                 Err(error) => Err(error.to_string()),
             }
         });
-        ready.map_err(|reason| CliError::Serve(format!("S{} does not start: {reason}", member.id)))?;
+        ready.map_err(|reason| RunError::NotReady {
+            id: member.id,
+            reason,
+        })?;
         writeln!(
             out,
             "  S{}  http://{}  process {}",
@@ -219,7 +221,7 @@ fn supervise(
     directory: &Path,
     is_over: &AtomicBool,
     out: &mut impl Write,
-) -> Result<(), CliError> {
+) -> Result<(), ServeError> {
     while !is_over.load(Ordering::Acquire) {
         for member in members.iter_mut().filter(|member| !member.has_ended) {
             if let Some(status) = member.process.try_wait()? {
@@ -233,7 +235,7 @@ fn supervise(
             }
         }
         if members.iter().all(|member| member.has_ended) {
-            return Err(CliError::Serve("no server is left".to_owned()));
+            return Err(RunError::NoServerLeft.into());
         }
         thread::sleep(Duration::from_millis(100));
     }

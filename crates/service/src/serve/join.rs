@@ -9,8 +9,9 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
 use super::stored::{Origin, Stored, write};
-use super::{Checked, checked_address, folder, is_loopback, retry, unusable};
-use crate::error::CliError;
+use super::{
+    Checked, RunError, ServeError, SetupError, checked_address, folder, is_loopback, retry, unusable,
+};
 use crate::http_client::{agent_with, reason_of, refusal_in, url_of};
 use crate::save;
 use crate::server::StreamLayer;
@@ -28,7 +29,7 @@ const PATIENCE: Duration = Duration::from_secs(30);
 /// The cluster, as the member describes it that the user named. Older versions leave out the fields
 /// with a default.
 #[derive(Deserialize)]
-pub(crate) struct Cluster {
+pub struct Cluster {
     #[serde(rename = "cluster")]
     number: u64,
     members: Vec<Member>,
@@ -114,7 +115,7 @@ fn servers_folder() -> Option<PathBuf> {
 /// Returns the folder of the server that ran last on this computer, of those that know a member with
 /// this address and do not run. The cluster can need this server to elect a leader, so it must be able
 /// to start while that member does not run.
-pub(crate) fn last_folder(member: &str) -> Option<PathBuf> {
+pub fn last_folder(member: &str) -> Option<PathBuf> {
     let address = member.trim_start_matches("http://");
     let is_usable = |folder: &PathBuf| {
         let stored = Stored::read(folder).ok().flatten();
@@ -130,7 +131,7 @@ pub(crate) fn last_folder(member: &str) -> Option<PathBuf> {
 
 impl Cluster {
     /// Asks a member about its cluster.
-    pub(crate) fn of(member: &str, secret: Option<&str>, is_over: &AtomicBool) -> Result<Self, CliError> {
+    pub fn of(member: &str, secret: Option<&str>, is_over: &AtomicBool) -> Result<Self, RunError> {
         let url = format!("{}/members", url_of(member));
         let agent = agent_with(ANSWER, secret);
         let asked = retry(2 * ANSWER, is_over, || read(agent.get(&url).call()));
@@ -149,24 +150,23 @@ impl Cluster {
                     ..cluster
                 })
             }
-            Ok(Err(reason)) => Err(CliError::Serve(format!(
-                "can't join the cluster at {member}: {reason}"
-            ))),
-            Err(reason) => Err(CliError::Serve(format!(
-                "can't reach the cluster at {member}: {reason}. Compare the address with the one on the \
-                 other computer. Its firewall must allow connections to this port. Any other server of \
-                 the cluster will do, too"
-            ))),
+            Ok(Err(reason)) => Err(RunError::JoinRefused {
+                member: member.to_owned(),
+                reason,
+            }),
+            Err(reason) => Err(RunError::Unreachable {
+                member: member.to_owned(),
+                reason,
+            }),
         }
     }
 
     /// Returns the folder for a server that joins without `--data-dir`. If this computer has a server
     /// of the same cluster that does not run, it is the folder of this server, so that the same
     /// command starts it again.
-    pub(crate) fn folder(&self) -> Result<PathBuf, CliError> {
+    pub fn folder(&self) -> Result<PathBuf, ServeError> {
         let home = servers_folder().filter(|_| self.number != 0);
-        let home =
-            home.ok_or_else(|| CliError::Usage("name a folder for the files with --data-dir".to_owned()))?;
+        let home = home.ok_or(SetupError::NoFolder)?;
         for number in 1.. {
             let folder = home.join(format!("{}-{number}", self.number));
             // A server that was removed can't come back, so this computer gets a new one.
@@ -181,23 +181,22 @@ impl Cluster {
     }
 
     /// Returns the member that answered, with its address, if it belongs to this cluster.
-    pub(crate) fn contact(&self, cluster: u64) -> Option<(NodeId, String)> {
+    pub fn contact(&self, cluster: u64) -> Option<(NodeId, String)> {
         let id = self.id.filter(|_| self.number == cluster)?;
         Some((NodeId::new(id), self.address.clone()?))
     }
 
     /// Refuses the folder of a server that has joined another cluster.
-    pub(crate) fn check_folder(&self, stored: &Stored, directory: &Path) -> Result<(), CliError> {
+    pub fn check_folder(&self, stored: &Stored, directory: &Path) -> Result<(), SetupError> {
         if !stored.has_joined() || stored.cluster == self.number {
             return Ok(());
         }
-        Err(CliError::Usage(format!(
-            "{} contains {} of another cluster: number {}, not {}. Choose an empty folder, or leave out --join",
-            directory.display(),
-            stored.id,
-            stored.cluster,
-            self.number
-        )))
+        Err(SetupError::OtherCluster {
+            directory: directory.to_owned(),
+            id: stored.id,
+            stored: stored.cluster,
+            asked: self.number,
+        })
     }
 
     /// True if the member that answered accepts links from other computers.
@@ -208,7 +207,7 @@ impl Cluster {
     }
 
     /// Returns the options of a new server that has no id yet.
-    pub(crate) fn draft(&self) -> Stored {
+    pub fn draft(&self) -> Stored {
         Stored {
             cluster: self.number,
             // A cluster with a token is not open to everybody, but its links can trust the network.
@@ -223,40 +222,30 @@ impl Cluster {
 
     /// Checks if a new server with these options can work. The cluster must not get a member that
     /// never runs, because nothing would remove it.
-    pub(crate) fn check(&self, draft: &Stored, checked: &Checked) -> Result<(), CliError> {
+    pub fn check(&self, draft: &Stored, checked: &Checked) -> Result<(), ServeError> {
         if self.has_private_reads && !draft.private_reads {
-            return Err(CliError::Usage(
-                "the reads of this cluster are private, so leave out --private-reads=false".to_owned(),
-            ));
+            return Err(SetupError::ClusterIsPrivate.into());
         }
         match (&checked.tls, self.encrypted) {
             (None, true) => {
-                return Err(CliError::Usage(
-                    "the links of this cluster are encrypted. Add --tls DIR to `raft-play serve --join`: a \
-                     folder with authority.pem of this cluster and a certificate for this server"
-                        .to_owned(),
-                ));
+                return Err(SetupError::ClusterIsEncrypted.into());
             }
             (Some(_), false) => {
-                return Err(CliError::Usage(
-                    "the links of this cluster are not encrypted, so leave out --tls".to_owned(),
-                ));
+                return Err(SetupError::ClusterIsPlain.into());
             }
             (None, false) | (Some(_), true) => {}
         }
         for (option, address) in [("--listen", &draft.listen), ("--http", &draft.http)] {
             if let Some(address) = address {
-                TcpListener::bind(address).map_err(|error| unusable(option, address, &error))?;
+                TcpListener::bind(address).map_err(|error| unusable(option, address, error))?;
             }
         }
         let Some(address) = &self.address else {
             return Ok(());
         };
-        let failed = |error: std::io::Error| {
-            CliError::Serve(format!(
-                "can't open a link to the server at {address}: {error}. Its firewall must allow \
-                 connections to this port"
-            ))
+        let failed = |source| RunError::NoLink {
+            address: address.clone(),
+            source,
         };
         let mut sockets = address.to_socket_addrs().map_err(failed)?;
         let socket = sockets
@@ -266,31 +255,24 @@ impl Cluster {
         socket.set_read_timeout(Some(ANSWER)).map_err(failed)?;
         let is_remote = socket.local_addr().map_err(failed)?.ip() != socket.peer_addr().map_err(failed)?.ip();
         if is_remote && self.is_in_network() && is_loopback(draft.announced())? {
-            return Err(CliError::Usage(format!(
-                "other computers can't reach this server at {}; add --listen with its address in the network",
-                draft.announced()
-            )));
+            return Err(SetupError::OnlyLocal(draft.announced().to_owned()).into());
         }
         if let Some(tls) = &checked.tls {
-            let address = checked_address(address).map_err(CliError::Usage)?;
-            tls.connect(socket, &address).map_err(|error| {
-                CliError::Usage(format!(
-                    "can't open an encrypted link to the server at {address}: {error}. Both servers need \
-                     certificates of the same authority"
-                ))
-            })?;
+            let address = checked_address(address).map_err(SetupError::from)?;
+            tls.connect(socket, &address)
+                .map_err(|source| SetupError::Handshake { address, source })?;
         }
         Ok(())
     }
 
     /// Gets an ID for a new server. `token` is the secret of the cluster, if it has one.
-    pub(crate) fn join(
+    pub fn join(
         &self,
         member: &str,
         token: Option<&str>,
         directory: &Path,
         is_over: &AtomicBool,
-    ) -> Result<Stored, CliError> {
+    ) -> Result<Stored, ServeError> {
         let stored = ask_for_id(member, token, directory, is_over)?;
         let is_voter = |member: &Member| member.id == stored.id.number() && member.role == Role::Voter;
         if !self.members.iter().any(is_voter) {
@@ -309,7 +291,7 @@ fn ask_for_id(
     token: Option<&str>,
     directory: &Path,
     is_over: &AtomicBool,
-) -> Result<Stored, CliError> {
+) -> Result<Stored, ServeError> {
     let known = std::fs::read_to_string(directory.join(TICKET)).ok();
     let known: Option<u64> = known.and_then(|text| ron::from_str(&text).ok());
     let ticket = known.unwrap_or_else(|| fastrand::u64(..));
@@ -329,7 +311,10 @@ fn ask_for_id(
         }
         asked
     };
-    let refused = |reason| CliError::Serve(format!("can't join the cluster at {member}: {reason}"));
+    let refused = |reason| RunError::JoinRefused {
+        member: member.to_owned(),
+        reason,
+    };
     let answer = retry(PATIENCE, is_over, ask).map_err(refused)?;
     if answer.is_err() && known.is_none() && told.is_none() {
         // The only request was refused, so no server has this number.

@@ -15,7 +15,7 @@ const LINES_MAX: usize = 16_384;
 const PATIENCE: Duration = Duration::from_millis(500);
 
 /// An output whose errors are ignored.
-pub(crate) struct Optional<W>(pub(crate) W);
+pub struct Optional<W>(pub W);
 
 impl<W: Write> Write for Optional<W> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
@@ -35,7 +35,7 @@ enum Item {
 }
 
 /// The log on standard error. A thread writes it, so that a full pipe stops nothing else.
-pub(crate) struct Log(Queue);
+pub struct Log(Queue);
 
 #[derive(Clone)]
 struct Queue {
@@ -44,7 +44,7 @@ struct Queue {
 }
 
 impl Log {
-    pub(crate) fn start(level: tracing::Level) -> io::Result<Self> {
+    pub fn start(level: tracing::Level) -> io::Result<Self> {
         let (items, waiting) = bounded(LINES_MAX);
         let dropped = Arc::new(AtomicU64::new(0));
         let queue = Queue {

@@ -1,14 +1,13 @@
 //! Recovery after the permanent loss of a majority, and from a backup.
 
-use std::io::Write;
+use std::io::{self, Write};
 use std::path::Path;
 use std::process::ExitCode;
 
 use tokio::sync::watch;
 
-use super::DATA;
 use super::stored::{Origin, Stored};
-use crate::error::CliError;
+use super::{DATA, RunError, ServeError, SetupError, unreadable};
 use crate::server::{Begin, Recovery};
 use crate::service::{Store, read_backup};
 use crate::storage::Syncing;
@@ -16,28 +15,24 @@ use crate::storage::real::RealDisk;
 use crate::storage::wal::Identity;
 use crate::types::{Configuration, LogIndex};
 
-fn failed(error: impl std::error::Error) -> CliError {
-    CliError::Serve(error.to_string())
+fn failed(error: impl std::error::Error + Send + Sync + 'static) -> RunError {
+    RunError::Recovery(Box::new(error))
 }
 
 /// The data gets its name only when it is complete.
 const DRAFT: &str = "raft.restoring";
 
 /// Writes the data of the only founder of a new cluster. It replaces what an interrupted call has left.
-pub(crate) fn restore(backup: &Path, stored: &Stored, directory: &Path) -> Result<(), CliError> {
+pub fn restore(backup: &Path, stored: &Stored, directory: &Path) -> Result<(), ServeError> {
     let (data, done) = (directory.join(DRAFT), directory.join(DATA));
     // Such a server has answered no client, and no other server counts on it.
     let is_unused = |before: Stored| {
         !before.has_run && matches!(&before.origin, Origin::Founded(founders) if founders.len() == 1)
     };
     if done.exists() && (Stored::is_in_use(directory) || !Stored::read(directory)?.is_some_and(is_unused)) {
-        return Err(CliError::Usage(format!(
-            "{} contains a server; restore into an empty folder",
-            directory.display()
-        )));
+        return Err(SetupError::FolderInUse(directory.to_owned()).into());
     }
-    let (store, index) =
-        read_backup(backup).map_err(|error| CliError::Usage(format!("{}: {error}", backup.display())))?;
+    let (store, index) = read_backup(backup).map_err(|error| unreadable(backup, error))?;
     stored.write(directory)?;
     for left in [&data, &done].into_iter().filter(|left| left.exists()) {
         // This fails while another process restores.
@@ -61,18 +56,17 @@ pub(crate) fn restore(backup: &Path, stored: &Stored, directory: &Path) -> Resul
 }
 
 /// Shows what the server has. If the user accepts the loss of data, makes it the only voter.
-pub(crate) fn run(
+pub fn run(
     directory: &Path,
     accepts_loss: bool,
-    updated: impl FnOnce(Stored) -> Result<Stored, CliError>,
+    updated: impl FnOnce(Stored) -> io::Result<Stored>,
     out: &mut impl Write,
-) -> Result<ExitCode, CliError> {
+) -> Result<ExitCode, ServeError> {
     let stored = Stored::read(directory)?.filter(|stored| stored.has_run);
-    let mut stored = stored
-        .ok_or_else(|| CliError::Usage(format!("{} contains no server that has run", directory.display())))?;
+    let mut stored = stored.ok_or_else(|| SetupError::NothingToRecover(directory.to_owned()))?;
     let options = stored.server_options()?;
-    let recovery =
-        Recovery::open(&options, &directory.join(DATA)).map_err(|error| super::not_started(&error))?;
+    let recovery = Recovery::open(&options, &directory.join(DATA))
+        .map_err(|error| RunError::NotStarted(Box::new(error)))?;
     let (id, last) = (stored.id, recovery.last());
     writeln!(
         out,

@@ -12,14 +12,14 @@ use tokio::sync::{mpsc, watch};
 
 use super::stored::{Origin, Stored};
 use super::{
-    Checked, DATA, HTTP_PORT, LEAVE_TIMEOUT, check, folder, is_loopback, join, recovery, retry, unusable,
+    Checked, DATA, HTTP_PORT, LEAVE_TIMEOUT, RunError, ServeError, check, folder, is_loopback, join,
+    recovery, retry, unusable,
 };
-use crate::error::CliError;
 use crate::http_server;
 use crate::server::{AskError, Begin, BeginError, Server, ServerError, ServerOptions, StreamLayer, TcpLinks};
 use crate::service::{Metrics, Policy, Service, ServiceOptions, Store};
+use crate::system::shell::SHELL;
 use crate::types::{Address, Configuration, LogIndex};
-use crate::words::shell_word;
 
 /// Time without a leader after which the user gets advice.
 const SILENCE: Duration = Duration::from_secs(15);
@@ -29,24 +29,24 @@ const PATIENCE: Duration = Duration::from_secs(2);
 
 /// The options that hold for this start only, and so are not stored.
 #[derive(Clone, Copy)]
-pub(crate) struct Once<'a> {
-    pub(crate) restore: Option<&'a Path>,
-    pub(crate) temporary: bool,
+pub struct Once<'a> {
+    pub restore: Option<&'a Path>,
+    pub temporary: bool,
 }
 
-pub(crate) fn run(
+pub fn run(
     stored: &Stored,
     once: Once<'_>,
     directory: &Path,
     is_over: &AtomicBool,
     out: &mut impl Write,
-) -> Result<ExitCode, CliError> {
+) -> Result<ExitCode, ServeError> {
     let Checked { token, tls } = check(stored)?;
     let listen = stored.listen.clone().unwrap_or_default();
-    let cannot_listen = |error| unusable("--listen", &listen, &error);
+    let cannot_listen = |error| unusable("--listen", &listen, error);
     let (http_requests, passed_on) = mpsc::unbounded_channel();
     let http = stored.http.as_deref().unwrap_or_default();
-    let listener = http_server::bind(http).map_err(|error| unusable("--http", http, &error));
+    let listener = http_server::bind(http).map_err(|error| unusable("--http", http, error));
     let start = Start {
         stored: stored.clone(),
         token,
@@ -74,7 +74,7 @@ struct Start {
     /// HTTP connections that arrive on the port for links.
     passed_on: mpsc::UnboundedReceiver<TcpStream>,
     /// The port for HTTP. An error of the port for links is told first.
-    listener: Result<TcpListener, CliError>,
+    listener: Result<TcpListener, RunError>,
 }
 
 /// Runs a server whose options were checked.
@@ -90,7 +90,7 @@ fn run_with<L: StreamLayer>(
     directory: &Path,
     is_over: &AtomicBool,
     out: &mut impl Write,
-) -> Result<ExitCode, CliError> {
+) -> Result<ExitCode, ServeError> {
     let listener = listener?;
     // Store the actual port, so that the server uses it again. A name stays, because a certificate has it.
     if let Some((host, _)) = stored.listen.as_ref().and_then(|listen| listen.rsplit_once(':')) {
@@ -106,7 +106,7 @@ fn run_with<L: StreamLayer>(
         stored.write(directory)?;
     }
     let (applied, news) = watch::channel(LogIndex::default());
-    let metrics = Metrics::install().map_err(|error| CliError::Serve(error.to_string()))?;
+    let metrics = Metrics::install().map_err(|error| RunError::Metrics(error.into()))?;
     let server = start(&stored, &options, directory, links, applied)?;
     (stored.has_run, stored.may_be_copy) = (true, false);
     stored.write(directory)?;
@@ -172,18 +172,20 @@ fn run_with<L: StreamLayer>(
     // A leader transfers its leadership before it stops.
     let ended = server.shutdown();
     if !has_files() {
-        return Err(CliError::Serve(format!(
-            "{id} has stopped, because its files in {} were moved or deleted. If a folder was renamed, start \
-             it with the new --data-dir. Otherwise it has lost what it acknowledged, so remove it from the \
-             cluster, and --join a new server",
-            directory.display()
-        )));
+        return Err(RunError::FilesLost {
+            id,
+            directory: directory.to_owned(),
+        }
+        .into());
     }
-    ended.map_err(|error| CliError::Serve(format!("{id} has failed: {error}")))?;
+    ended.map_err(|error| RunError::Failed {
+        id,
+        source: error.into(),
+    })?;
     match left {
         Some(Ok(())) => folder::delete(directory)?,
         Some(Err(reason)) => {
-            return Err(CliError::Serve(format!("{id} can't leave the cluster: {reason}")));
+            return Err(RunError::StillMember { id, reason }.into());
         }
         None => {}
     }
@@ -206,7 +208,7 @@ fn advice(stored: &Stored, own: &Address, http: SocketAddr, directory: Option<&P
     let mut text = match directory {
         Some(directory) => format!(
             "Ctrl-C stops it. To start it again:\n  raft-play serve --data-dir {}\n",
-            shell_word(directory)
+            SHELL.quote(&directory.to_string_lossy())
         ),
         None => "Ctrl-C removes it from the cluster, and deletes its files.\n".to_owned(),
     };
@@ -245,7 +247,7 @@ fn start<L: StreamLayer>(
     directory: &Path,
     links: TcpLinks<L>,
     applied: watch::Sender<LogIndex>,
-) -> Result<Server, CliError> {
+) -> Result<Server, RunError> {
     let begin = match &stored.origin {
         _ if stored.has_run => Begin::Continue,
         Origin::Founded(founders) => Begin::Found(Configuration::of_voters(founders.iter().copied())),
@@ -267,5 +269,5 @@ fn start<L: StreamLayer>(
         }
         started => started,
     };
-    started.map_err(|error| super::not_started(&error))
+    started.map_err(|error| RunError::NotStarted(Box::new(error)))
 }

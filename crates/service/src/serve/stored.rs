@@ -10,8 +10,7 @@ use std::time::{Duration, SystemTime};
 
 use serde::{Deserialize, Serialize};
 
-use super::{DATA, checked_address};
-use crate::error::CliError;
+use super::{DATA, RunError, ServeError, SetupError, checked_address};
 use crate::network::{own_address, own_address_for};
 use crate::save::{self, Overwrite};
 use crate::server::ServerOptions;
@@ -19,52 +18,52 @@ use crate::storage::real::{DirectoryError, RealDisk};
 use crate::types::{ClusterId, NodeId};
 
 /// The name of the file.
-pub(crate) const FILE: &str = "service.ron";
+pub const FILE: &str = "service.ron";
 
-pub(crate) const ELECTION_TIMEOUTS_MS: RangeInclusive<u64> = 250..=60_000;
+pub const ELECTION_TIMEOUTS_MS: RangeInclusive<u64> = 250..=60_000;
 
 /// The options of a server.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a field of the file")]
-pub(crate) struct Stored {
-    pub(crate) id: NodeId,
-    pub(crate) origin: Origin,
+pub struct Stored {
+    pub id: NodeId,
+    pub origin: Origin,
     /// Servers refuse links from other clusters.
     #[serde(default)]
-    pub(crate) cluster: u64,
+    pub cluster: u64,
     /// True if the server has run before. Its data must exist then.
     #[serde(default)]
-    pub(crate) has_run: bool,
-    pub(crate) listen: Option<String>,
+    pub has_run: bool,
+    pub listen: Option<String>,
     /// True if `listen` is the address of this computer in its network, which can change.
     #[serde(default)]
-    pub(crate) follows_network: bool,
-    pub(crate) address: Option<String>,
-    pub(crate) http: Option<String>,
-    pub(crate) token_file: Option<PathBuf>,
+    pub follows_network: bool,
+    pub address: Option<String>,
+    pub http: Option<String>,
+    pub token_file: Option<PathBuf>,
     #[serde(default)]
-    pub(crate) tls: Option<PathBuf>,
+    pub tls: Option<PathBuf>,
     #[serde(default)]
-    pub(crate) trust_network: bool,
+    pub trust_network: bool,
     #[serde(default)]
-    pub(crate) peers: BTreeMap<NodeId, String>,
+    pub peers: BTreeMap<NodeId, String>,
     // Earlier releases refuse fields that they do not know, so these appear only if they are used.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) private_reads: bool,
+    pub private_reads: bool,
     /// In MiB.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) store_limit: Option<u64>,
+    pub store_limit: Option<u64>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) election_timeout_ms: Option<u64>,
+    pub election_timeout_ms: Option<u64>,
     /// True from a recovery until the next start. The folder can be the copy of a running server's.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) may_be_copy: bool,
+    pub may_be_copy: bool,
 }
 
 /// How the server became a member of its cluster.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) enum Origin {
+pub enum Origin {
     /// It founded the cluster together with these servers.
     Founded(Vec<NodeId>),
     /// It joined a running cluster.
@@ -72,7 +71,7 @@ pub(crate) enum Origin {
 }
 
 impl Stored {
-    pub(crate) fn founder(id: u64, cluster: u64, peers: &[(u64, String)]) -> Self {
+    pub fn founder(id: u64, cluster: u64, peers: &[(u64, String)]) -> Self {
         let peers = peers
             .iter()
             .map(|(id, address)| (NodeId::new(*id), address.clone()));
@@ -95,10 +94,9 @@ impl Stored {
             .unwrap_or_default()
     }
 
-    pub(crate) fn server_options(&self) -> Result<ServerOptions, CliError> {
+    pub(crate) fn server_options(&self) -> Result<ServerOptions, SetupError> {
         const MILLION: u64 = 1_000_000;
-        let address = |text| checked_address(text).map_err(CliError::Usage);
-        let mut options = ServerOptions::new(self.id, address(self.announced())?);
+        let mut options = ServerOptions::new(self.id, checked_address(self.announced())?);
         options.cluster = ClusterId::new(self.cluster);
         options.auto_promote = true;
         options.protections.lease = true;
@@ -111,18 +109,18 @@ impl Stored {
         let speed = (MILLION + u64::from(options.drift_ppm)) * timeout / shortest;
         options.drift_ppm = u32::try_from(speed - MILLION).unwrap_or(u32::MAX);
         for (id, text) in &self.peers {
-            options.peers.push((*id, address(text)?));
+            options.peers.push((*id, checked_address(text)?));
         }
         Ok(options)
     }
 
-    pub(crate) fn has_joined(&self) -> bool {
+    pub fn has_joined(&self) -> bool {
         matches!(self.origin, Origin::Joined)
     }
 
     /// Listens on the address of this computer in its network, now and at later starts. It can differ
     /// from that of the last start. Without a network, the address does not change.
-    pub(crate) fn follow_network(&mut self) {
+    pub fn follow_network(&mut self) {
         self.follows_network = true;
         let listen = self.listen.clone().unwrap_or_default();
         let port = listen.rsplit_once(':').and_then(|(_, port)| port.parse().ok());
@@ -134,7 +132,7 @@ impl Stored {
         }
     }
 
-    pub(crate) fn new(id: NodeId, origin: Origin) -> Self {
+    pub fn new(id: NodeId, origin: Origin) -> Self {
         Self {
             id,
             origin,
@@ -157,9 +155,12 @@ impl Stored {
 
     /// Reads the options from a data directory. Returns `None` if no server has used this
     /// directory.
-    pub(crate) fn read(directory: &Path) -> Result<Option<Self>, CliError> {
+    pub fn read(directory: &Path) -> Result<Option<Self>, RunError> {
         let path = directory.join(FILE);
-        let unreadable = |reason: String| CliError::Serve(format!("{}: {reason}", path.display()));
+        let unreadable = |reason: String| RunError::StoredOptions {
+            path: path.clone(),
+            reason,
+        };
         match std::fs::read_to_string(&path) {
             Ok(text) => {
                 let text = save::text::tidy(text);
@@ -173,7 +174,7 @@ impl Stored {
         }
     }
 
-    pub(crate) fn write(&self, directory: &Path) -> Result<(), CliError> {
+    pub fn write(&self, directory: &Path) -> Result<(), ServeError> {
         write(directory, FILE, self)
     }
 
@@ -189,9 +190,12 @@ impl Stored {
     }
 }
 
-pub(crate) fn write(directory: &Path, name: &str, value: &impl Serialize) -> Result<(), CliError> {
+pub fn write(directory: &Path, name: &str, value: &impl Serialize) -> Result<(), ServeError> {
     let path: PathBuf = directory.join(name);
-    let failed = |error: String| CliError::Serve(format!("{}: {error}", path.display()));
+    let failed = |reason| RunError::StoredOptions {
+        path: path.clone(),
+        reason,
+    };
     std::fs::create_dir_all(directory).map_err(|error| failed(error.to_string()))?;
     let pretty = ron::ser::PrettyConfig::new();
     let text = ron::ser::to_string_pretty(value, pretty).map_err(|error| failed(error.to_string()))?;

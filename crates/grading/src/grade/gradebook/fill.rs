@@ -10,12 +10,12 @@ use crate::grade::roster::{Person, Signature};
 
 /// What the teacher must know after the grades are entered.
 #[derive(Default)]
-pub(crate) struct Filled {
-    pub(crate) remarks: Vec<String>,
+pub struct Filled {
+    pub remarks: Vec<String>,
     /// A sentence for each submission that has no place in the gradebook.
-    pub(crate) lost: Vec<String>,
+    pub lost: Vec<String>,
     /// True if some grade is left to the teacher.
-    pub(crate) needs_person: bool,
+    pub needs_person: bool,
     /// The number of grades that were entered.
     entered: usize,
 }
@@ -54,7 +54,7 @@ struct Claim<'a> {
 impl Gradebook {
     /// Fills in the points, scaled to the maximum. With `only_final`, a grade waits for all its marks.
     /// With `replaces`, it also takes the place of a grade that may be the teacher's.
-    pub(crate) fn fill(&mut self, rows: &[Row], only_final: bool, replaces: bool) -> Filled {
+    pub fn fill(&mut self, rows: &[Row], only_final: bool, replaces: bool) -> Filled {
         let mut filled = Filled::default();
         let mut claims = Vec::new();
         for row in rows {

@@ -6,10 +6,12 @@ use std::path::Path;
 use regex::Captures;
 
 use super::{MAKE, Solution, beside, package, pattern};
+use crate::golab::GoLabError;
+use crate::included;
 
 macro_rules! go {
     ($path:expr) => {
-        include_str!(concat!("../../../assets/golab/", $path, ".go"))
+        included!("assets/golab/", $path, ".go")
     };
 }
 
@@ -51,16 +53,19 @@ impl Solution {
     }
 
     /// Replaces the first match in a package.
-    fn replace(&mut self, package: &str, find: &str, put: &str) -> Result<(), String> {
+    fn replace(&mut self, package: &str, find: &str, put: &str) -> Result<(), GoLabError> {
         let regex = pattern(find);
         let mut texts = self
             .packages
             .get_mut(package)
             .into_iter()
             .flat_map(BTreeMap::values_mut);
-        let text = texts.find(|text| regex.is_match(text)).ok_or_else(|| {
-            format!("the package `{package}` is not that of the labs of 2020 to 2026: nothing in it matches {find}")
-        })?;
+        let text = texts
+            .find(|text| regex.is_match(text))
+            .ok_or_else(|| GoLabError::UnknownPackage {
+                package: package.to_owned(),
+                pattern: find.to_owned(),
+            })?;
         *text = regex.replace(text, put).into_owned();
         Ok(())
     }
@@ -132,7 +137,7 @@ impl Solution {
         }
     }
 
-    fn hook_raft(&mut self, raft: &str) -> Result<(), String> {
+    fn hook_raft(&mut self, raft: &str) -> Result<(), GoLabError> {
         self.replace(raft, MAKE, "func raftPlayMake($1")?;
         self.glue(raft, "make", &self.in_package(raft, go!("glue/raft")));
 
@@ -144,12 +149,10 @@ impl Solution {
         Ok(())
     }
 
-    pub(super) fn add_hooks(&mut self) -> Result<(), String> {
+    pub(super) fn add_hooks(&mut self) -> Result<(), GoLabError> {
         self.hook_loops();
 
-        let labrpc = self
-            .named("labrpc")
-            .ok_or("the package imports no `labrpc` from its own module")?;
+        let labrpc = self.named("labrpc").ok_or(GoLabError::NoLabrpc)?;
         for method in ["Call", "DeleteServer", "Enable"] {
             self.replace(
                 &labrpc,
@@ -180,7 +183,7 @@ impl Solution {
     }
 
     /// Makes the tester of 2026 start its servers in its own process. Returns the packages of their programs.
-    fn join_processes(&mut self, sockets: &str) -> Result<Vec<String>, String> {
+    fn join_processes(&mut self, sockets: &str) -> Result<Vec<String>, GoLabError> {
         let tester = Path::new(sockets)
             .parent()
             .unwrap_or(Path::new(""))

@@ -8,7 +8,7 @@ use crate::types::Payload;
 
 /// Returns the JSON examples: the events, then the answers.
 fn examples() -> Vec<&'static str> {
-    let blocks = include_str!("../../../docs/PROTOCOL.md")
+    let blocks = include_str!("../../../../../docs/PROTOCOL.md")
         .split("```json\n")
         .skip(1);
     let blocks = blocks.map(|rest| rest.split("```").next().unwrap_or_default());

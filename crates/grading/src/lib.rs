@@ -1,0 +1,11 @@
+//! Grades the homework of a class: submissions, students, marks and gradebooks.
+//!
+//! **This crate is internal to raft-play, and not meant for outside use.**
+
+#[doc(hidden)]
+pub mod __private;
+#[expect(missing_docs, reason = "only the command line uses it")]
+mod grade;
+
+use raft_play_files::{digest, homework, save};
+use raft_simulator::playground;
