@@ -11,9 +11,7 @@ pub mod cli;
 mod error;
 #[cfg(feature = "cli")]
 pub mod experiment;
-mod renamed;
-#[cfg(feature = "screen")]
-pub mod ui;
+mod released;
 #[cfg(all(feature = "serve", feature = "tui"))]
 mod watch;
 #[cfg(feature = "cli")]
@@ -48,6 +46,8 @@ use raft_play_system as system;
 pub use raft_server as server;
 pub use raft_server::{machine, node, storage, wire};
 pub use raft_simulator::{check, fuzz, playground};
+#[cfg(feature = "screen")]
+pub use released::ui;
 
 /// Items for the tests of raft-play. This module is no API: it can change in any release.
 #[cfg(feature = "tui")]
@@ -61,7 +61,7 @@ pub mod consensus {
     pub use raft_consensus::*;
 
     #[expect(deprecated, reason = "released names stay")]
-    pub use crate::renamed::Switch;
+    pub use crate::released::renamed::Switch;
 }
 
 /// Compiles and runs the program in the manual, and the examples that check their own result.

@@ -11,7 +11,7 @@ use super::values;
 use crate::bench::{self, Client, SnapshotWork, Storage, Wire, Workload};
 use crate::error::CliError;
 
-pub(super) const EXAMPLES: &str = "\
+pub(crate) const EXAMPLES: &str = "\
 Examples:
   raft-play bench
   raft-play bench --nodes 5 --payload 256 --inflight 1024

@@ -35,7 +35,7 @@ const EXCERPT: usize = 44;
 
 /// Options of `check`.
 #[derive(Clone, Debug, Args)]
-pub(super) struct CheckArgs {
+pub(crate) struct CheckArgs {
     /// A file, or the name of something included
     #[arg(value_name = "FILE")]
     file: String,

@@ -14,7 +14,7 @@ use crate::save::scalar::neutralised;
 use crate::save::{self, Overwrite, TextError};
 use crate::system::shell::SHELL;
 
-pub(super) const EXAMPLES: &str = "\
+pub(crate) const EXAMPLES: &str = "\
 Examples:
   raft-play run --for 10s --commands homework.ron --history seen.ron
   raft-play check-history seen.ron --picture why.svg
@@ -53,7 +53,7 @@ pub struct CheckHistoryArgs {
 
 // A doc comment would replace the description of the subcommand.
 #[derive(Clone, Debug, Default, clap::Args)]
-pub(super) struct FirstValue {
+pub(crate) struct AddedCheckHistoryArgs {
     /// The value that each key has before the first write [default: none]
     #[arg(long, value_name = "VALUE", allow_negative_numbers = true)]
     first_value: Option<String>,
@@ -90,7 +90,7 @@ const TOLD: usize = 5;
 /// an image.
 pub(super) fn check_history(
     args: &CheckHistoryArgs,
-    first: &FirstValue,
+    added: &AddedCheckHistoryArgs,
     out: &mut impl Write,
 ) -> Result<ExitCode, CliError> {
     let text = output::read(&args.file, args.max_bytes).map_err(|error| CliError::HistoryFile {
@@ -107,8 +107,8 @@ pub(super) fn check_history(
             source,
         })?;
     drop(text);
-    if first.first_value.is_some() {
-        history.unwritten.clone_from(&first.first_value);
+    if added.first_value.is_some() {
+        history.unwritten.clone_from(&added.first_value);
     }
     if history.operations.is_empty() && !skipped.is_empty() {
         let problem = format!(
@@ -133,7 +133,7 @@ pub(super) fn check_history(
         (report, stretch)
     });
     tell(&history, &report, stretch.as_ref(), out)?;
-    if first.first_value.is_none()
+    if added.first_value.is_none()
         && let Some(value) = timed(&what, || saving_first_value(&history, &report, limits))
     {
         let value = SHELL.quote(&neutralised(&value));

@@ -1,110 +1,152 @@
-//! The whole command line.
+//! The whole command line: each subcommand with all its options, and the function that executes it.
 //!
-//! [`Cli`], [`Task`] and most types of options are released and exhaustive, so they can't grow. New
-//! subcommands and options go into the private parts of the types here, which wrap them.
+//! Structs such as `RunArgs` are released and exhaustive, so they can't get another field. Their variant has
+//! a private struct beside them, such as `AddedRunArgs`. A new option is a field there.
 
+use std::io;
 use std::process::ExitCode;
 
-use clap::{ArgMatches, Args, Command, FromArgMatches, Parser, Subcommand};
-use raft_play_files::__private::{AnyRule, any_rule_named};
+use clap::Parser;
 
-use super::check_history::FirstValue;
-use super::grade::TeacherArgs;
+#[cfg(not(all(feature = "serve", feature = "web")))]
+use super::IgnoredArgs;
 use super::help::GroupedHelp as _;
-use super::lab::Revision;
-use super::run::StoryArg;
 use super::screen_args::AddedScreenArgs;
+#[cfg(feature = "serve")]
+use super::serve;
+#[cfg(all(feature = "serve", feature = "tui"))]
+use super::watch;
+#[cfg(feature = "web")]
+use super::web;
 use super::{
-    Cli, CliError, EXAMPLES, ScreenArgs, Task, drill, golab, perform_released, values, warn, without,
+    CliError, EXAMPLES, ScreenArgs, bench, check_history, drill, experiment, fuzz, golab, grade, lab,
+    outputs, pages, possible, quiz, replay, run, screen, show, values, warn, without,
 };
+#[cfg(feature = "tui")]
+use super::{check, config, learn, notes};
+use crate::machine::KeyValue;
 use crate::save::place::UNSYNCED;
 use crate::system::shell::with_python;
 
 /// The arguments of `raft-play`.
 #[derive(Clone, Debug, Parser)]
 #[command(version, about, after_help = with_python(EXAMPLES), args_conflicts_with_subcommands = true)]
-#[command(mut_subcommands = AddedOptions::add_to, with_grouped_help())]
+#[command(with_grouped_help())]
 #[non_exhaustive]
 pub struct CommandLine {
-    // This comes first, because `task` takes the values of the subcommand away.
     #[command(flatten)]
-    added: AddedOptions,
+    pub(super) added: AddedScreenArgs,
     #[command(subcommand)]
-    task: Option<AnyTask>,
+    pub(super) subcommand: Option<Subcommand>,
     #[command(flatten)]
-    screen: ScreenArgs,
-}
-
-/// Options whose released structs can't get another field.
-#[derive(Clone, Debug, Default)]
-pub(super) struct AddedOptions {
-    pub(super) teacher: TeacherArgs,
-    pub(super) revision: Revision,
-    pub(super) first: FirstValue,
-    pub(super) story: StoryArg,
-    /// The values of `fuzz --break`. Its released field can't name a part of a rule.
-    pub(super) broken: Vec<AnyRule>,
-    pub(super) screen: AddedScreenArgs,
-}
-
-impl AddedOptions {
-    fn add_to(task: Command) -> Command {
-        match task.get_name() {
-            "grade" => TeacherArgs::augment_args(task)
-                .mut_arg("submissions", |files| files.required_unless_present("check")),
-            "lab" => Revision::augment_args(task),
-            "check-history" => FirstValue::augment_args(task),
-            "run" => StoryArg::augment_args(task),
-            "fuzz" => task.mut_arg("rules", |rules| rules.value_parser(values::any_rule_name())),
-            _ => task,
-        }
-    }
-}
-
-/// These are the options of the program itself.
-impl Args for AddedOptions {
-    fn augment_args(command: Command) -> Command {
-        AddedScreenArgs::augment_args(command)
-    }
-
-    fn augment_args_for_update(command: Command) -> Command {
-        AddedScreenArgs::augment_args_for_update(command)
-    }
-}
-
-impl FromArgMatches for AddedOptions {
-    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
-        let mut added = Self::default();
-        added.update_from_arg_matches(matches)?;
-        Ok(added)
-    }
-
-    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
-        match matches.subcommand() {
-            Some(("grade", own)) => self.teacher.update_from_arg_matches(own),
-            Some(("lab", own)) => self.revision.update_from_arg_matches(own),
-            Some(("check-history", own)) => self.first.update_from_arg_matches(own),
-            Some(("run", own)) => self.story.update_from_arg_matches(own),
-            Some(("fuzz", own)) => {
-                // The parser has refused all other names.
-                let names = own.get_raw("rules").into_iter().flatten();
-                self.broken = names
-                    .filter_map(|name| any_rule_named(name.to_str()?).ok())
-                    .collect();
-                Ok(())
-            }
-            Some(_) => Ok(()),
-            None => self.screen.update_from_arg_matches(matches),
-        }
-    }
+    pub(super) screen: ScreenArgs,
 }
 
 /// All subcommands.
-#[derive(Clone, Debug, Subcommand)]
-#[allow(clippy::large_enum_variant, reason = "there is one value in a program")]
-enum AnyTask {
-    #[command(flatten)]
-    Released(Task),
+#[derive(Clone, Debug, clap::Subcommand)]
+pub(crate) enum Subcommand {
+    /// Learn Raft in 15 minutes, and then break each of its rules
+    #[cfg(feature = "tui")]
+    #[command(after_help = learn::EXAMPLES)]
+    Learn(learn::LearnArgs),
+    /// Ask if logs can occur, who can lead next, or what can be lost
+    #[command(after_help = possible::EXAMPLES)]
+    Possible(possible::PossibleArgs),
+    /// Answer generated questions about logs, or print them as an exam
+    #[command(after_help = quiz::EXAMPLES)]
+    Quiz(quiz::QuizArgs),
+    /// Run a cluster without a screen, and print what happened
+    #[command(after_help = run::EXAMPLES)]
+    Run {
+        #[command(flatten)]
+        args: run::RunArgs,
+        #[command(flatten)]
+        added: run::AddedRunArgs,
+    },
+    /// Search for violations in many clusters with random faults
+    #[command(after_help = with_python(fuzz::EXAMPLES))]
+    #[command(mut_arg("rules", |rules| rules.value_parser(values::any_rule_name())))]
+    Fuzz {
+        // This comes first, because `args` takes the values of `--break` away.
+        #[command(flatten)]
+        broken: fuzz::BrokenRules,
+        #[command(flatten)]
+        args: fuzz::FuzzArgs,
+    },
+    /// Check if a history of clients is linearizable
+    #[command(after_help = check_history::EXAMPLES)]
+    CheckHistory {
+        #[command(flatten)]
+        args: check_history::CheckHistoryArgs,
+        #[command(flatten)]
+        added: check_history::AddedCheckHistoryArgs,
+    },
+    /// Grade homework: check if a script meets the goals of a task
+    #[command(after_help = grade::EXAMPLES)]
+    Grade {
+        #[command(flatten)]
+        args: grade::GradeArgs,
+        #[command(flatten)]
+        added: grade::AddedGradeArgs,
+    },
+    /// Run many trials of a cluster, and plot what they measured
+    #[command(after_help = experiment::EXAMPLES)]
+    Experiment(experiment::ExperimentArgs),
+    /// Test your own Raft server, stage by stage
+    #[command(after_help = with_python(lab::EXAMPLES))]
+    Lab {
+        #[command(flatten)]
+        args: lab::LabArgs,
+        #[command(flatten)]
+        added: lab::AddedLabArgs,
+    },
+    /// Show the speaker notes of the lecture in another terminal
+    #[cfg(feature = "tui")]
+    #[command(after_help = notes::EXAMPLES)]
+    Notes(notes::NotesArgs),
+    /// Show the log of another implementation of Raft
+    #[command(after_help = replay::EXAMPLES)]
+    Replay(replay::ReplayArgs),
+    /// Find the configuration file, or print the configuration
+    #[cfg(feature = "tui")]
+    #[command(after_help = config::EXAMPLES)]
+    Config(config::ConfigArgs),
+    /// Serve the web page, for this computer or for a lecture hall
+    #[cfg(feature = "web")]
+    #[command(after_help = web::EXAMPLES)]
+    Web(web::WebArgs),
+    /// Print completions for a shell
+    #[command(after_help = pages::COMPLETIONS_EXAMPLES)]
+    Completions {
+        /// The shell
+        #[arg(value_enum)]
+        shell: clap_complete::Shell,
+    },
+    /// Print the manual page
+    #[command(after_help = pages::MAN_EXAMPLES)]
+    Man {
+        /// A subcommand, for example `run`
+        command: Option<String>,
+    },
+    /// Run servers of a replicated key-value store, with HTTP
+    #[cfg(feature = "serve")]
+    #[command(after_help = serve::EXAMPLES)]
+    Serve(serve::ServeArgs),
+    /// Show a running cluster of real servers, and record it
+    #[cfg(all(feature = "serve", feature = "tui"))]
+    #[command(after_help = watch::EXAMPLES)]
+    Watch(watch::WatchArgs),
+    /// Measure speed, and print a line of JSON for each benchmark
+    #[command(after_help = bench::EXAMPLES)]
+    Bench(bench::BenchArgs),
+    /// Needs a build with the feature `serve`
+    #[cfg(not(feature = "serve"))]
+    #[command(name = "serve", alias = "watch", hide = true, disable_help_flag = true)]
+    MissingServe(IgnoredArgs),
+    /// Needs a build with the feature `web`
+    #[cfg(not(feature = "web"))]
+    #[command(name = "web", hide = true, disable_help_flag = true)]
+    MissingWeb(IgnoredArgs),
     /// Be the server for twelve messages, or ask about one
     #[command(after_help = drill::EXAMPLES)]
     Drill(drill::DrillArgs),
@@ -113,36 +155,36 @@ enum AnyTask {
     Without(without::WithoutArgs),
     /// Play a lesson, a scene, a script or a task, and name what fails
     #[cfg(feature = "tui")]
-    #[command(after_help = super::check::EXAMPLES)]
-    Check(super::check::CheckArgs),
+    #[command(after_help = check::EXAMPLES)]
+    Check(check::CheckArgs),
     /// Run the Go lab of MIT 6.5840 by seed, and see a failed run
     #[command(subcommand, after_help = golab::EXAMPLES)]
     Golab(golab::Task),
 }
 
 impl CommandLine {
+    /// Returns a command line without any of the added options of the screen.
+    pub(crate) fn new(subcommand: Option<Subcommand>, screen: ScreenArgs) -> Self {
+        Self {
+            added: AddedScreenArgs::default(),
+            subcommand,
+            screen,
+        }
+    }
+
     /// Executes the command line and returns the exit code.
     ///
     /// # Errors
     ///
     /// Says in one sentence what went wrong; [`CliError::code`] is the exit code.
     pub fn perform(self) -> Result<ExitCode, CliError> {
-        let Self { task, screen, added } = self;
-        let result = match task {
-            None => perform_released(&Cli { task: None, screen }, &added),
-            Some(AnyTask::Released(task)) => perform_released(
-                &Cli {
-                    task: Some(task),
-                    screen,
-                },
-                &added,
-            ),
-            Some(AnyTask::Golab(task)) => golab::golab(&task, &mut std::io::stdout().lock()),
-            #[cfg(feature = "tui")]
-            Some(AnyTask::Check(args)) => super::check::check(&args, &mut std::io::stdout().lock()),
-            Some(AnyTask::Drill(args)) => drill::drill(&args, &mut std::io::stdout().lock()),
-            Some(AnyTask::Without(args)) => without::without(&args, &mut std::io::stdout().lock()),
+        outputs::check(&self)?;
+
+        let result = match &self.subcommand {
+            Some(subcommand) => subcommand.perform(),
+            None => screen::<KeyValue>(&self.screen, self.added),
         };
+
         if let Some(folder) = UNSYNCED.get() {
             warn(&format!(
                 "{} can't be synced. Your files are saved, but a power failure could lose them",
@@ -153,17 +195,66 @@ impl CommandLine {
     }
 }
 
-impl From<Cli> for CommandLine {
-    fn from(Cli { task, screen }: Cli) -> Self {
-        let mut added = AddedOptions::default();
-        if let Some(Task::Fuzz(args)) = &task {
-            added.broken = args.rules.iter().copied().map(AnyRule::Whole).collect();
-        }
+impl Subcommand {
+    fn perform(&self) -> Result<ExitCode, CliError> {
+        let out = || io::stdout().lock();
+        let complaints = || io::stderr().lock();
 
-        Self {
-            task: task.map(AnyTask::Released),
-            screen,
-            added,
+        match self {
+            #[cfg(feature = "tui")]
+            Self::Learn(args) => learn::learn(args),
+            Self::Possible(args) => possible::possible(args, &mut out()),
+            Self::Quiz(args) => quiz::quiz(args, &mut out()),
+            Self::Run { args, added } => run::run::<KeyValue>(args, added, &mut out(), &mut complaints()),
+            Self::Fuzz { args, broken } => fuzz::fuzz::<KeyValue>(args, &broken.0, &mut out()),
+            Self::CheckHistory { args, added } => check_history::check_history(args, added, &mut out()),
+            Self::Grade { args, added } => grade::grade(args, added, &mut out(), &mut complaints()),
+            Self::Experiment(args) => match (&args.experiment, &args.open) {
+                (Some(name), Some(trial)) => show(experiment::trial(name, trial)?),
+                (Some(_) | None, _) => experiment::run(args, &mut out()),
+            },
+            Self::Lab { args, added } => lab::lab(args, added, &mut out()),
+            #[cfg(feature = "tui")]
+            Self::Notes(args) => notes::notes(args, &mut out()),
+            Self::Replay(args) => replay::replay(args, &mut out()),
+            #[cfg(feature = "tui")]
+            Self::Config(args) => {
+                config::config(args, &mut out())?;
+                Ok(ExitCode::SUCCESS)
+            }
+            #[cfg(feature = "web")]
+            Self::Web(args) => web::serve(args, &mut out()),
+            Self::Completions { shell } => {
+                pages::completions(*shell, &mut out())?;
+                Ok(ExitCode::SUCCESS)
+            }
+            Self::Man { command } => {
+                pages::man(command.as_deref(), &mut out())?;
+                Ok(ExitCode::SUCCESS)
+            }
+            #[cfg(feature = "serve")]
+            Self::Serve(args) => serve::serve(args, &mut out()),
+            #[cfg(all(feature = "serve", feature = "tui"))]
+            Self::Watch(args) => watch::watch(args),
+            Self::Bench(args) => bench::bench(args, &mut out()),
+            #[cfg(not(feature = "serve"))]
+            Self::MissingServe(_) => Err(missing("serve", "")),
+            #[cfg(not(feature = "web"))]
+            Self::MissingWeb(_) => Err(missing("web", "    web/build\n")),
+            Self::Drill(args) => drill::drill(args, &mut out()),
+            Self::Without(args) => without::without(args, &mut out()),
+            #[cfg(feature = "tui")]
+            Self::Check(args) => check::check(args, &mut out()),
+            Self::Golab(task) => golab::golab(task, &mut out()),
         }
     }
+}
+
+/// Returns the error for a feature that this build lacks.
+#[cfg(not(all(feature = "serve", feature = "web")))]
+fn missing(feature: &str, first_step: &str) -> CliError {
+    CliError::Usage(format!(
+        "this build lacks the feature `{feature}`. Use the program from a release archive, or run this in the \
+         source folder:\n{first_step}    cargo install --locked --path . --features {feature}"
+    ))
 }

@@ -27,7 +27,7 @@ use crate::syntax::Problem;
 use raft_play_screen::cluster::speed::parse_speed;
 use raft_play_screen::input::keymap::{self, Key, UserKeys, UserLine};
 
-pub(super) const EXAMPLES: &str = "\
+pub(crate) const EXAMPLES: &str = "\
 Examples:
   raft-play config                           show where the file is
   raft-play config --print                   print all settings

@@ -30,7 +30,7 @@ Messages. In a reply, prevLogIndex and sent are the start and the number of the 
   timeout";
 
 #[derive(Clone, Debug, clap::Args)]
-pub(super) struct DrillArgs {
+pub(crate) struct DrillArgs {
     /// Instead of the drill, print what this server does
     #[arg(requires = "message")]
     server: Option<String>,

@@ -22,7 +22,7 @@ use crate::experiment::{plot, svg};
 use crate::programs::interrupt_on_signals;
 use crate::save::{self, Overwrite, Save};
 
-pub(super) const EXAMPLES: &str = "\
+pub(crate) const EXAMPLES: &str = "\
 Examples:
   raft-play experiment                                   the included experiments
   raft-play experiment election-timeout --trials 1000    Figure 16 of the Raft paper

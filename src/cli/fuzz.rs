@@ -1,5 +1,6 @@
 //! `raft-play fuzz`: runs many clusters with random faults, until a check fails.
 
+mod broken;
 pub(in crate::cli) mod failure;
 mod mutants;
 
@@ -16,6 +17,7 @@ use std::time::{Duration, Instant};
 use raft_play_labs::__private::programs::{check_starts, clusters_at_once, is_for_labrpc};
 use raft_simulator::__private::{Examined, examined_in, played};
 
+pub(crate) use self::broken::BrokenRules;
 use super::progress::ProgressLine;
 use super::values::{self, Seeds};
 use crate::consensus::__private::AnyRule;
@@ -26,7 +28,7 @@ use crate::playground::ProgramSource;
 use crate::programs::{NamedProgram, Programs, TimeTravel};
 use crate::system::signals::{self, Signal};
 
-pub(super) const EXAMPLES: &str = "\
+pub(crate) const EXAMPLES: &str = "\
 Examples:
   raft-play fuzz                                a minute, on all cores
   raft-play fuzz --seeds 1..100000

@@ -30,7 +30,7 @@ Your folder is never changed. docs/GOLAB.md has the details.
 Exit codes: 0 the tests pass; 1 they do not; 2 a wrong command line, or it can't be built.";
 
 #[derive(Clone, Debug, Subcommand)]
-pub(super) enum Task {
+pub(crate) enum Task {
     /// Run the course's tests with many seeds, and group the failures
     Test(test::TestArgs),
     /// Open one run of a test on the screen
@@ -40,7 +40,7 @@ pub(super) enum Task {
 }
 
 #[derive(Clone, Debug, Args)]
-pub(super) struct BuildArgs {
+pub(crate) struct BuildArgs {
     /// The folder of your lab
     folder: PathBuf,
     /// The program to write

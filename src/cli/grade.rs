@@ -26,7 +26,7 @@ use crate::grade::{copies, line_of, marks, students, submissions};
 use crate::homework::{self, Grade, Task, TaskText, plain_name};
 use crate::save::scalar::neutralised;
 
-pub(super) const EXAMPLES: &str = "\
+pub(crate) const EXAMPLES: &str = "\
 Examples:
   raft-play --task lost-value --student anna        solve it; :script anna.ron saves the solution
   raft-play grade lost-value anna.ron               check each goal
@@ -76,7 +76,8 @@ pub struct GradeArgs {
 
 // A doc comment would replace the description of the subcommand.
 #[derive(Clone, Debug, Default, clap::Args)]
-pub(super) struct TeacherArgs {
+#[command(mut_arg("submissions", |files| files.required_unless_present("check")))]
+pub(crate) struct AddedGradeArgs {
     /// Print this export of Moodle or Canvas with the points filled in, ready for the import
     #[arg(long, value_name = "FILE.csv", conflicts_with_all = ["format", "handout"])]
     gradebook: Option<PathBuf>,
@@ -108,7 +109,7 @@ pub(super) fn check_task(
 /// does not prevent the grades of the others.
 pub(super) fn grade(
     args: &GradeArgs,
-    teacher: &TeacherArgs,
+    added: &AddedGradeArgs,
     out: &mut impl Write,
     complaints: &mut impl Write,
 ) -> Result<ExitCode, CliError> {
@@ -123,23 +124,23 @@ pub(super) fn grade(
         write!(out, "{}", text.handout())?;
         return Ok(ExitCode::SUCCESS);
     }
-    if teacher.check {
+    if added.check {
         return check_task(&text, args.student.as_deref(), out);
     }
 
-    let read = |path| Gradebook::read(path, teacher.column.as_deref());
-    let gradebook = teacher.gradebook.as_deref().map(read).transpose()?;
+    let read = |path| Gradebook::read(path, added.column.as_deref());
+    let gradebook = added.gradebook.as_deref().map(read).transpose()?;
     // A table that exists is read, whatever its name is.
-    if let Some(new) = teacher.answers.as_ref().filter(|path| !path.exists()) {
+    if let Some(new) = added.answers.as_ref().filter(|path| !path.exists()) {
         super::outputs::check_format(new, raft_play_files::__private::Export::Table)?;
     }
-    let mut answers = teacher.answers.as_deref().map(Answers::open).transpose()?;
+    let mut answers = added.answers.as_deref().map(Answers::open).transpose()?;
     let sheets = [
-        teacher
+        added
             .gradebook
             .as_ref()
             .zip(gradebook.as_ref().map(|book| &book.sheet)),
-        teacher
+        added
             .answers
             .as_ref()
             .zip(answers.as_ref().map(|answers| &answers.sheet)),
@@ -168,7 +169,7 @@ pub(super) fn grade(
     }
 
     let verdict = match gradebook {
-        Some(gradebook) => import(gradebook, &rows, teacher, out, complaints),
+        Some(gradebook) => import(gradebook, &rows, added, out, complaints),
         None => report(&rows, (&task, &text), args.format, out, complaints),
     };
     if let Some(answers) = answers {
@@ -181,7 +182,7 @@ pub(super) fn grade(
 fn import(
     mut gradebook: Gradebook,
     rows: &[Row],
-    teacher: &TeacherArgs,
+    added: &AddedGradeArgs,
     out: &mut impl Write,
     complaints: &mut impl Write,
 ) -> Result<Verdict, CliError> {
@@ -197,7 +198,7 @@ fn import(
         }
     }
 
-    let filled = gradebook.fill(rows, teacher.answers.is_some(), teacher.replace);
+    let filled = gradebook.fill(rows, added.answers.is_some(), added.replace);
     for remark in &filled.remarks {
         writeln!(complaints, "{remark}")?;
     }

@@ -58,14 +58,14 @@ pub struct LabArgs {
 }
 
 // A doc comment would replace the description of the subcommand.
-#[derive(Clone, Copy, Debug, Default, clap::Args)]
-pub(super) struct Revision {
+#[derive(Clone, Debug, Default, clap::Args)]
+pub(crate) struct AddedLabArgs {
     /// Use the tests and points of this revision, so that the scale stays [default: the latest]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..=i64::from(REVISION)))]
     revision: Option<u8>,
 }
 
-pub(super) const EXAMPLES: &str = "\
+pub(crate) const EXAMPLES: &str = "\
 Examples:
   raft-play lab                                 list the stages
   raft-play lab --starter python                write the file to begin with
@@ -131,11 +131,7 @@ struct Tested {
 }
 
 /// Lists the stages, or tests a program in one or all of them.
-pub(super) fn lab(
-    args: &LabArgs,
-    Revision { revision }: Revision,
-    out: &mut impl Write,
-) -> Result<ExitCode, CliError> {
+pub(super) fn lab(args: &LabArgs, added: &AddedLabArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
     if let Some(language) = args.starter {
         starters::write(language, out)?;
         return Ok(ExitCode::SUCCESS);
@@ -168,7 +164,7 @@ pub(super) fn lab(
     });
     let mut tester = Tester {
         args,
-        revision: revision.unwrap_or(REVISION),
+        revision: added.revision.unwrap_or(REVISION),
         interrupted: Arc::default(),
         told: Told::default(),
         // A student needs one mistake at a time, but points need all tests.

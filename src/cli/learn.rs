@@ -8,7 +8,7 @@ use raft_play_screen::state::opening::Opening;
 use super::screen::{Look, show_opening};
 use crate::error::CliError;
 
-pub(super) const EXAMPLES: &str = "\
+pub(crate) const EXAMPLES: &str = "\
 Examples:
   raft-play learn                            begin, or continue where you left
   raft-play learn core                       Raft in 15 minutes, from the start

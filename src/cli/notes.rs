@@ -22,7 +22,7 @@ use raft_play_screen::hosts::event_loop::ScreenError;
 use raft_play_screen::hosts::speaker::{Found, Shared, find, now_ms};
 use raft_play_screen::hosts::terminal::{self, Mouse, Screen};
 
-pub(super) const EXAMPLES: &str = "\
+pub(crate) const EXAMPLES: &str = "\
 Examples:
   raft-play --lecture 45-minutes             on the projector; the clicker's keys go to this window
   raft-play notes                            on the lecturer's own screen";

@@ -4,28 +4,28 @@ use std::path::{Path, PathBuf};
 
 use raft_play_files::__private::Export;
 
-use super::{Cli, Task};
+use super::command_line::{CommandLine, Subcommand};
 use crate::error::CliError;
 use crate::save::Shelf;
 use crate::save::document::path_named;
 
-pub(super) fn check(cli: &Cli) -> Result<(), CliError> {
-    check_formats(cli)?;
-    check_collisions(cli)
+pub(super) fn check(line: &CommandLine) -> Result<(), CliError> {
+    check_formats(line)?;
+    check_collisions(line)
 }
 
 /// Returns an error if the name of an output promises another format.
-fn check_formats(cli: &Cli) -> Result<(), CliError> {
-    let exports = match &cli.task {
-        Some(Task::Run(args)) => vec![
+fn check_formats(line: &CommandLine) -> Result<(), CliError> {
+    let exports = match &line.subcommand {
+        Some(Subcommand::Run { args, .. }) => vec![
             (&args.lamport, Export::Picture),
             (&args.save, Export::Text),
             (&args.history, Export::Text),
         ],
-        Some(Task::Possible(args)) => vec![(&args.save, Export::Text)],
-        Some(Task::CheckHistory(args)) => vec![(&args.picture, Export::Picture)],
-        Some(Task::Experiment(args)) => vec![(&args.svg, Export::Picture), (&args.csv, Export::Table)],
-        Some(Task::Quiz(args)) => vec![(&args.sheet, Export::Sheet)],
+        Some(Subcommand::Possible(args)) => vec![(&args.save, Export::Text)],
+        Some(Subcommand::CheckHistory { args, .. }) => vec![(&args.picture, Export::Picture)],
+        Some(Subcommand::Experiment(args)) => vec![(&args.svg, Export::Picture), (&args.csv, Export::Table)],
+        Some(Subcommand::Quiz(args)) => vec![(&args.sheet, Export::Sheet)],
         Some(_) | None => Vec::new(),
     };
     exports
@@ -40,12 +40,12 @@ pub(super) fn check_format(path: &Path, export: Export) -> Result<(), CliError> 
 }
 
 /// Returns an error if an output of the command is also another of its files.
-fn check_collisions(cli: &Cli) -> Result<(), CliError> {
+fn check_collisions(line: &CommandLine) -> Result<(), CliError> {
     let save = |name: &Option<String>| Shelf::here().file_of(name.as_deref()?);
     let document = |name: &Option<String>| path_named(name.as_deref()?, Path::is_file);
-    let (inputs, outputs) = match &cli.task {
+    let (inputs, outputs) = match &line.subcommand {
         None => {
-            let args = &cli.screen;
+            let args = &line.screen;
             (
                 vec![
                     save(&args.load),
@@ -57,7 +57,7 @@ fn check_collisions(cli: &Cli) -> Result<(), CliError> {
                 vec![&args.log_file],
             )
         }
-        Some(Task::Run(args)) => (
+        Some(Subcommand::Run { args, .. }) => (
             vec![save(&args.save_to_load), args.commands.clone()],
             vec![
                 &args.save,
@@ -67,9 +67,9 @@ fn check_collisions(cli: &Cli) -> Result<(), CliError> {
                 &args.record,
             ],
         ),
-        Some(Task::Possible(args)) => (vec![save(&args.save_name())], vec![&args.save]),
-        Some(Task::CheckHistory(args)) => (vec![Some(args.file.clone())], vec![&args.picture]),
-        Some(Task::Experiment(args)) => (vec![document(&args.experiment)], vec![&args.svg, &args.csv]),
+        Some(Subcommand::Possible(args)) => (vec![save(&args.save_name())], vec![&args.save]),
+        Some(Subcommand::CheckHistory { args, .. }) => (vec![Some(args.file.clone())], vec![&args.picture]),
+        Some(Subcommand::Experiment(args)) => (vec![document(&args.experiment)], vec![&args.svg, &args.csv]),
         Some(_) => return Ok(()),
     };
     let real = |path: &PathBuf| path.canonicalize().or_else(|_| std::path::absolute(path)).ok();

@@ -9,13 +9,13 @@ use clap_mangen::Man;
 use super::{CommandLine, values};
 use crate::error::CliError;
 
-pub(super) const COMPLETIONS_EXAMPLES: &str = "\
+pub(crate) const COMPLETIONS_EXAMPLES: &str = "\
 Examples:
   raft-play completions bash > ~/.local/share/bash-completion/completions/raft-play
   raft-play completions zsh > ~/.zfunc/_raft-play
   raft-play completions fish > ~/.config/fish/completions/raft-play.fish";
 
-pub(super) const MAN_EXAMPLES: &str = "\
+pub(crate) const MAN_EXAMPLES: &str = "\
 Examples:
   raft-play man > raft-play.1 && man ./raft-play.1
   raft-play man fuzz > raft-play-fuzz.1";

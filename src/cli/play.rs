@@ -10,9 +10,9 @@ use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Args as _, Command, FromArgMatches as _};
 use raft_simulator::__private::{Played, caught, note_if_caught, played};
 
-use super::run::StoryArg;
-use super::screen_args::AddedScreenArgs;
-use super::{Cli, CliError, FuzzArgs, RunArgs, ScreenArgs, Task, fuzz, outputs, run, screen};
+use super::command_line::{CommandLine, Subcommand};
+use super::run::AddedRunArgs;
+use super::{CliError, FuzzArgs, RunArgs, ScreenArgs, fuzz, outputs, run, screen};
 use crate::fuzz::{Random, Workload};
 use crate::words::shell_word;
 
@@ -76,7 +76,7 @@ fn command() -> Command {
     let screen = ScreenArgs::augment_args(Command::new("play"))
         .about("Break a replicated state machine on the screen. ? shows the keys")
         .mut_arg("load", help("Open a save, or `last`"));
-    let run = StoryArg::augment_args(RunArgs::augment_args(Command::new("run")))
+    let run = AddedRunArgs::augment_args(RunArgs::augment_args(Command::new("run")))
         .about("Run a cluster without a screen, and print what happened")
         .mut_arg("save_to_load", help("Start from a save, or from `last`"));
     let fuzz = FuzzArgs::augment_args(Command::new("fuzz"))
@@ -123,22 +123,20 @@ fn perform<M: Workload>(matches: &ArgMatches) -> Result<ExitCode, CliError> {
     }
 
     let usage = |error: clap::Error| CliError::Usage(error.to_string());
-    let task = match name {
-        "run" => Some(Task::Run(RunArgs::from_arg_matches(own).map_err(usage)?)),
-        "fuzz" => Some(Task::Fuzz(FuzzArgs::from_arg_matches(own).map_err(usage)?)),
-        _ => None,
-    };
+    let subcommand = matches
+        .subcommand()
+        .map(|_| Subcommand::from_arg_matches(matches));
     let screen = ScreenArgs::from_arg_matches(matches).map_err(usage)?;
-    let cli = Cli { task, screen };
-    outputs::check(&cli)?;
+    let line = CommandLine::new(subcommand.transpose().map_err(usage)?, screen);
+    outputs::check(&line)?;
 
     let (out, complaints) = (io::stdout(), io::stderr());
-    match &cli.task {
-        Some(Task::Run(args)) => {
-            let story = StoryArg::from_arg_matches(own).map_err(usage)?;
-            run::run::<M>(args, story, &mut out.lock(), &mut complaints.lock())
+    match &line.subcommand {
+        Some(Subcommand::Run { args, added }) => {
+            run::run::<M>(args, added, &mut out.lock(), &mut complaints.lock())
         }
-        Some(Task::Fuzz(args)) => fuzz::fuzz::<M>(args, &[], &mut out.lock()),
-        _ => screen::screen::<M>(&cli.screen, AddedScreenArgs::default()),
+        Some(Subcommand::Fuzz { args, broken }) => fuzz::fuzz::<M>(args, &broken.0, &mut out.lock()),
+        Some(_) => unreachable!("`command` has no other subcommands"),
+        None => screen::screen::<M>(&line.screen, line.added),
     }
 }

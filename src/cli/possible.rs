@@ -13,7 +13,7 @@ use super::{Format, start};
 use crate::error::CliError;
 use crate::save::{BYTES_MAX, Overwrite, SavedRun};
 
-pub(super) const EXAMPLES: &str = "\
+pub(crate) const EXAMPLES: &str = "\
 Examples:
   raft-play possible --logs \"1 1 2 / 1 / 1 3\"           can this state occur?
   raft-play possible figure-7 S2 leads next

@@ -13,7 +13,7 @@ use raft_play_files::quiz::Plan;
 use crate::error::CliError;
 use crate::save::{self, Overwrite, SaveError};
 
-pub(super) const EXAMPLES: &str = "\
+pub(crate) const EXAMPLES: &str = "\
 Examples:
   raft-play quiz                             ten questions, from easy to hard
   raft-play quiz --seed g4-7                 the same questions every time

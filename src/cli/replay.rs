@@ -49,7 +49,7 @@ pub struct ReplayArgs {
     pub all: bool,
 }
 
-pub(super) const EXAMPLES: &str = "\
+pub(crate) const EXAMPLES: &str = "\
 Examples:
   raft-play replay trace.ndjson                    on the screen
   raft-play replay trace.ndjson --format text      as text: the events, and what is wrong
@@ -506,7 +506,8 @@ fn show((again, seed): (&str, u64), runs: &[Reading<'_>], notes: &[String]) -> R
         .chain(heading)
         .chain(run.remarks());
     let count = run.recording.servers.to_string();
-    let options = super::Cli::try_parse_from(["raft-play", "--nodes", &count, "--seed", &seed.to_string()]);
+    let options =
+        super::CommandLine::try_parse_from(["raft-play", "--nodes", &count, "--seed", &seed.to_string()]);
     let options = options.map_err(|error| CliError::Usage(error.to_string()))?;
     let screen = super::ScreenArgs {
         replay: Some(Arc::clone(&run.recording)),

@@ -17,7 +17,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 pub(super) use self::line::{print_line, terminal_columns};
-pub(super) use self::story::StoryArg;
 use self::teller::Teller;
 use super::progress::ProgressLine;
 use super::report::{Report, hash_text};
@@ -36,7 +35,7 @@ use raft_play_files::possible;
 use raft_play_labs::__private::programs::check_starts;
 use raft_simulator::__private::history_in;
 
-pub(super) const EXAMPLES: &str = "\
+pub(crate) const EXAMPLES: &str = "\
 Examples:
   raft-play run --for 5s
   raft-play run figure-7 --for 2s --story
@@ -116,17 +115,26 @@ pub struct RunArgs {
     pub expect: Expectation,
 }
 
+// A new option of `run` is a field here. Callers that can't name it get its `Default`.
+// A doc comment would replace the description of the subcommand.
+#[derive(Clone, Debug, Default, clap::Args)]
+pub(crate) struct AddedRunArgs {
+    /// Print the Story instead of each event: who leads, and what becomes of each write
+    #[arg(long, conflicts_with = "all")]
+    story: bool,
+}
+
 /// Number of events between two outputs. Limits the memory that long runs need.
 const EVENTS_AT_ONCE: u32 = 1024;
 
 /// Runs a cluster and prints the output. The exit code depends on the expected result.
 pub(super) fn run<M: Inspect + Default>(
     args: &RunArgs,
-    story: StoryArg,
+    added: &AddedRunArgs,
     out: &mut impl Write,
     complaints: &mut impl Write,
 ) -> Result<ExitCode, CliError> {
-    if story.is_on && args.format == Format::Json {
+    if added.story && args.format == Format::Json {
         return Err(CliError::Usage(
             "--story prints text. Leave out --format json".to_owned(),
         ));
@@ -135,7 +143,7 @@ pub(super) fn run<M: Inspect + Default>(
     if let Some(path) = args.save_to_load.as_deref().map(Path::new)
         && crate::recording::is_recording(path)
     {
-        return recorded::run(path, args, story, out);
+        return recorded::run(path, args, added, out);
     }
     let script = script_of(args, complaints)?;
     let shelf = start::shelf(args.save_limit);
@@ -176,7 +184,7 @@ pub(super) fn run<M: Inspect + Default>(
     });
     let mut run = Run {
         world,
-        teller: Teller::new(args, story, narrator, diagram, out),
+        teller: Teller::new(args, added, narrator, diagram, out),
         scripted: then.clone().into(),
         early: 0,
         done: Vec::new(),

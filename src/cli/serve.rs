@@ -21,7 +21,7 @@ use crate::serve::{
 use crate::system::signals::{self, Signal};
 use crate::types::NodeId;
 
-pub(super) const EXAMPLES: &str = "\
+pub(crate) const EXAMPLES: &str = "\
 Examples:
   raft-play serve --demo 3                    three servers to try with curl
 

@@ -20,7 +20,7 @@ use raft_play_screen::cluster::observed::{LiveCluster as _, ObservedWorld};
 use raft_play_screen::hosts::event_loop::ScreenError;
 use raft_play_screen::hosts::terminal;
 
-pub(super) const EXAMPLES: &str = "\
+pub(crate) const EXAMPLES: &str = "\
 Examples:
   raft-play serve --demo 3                       three servers, in another terminal
   raft-play watch 127.0.0.1:8101                 show them

@@ -17,7 +17,7 @@ use crate::error::CliError;
 use crate::http_server;
 use crate::network::own_address;
 
-pub(super) const EXAMPLES: &str = "\
+pub(crate) const EXAMPLES: &str = "\
 Examples:
   raft-play web                              only this computer can open the page
   raft-play web --listen                     everybody in this network can, for example in a lecture hall

@@ -21,7 +21,7 @@ Examples:
 
 /// Options of a story.
 #[derive(Clone, Debug, Args)]
-pub(super) struct WithoutArgs {
+pub(crate) struct WithoutArgs {
     /// The rule to break [default: list all rules]
     #[arg(value_parser = any_rule_named)]
     rule: Option<AnyRule>,

@@ -13,6 +13,7 @@ use raft_play::bench::{
 #[cfg(all(feature = "cli", feature = "web"))]
 use raft_play::cli::WebArgs as _;
 #[cfg(feature = "cli")]
+#[expect(deprecated, reason = "`Cli`, `Task` and `perform` keep their paths")]
 use raft_play::cli::{
     BenchArgs as _, CheckHistoryArgs as _, Cli as _, CliError as _, ClientKind as _, Expectation as _,
     ExperimentArgs as _, Format as _, FuzzArgs as _, GradeArgs as _, GradeFormat as _, HistoryFormat as _,

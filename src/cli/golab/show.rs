@@ -24,7 +24,7 @@ use crate::types::NodeId;
 use raft_play_labs::__private::replay::{Logs, parse_all};
 
 #[derive(Clone, Debug, Args)]
-pub(in crate::cli) struct ShowArgs {
+pub(crate) struct ShowArgs {
     /// The folder of your lab
     pub(super) folder: PathBuf,
     /// The test

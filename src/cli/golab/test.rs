@@ -26,7 +26,7 @@ use crate::golab::{GoLabError, Lab};
 use crate::words::counted;
 
 #[derive(Clone, Debug, clap::Args)]
-pub(in crate::cli) struct TestArgs {
+pub(crate) struct TestArgs {
     /// The folder of your lab, or that of a later lab's package
     pub(super) folder: PathBuf,
     /// Only the tests that match, as for `go test -run`

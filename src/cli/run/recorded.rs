@@ -4,7 +4,8 @@ use std::io::Write;
 use std::path::Path;
 use std::process::ExitCode;
 
-use super::story::{StoryArg, StoryPrinter};
+use super::AddedRunArgs;
+use super::story::StoryPrinter;
 use super::{print_line, terminal_columns};
 use crate::cli::values::Expectation;
 use crate::cli::{Format, RunArgs};
@@ -18,7 +19,7 @@ use raft_play_screen::cluster::session::Playable as _;
 pub(super) fn run(
     path: &Path,
     args: &RunArgs,
-    story: StoryArg,
+    added: &AddedRunArgs,
     out: &mut impl Write,
 ) -> Result<ExitCode, CliError> {
     if args.format == Format::Json || args.lamport.is_some() || args.save.is_some() || args.commands.is_some()
@@ -35,7 +36,7 @@ pub(super) fn run(
     };
     let mut world = ObservedWorld::recorded(recording::read(path).map_err(wrong)?);
     let columns = terminal_columns();
-    let mut story = story.is_on.then(StoryPrinter::new);
+    let mut story = added.story.then(StoryPrinter::new);
     while world.step() || world.is_halted() {
         let told = raft_play_screen::__private::drain_told(&mut world);
         if let Some(story) = &mut story {

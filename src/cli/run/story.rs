@@ -6,14 +6,6 @@ use raft_simulator::__private::story::{Rows, Told};
 
 use super::line::{print_text, terminal_columns};
 
-// A doc comment would replace the description of the subcommand.
-#[derive(Clone, Copy, Debug, Default, clap::Args)]
-pub(in crate::cli) struct StoryArg {
-    /// Print the Story instead of each event: who leads, and what becomes of each write
-    #[arg(long = "story", conflicts_with = "all")]
-    pub(super) is_on: bool,
-}
-
 /// The rows that are not printed yet.
 pub(super) struct StoryPrinter {
     rows: Box<Rows>,

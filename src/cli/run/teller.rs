@@ -5,8 +5,9 @@ use std::io::{self, Write};
 use raft_simulator::__private::story::note_in_diagram;
 use raft_simulator::__private::{credit_to_script, request_ids, tell_with_meanings};
 
+use super::AddedRunArgs;
 use super::line::{print_line, terminal_columns};
-use super::story::{StoryArg, StoryPrinter};
+use super::story::StoryPrinter;
 use crate::cli::{Format, RunArgs};
 use crate::machine::Inspect;
 use crate::playground::World;
@@ -32,14 +33,14 @@ enum Printer {
 impl<'a, O: Write> Teller<'a, O> {
     pub(super) fn new(
         args: &RunArgs,
-        story: StoryArg,
+        added: &AddedRunArgs,
         narrator: Narrator,
         diagram: Option<Spacetime>,
         out: &'a mut O,
     ) -> Self {
         let least = if args.all { Weight::Routine } else { Weight::Step };
         let printer = match args.format {
-            Format::Text if story.is_on => Printer::Story(StoryPrinter::new()),
+            Format::Text if added.story => Printer::Story(StoryPrinter::new()),
             Format::Text => Printer::Lines(Box::new(narrator.clone()), least),
             Format::Json => Printer::Nothing,
         };

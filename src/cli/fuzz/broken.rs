@@ -1,0 +1,35 @@
+//! The values of `fuzz --break`.
+
+use clap::{ArgMatches, Args, Command, FromArgMatches};
+use raft_play_files::__private::{AnyRule, any_rule_named};
+
+/// The rules to break. `FuzzArgs::rules` declares the option, but its type can't name a part of a rule. So
+/// this reads the same words again.
+#[derive(Clone, Debug)]
+pub(crate) struct BrokenRules(pub(crate) Vec<AnyRule>);
+
+impl Args for BrokenRules {
+    fn augment_args(command: Command) -> Command {
+        command
+    }
+
+    fn augment_args_for_update(command: Command) -> Command {
+        command
+    }
+}
+
+impl FromArgMatches for BrokenRules {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        // The parser has refused all other names.
+        let names = matches.get_raw("rules").into_iter().flatten();
+        let rules = names.filter_map(|name| any_rule_named(name.to_str()?).ok());
+        Ok(Self(rules.collect()))
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        if matches.contains_id("rules") {
+            *self = Self::from_arg_matches(matches)?;
+        }
+        Ok(())
+    }
+}

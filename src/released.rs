@@ -1,0 +1,8 @@
+//! Forms that earlier releases have promised. They only convert and forward, and the program does not use
+//! them. Each is exported under its old path.
+
+#[cfg(feature = "cli")]
+pub(crate) mod cli;
+pub(crate) mod renamed;
+#[cfg(feature = "screen")]
+pub mod ui;
