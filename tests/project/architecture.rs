@@ -3,10 +3,12 @@
 //! Crates can only use their dependencies, so this test covers what is inside a crate. Test modules
 //! are skipped. `clippy.toml` forbids more, but it can't distinguish modules.
 
+mod released;
 mod source;
 
 use std::path::Path;
 
+use released::RELEASED;
 use source::{Source, sources_under};
 
 /// A crate, and the rules for its modules.
@@ -281,8 +283,8 @@ const CRATES: &[Crate] = &[
         top: None,
     },
     Crate {
-        folder: "",
-        never: &[],
+        folder: "crates/labs",
+        never: SCREENS,
         layers: &[
             Layer {
                 module: "output",
@@ -296,7 +298,7 @@ const CRATES: &[Crate] = &[
             },
             Layer {
                 module: "golab",
-                may_use: &["types", "check", "playground", "system"],
+                may_use: &["types", "check", "playground", "save", "system", "included"],
                 never: SCREENS,
             },
             Layer {
@@ -329,22 +331,36 @@ const CRATES: &[Crate] = &[
                 ],
                 never: SCREENS,
             },
+        ],
+        top: Some(&["__private", "lib"]),
+    },
+    Crate {
+        folder: "crates/grading",
+        never: SCREENS,
+        layers: &[Layer {
+            module: "grade",
+            may_use: &["digest", "homework", "save", "playground"],
+            never: SCREENS,
+        }],
+        top: Some(&["__private", "lib"]),
+    },
+    Crate {
+        folder: "crates/service",
+        never: SCREENS,
+        layers: &[
             Layer {
-                module: "bench",
-                may_use: &[
-                    "types",
-                    "consensus",
-                    "storage",
-                    "machine",
-                    "node",
-                    "server",
-                    "playground",
-                ],
+                module: "network",
+                may_use: &[],
                 never: SCREENS,
             },
             Layer {
                 module: "http_server",
                 may_use: &["system"],
+                never: SCREENS,
+            },
+            Layer {
+                module: "http_client",
+                may_use: &["recording"],
                 never: SCREENS,
             },
             Layer {
@@ -356,6 +372,41 @@ const CRATES: &[Crate] = &[
                     "machine",
                     "server",
                     "recording",
+                ],
+                never: SCREENS,
+            },
+            Layer {
+                module: "serve",
+                may_use: &[
+                    "http_client",
+                    "http_server",
+                    "network",
+                    "save",
+                    "server",
+                    "service",
+                    "storage",
+                    "types",
+                    "system",
+                ],
+                never: SCREENS,
+            },
+        ],
+        top: Some(&["__private", "lib"]),
+    },
+    Crate {
+        folder: "",
+        never: &[],
+        layers: &[
+            Layer {
+                module: "bench",
+                may_use: &[
+                    "types",
+                    "consensus",
+                    "storage",
+                    "machine",
+                    "node",
+                    "server",
+                    "playground",
                 ],
                 never: SCREENS,
             },
@@ -385,37 +436,6 @@ const CRATES: &[Crate] = &[
                 never: SCREENS,
             },
             Layer {
-                module: "network",
-                may_use: &[],
-                never: SCREENS,
-            },
-            Layer {
-                module: "http_client",
-                may_use: &["recording"],
-                never: SCREENS,
-            },
-            Layer {
-                module: "grade",
-                may_use: &["digest", "error", "homework", "save", "words"],
-                never: SCREENS,
-            },
-            Layer {
-                module: "serve",
-                may_use: &[
-                    "error",
-                    "http_client",
-                    "http_server",
-                    "network",
-                    "save",
-                    "server",
-                    "service",
-                    "storage",
-                    "types",
-                    "words",
-                ],
-                never: SCREENS,
-            },
-            Layer {
                 module: "watch",
                 may_use: &[
                     "error",
@@ -432,7 +452,7 @@ const CRATES: &[Crate] = &[
                 never: SCREENS,
             },
         ],
-        top: Some(&["lib", "main", "renamed", "ui", "cli", "error"]),
+        top: Some(&["lib", "main", "released", "cli", "error"]),
     },
 ];
 
@@ -478,6 +498,29 @@ fn every_crate_has_its_row() {
     assert_none(&unknown);
 }
 
+/// Without the screen, they compile beside it. Cargo itself refuses a way through another crate, because
+/// the screen depends on all of those.
+#[test]
+fn side_products_depend_neither_on_the_screen_nor_on_the_program() {
+    let mut findings = Vec::new();
+    for name in ["labs", "grading", "service"] {
+        let file = format!("crates/{name}/Cargo.toml");
+        let manifest = std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(&file));
+        let manifest = manifest.expect("the manifest can be read");
+
+        let keys: Vec<&str> = manifest
+            .lines()
+            .filter_map(|line| line.split([' ', '.']).next())
+            .collect();
+        assert!(keys.contains(&"raft-play-files"), "{file} has another form");
+        let forbidden = keys
+            .iter()
+            .filter(|key| ["raft-play", "raft-play-screen"].contains(key));
+        findings.extend(forbidden.map(|key| format!("{file} depends on {key}")));
+    }
+    assert_none(&findings);
+}
+
 #[test]
 fn modules_use_only_what_stands_below_them() {
     let mut findings = Vec::new();
@@ -490,7 +533,7 @@ fn modules_use_only_what_stands_below_them() {
             for used in source
                 .used_modules()
                 .into_iter()
-                .filter(|used| used[0] != "renamed")
+                .filter(|used| !RELEASED.contains(&used[0].as_str()))
             {
                 // The root of a crate exports the modules of a folder under their own names.
                 let is_own =
@@ -528,7 +571,7 @@ fn no_import_of_the_screen_points_upwards() {
         let name = screen.name(&source);
         let Some(own) = place(&source.module()) else {
             assert!(
-                ["__private", "lib", "testing"].contains(&&*source.module()),
+                ["__private", "lib", "released", "testing"].contains(&&*source.module()),
                 "{name} is in no folder"
             );
             continue;

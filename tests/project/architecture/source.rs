@@ -53,6 +53,11 @@ impl Source {
         }
     }
 
+    /// Returns the identifiers and the punctuation.
+    pub fn words(&self) -> Vec<&str> {
+        self.words.iter().map(String::as_str).collect()
+    }
+
     /// Returns the top-level module that the file belongs to.
     pub fn module(&self) -> String {
         self.module_path().swap_remove(0)
