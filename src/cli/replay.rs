@@ -360,6 +360,10 @@ pub(super) struct Replayed {
     count: u64,
     end: VirtualTime,
     /// See [`Run::fails_at`].
+    #[cfg_attr(
+        not(feature = "tui"),
+        expect(dead_code, reason = "only the screen stops there")
+    )]
     pub(super) fails_at: Option<VirtualTime>,
 }
 
