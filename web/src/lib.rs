@@ -59,7 +59,6 @@ use raft_play_files::save::share::Begun;
 use raft_play_files::save::{BYTES_MAX, SavedRun};
 use raft_play_screen::__private::{blank_desk, cluster_at, take_export, visit};
 use raft_play_screen::app::{App, AppRequest, Start};
-use raft_play_screen::cluster::progress::Watcher;
 use raft_play_screen::cluster::session::Session;
 use raft_play_screen::cluster::simulated::NarratedWorld;
 use raft_play_screen::cluster::story::Step;

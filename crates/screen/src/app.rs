@@ -54,7 +54,7 @@ use crate::describe::request;
 use crate::draw::draw_frame;
 use crate::input::keymap;
 use crate::input::keymap::KeyHint;
-use crate::input::palette::Context;
+use crate::input::palette::Scope;
 use crate::language::remedies;
 use crate::lesson::Step as Note;
 use crate::meaning::Played;
@@ -68,12 +68,12 @@ use crate::state::intent::Intent;
 use crate::state::opening::Opening;
 use crate::state::overlay::Mode;
 use crate::state::prompt::History;
-use crate::state::servers::Servers;
+use crate::state::servers::{ONLY_KEY_VALUE, Servers, needs_key_value};
 use crate::state::view::{Host, Motion, OpenRow, Overlay, Pace, Scene, Tab, View};
 use crate::store::files::Owner;
 pub use crate::store::files::Repeat;
 use crate::store::host::Overwrite;
-use crate::teaching::{drill_plan, latest_plan};
+use crate::teaching::{Names, drill_plan, latest_plan};
 
 /// The application: a cluster, the user's view of it, and the saves.
 pub struct App<W: Playable> {
@@ -411,9 +411,13 @@ impl<W: Playable> App<W> {
     }
 
     fn carry_out(&mut self, action: Action) {
+        if self.played().is_own() && needs_key_value(&action) {
+            return self.complain(ONLY_KEY_VALUE);
+        }
         if !self.view.servers.allow(&action) {
             return self.complain(self.view.servers.refusal());
         }
+
         let actions = self.trail.actions;
         self.note_action(&action);
         if self.trail.actions > actions {
@@ -549,14 +553,21 @@ impl<W: Playable> App<W> {
         self.session.story().played()
     }
 
+    /// Returns the names of the servers.
+    fn names(&self) -> &Names {
+        self.session.story().names()
+    }
+
     fn area(&self) -> Rect {
         Rect::new(0, 0, self.size.width, self.size.height)
     }
 
-    /// Returns the context in which palette commands are parsed.
-    pub(crate) fn context(&self) -> Context<'_> {
+    /// Returns everything that a typed command can refer to.
+    pub(crate) fn scope(&self) -> Scope<'_> {
         let snapshot = self.session.snapshot();
-        Context {
+        Scope {
+            names: self.names(),
+            played: self.played(),
             snapshot,
             selected: self.view.selected(snapshot),
             journey: self.session.journey(),
@@ -567,7 +578,7 @@ impl<W: Playable> App<W> {
 
     /// Returns all keys of the main screen.
     pub fn keys(&self) -> Vec<KeyHint> {
-        keymap::help_for(self.view.servers)
+        keymap::help_in(self.view.servers, self.played())
     }
 
     /// Starts the journal of events and messages to the user, see
@@ -594,7 +605,7 @@ impl<W: Playable> App<W> {
 
     /// Runs the palette command that a key is bound to.
     fn run_words(&mut self, line: &str) {
-        match crate::input::palette::intent(line, &self.context()) {
+        match crate::input::palette::intent(line, &self.scope()) {
             Ok(Intent::Released(action)) => self.carry_out(action),
             Ok(Intent::Each(commands)) => self.do_each(commands),
             Ok(Intent::EndFaults) => {

@@ -11,4 +11,5 @@ pub(crate) mod library;
 #[cfg(feature = "terminal")]
 mod observed;
 pub(crate) mod owner;
+pub(crate) mod palette;
 pub(crate) mod pictures;

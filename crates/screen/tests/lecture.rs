@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::time::Duration;
 
-use raft_play_files::lecture::{Lecture, SpeakerNotes, shipped_names};
+use raft_play_files::lecture::{SpeakerNotes, shipped_names};
 use raft_play_files::lesson::{Condition, Watch};
 use raft_play_files::save::{self, Save};
 use raft_play_screen::__private::blank_desk;

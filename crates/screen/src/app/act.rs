@@ -3,6 +3,7 @@
 use super::App;
 use crate::cluster::session::Playable;
 use crate::describe::situation::can_elect;
+use crate::meaning::error_with_names;
 use crate::playground::{Command, CommandError, Condition, Load, NodeView};
 use crate::state::action::Verb;
 use crate::types::NodeId;
@@ -22,7 +23,7 @@ impl<W: Playable> App<W> {
         let is_done = done.is_ok();
         match done {
             Ok(()) => self.tell_of_branch(),
-            Err(error) => self.complain(error.to_string()),
+            Err(error) => self.complain(error_with_names(&error, self.names())),
         }
         self.session.pass_side_effect();
         self.view.violation = self.session.violation();
@@ -106,19 +107,22 @@ impl<W: Playable> App<W> {
             return false;
         }
 
-        let snapshot = self.session.snapshot();
+        let (snapshot, names) = (self.session.snapshot(), self.names());
         let selected = self.view.selected(snapshot);
         let goal = to.or(self.view.proposal_goal(snapshot));
         let told = goal
             .and_then(|id| snapshot.node(id))
             .filter(|node| Some(node.id) != selected);
-        let told = told.map(|node| format!("{command} is sent to {}, term {}", node.id, node.term));
+        let told = told.map(|node| format!("{command} is sent to {}, term {}", names.of(node.id), node.term));
         // The user may not know that there is another leader by now.
         let newest = snapshot.leaders().first().map(|leader| leader.id);
         let told = match (goal, newest) {
-            (Some(old), Some(new)) if to.is_none() && old != new => Some(format!(
-                "{old} gets {command}, but {new} leads now. Select {new} to write there"
-            )),
+            (Some(old), Some(new)) if to.is_none() && old != new => {
+                let (old, new) = (names.of(old), names.of(new));
+                Some(format!(
+                    "{old} gets {command}, but {new} leads now. Select {new} to write there"
+                ))
+            }
             _ => told,
         };
         let command = Command::Propose {
@@ -147,7 +151,7 @@ impl<W: Playable> App<W> {
                 false
             }
             Err(error) => {
-                self.complain(error.to_string());
+                self.complain(error_with_names(&error, self.names()));
                 false
             }
         }

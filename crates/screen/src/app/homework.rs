@@ -109,7 +109,7 @@ impl<W: Playable> App<W> {
                 choices.collect()
             };
         } else if let Ok(Action::Answer(question, text)) =
-            palette::parse(palette.input.value(), &self.context())
+            palette::action_in(palette.input.value(), &self.scope())
             && let Some(remark) = self.remark_on(question, &text)
             && let Some(row) = palette.candidates.first_mut()
         {
@@ -122,7 +122,7 @@ impl<W: Playable> App<W> {
         match self.asked(number) {
             Some(asked) => {
                 let (line, question) = (format!("answer {number} {}", asked.answer), asked.text.clone());
-                let mut palette = palette::open(&line, &self.context());
+                let mut palette = palette::begun_with(&line, &self.scope());
                 self.remark_in(&mut palette);
                 self.view.overlay = Some(Overlay::Palette(palette));
                 self.trail.is_answering = true;

@@ -67,7 +67,7 @@ impl<W: Playable> App<W> {
         };
         let snapshot = self.session.snapshot();
         if from == to {
-            return self.complain(format!("{from} has no link to itself"));
+            return self.complain(format!("{} has no link to itself", self.names().of(from)));
         }
         let changed = |change: fn(LinkSettings) -> LinkSettings| {
             Ok(Command::Link {

@@ -80,7 +80,7 @@ impl<W: Playable> App<W> {
         }
         let selected = self.view.selected(self.session.snapshot());
         let overlay = match question {
-            Question::Palette(prefix) => Some(Overlay::Palette(palette::open(prefix, &self.context()))),
+            Question::Palette(prefix) => Some(Overlay::Palette(palette::begun_with(prefix, &self.scope()))),
             Question::Propose => Some(Overlay::Propose(Input::default())),
             Question::Filter => {
                 let text = self.session.story().filter().map_or("", Filter::text);
@@ -261,11 +261,11 @@ impl<W: Playable> App<W> {
                 {
                     return;
                 }
-                self.with_palette(palette::refresh);
+                self.with_palette(palette::list_candidates);
             }
             (Overlay::Palette(palette), Touch::Type(typed)) => {
                 typed.into_line(&mut palette.input);
-                self.with_palette(palette::refresh);
+                self.with_palette(palette::list_candidates);
             }
             (Overlay::Palette(palette), Touch::Row(row)) if row < palette.candidates.len() => {
                 let before = palette.selected.replace(row);
@@ -363,26 +363,18 @@ impl<W: Playable> App<W> {
     }
 
     pub(super) fn complete(&mut self) {
-        self.with_palette(palette::complete);
+        self.with_palette(palette::fill_in);
     }
 
-    /// Changes the palette. It is taken out of the view meanwhile, because `work` needs the context
+    /// Changes the palette. It is taken out of the view meanwhile, because `work` needs the scope
     /// of the view.
     fn with_palette<T>(
         &mut self,
-        work: impl FnOnce(&mut crate::state::view::Palette, &palette::Context<'_>) -> T,
+        work: impl FnOnce(&mut crate::state::view::Palette, &palette::Scope<'_>) -> T,
     ) -> Option<T> {
         match self.view.overlay.take() {
             Some(Overlay::Palette(mut palette)) => {
-                // The parser knows only the usual names. The line stays as it was typed, unless `work` completes it.
-                let line = palette::with_usual_names(palette.input.value(), self.session.story().names());
-                let typed = (line != palette.input.value())
-                    .then(|| std::mem::replace(&mut palette.input, line.as_str().into()));
-                let done = work(&mut palette, &self.context());
-                if let Some(typed) = typed.filter(|_| palette.input.value() == line) {
-                    palette.input = typed;
-                }
-
+                let done = work(&mut palette, &self.scope());
                 self.remark_in(&mut palette);
                 self.view.overlay = Some(Overlay::Palette(palette));
                 Some(done)
@@ -395,7 +387,7 @@ impl<W: Playable> App<W> {
     }
 
     fn enter_palette(&mut self) {
-        let Some(Entered::Run(action)) = self.with_palette(palette::enter) else {
+        let Some(Entered::Run(action)) = self.with_palette(palette::confirm) else {
             return;
         };
         let palette = self.view.overlay.take();

@@ -30,7 +30,7 @@ impl<W: Playable> App<W> {
             .has_impossible_start()
             .then(|| possible::objection(self.session.snapshot()));
         if let Some(reason) = reason.flatten() {
-            self.refute(&reason);
+            self.refute(&self.names().apply(&reason));
         }
     }
 
@@ -63,40 +63,36 @@ impl<W: Playable> App<W> {
 
     /// Says at once whether typed logs are possible.
     pub(super) fn judge(&mut self, state: &State) {
-        // The screen itself puts the names into all texts.
+        // The answer must have the names as the screen shows them, which are not always the typed ones.
         let unnamed = typed::without_names(state.clone());
         let Ok(answer) = possible::ask_of_logs(&unnamed, Question::Occurs, &mut || false) else {
             return;
         };
 
-        let first = NodeId::new(1);
-        let counts_from_0 = self
-            .session
-            .story()
-            .names()
-            .own_name(first)
-            .is_some_and(|name| name.ends_with('0'));
+        let shown = self.names();
+        let first = shown.own_name(NodeId::new(1)).filter(|name| name.ends_with('0'));
         let remarks = typed::remarks_on(state)
             .into_iter()
             .chain(typed::screen_legend(state))
-            .chain(counts_from_0.then(|| format!("The key 1 picks {first}.")));
-        let names: String = remarks.flat_map(|remark| [" ".to_owned(), remark]).collect();
+            .chain(first.map(|first| format!("The key 1 picks {first}.")));
+        let reason = shown.apply(&answer.reason);
+        let remarks: String = remarks.flat_map(|remark| [" ".to_owned(), remark]).collect();
 
         match answer.answer {
             Verdict::Yes => {
                 self.tell_keys(
-                    format!("This state is possible.{names} :possible shows how, and e edits it"),
-                    format!("This state is possible.{names}"),
+                    format!("This state is possible.{remarks} :possible shows how, and e edits it"),
+                    format!("This state is possible.{remarks}"),
                 );
-                self.give_verdict("This state is possible.", names.trim_start());
+                self.give_verdict("This state is possible.", remarks.trim_start());
             }
             Verdict::Never if typed::is_part_of_a_cluster(&unnamed) => {
                 const HEADLINE: &str = "These logs occur only in a larger cluster.";
-                let advice = format!("`/ ?` adds a server.{names}");
+                let advice = format!("`/ ?` adds a server.{remarks}");
                 self.tell(format!("{HEADLINE} {advice}"));
                 self.give_verdict(HEADLINE, &advice);
             }
-            Verdict::Never => self.refute(&format!("{}{names}", answer.reason)),
+            Verdict::Never => self.refute(&format!("{reason}{remarks}")),
             _ => {
                 let text = "A short search found no run that leads to this state, and no reason against one";
                 self.tell(text);
@@ -219,7 +215,8 @@ impl<W: Playable> App<W> {
 
     /// `remark` takes the place of the question.
     fn show_answer(&mut self, question: Question, remark: Option<&str>) {
-        let asked = remark.map_or_else(|| question.sentence(), str::to_owned);
+        let names = self.names().clone();
+        let asked = remark.map_or_else(|| names.apply(&question.sentence()), str::to_owned);
         let shown = self.answer_of(question).and_then(|(answer, can_branch)| {
             self.show_run(&answer, question, can_branch)?;
             Ok(answer)
@@ -232,12 +229,12 @@ impl<W: Playable> App<W> {
             self.arrival = None;
             self.view.overlay = Some(Overlay::Because(Box::new(Because {
                 thing: asked,
-                cause: Cause::Untold(answer.sentence()),
+                cause: Cause::Untold(names.apply(&answer.sentence())),
                 asked_in: None,
             })));
             return;
         }
-        let text = format!("{asked} {}", answer.sentence().replace('\n', " "));
+        let text = format!("{asked} {}", names.apply(&answer.sentence()).replace('\n', " "));
         let button = if answer.run.is_some() {
             " ▶ plays the run."
         } else {
@@ -251,7 +248,8 @@ impl<W: Playable> App<W> {
         self.tell_keys(format!("{text}{key}"), format!("{text}{button}"));
         self.cx().prolong();
         let (verdict, reason) = answer.headline();
-        let headline = format!("{asked} {verdict}");
+        let headline = format!("{asked} {}", names.apply(&verdict));
+        let reason = names.apply(&reason);
         self.give_verdict(headline.trim_end(), &format!("{reason}{button}"));
     }
 
@@ -342,7 +340,7 @@ fn apply(edit: LogEdit, cursor: Option<u64>, server: &mut possible::Server) -> R
             cursor = Some(place as u64).filter(|index| *index > 0);
         }
         (LogEdit::Commit, Some(place)) => server.commit = place as u64 + 1,
-        (_, None) if cursor.is_some() => return Err(format!("{} has no entry here", server.id)),
+        (_, None) if cursor.is_some() => return Err("This log has no entry here".to_owned()),
         (LogEdit::Term(step), None) => server.term = moved(server.term, step),
         (LogEdit::Delete, None) => terms.clear(),
         (LogEdit::Commit, None) => server.commit = 0,

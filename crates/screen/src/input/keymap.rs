@@ -13,9 +13,10 @@ use table::rows;
 pub use user::{UserKeys, UserLine, check_own, install, knows, parse_key, words_and_keys};
 
 use super::key::{self, KeyCode, KeyPress, Modifiers};
+use crate::meaning::Played;
 use crate::state::action::Action;
 pub use crate::state::overlay::Mode;
-use crate::state::servers::Servers;
+use crate::state::servers::{Servers, needs_key_value};
 use crate::state::view::Scene;
 use crate::types::NodeId;
 
@@ -53,8 +54,9 @@ pub struct Binding {
 }
 
 impl Binding {
-    fn works_with(&self, servers: Servers) -> bool {
+    fn works_with(&self, servers: Servers, played: &Played) -> bool {
         match &self.effect {
+            Effect::Does(action) if played.is_own() && needs_key_value(action) => false,
             Effect::Does(action) => servers.allow(action),
             Effect::WithNode(_) => true,
         }
@@ -158,9 +160,18 @@ pub fn help() -> Vec<KeyHint> {
 
 /// Returns the keys of the main screen that work with these servers.
 pub fn help_for(servers: Servers) -> Vec<KeyHint> {
+    help_in(servers, Played::key_value())
+}
+
+/// Returns the keys of the main screen that work with these servers and their state machine.
+pub(crate) fn help_in(servers: Servers, played: &Played) -> Vec<KeyHint> {
     let user = user::installed();
     let main = rows().iter().filter(|row| row.mode == Mode::Main);
-    let main = main.filter(|row| row.bindings.first().is_none_or(|first| first.works_with(servers)));
+    let main = main.filter(|row| {
+        row.bindings
+            .first()
+            .is_none_or(|first| first.works_with(servers, played))
+    });
     let usual = main.map(|row| {
         let (keys, what) = row
             .real
@@ -265,7 +276,7 @@ fn bar_hints(scene: &Scene<'_>) -> Vec<Candidate> {
     let works = |row: &&Row| {
         row.bindings
             .first()
-            .is_none_or(|own| own.works_with(scene.view.servers))
+            .is_none_or(|own| own.works_with(scene.view.servers, scene.story.played()))
     };
     let mut rows: Vec<&Row> = rows()
         .iter()

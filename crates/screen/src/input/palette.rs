@@ -9,23 +9,24 @@ use nucleo_matcher::pattern::{CaseMatching, Normalization, Pattern};
 use nucleo_matcher::{Config, Matcher, Utf32Str};
 use tui_input::Input;
 
-mod context;
-mod names;
+mod scope;
 mod words;
 
-pub use context::Context;
+pub(crate) use scope::Scope;
 
 use super::keymap;
 use crate::cluster::story::Step;
 use crate::language::{command_in, plain, verb_for};
+use crate::meaning::Played;
 use crate::nearest::nearest;
-use crate::played;
+#[expect(deprecated, reason = "released paths stay")]
+pub use crate::released::palette::{Context, complete, enter, open, parse, refresh};
 use crate::state::action::{Action, Question};
 use crate::state::intent::Intent;
 use crate::state::prompt::{LINE_END, SEVERAL_LINES};
 use crate::state::servers::Servers;
 use crate::state::view::{Host, Palette, PaletteRow};
-pub(crate) use names::{can_name_servers, with_usual_names};
+use scope::words_for;
 use words::{NOTE, Word, words};
 
 /// Reads a command. Its name may be an alias or a unique prefix; its arguments are taken as they
@@ -34,21 +35,21 @@ use words::{NOTE, Word, words};
 /// # Errors
 ///
 /// Says what is wrong, and what to type instead.
-pub fn parse(line: &str, context: &Context<'_>) -> Result<Action, String> {
-    intent(line, context).map(|intent| intent.into_action(line))
+pub(crate) fn action_in(line: &str, scope: &Scope<'_>) -> Result<Action, String> {
+    intent(line, scope).map(|intent| intent.into_action(line))
 }
 
-/// Like [`parse`], for the application that executes the command.
-pub(crate) fn intent(line: &str, context: &Context<'_>) -> Result<Intent, String> {
+/// Like [`action_in`], for the application that executes the command.
+pub(crate) fn intent(line: &str, scope: &Scope<'_>) -> Result<Intent, String> {
     let (first, rest) = command_in(line);
-    match find(first) {
-        Ok(word) => read(word, rest.trim(), context),
+    match find(first, scope.played) {
+        Ok(word) => read(word, rest.trim(), scope),
         // Some names belong to a key only.
         Err(error) => keymap::action_for(line.trim()).map(Intent::Released).ok_or(error),
     }
 }
 
-fn read(word: &Word, rest: &str, context: &Context<'_>) -> Result<Intent, String> {
+fn read(word: &Word, rest: &str, scope: &Scope<'_>) -> Result<Intent, String> {
     let lines = match word.name {
         "logs" => rest.replace(LINE_END, "\n"),
         "answer" | NOTE => rest.replace(LINE_END, " "),
@@ -56,7 +57,7 @@ fn read(word: &Word, rest: &str, context: &Context<'_>) -> Result<Intent, String
         _ => rest.to_owned(),
     };
 
-    let intent = word.parse(&lines, context);
+    let intent = word.parse(&lines, scope);
     // A key may do what the bare name alone does not say: `c` crashes the selected server.
     intent.or_else(|error| match keymap::action_for(&joined(word.name, rest)) {
         Some(action) => Ok(Intent::Released(action)),
@@ -67,36 +68,39 @@ fn read(word: &Word, rest: &str, context: &Context<'_>) -> Result<Intent, String
 
 /// True if a line begins with the name or an alias of a command.
 pub fn knows(line: &str) -> bool {
-    word(command_in(line).0).is_some()
+    word(command_in(line).0, Played::key_value()).is_some()
 }
 
 /// Returns a line with the main name of its command in place of an alias.
 pub(crate) fn with_main_name(line: &str) -> String {
     let (name, rest) = split(line.trim());
-    joined(word(name).map_or(name, |word| word.name), rest)
+    joined(
+        word(name, Played::key_value()).map_or(name, |word| word.name),
+        rest,
+    )
 }
 
 /// Returns a palette with this text typed already.
-pub fn open(prefix: &str, context: &Context<'_>) -> Palette {
+pub(crate) fn begun_with(prefix: &str, scope: &Scope<'_>) -> Palette {
     let mut palette = Palette {
         input: Input::new(prefix.to_owned()),
         ..Palette::default()
     };
-    refresh(&mut palette, context);
+    list_candidates(&mut palette, scope);
     palette
 }
 
 /// Finds the candidates for the typed line. Nothing is selected afterwards.
-pub fn refresh(palette: &mut Palette, context: &Context<'_>) {
+pub(crate) fn list_candidates(palette: &mut Palette, scope: &Scope<'_>) {
     let line = palette.input.value();
     // After a space the user wants to see what can follow.
-    let exact = match resolve(line, context) {
+    let exact = match resolve(line, scope) {
         Typed::Runs(row, _) | Typed::Incomplete(row) if !line.ends_with(char::is_whitespace) => Some(row),
         Typed::Runs(..) | Typed::Incomplete(_) | Typed::Wrong(_) => None,
     };
     palette.is_exact = exact.is_some();
     palette.candidates = exact.into_iter().collect();
-    for row in candidates(line, context) {
+    for row in candidates(line, scope) {
         if palette.candidates.iter().all(|other| other.words != row.words) {
             palette.candidates.push(row);
         }
@@ -121,10 +125,10 @@ pub fn select(palette: &mut Palette, step: Step) -> bool {
 }
 
 /// Puts the highlighted candidate, or else the first, into the line, up to its first placeholder.
-pub fn complete(palette: &mut Palette, context: &Context<'_>) {
+pub(crate) fn fill_in(palette: &mut Palette, scope: &Scope<'_>) {
     if let Some(row) = palette.candidates.get(palette.highlighted().unwrap_or(0)) {
         palette.input = Input::new(fixed_part(&row.words).to_owned());
-        refresh(palette, context);
+        list_candidates(palette, scope);
     }
 }
 
@@ -138,23 +142,23 @@ pub enum Entered {
 }
 
 /// Runs the selected candidate, or else the typed line. Never runs a guess.
-pub fn enter(palette: &mut Palette, context: &Context<'_>) -> Entered {
+pub(crate) fn confirm(palette: &mut Palette, scope: &Scope<'_>) -> Entered {
     let selected = palette.selected.and_then(|row| palette.candidates.get(row));
     if let Some(words) = selected.map(|row| row.words.clone()) {
         if fixed_part(&words) != words {
-            complete(palette, context);
+            fill_in(palette, scope);
             return Entered::Stay;
         }
-        return match parse(&words, context) {
+        return match action_in(&words, scope) {
             Ok(action) => Entered::Run(action),
             Err(error) => stay(palette, error),
         };
     }
     let typed = palette.input.value().to_owned();
-    match resolve(&typed, context) {
+    match resolve(&typed, scope) {
         // This would only ask once more for what is missing.
         Typed::Runs(_, Action::Ask(Question::Palette(prefix))) if prefix == typed => {
-            let error = find(typed.trim()).map(needs_more);
+            let error = find(typed.trim(), scope.played).map(needs_more);
             stay(palette, error.unwrap_or_else(|error| error))
         }
         Typed::Runs(_, action) => Entered::Run(action),
@@ -163,10 +167,10 @@ pub fn enter(palette: &mut Palette, context: &Context<'_>) -> Entered {
             let fixed = fixed_part(&row.words);
             if typed.trim() != fixed.trim() {
                 palette.input = Input::new(fixed.to_owned());
-                refresh(palette, context);
+                list_candidates(palette, scope);
                 return Entered::Stay;
             }
-            let error = parse(&typed, context).err();
+            let error = action_in(&typed, scope).err();
             stay(palette, error.unwrap_or_default())
         }
     }
@@ -187,19 +191,19 @@ enum Typed {
     Wrong(String),
 }
 
-fn resolve(line: &str, context: &Context<'_>) -> Typed {
+fn resolve(line: &str, scope: &Scope<'_>) -> Typed {
     let (first, rest) = command_in(line);
     let rest = rest.trim();
-    let word = match find(first) {
+    let word = match find(first, scope.played) {
         Ok(word) => word,
         Err(error) => return Typed::Wrong(error),
     };
     if rest.is_empty() {
-        let mut for_selected = words::for_selected(context).into_iter();
+        let mut for_selected = words::for_selected(scope).into_iter();
         let row = for_selected.find(|row| split(&row.words).0 == word.name);
         // A usage text is only shown.
-        let parsed = parse(row.as_ref().map_or(word.name, |row| &row.words), context);
-        let row = row.unwrap_or_else(|| usage(word));
+        let parsed = action_in(row.as_ref().map_or(word.name, |row| &row.words), scope);
+        let row = row.unwrap_or_else(|| usage(word, scope.played));
         return match parsed {
             Ok(action) => Typed::Runs(row, action),
             Err(_) => Typed::Incomplete(row),
@@ -210,20 +214,20 @@ fn resolve(line: &str, context: &Context<'_>) -> Typed {
         let action = intent.into_action(&words);
         Typed::Runs(row(words, word.what.to_owned()), action)
     };
-    let error = match read(word, rest, context) {
+    let error = match read(word, rest, scope) {
         Ok(intent) => return runs(rest, intent),
         Err(error) => error,
     };
     // A number that lacks a digit is a wrong number, not the beginning of another one.
     let is_number = rest.ends_with(|last: char| last.is_ascii_digit());
-    let completions = (word.complete)(context);
+    let completions = (word.complete)(scope);
     let mut begun = completions
         .iter()
         .filter(|(argument, _)| !is_number && argument.starts_with(rest));
     // A story replaces the cluster, so it is opened only if the user has asked for it.
     if let (Some((argument, _)), None) = (begun.next(), begun.next())
         && !argument.ends_with(words::STORY)
-        && let Ok(intent) = read(word, argument, context)
+        && let Ok(intent) = read(word, argument, scope)
     {
         return runs(argument, intent);
     }
@@ -231,47 +235,47 @@ fn resolve(line: &str, context: &Context<'_>) -> Typed {
 }
 
 /// The candidates for a line, best first.
-fn candidates(line: &str, context: &Context<'_>) -> Vec<PaletteRow> {
+fn candidates(line: &str, scope: &Scope<'_>) -> Vec<PaletteRow> {
     let (first, rest) = split(line.trim_start());
     // After a space come the arguments.
     let has_name = line.trim_start().len() > first.len();
-    match find(first) {
+    match find(first, scope.played) {
         Ok(word) if has_name => {
             let needle = if rest.trim().is_empty() {
                 String::new()
             } else {
                 joined(word.name, rest.trim())
             };
-            ranked(&needle, completions(word, context))
+            ranked(&needle, completions(word, scope))
         }
-        Err(_) if first.is_empty() && context.servers == Servers::Simulated => words::common(context),
-        Ok(_) | Err(_) => ranked(line.trim(), everything(context)),
+        Err(_) if first.is_empty() && scope.servers == Servers::Simulated => words::common(scope),
+        Ok(_) | Err(_) => ranked(line.trim(), everything(scope)),
     }
 }
 
-fn everything(context: &Context<'_>) -> Vec<PaletteRow> {
-    if context.servers != Servers::Simulated {
-        return words::for_real_servers(context.servers);
+fn everything(scope: &Scope<'_>) -> Vec<PaletteRow> {
+    if scope.servers != Servers::Simulated {
+        return words::for_real_servers(scope.servers);
     }
-    let mut rows = words::for_selected(context);
-    let offered = words().filter(|word| context.host == Host::Terminal || word.name != "quit");
-    rows.extend(offered.map(usage));
+    let mut rows = words::for_selected(scope);
+    let offered = words_for(scope.played).filter(|word| scope.host == Host::Terminal || word.name != "quit");
+    rows.extend(offered.map(|word| usage(word, scope.played)));
     rows
 }
 
-fn completions(word: &Word, context: &Context<'_>) -> Vec<PaletteRow> {
-    let mut rows: Vec<_> = (word.complete)(context)
+fn completions(word: &Word, scope: &Scope<'_>) -> Vec<PaletteRow> {
+    let mut rows: Vec<_> = (word.complete)(scope)
         .into_iter()
         .map(|(argument, what)| row(format!("{} {argument}", word.name), what))
         .collect();
-    rows.push(usage(word));
+    rows.push(usage(word, scope.played));
     rows
 }
 
-fn usage(word: &Word) -> PaletteRow {
+fn usage(word: &Word, played: &Played) -> PaletteRow {
     // The usual examples are commands of the key-value store.
     let what = match word.name {
-        _ if !played().is_own() => word.what,
+        _ if !played.is_own() => word.what,
         "propose" => "send a command; a server's number can come first",
         "propose-in" => "send a command in the session with this number",
         "read" => "send a query; a server's number can come first",
@@ -314,7 +318,7 @@ fn ranked(needle: &str, pool: Vec<PaletteRow>) -> Vec<PaletteRow> {
 
 fn best(needle: &str, pool: &[PaletteRow], text: fn(&PaletteRow) -> &str) -> Vec<PaletteRow> {
     let mut matcher = Matcher::new(Config::DEFAULT);
-    let pattern = Pattern::parse(needle, CaseMatching::Ignore, Normalization::Smart);
+    let pattern = Pattern::action_in(needle, CaseMatching::Ignore, Normalization::Smart);
     let mut buffer = Vec::new();
     let mut scored: Vec<_> = pool
         .iter()
@@ -350,34 +354,34 @@ fn joined(name: &str, rest: &str) -> String {
 
 /// Returns the command with this name or alias. Scripts write `CutPower` for `cut-power`, which is
 /// accepted too.
-fn word(name: &str) -> Option<&'static Word> {
+fn word(name: &str, played: &Played) -> Option<&'static Word> {
     let name = plain(name);
-    words().find(|word| word.names().any(|own| plain(own) == name))
+    words_for(played).find(|word| word.names().any(|own| plain(own) == name))
 }
 
 /// Returns the command with this name, alias or unique prefix.
-fn find(name: &str) -> Result<&'static Word, String> {
-    find_or(name, "↓ selects one from the list.")
+fn find(name: &str, played: &Played) -> Result<&'static Word, String> {
+    find_or(name, played, "↓ selects one from the list.")
 }
 
 /// Returns the main name of the command with this name, alias or unique prefix. `advice` ends the error.
 pub(crate) fn main_name(name: &str, advice: &str) -> Result<&'static str, String> {
-    find_or(name, advice).map(|word| word.name)
+    find_or(name, Played::key_value(), advice).map(|word| word.name)
 }
 
-fn find_or(name: &str, advice: &str) -> Result<&'static Word, String> {
+fn find_or(name: &str, played: &Played, advice: &str) -> Result<&'static Word, String> {
     if name.is_empty() {
         return Err("Type a command, or select one with ↓.".to_owned());
     }
-    if let Some(word) = word(name) {
+    if let Some(word) = word(name, played) {
         return Ok(word);
     }
     let prefix = plain(name);
     let begins = |word: &&Word| word.name != NOTE && word.names().any(|own| plain(own).starts_with(&prefix));
-    let found: Vec<&'static Word> = words().filter(begins).collect();
+    let found: Vec<&'static Word> = words_for(played).filter(begins).collect();
     match found[..] {
         [only] => Ok(only),
-        [] => Err(unknown(name, advice)),
+        [] => Err(unknown(name, played, advice)),
         [..] => {
             let names: Vec<&str> = found.iter().map(|word| word.name).collect();
             Err(format!(
@@ -388,9 +392,12 @@ fn find_or(name: &str, advice: &str) -> Result<&'static Word, String> {
     }
 }
 
-fn unknown(name: &str, advice: &str) -> String {
-    let names = words().flat_map(Word::names);
-    match verb_for(name).or_else(|| nearest(name, names)).and_then(word) {
+fn unknown(name: &str, played: &Played, advice: &str) -> String {
+    let names = words_for(played).flat_map(Word::names);
+    match verb_for(name)
+        .or_else(|| nearest(name, names))
+        .and_then(|near| word(near, played))
+    {
         Some(near) => format!("Unknown command `{name}`. Did you mean `{}`?", near.name),
         None => format!("Unknown command `{name}`. {advice}"),
     }
@@ -411,7 +418,7 @@ pub fn reference() -> impl Iterator<Item = (&'static str, Vec<[String; 4]>)> {
             words,
             explanation,
             key,
-        } = usage(word);
+        } = usage(word, Played::key_value());
         [
             words,
             explanation,

@@ -2,7 +2,6 @@
 
 use super::action::{Action, Question};
 use super::view::Tab;
-use crate::played;
 use crate::playground::Command;
 
 /// The servers on the screen.
@@ -28,9 +27,6 @@ enum Need {
 impl Servers {
     /// Returns true if the user can do this with these servers.
     pub fn allow(self, action: &Action) -> bool {
-        if played().is_own() && needs_key_value(action) {
-            return false;
-        }
         match need_of(action) {
             Need::Nothing => true,
             Need::RunningServers => self != Self::Recorded,
@@ -61,7 +57,8 @@ pub(crate) const KEY_VALUE_WORDS: [&str; 12] = [
     "student", "without",
 ];
 
-fn needs_key_value(action: &Action) -> bool {
+/// True for the keys that are left out for a user's own state machine.
+pub(crate) fn needs_key_value(action: &Action) -> bool {
     matches!(action, Action::Grade | Action::Share(_) | Action::Learn(_))
 }
 

@@ -7,8 +7,9 @@ use super::host::Store;
 use crate::cluster::position::PRESENT;
 use crate::cluster::progress::Watcher;
 use crate::draw::notes;
-use crate::input::palette::{self, Context};
+use crate::input::palette::{self, Scope};
 use crate::lessons::{Finding, INCLUDED_NAME, INCLUDED_TEXT, Lesson, Surroundings, Written};
+use crate::meaning::Played;
 use crate::playground::Snapshot;
 use crate::save::SavedRun;
 use crate::save::scalar::neutralised;
@@ -16,6 +17,7 @@ use crate::state::action::Action;
 use crate::state::intent::Intent;
 use crate::state::servers::Servers;
 use crate::state::view::{Host, Selection, View};
+use crate::teaching::Names;
 
 /// The text of an open lesson.
 #[derive(Clone, Debug)]
@@ -65,14 +67,17 @@ impl Surroundings for Screen<'_> {
 
 /// Executes a line of a lesson that is about the view.
 pub(crate) fn change_view(view: &mut View, line: &str, snapshot: &Snapshot) -> Result<(), String> {
-    let context = Context {
+    let scope = Scope {
+        // The reader of lessons has replaced own names already.
+        names: Names::usual(),
+        played: Played::key_value(),
         snapshot,
         selected: None,
         journey: &PRESENT,
         host: Host::Terminal,
         servers: Servers::Simulated,
     };
-    match palette::intent(line, &context)? {
+    match palette::intent(line, &scope)? {
         Intent::Released(Action::ToggleFields) => view.shows_fields = !view.shows_fields,
         Intent::Released(Action::Zoom(pane)) => view.zoom = pane,
         Intent::Released(Action::Pick(id)) => view.selection = Selection::Node(id),

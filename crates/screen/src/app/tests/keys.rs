@@ -148,7 +148,7 @@ fn ten_thousand_random_keys_do_no_harm() {
 #[test]
 fn two_digits_name_a_server_if_it_exists() {
     let mut keyboard = Keyboard::with_leader(20, 1);
-    let selected = |keyboard: &mut Keyboard| keyboard.app.context().selected.unwrap().number();
+    let selected = |keyboard: &mut Keyboard| keyboard.app.scope().selected.unwrap().number();
     assert_eq!(selected(keyboard.press("1 2")), 12);
     assert_eq!(selected(keyboard.press("2 0")), 20);
     assert_eq!(selected(keyboard.press("2 1")), 1, "there is no S21");

@@ -2,7 +2,6 @@
 //! mention.
 
 use super::*;
-use crate::playground::World;
 use crate::save::shipped_names;
 use crate::state::view::Pace;
 

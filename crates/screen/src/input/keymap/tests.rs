@@ -1,7 +1,7 @@
 use std::collections::BTreeSet;
 
 use super::*;
-use crate::input::palette::parse;
+use crate::input::palette::action_in;
 use crate::playground::Command;
 use crate::testing::{Keyboard, key};
 
@@ -49,18 +49,18 @@ fn every_row_does_something_and_every_mode_has_a_way_out() {
 fn every_key_of_the_main_screen_is_reached_by_its_words() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     keyboard.press("1");
-    let context = keyboard.app.context();
+    let context = keyboard.app.scope();
     let mut without = Vec::new();
     for binding in bindings(Mode::Main) {
         match &binding.effect {
             // Space is a toggle, so it corresponds to two commands.
             Effect::Does(Action::ToggleRun) => {
-                assert_eq!(parse("run", &context), Ok(Action::Run));
-                assert_eq!(parse("pause", &context), Ok(Action::Pause));
+                assert_eq!(action_in("run", &context), Ok(Action::Run));
+                assert_eq!(action_in("pause", &context), Ok(Action::Pause));
             }
             Effect::Does(expected) if !binding.words.is_empty() => {
                 assert_eq!(
-                    parse(binding.words, &context).as_ref(),
+                    action_in(binding.words, &context).as_ref(),
                     Ok(expected),
                     "{}",
                     binding.words

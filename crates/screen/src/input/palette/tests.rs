@@ -12,14 +12,14 @@ use crate::state::view::{Pane, ThemeName};
 use crate::testing::Keyboard;
 use crate::types::NodeId;
 
-fn with_context<T>(work: impl FnOnce(&Context<'_>) -> T) -> T {
+fn with_scope<T>(work: impl FnOnce(&Scope<'_>) -> T) -> T {
     let mut keyboard = Keyboard::new(5, 1);
     keyboard.press("3");
-    work(&keyboard.app.context())
+    work(&keyboard.app.scope())
 }
 
 fn parsed(line: &str) -> Result<Action, String> {
-    with_context(|context| parse(line, context))
+    with_scope(|scope| action_in(line, scope))
 }
 
 fn node(number: u64) -> NodeId {
@@ -174,8 +174,8 @@ fn lines_mean_what_they_say() {
         ),
         ("break", Action::Ask(Question::Palette("break "))),
         ("save before-the-crash", Action::save("before-the-crash")),
-        ("open figure-7", Action::open("figure-7")),
-        ("load with spaces", Action::open("with spaces")),
+        ("open figure-7", Action::begun_with("figure-7")),
+        ("load with spaces", Action::begun_with("with spaces")),
         ("script homework.ron", Action::script("homework.ron")),
         ("export picture.svg", Action::export("picture.svg")),
         ("theme light", Action::SetTheme(ThemeName::Light)),
@@ -286,11 +286,11 @@ fn a_link_keeps_its_other_settings_when_loaded_too() {
         ..settings
     };
     let check = |keyboard: &Keyboard| {
-        let context = keyboard.app.context();
+        let scope = keyboard.app.scope();
         let expected = link(Some(1), Some(4), slow(lossy));
-        assert_eq!(parse("latency 1>4 99", &context), Ok(expected));
+        assert_eq!(action_in("latency 1>4 99", &scope), Ok(expected));
         let expected = link(Some(4), Some(1), slow(LinkSettings::default()));
-        assert_eq!(parse("latency 4>1 99", &context), Ok(expected));
+        assert_eq!(action_in("latency 4>1 99", &scope), Ok(expected));
     };
     let mut keyboard = Keyboard::new(5, 1);
     keyboard.type_in(":loss 1>4 30%").press("Enter");
@@ -305,24 +305,24 @@ fn a_link_keeps_its_other_settings_when_loaded_too() {
 }
 
 fn listed(line: &str) -> Vec<String> {
-    let words = |context: &Context<'_>| {
-        let palette = open_with(line, context);
+    let words = |scope: &Scope<'_>| {
+        let palette = open_with(line, scope);
         palette.candidates.into_iter().map(|row| row.words).collect()
     };
-    with_context(words)
+    with_scope(words)
 }
 
-fn open_with(line: &str, context: &Context<'_>) -> Palette {
-    let mut palette = open("", context);
+fn open_with(line: &str, scope: &Scope<'_>) -> Palette {
+    let mut palette = begun_with("", scope);
     palette.input = Input::new(line.to_owned());
-    refresh(&mut palette, context);
+    list_candidates(&mut palette, scope);
     palette
 }
 
 #[test]
 fn the_selected_node_comes_first_and_keys_are_shown() {
-    with_context(|context| {
-        let palette = open("", context);
+    with_scope(|scope| {
+        let palette = begun_with("", scope);
         let first: Vec<_> = palette.candidates[..3]
             .iter()
             .map(|row| (row.words.as_str(), row.key.as_deref()))
@@ -336,7 +336,7 @@ fn the_selected_node_comes_first_and_keys_are_shown() {
             ]
         );
         assert_eq!(palette.candidates.len(), 12);
-        assert_eq!(open("freez", context).candidates[0].words, "freeze 3");
+        assert_eq!(begun_with("freez", scope).candidates[0].words, "freeze 3");
     });
 }
 
@@ -361,8 +361,8 @@ fn what_can_be_run_as_typed_comes_first() {
 
 #[test]
 fn rules_are_listed_with_their_sentences() {
-    with_context(|context| {
-        let palette = open("break ", context);
+    with_scope(|scope| {
+        let palette = begun_with("break ", scope);
         assert_eq!(
             palette.candidates.len(),
             Rule::ALL.len() + crate::teaching::AnyRule::all().count() + 1
@@ -376,35 +376,35 @@ fn rules_are_listed_with_their_sentences() {
 
 #[test]
 fn tab_fills_in_what_is_certain() {
-    with_context(|context| {
-        let mut palette = open_with("parti", context);
-        complete(&mut palette, context);
+    with_scope(|scope| {
+        let mut palette = open_with("parti", scope);
+        fill_in(&mut palette, scope);
         assert_eq!(palette.input.value(), "partition ");
-        let mut palette = open_with("freez", context);
-        complete(&mut palette, context);
+        let mut palette = open_with("freez", scope);
+        fill_in(&mut palette, scope);
         assert_eq!(palette.input.value(), "freeze 3");
     });
 }
 
 #[test]
 fn enter_runs_or_asks_for_what_is_missing() {
-    with_context(|context| {
-        let mut palette = open_with("cra", context);
+    with_scope(|scope| {
+        let mut palette = open_with("cra", scope);
         assert_eq!(
-            enter(&mut palette, context),
+            confirm(&mut palette, scope),
             Entered::Run(Action::Do(Command::Crash(node(3))))
         );
-        let mut palette = open_with("timeo", context);
-        assert_eq!(enter(&mut palette, context), Entered::Stay);
+        let mut palette = open_with("timeo", scope);
+        assert_eq!(confirm(&mut palette, scope), Entered::Stay);
         assert_eq!(palette.input.value(), "election-timeout ");
-        let mut palette = open_with("crash 9", context);
-        assert_eq!(enter(&mut palette, context), Entered::Stay);
+        let mut palette = open_with("crash 9", scope);
+        assert_eq!(confirm(&mut palette, scope), Entered::Stay);
         assert_eq!(
             palette.error.as_deref(),
             Some("There is no S9. The servers are S1 to S5")
         );
-        let mut palette = open_with("zzzz", context);
-        assert_eq!(enter(&mut palette, context), Entered::Stay);
+        let mut palette = open_with("zzzz", scope);
+        assert_eq!(confirm(&mut palette, scope), Entered::Stay);
         assert!(palette.error.is_some());
     });
 }
@@ -413,7 +413,7 @@ fn enter_runs_or_asks_for_what_is_missing() {
 #[test]
 fn no_guess_is_ever_run() {
     let do_it = |command| Entered::Run(Action::Do(command));
-    let runs = |line: &str| with_context(|context| enter(&mut open_with(line, context), context));
+    let runs = |line: &str| with_scope(|scope| confirm(&mut open_with(line, scope), scope));
     let others = [1, 2, 4, 5].map(node).to_vec();
     let table = [
         ("restart 3", do_it(Command::Restart(node(3)))),
@@ -447,9 +447,9 @@ fn no_guess_is_ever_run() {
         "timeout",
     ];
     for line in stay {
-        with_context(|context| {
-            let mut palette = open_with(line, context);
-            assert_eq!(enter(&mut palette, context), Entered::Stay, "{line}");
+        with_scope(|scope| {
+            let mut palette = open_with(line, scope);
+            assert_eq!(confirm(&mut palette, scope), Entered::Stay, "{line}");
             assert!(palette.error.is_some() || palette.input.value() != line, "{line}");
         });
     }
@@ -457,21 +457,21 @@ fn no_guess_is_ever_run() {
 
 #[test]
 fn a_match_runs_once_it_is_selected() {
-    with_context(|context| {
+    with_scope(|scope| {
         let crash = Entered::Run(Action::Do(Command::Crash(node(3))));
-        let mut palette = open_with("dies", context);
+        let mut palette = open_with("dies", scope);
         assert_eq!(palette.highlighted(), None);
         assert!(select(&mut palette, Step::Forward));
-        assert_eq!(enter(&mut palette, context), crash);
-        let mut palette = open_with("dies", context);
-        complete(&mut palette, context);
+        assert_eq!(confirm(&mut palette, scope), crash);
+        let mut palette = open_with("dies", scope);
+        fill_in(&mut palette, scope);
         assert_eq!(
             (palette.input.value(), palette.highlighted()),
             ("crash 3", Some(0))
         );
-        assert_eq!(enter(&mut palette, context), crash);
+        assert_eq!(confirm(&mut palette, scope), crash);
         // The typed command is highlighted but not selected, so ↓ selects the next one.
-        let mut palette = open_with("crash", context);
+        let mut palette = open_with("crash", scope);
         assert!(select(&mut palette, Step::Forward));
         assert_eq!(palette.highlighted(), Some(1));
         assert!(select(&mut palette, Step::Back));
@@ -577,7 +577,7 @@ fn every_word_is_usable_as_its_usage_says() {
         assert!(word.usage.starts_with(word.name), "{}", word.name);
         assert!(word.what.chars().count() <= 52, "{}: {}", word.name, word.what);
         let needs_more = fixed_part(word.usage) != word.usage;
-        let bare = with_context(|context| word.parse("", context));
+        let bare = with_scope(|scope| word.parse("", scope));
         assert!(needs_more || bare.is_ok(), "{}", word.name);
     }
 }
@@ -627,11 +627,11 @@ fn to_forget_every_known_route_is_offered() {
 
 #[test]
 fn every_completion_is_accepted() {
-    with_context(|context| {
+    with_scope(|scope| {
         for word in words() {
-            for (argument, _) in (word.complete)(context) {
+            for (argument, _) in (word.complete)(scope) {
                 let line = format!("{} {argument}", word.name);
-                assert!(parse(&line, context).is_ok(), "{line}");
+                assert!(action_in(&line, scope).is_ok(), "{line}");
             }
         }
     });
@@ -641,21 +641,21 @@ fn every_completion_is_accepted() {
 fn messages_in_flight_are_listed_and_named_by_their_numbers() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     keyboard.press("n");
-    let context = keyboard.app.context();
-    let append = context.snapshot.messages.last().expect("it is on its way").id;
-    let palette = open("drop ", &context);
+    let scope = keyboard.app.scope();
+    let append = scope.snapshot.messages.last().expect("it is on its way").id;
+    let palette = begun_with("drop ", &scope);
     let listed = palette.candidates.iter().map(|row| row.words.as_str());
     let wanted = format!("drop {append} append ");
     let line = listed.clone().find(|words| words.starts_with(&wanted));
     let line = line.unwrap_or_else(|| panic!("{wanted}: {:?}", listed.collect::<Vec<_>>()));
     let drop = Ok(Action::Do(Command::Drop(append)));
-    assert_eq!(parse(line, &context), drop);
-    assert_eq!(parse(&format!("drop {append}"), &context), drop);
-    let error = |line: &str| parse(line, &context).unwrap_err();
+    assert_eq!(action_in(line, &scope), drop);
+    assert_eq!(action_in(&format!("drop {append}"), &scope), drop);
+    let error = |line: &str| action_in(line, &scope).unwrap_err();
     assert!(error(&format!("hold {append} vote S1→S2")).contains("is append"));
     assert_eq!(error("deliver 99999"), "Message 99999 has already arrived");
     assert!(error("hold it").contains("is not the number of a message"));
-    let held = open("release ", &context).candidates;
+    let held = begun_with("release ", &scope).candidates;
     assert!(held.iter().all(|row| !row.words.contains('→')), "nothing is held");
 }
 
@@ -672,7 +672,7 @@ fn a_value_is_proposed_as_people_write_it() {
             to: None,
             command: "x=5".to_owned(),
         };
-        let entered = with_context(|context| enter(&mut open_with(line, context), context));
+        let entered = with_scope(|scope| confirm(&mut open_with(line, scope), scope));
         assert_eq!(entered, Entered::Run(proposal), "{line}");
     }
 }

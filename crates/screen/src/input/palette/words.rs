@@ -11,8 +11,9 @@ mod time;
 pub(super) use self::complete::STORY;
 use self::complete::nothing;
 pub(super) use self::table::{TOPICS, words};
-use super::Context;
+use super::Scope;
 use crate::language::{self, Verb};
+use crate::meaning::Played;
 use crate::playground::{Command, Condition};
 use crate::state::action::Action;
 use crate::state::intent::Intent;
@@ -22,9 +23,9 @@ use crate::state::view::PaletteRow;
 /// The command for a slide. Its beginnings mean `notes`, as they did before it existed.
 pub(super) const NOTE: &str = "note";
 
-type Parse<T> = fn(&str, &Context<'_>) -> Result<T, String>;
+type Parse<T> = fn(&str, &Scope<'_>) -> Result<T, String>;
 type Exception = fn(&str) -> Option<Result<Intent, String>>;
-type Complete = fn(&Context<'_>) -> Vec<(String, String)>;
+type Complete = fn(&Scope<'_>) -> Vec<(String, String)>;
 
 /// Parses the arguments of a command.
 enum Parser {
@@ -90,15 +91,15 @@ impl Word {
     }
 
     /// Parses the arguments.
-    pub(super) fn parse(&self, text: &str, context: &Context<'_>) -> Result<Intent, String> {
+    pub(super) fn parse(&self, text: &str, scope: &Scope<'_>) -> Result<Intent, String> {
         if let Some(intent) = (self.exception)(text) {
             return intent;
         }
 
         match self.parser {
-            Parser::Verb(verb) => verb.parse(text, &context.cluster()).map(intent_of),
-            Parser::Action(parse) => parse(text, context).map(Intent::Released),
-            Parser::Intent(parse) => parse(text, context),
+            Parser::Verb(verb) => verb.parse(text, &scope.cluster()).map(intent_of),
+            Parser::Action(parse) => parse(text, scope).map(Intent::Released),
+            Parser::Intent(parse) => parse(text, scope),
         }
     }
 
@@ -136,14 +137,14 @@ const COMMON: [&str; 11] = [
 ];
 
 /// Returns the commands that most users need. Typing finds all others.
-pub(super) fn common(context: &Context<'_>) -> Vec<PaletteRow> {
+pub(super) fn common(scope: &Scope<'_>) -> Vec<PaletteRow> {
     let rows = COMMON
         .iter()
         .filter_map(|name| words().find(|word| word.name == *name));
-    for_selected(context)
+    for_selected(scope)
         .into_iter()
         .take(1)
-        .chain(rows.map(super::usage))
+        .chain(rows.map(|word| super::usage(word, scope.played)))
         .collect()
 }
 
@@ -189,7 +190,7 @@ pub(super) fn for_real_servers(servers: Servers) -> Vec<PaletteRow> {
     let names = changes.map(|name| (*name, "")).chain(REAL_VIEWS.iter().copied());
     let row = |(name, what): (&str, &str)| {
         let word = words().find(|word| word.name == name)?;
-        let usual = super::usage(word);
+        let usual = super::usage(word, Played::key_value());
         Some(if what.is_empty() {
             usual
         } else {
@@ -203,8 +204,8 @@ pub(super) fn for_real_servers(servers: Servers) -> Vec<PaletteRow> {
 }
 
 /// Returns the commands that are possible for the selected server in its current state.
-pub(super) fn for_selected(context: &Context<'_>) -> Vec<PaletteRow> {
-    let Some(node) = context.selected.and_then(|id| context.snapshot.node(id)) else {
+pub(super) fn for_selected(scope: &Scope<'_>) -> Vec<PaletteRow> {
+    let Some(node) = scope.selected.and_then(|id| scope.snapshot.node(id)) else {
         return Vec::new();
     };
     let verbs: &[&str] = match node.condition {
@@ -215,7 +216,7 @@ pub(super) fn for_selected(context: &Context<'_>) -> Vec<PaletteRow> {
     let row = |verb: &&str| {
         let word = words().find(|word| word.name == *verb)?;
         Some(PaletteRow {
-            words: format!("{verb} {}", node.id.number()),
+            words: format!("{verb} {}", scope.argument(node.id)),
             explanation: word.what.to_owned(),
             key: crate::input::keymap::key_for(if *verb == "thaw" { "restart" } else { verb }),
         })

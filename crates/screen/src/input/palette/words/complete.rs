@@ -1,7 +1,7 @@
 //! Completions for command arguments, with explanations.
 
 use crate::consensus::__private::AnyRule;
-use crate::input::palette::Context;
+use crate::input::palette::Scope;
 use crate::language::LEADER;
 use crate::lecture::{self, Lecture};
 use crate::lessons::INCLUDED_NAME;
@@ -10,11 +10,11 @@ use crate::state::view::Tab;
 use crate::teaching::{all_stories, rule_of};
 use crate::without::Story;
 
-pub(super) fn nothing(_: &Context<'_>) -> Vec<(String, String)> {
+pub(super) fn nothing(_: &Scope<'_>) -> Vec<(String, String)> {
     Vec::new()
 }
 
-pub(super) fn lectures(_: &Context<'_>) -> Vec<(String, String)> {
+pub(super) fn lectures(_: &Scope<'_>) -> Vec<(String, String)> {
     let title =
         |name: &str| Lecture::listed(name).map_or_else(|error| error.to_string(), |found| found.title);
     lecture::shipped_names()
@@ -26,95 +26,109 @@ pub(super) fn lectures(_: &Context<'_>) -> Vec<(String, String)> {
         .collect()
 }
 
-pub(super) fn any_node(context: &Context<'_>) -> Vec<(String, String)> {
+pub(super) fn any_node(scope: &Scope<'_>) -> Vec<(String, String)> {
     let state = |condition| match condition {
         Condition::Up => "up",
         Condition::Frozen => "frozen",
         Condition::Down => "down",
     };
-    let nodes = context.snapshot.nodes.iter().map(|node| {
+    let nodes = scope.snapshot.nodes.iter().map(|node| {
         (
-            node.id.number().to_string(),
-            format!("{}, {}, term {}", node.id, state(node.condition), node.term),
+            scope.argument(node.id),
+            format!(
+                "{}, {}, term {}",
+                scope.names.of(node.id),
+                state(node.condition),
+                node.term
+            ),
         )
     });
-    nodes.chain(leader(context)).collect()
+    nodes.chain(leader(scope)).collect()
 }
 
-fn leader(context: &Context<'_>) -> Option<(String, String)> {
-    let leader = context.snapshot.leaders().first().copied()?;
-    let what = format!("{}, the leader of term {}", leader.id, leader.term);
+fn leader(scope: &Scope<'_>) -> Option<(String, String)> {
+    let leader = scope.snapshot.leaders().first().copied()?;
+    let what = format!(
+        "{}, the leader of term {}",
+        scope.names.of(leader.id),
+        leader.term
+    );
     Some((LEADER.to_owned(), what))
 }
 
 /// Returns the servers that are writing to their disks.
-pub(super) fn writing(context: &Context<'_>) -> Vec<(String, String)> {
-    let nodes = context.snapshot.nodes.iter();
+pub(super) fn writing(scope: &Scope<'_>) -> Vec<(String, String)> {
+    let nodes = scope.snapshot.nodes.iter();
     let writing = nodes.filter(|node| !node.writes.is_empty());
     let row = |node: &NodeView| {
-        let under_way = format!("{} has {} in progress", node.id, node.writes.len());
-        (node.id.number().to_string(), under_way)
+        let under_way = format!(
+            "{} has {} in progress",
+            scope.names.of(node.id),
+            node.writes.len()
+        );
+        (scope.argument(node.id), under_way)
     };
     writing.map(row).collect()
 }
 
 /// Returns all addresses that each server knows.
-pub(super) fn known_routes(context: &Context<'_>) -> Vec<(String, String)> {
-    let nodes = context.snapshot.nodes.iter();
+pub(super) fn known_routes(scope: &Scope<'_>) -> Vec<(String, String)> {
+    let nodes = scope.snapshot.nodes.iter();
     let routes = nodes.flat_map(|node| {
         let known = node.routes.known().iter();
         known.map(|(other, known)| {
             (
-                format!("{} of {}", node.id.number(), other.number()),
-                format!("{} knows {other} at {}", node.id, known.route.address),
+                format!("{} of {}", scope.argument(node.id), scope.argument(*other)),
+                format!(
+                    "{} knows {} at {}",
+                    scope.names.of(node.id),
+                    scope.names.of(*other),
+                    known.route.address
+                ),
             )
         })
     });
     routes.collect()
 }
 
-pub(super) fn followers(context: &Context<'_>) -> Vec<(String, String)> {
-    let leader = context.snapshot.leaders().first().map(|leader| leader.id);
-    let followers = context
-        .snapshot
-        .nodes
-        .iter()
-        .filter(|node| Some(node.id) != leader);
+pub(super) fn followers(scope: &Scope<'_>) -> Vec<(String, String)> {
+    let leader = scope.snapshot.leaders().first().map(|leader| leader.id);
+    let followers = scope.snapshot.nodes.iter().filter(|node| Some(node.id) != leader);
     followers
         .map(|node| {
             (
-                node.id.number().to_string(),
-                format!("{} becomes the leader", node.id),
+                scope.argument(node.id),
+                format!("{} becomes the leader", scope.names.of(node.id)),
             )
         })
         .collect()
 }
 
-pub(super) fn switches(_: &Context<'_>) -> Vec<(String, String)> {
+pub(super) fn switches(_: &Scope<'_>) -> Vec<(String, String)> {
     ["on", "off"]
         .map(|word| (word.to_owned(), format!("switch it {word}")))
         .to_vec()
 }
 
-pub(super) fn motions(_: &Context<'_>) -> Vec<(String, String)> {
+pub(super) fn motions(_: &Scope<'_>) -> Vec<(String, String)> {
     owned(&[
         ("smooth", "messages move along their links"),
         ("reduced", "messages do not move"),
     ])
 }
 
-pub(super) fn workloads(_: &Context<'_>) -> Vec<(String, String)> {
+pub(super) fn workloads(_: &Scope<'_>) -> Vec<(String, String)> {
     owned(&[
         ("5", "5 requests per second for x, y and z, 30 % of them reads"),
         ("5 keys 1", "all of them for x"),
         ("20 keys 10 skew 80", "80 % for x, the rest for ten keys"),
         ("5 reads 90", "mostly reads"),
-        ("5 at 1", "all requests go to S1"),
+        ("5 at 1", "all requests go to server 1"),
         ("off", "no automatic requests"),
     ])
 }
 
-pub(super) fn compactions(_: &Context<'_>) -> Vec<(String, String)> {
+pub(super) fn compactions(_: &Scope<'_>) -> Vec<(String, String)> {
     owned(&[
         ("8", "a snapshot after every 8 entries"),
         ("8 keep 4", "and 4 entries stay behind, for slow followers"),
@@ -126,10 +140,10 @@ pub(super) fn compactions(_: &Context<'_>) -> Vec<(String, String)> {
 /// After a rule in the list of `break`, it opens the story of that rule.
 pub(in crate::input::palette) const STORY: &str = " ?";
 
-pub(super) fn kept_rules(context: &Context<'_>) -> Vec<(String, String)> {
+pub(super) fn kept_rules(scope: &Scope<'_>) -> Vec<(String, String)> {
     let rows = |story: Story| {
         let rule = rule_of(&story);
-        let is_kept = matches!(rule, AnyRule::Whole(rule) if context.snapshot.settings.rules.keeps(rule));
+        let is_kept = matches!(rule, AnyRule::Whole(rule) if scope.snapshot.settings.rules.keeps(rule));
         let breaks = is_kept.then(|| {
             (
                 rule.to_string(),
@@ -144,19 +158,19 @@ pub(super) fn kept_rules(context: &Context<'_>) -> Vec<(String, String)> {
     all_stories().into_iter().flat_map(rows).collect()
 }
 
-pub(super) fn stories(_: &Context<'_>) -> Vec<(String, String)> {
+pub(super) fn stories(_: &Scope<'_>) -> Vec<(String, String)> {
     let row = |story: Story| (rule_of(&story).to_string(), story.harm.words().to_owned());
     all_stories().into_iter().map(row).collect()
 }
 
-pub(super) fn broken_rules(context: &Context<'_>) -> Vec<(String, String)> {
-    let broken = AnyRule::broken_in(context.snapshot.settings.rules);
+pub(super) fn broken_rules(scope: &Scope<'_>) -> Vec<(String, String)> {
+    let broken = AnyRule::broken_in(scope.snapshot.settings.rules);
     broken
         .map(|rule| (rule.to_string(), rule.sentence().to_owned()))
         .collect()
 }
 
-pub(super) fn speeds(_: &Context<'_>) -> Vec<(String, String)> {
+pub(super) fn speeds(_: &Scope<'_>) -> Vec<(String, String)> {
     let what = [
         ("auto", "slower while important messages are on their way"),
         ("1/100", "a hundredth of real time"),
@@ -167,7 +181,7 @@ pub(super) fn speeds(_: &Context<'_>) -> Vec<(String, String)> {
     owned(&what)
 }
 
-pub(super) fn views(_: &Context<'_>) -> Vec<(String, String)> {
+pub(super) fn views(_: &Scope<'_>) -> Vec<(String, String)> {
     owned(&[
         ("cluster", "only the ring"),
         ("story", "only the Story"),
@@ -177,7 +191,7 @@ pub(super) fn views(_: &Context<'_>) -> Vec<(String, String)> {
     ])
 }
 
-pub(super) fn tabs(_: &Context<'_>) -> Vec<(String, String)> {
+pub(super) fn tabs(_: &Scope<'_>) -> Vec<(String, String)> {
     let what = |tab| match tab {
         Tab::Node => "the selected server",
         Tab::Branches => "the branches of this run",
@@ -189,7 +203,7 @@ pub(super) fn tabs(_: &Context<'_>) -> Vec<(String, String)> {
         .collect()
 }
 
-pub(super) fn themes(_: &Context<'_>) -> Vec<(String, String)> {
+pub(super) fn themes(_: &Scope<'_>) -> Vec<(String, String)> {
     owned(&[
         ("dark", "light on dark, safe for colour-blind people"),
         ("light", "dark on light"),
@@ -205,17 +219,15 @@ fn owned(pairs: &[(&str, &str)]) -> Vec<(String, String)> {
         .collect()
 }
 
-pub(super) fn shapes(context: &Context<'_>) -> Vec<(String, String)> {
-    let selected = context
-        .selected
-        .map_or_else(String::new, |id| id.number().to_string());
+pub(super) fn shapes(scope: &Scope<'_>) -> Vec<(String, String)> {
+    let selected = scope.selected.map_or_else(String::new, |id| scope.argument(id));
     let about = |form: &str, what: &str| {
         (
             format!("{form} {selected}").trim_end().to_owned(),
             what.to_owned(),
         )
     };
-    let count = context.snapshot.nodes.len();
+    let count = scope.snapshot.nodes.len();
     let mut shapes = vec![about("one-way", "it receives messages, but can't send any")];
     if count >= 3 {
         shapes.push(about("minority", "it is in a minority, cut off from the rest"));

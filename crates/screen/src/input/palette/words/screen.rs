@@ -2,7 +2,7 @@
 
 use super::form::{one_of, required};
 use crate::cluster::story::Step;
-use crate::input::palette::Context;
+use crate::input::palette::Scope;
 use crate::playground::MessageId;
 use crate::save::seconds;
 use crate::state::action::{Action, Question};
@@ -11,7 +11,7 @@ use crate::state::intent::Intent;
 use crate::state::view::{Motion, Pane, Tab, ThemeName};
 use crate::types::{LogIndex, VirtualTime};
 
-pub(super) fn zoom(text: &str, _: &Context<'_>) -> Result<Action, String> {
+pub(super) fn zoom(text: &str, _: &Scope<'_>) -> Result<Action, String> {
     let choices = [
         ("cluster", Action::Zoom(Some(Pane::Cluster))),
         ("story", Action::Zoom(Some(Pane::Story))),
@@ -24,7 +24,7 @@ pub(super) fn zoom(text: &str, _: &Context<'_>) -> Result<Action, String> {
 
 /// Parses the thing to explain: nothing for the newest line, `3` for a server, `3 5` for an entry,
 /// `vote 3` or `message 12`.
-pub(super) fn why(text: &str, context: &Context<'_>) -> Result<Action, String> {
+pub(super) fn why(text: &str, scope: &Scope<'_>) -> Result<Action, String> {
     let parts: Vec<&str> = text.split_whitespace().collect();
     let thing = match parts[..] {
         [] => return Ok(Action::Why),
@@ -34,10 +34,10 @@ pub(super) fn why(text: &str, context: &Context<'_>) -> Result<Action, String> {
                 .map_err(|_| format!("`{id}` is not the number of a message. Example: why message 12"))?;
             Explainable::Message(MessageId(id))
         }
-        ["vote", node] => Explainable::Vote(context.node(node)?),
-        [node] => Explainable::Node(context.node(node)?),
+        ["vote", node] => Explainable::Vote(scope.node(node)?),
+        [node] => Explainable::Node(scope.node(node)?),
         [node, index] => {
-            let node = context.node(node)?;
+            let node = scope.node(node)?;
             let number = index
                 .parse()
                 .map_err(|_| format!("`{index}` is not a log index. Example: why 3 5"))?;
@@ -54,7 +54,7 @@ pub(super) fn why(text: &str, context: &Context<'_>) -> Result<Action, String> {
     clippy::unnecessary_wraps,
     reason = "every word is read by a function of this form"
 )]
-pub(super) fn filter(text: &str, _: &Context<'_>) -> Result<Action, String> {
+pub(super) fn filter(text: &str, _: &Scope<'_>) -> Result<Action, String> {
     Ok(match text.trim() {
         "" => Action::Ask(Question::Filter),
         "off" => Action::Filter(String::new()),
@@ -63,7 +63,7 @@ pub(super) fn filter(text: &str, _: &Context<'_>) -> Result<Action, String> {
 }
 
 /// Parses the name of a tab. Without an argument, shows the next tab.
-pub(super) fn tab(text: &str, _: &Context<'_>) -> Result<Action, String> {
+pub(super) fn tab(text: &str, _: &Scope<'_>) -> Result<Action, String> {
     if text.trim().is_empty() {
         return Ok(Action::NextTab);
     }
@@ -71,7 +71,7 @@ pub(super) fn tab(text: &str, _: &Context<'_>) -> Result<Action, String> {
     one_of(text, &choices)
 }
 
-pub(super) fn notes(text: &str, _: &Context<'_>) -> Result<Action, String> {
+pub(super) fn notes(text: &str, _: &Scope<'_>) -> Result<Action, String> {
     let choices = [
         ("on", Action::TurnNotes(Step::Forward)),
         ("back", Action::TurnNotes(Step::Back)),
@@ -82,8 +82,8 @@ pub(super) fn notes(text: &str, _: &Context<'_>) -> Result<Action, String> {
 }
 
 /// Parses the text of a slide. `note hide` and the like are short for `notes hide`.
-pub(super) fn note(text: &str, context: &Context<'_>) -> Result<Intent, String> {
-    if let Ok(action) = notes(text, context) {
+pub(super) fn note(text: &str, scope: &Scope<'_>) -> Result<Intent, String> {
+    if let Ok(action) = notes(text, scope) {
         return Ok(Intent::Released(action));
     }
     Ok(Intent::Note(
@@ -94,7 +94,7 @@ pub(super) fn note(text: &str, context: &Context<'_>) -> Result<Intent, String> 
 }
 
 /// Parses the number of a question, followed by the answer.
-pub(super) fn answer(text: &str, _: &Context<'_>) -> Result<Action, String> {
+pub(super) fn answer(text: &str, _: &Scope<'_>) -> Result<Action, String> {
     let (number, answer) = text.split_once(char::is_whitespace).unwrap_or((text, ""));
     let number = number
         .parse()
@@ -114,7 +114,7 @@ fn stretch_of(text: &str) -> Option<(VirtualTime, VirtualTime)> {
 }
 
 /// Parses a time range and the name of a file, in any order, and the word `steps`.
-pub(super) fn record(text: &str, _: &Context<'_>) -> Result<Action, String> {
+pub(super) fn record(text: &str, _: &Scope<'_>) -> Result<Action, String> {
     let mut words: Vec<&str> = text.split_whitespace().collect();
     let steps = words.len() > 2 && words.pop_if(|word| *word == "steps").is_some();
     let place = words.iter().position(|word| stretch_of(word).is_some());
@@ -136,7 +136,7 @@ pub(super) fn record(text: &str, _: &Context<'_>) -> Result<Action, String> {
 }
 
 /// Parses the name of a file, optionally followed by a time range in seconds.
-pub(super) fn lamport(text: &str, _: &Context<'_>) -> Result<Action, String> {
+pub(super) fn lamport(text: &str, _: &Scope<'_>) -> Result<Action, String> {
     let last = text.rsplit_once(char::is_whitespace);
     let (file, stretch) = match last.and_then(|(file, last)| Some((file, stretch_of(last)?))) {
         Some((file, stretch)) => (file.trim(), Some(stretch)),
@@ -154,7 +154,7 @@ pub(super) fn lamport(text: &str, _: &Context<'_>) -> Result<Action, String> {
     Ok(Action::Lamport { file, stretch })
 }
 
-pub(super) fn motion(text: &str, _: &Context<'_>) -> Result<Action, String> {
+pub(super) fn motion(text: &str, _: &Scope<'_>) -> Result<Action, String> {
     let choices = [
         ("smooth", Action::SetMotion(Motion::Smooth)),
         ("reduced", Action::SetMotion(Motion::Reduced)),
@@ -162,7 +162,7 @@ pub(super) fn motion(text: &str, _: &Context<'_>) -> Result<Action, String> {
     one_of(text, &choices)
 }
 
-pub(super) fn theme(text: &str, _: &Context<'_>) -> Result<Action, String> {
+pub(super) fn theme(text: &str, _: &Scope<'_>) -> Result<Action, String> {
     let choices = [
         ("dark", Action::SetTheme(ThemeName::Dark)),
         ("light", Action::SetTheme(ThemeName::Light)),

@@ -12,13 +12,10 @@ mod time;
 use std::sync::LazyLock;
 
 use super::Word;
-use crate::played;
-use crate::state::servers::KEY_VALUE_WORDS;
 
 /// Returns all commands, in the order of the palette.
 pub(in crate::input::palette) fn words() -> impl Iterator<Item = &'static Word> {
-    let is_offered = |word: &&Word| !played().is_own() || !KEY_VALUE_WORDS.contains(&word.name);
-    TOPICS.iter().flat_map(|(_, words)| words).filter(is_offered)
+    TOPICS.iter().flat_map(|(_, words)| words)
 }
 
 pub(in crate::input::palette) static TOPICS: LazyLock<[(&str, Vec<Word>); 8]> = LazyLock::new(|| {

@@ -1,14 +1,14 @@
 //! Parsers for times and branches.
 
 use super::form::required;
-use crate::input::palette::Context;
+use crate::input::palette::Scope;
 use crate::state::action::Action;
 use crate::types::VirtualTime;
 
 /// The latest time that can be entered, in seconds.
 const LONGEST: f64 = 1e9;
 
-pub(super) fn go(text: &str, _: &Context<'_>) -> Result<Action, String> {
+pub(super) fn go(text: &str, _: &Scope<'_>) -> Result<Action, String> {
     let text = required(text)?;
     match text.trim_end_matches('s').trim_end().parse::<f64>() {
         Ok(seconds) if (0.0..=LONGEST).contains(&seconds) => {
@@ -20,35 +20,35 @@ pub(super) fn go(text: &str, _: &Context<'_>) -> Result<Action, String> {
     }
 }
 
-pub(super) fn bookmark(text: &str, _: &Context<'_>) -> Result<Action, String> {
+pub(super) fn bookmark(text: &str, _: &Scope<'_>) -> Result<Action, String> {
     required(text).map(|name| Action::Bookmark(name.to_owned()))
 }
 
-pub(super) fn bookmarks(context: &Context<'_>) -> Vec<(String, String)> {
-    let bookmarks = context.journey.bookmarks.iter();
+pub(super) fn bookmarks(scope: &Scope<'_>) -> Vec<(String, String)> {
+    let bookmarks = scope.journey.bookmarks.iter();
     bookmarks
         .map(|(name, at)| (name.clone(), format!("at {at} s")))
         .collect()
 }
 
-pub(super) fn branch(text: &str, _: &Context<'_>) -> Result<Action, String> {
+pub(super) fn branch(text: &str, _: &Scope<'_>) -> Result<Action, String> {
     required(text).map(|name| Action::Branch(name.to_owned()))
 }
 
-pub(super) fn compare(text: &str, _: &Context<'_>) -> Result<Action, String> {
+pub(super) fn compare(text: &str, _: &Scope<'_>) -> Result<Action, String> {
     required(text).map(|name| Action::Compare(name.to_owned()))
 }
 
 /// Returns all branches except the current one.
-pub(super) fn other_branches(context: &Context<'_>) -> Vec<(String, String)> {
-    let others = context.journey.branches.iter();
+pub(super) fn other_branches(scope: &Scope<'_>) -> Vec<(String, String)> {
+    let others = scope.journey.branches.iter();
     others
-        .filter(|row| row.id != context.journey.branch)
+        .filter(|row| row.id != scope.journey.branch)
         .map(|row| (row.id.to_string(), row.words()))
         .collect()
 }
 
-pub(super) fn branches(context: &Context<'_>) -> Vec<(String, String)> {
-    let branches = context.journey.branches.iter();
+pub(super) fn branches(scope: &Scope<'_>) -> Vec<(String, String)> {
+    let branches = scope.journey.branches.iter();
     branches.map(|row| (row.id.to_string(), row.words())).collect()
 }

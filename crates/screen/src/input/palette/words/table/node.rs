@@ -8,8 +8,8 @@ use crate::state::action::Action;
 
 pub(super) fn words() -> Vec<Word> {
     vec![
-        word("node", "node N", "select a node", |text, context| {
-            context.node(text).map(Action::Pick)
+        word("node", "node N", "select a node", |text, scope| {
+            scope.node(text).map(Action::Pick)
         })
         .or(&["pick", "select"])
         .with(any_node),

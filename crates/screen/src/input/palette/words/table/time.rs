@@ -52,7 +52,7 @@ pub(super) fn words() -> Vec<Word> {
             "until",
             "until CONDITION",
             "let time run until: a leader, entry x=1 committed",
-            |text, _| Wait::until(required(text)?).map(Intent::Wait),
+            |text, scope| Wait::until(required(text)?, &scope.cluster()).map(Intent::Wait),
         ),
         intent("wait", "wait TIME", "let this much time run: 300ms", |text, _| {
             Wait::time(required(text)?).map(Intent::Wait)

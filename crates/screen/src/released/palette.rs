@@ -1,0 +1,75 @@
+//! The palette for a [`Context`], which knows neither the names of servers nor the state machine.
+
+use crate::cluster::position::Journey;
+use crate::input::palette::{self, Entered, Scope};
+use crate::meaning::Played;
+use crate::playground::Snapshot;
+use crate::state::action::Action;
+use crate::state::servers::Servers;
+use crate::state::view::{Host, Palette};
+use crate::teaching::Names;
+use crate::types::NodeId;
+
+/// The context in which commands are parsed.
+#[derive(Clone, Copy, Debug)]
+#[deprecated = "give `Action::Words` to `App::update`"]
+pub struct Context<'a> {
+    /// The state of the cluster.
+    pub snapshot: &'a Snapshot,
+    /// The selected server.
+    pub selected: Option<NodeId>,
+    /// The position in time.
+    pub journey: &'a Journey,
+    /// The program that shows the screen.
+    pub host: Host,
+    /// The servers on the screen.
+    pub servers: Servers,
+}
+
+impl<'a> From<&Context<'a>> for Scope<'a> {
+    fn from(context: &Context<'a>) -> Self {
+        Self {
+            snapshot: context.snapshot,
+            selected: context.selected,
+            journey: context.journey,
+            host: context.host,
+            servers: context.servers,
+            names: Names::usual(),
+            played: Played::key_value(),
+        }
+    }
+}
+
+/// Reads a command. Its name may be an alias or a unique prefix; its arguments are taken as they are.
+///
+/// # Errors
+///
+/// Says what is wrong, and what to type instead.
+#[deprecated = "give `Action::Words` to `App::update`"]
+pub fn parse(line: &str, context: &Context<'_>) -> Result<Action, String> {
+    palette::action_in(line, &context.into())
+}
+
+/// Returns a palette with this text typed already.
+#[deprecated = "give `Action::Ask` to `App::update`"]
+pub fn open(prefix: &str, context: &Context<'_>) -> Palette {
+    palette::begun_with(prefix, &context.into())
+}
+
+/// Finds the candidates for the typed line. Nothing is selected afterwards.
+#[deprecated = "`App::update` does this after each edit"]
+pub fn refresh(palette: &mut Palette, context: &Context<'_>) {
+    palette::list_candidates(palette, &context.into());
+}
+
+/// Puts the highlighted candidate, or else the first, into the line, up to its first placeholder.
+#[deprecated = "give `Action::Complete` to `App::update`"]
+pub fn complete(palette: &mut Palette, context: &Context<'_>) {
+    palette::fill_in(palette, &context.into());
+}
+
+/// Runs the selected candidate, or else the typed line. Never runs a guess.
+#[deprecated = "give `Action::Confirm` to `App::update`"]
+pub fn enter(palette: &mut Palette, context: &Context<'_>) -> Entered {
+    palette::confirm(palette, &context.into())
+}
