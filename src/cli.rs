@@ -146,7 +146,11 @@ fn warn(sentence: &str) {
 
 #[cfg(not(feature = "tui"))]
 #[expect(clippy::extra_unused_type_parameters, reason = "the real one needs it")]
-fn screen<M>(_: &ScreenArgs, _: screen_args::AddedScreenArgs) -> Result<ExitCode, CliError> {
+fn screen<M>(
+    _: &raft_simulator::__private::Played,
+    _: &ScreenArgs,
+    _: screen_args::AddedScreenArgs,
+) -> Result<ExitCode, CliError> {
     Err(CliError::NoScreen)
 }
 

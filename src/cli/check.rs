@@ -5,11 +5,13 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use clap::Args;
+use raft_play_files::__private::labels_in;
 use raft_play_files::__private::language::{Rehearsal, WrittenScript};
 use raft_play_files::__private::lessons::{Finding, check_scene, check_script, has_marks, line_of_note};
 use raft_play_files::__private::lessons::{First, write_lesson};
 use raft_play_screen::__private::lesson;
 use raft_play_screen::store::simulated::Store as _;
+use raft_simulator::__private::Played;
 
 use super::start::{self, Source};
 use super::{grade, values};
@@ -57,7 +59,7 @@ struct Checked {
 }
 
 pub(super) fn check(args: &CheckArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
-    let shelf = start::shelf(BYTES_MAX >> 20);
+    let shelf = start::shelf(Played::key_value(), BYTES_MAX >> 20);
     let name = args.file.as_str();
     shelf.check_ready(name).map_err(CliError::Usage)?;
 
@@ -144,7 +146,7 @@ fn of_scene(shelf: &Shelf, name: &str, is_in_lecture: bool) -> Result<Checked, C
 
     // A lecture shows the bookmarks in place of the notes.
     if let Some(past) = run.past.as_ref().filter(|past| has_marks(past)) {
-        let written = write_lesson(past, run.__private_labels.as_ref(), &name, First::Start);
+        let written = write_lesson(past, labels_in(&run), &name, First::Start);
         let written = written.map_err(|error| CliError::Usage(format!("{name}: {error}")))?;
         let lesson = lesson::read_written(&written, &name).map_err(CliError::Usage)?;
         let too_long = lesson::overflows(&lesson).into_iter();
@@ -184,19 +186,17 @@ fn of_script(shelf: &Shelf, args: &CheckArgs, out: &mut impl Write) -> Result<Ch
         return Err(CliError::Usage(problem));
     }
 
-    let rehearsal = if let Some(name) = &args.load {
-        Rehearsal::of(&shelf.load(name)?)?
+    let source = if let Some(name) = &args.load {
+        Source::of(shelf.load_run(name)?)
     } else {
         let (nodes, seed) = (args.nodes.unwrap_or(start::NODES), args.seed.unwrap_or(1));
         writeln!(out, "The script plays on --nodes {nodes} --seed {seed}.")?;
-        start::rehearsal(
-            Source::Fresh {
-                nodes: Some(nodes),
-                seed,
-            },
-            None,
-        )?
+        Source::Fresh {
+            nodes: Some(nodes),
+            seed,
+        }
     };
+    let rehearsal = start::rehearsal(Played::key_value(), source, None)?;
     Ok(Checked {
         name: args.file.clone(),
         findings: check_script(rehearsal, &written.orders),

@@ -7,6 +7,7 @@ use std::io;
 use std::process::ExitCode;
 
 use clap::Parser;
+use raft_simulator::__private::Played;
 
 #[cfg(not(all(feature = "serve", feature = "web")))]
 use super::IgnoredArgs;
@@ -178,11 +179,11 @@ impl CommandLine {
     ///
     /// Says in one sentence what went wrong; [`CliError::code`] is the exit code.
     pub fn perform(self) -> Result<ExitCode, CliError> {
-        outputs::check(&self)?;
+        outputs::check(Played::key_value(), &self)?;
 
         let result = match &self.subcommand {
             Some(subcommand) => subcommand.perform(),
-            None => screen::<KeyValue>(&self.screen, self.added),
+            None => screen::<KeyValue>(Played::key_value(), &self.screen, self.added),
         };
 
         if let Some(folder) = UNSYNCED.get() {
@@ -199,14 +200,17 @@ impl Subcommand {
     fn perform(&self) -> Result<ExitCode, CliError> {
         let out = || io::stdout().lock();
         let complaints = || io::stderr().lock();
+        let played = Played::key_value();
 
         match self {
             #[cfg(feature = "tui")]
             Self::Learn(args) => learn::learn(args),
             Self::Possible(args) => possible::possible(args, &mut out()),
             Self::Quiz(args) => quiz::quiz(args, &mut out()),
-            Self::Run { args, added } => run::run::<KeyValue>(args, added, &mut out(), &mut complaints()),
-            Self::Fuzz { args, broken } => fuzz::fuzz::<KeyValue>(args, &broken.0, &mut out()),
+            Self::Run { args, added } => {
+                run::run::<KeyValue>(played, args, added, &mut out(), &mut complaints())
+            }
+            Self::Fuzz { args, broken } => fuzz::fuzz::<KeyValue>(played, args, &broken.0, &mut out()),
             Self::CheckHistory { args, added } => check_history::check_history(args, added, &mut out()),
             Self::Grade { args, added } => grade::grade(args, added, &mut out(), &mut complaints()),
             Self::Experiment(args) => match (&args.experiment, &args.open) {

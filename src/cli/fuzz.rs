@@ -15,7 +15,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use raft_play_labs::__private::programs::{check_starts, clusters_at_once, is_for_labrpc};
-use raft_simulator::__private::{Examined, examined_in, played};
+use raft_simulator::__private::{Examined, Played, examined_in};
 
 pub(crate) use self::broken::BrokenRules;
 use super::progress::ProgressLine;
@@ -101,6 +101,7 @@ const INTERRUPTED: u8 = 130;
 /// Runs the seeds. The first Ctrl-C stops the runs and prints the results. The second one ends the
 /// user's programs, and exits at once.
 pub(super) fn fuzz<M: Workload>(
+    played: &'static Played,
     args: &FuzzArgs,
     broken: &[AnyRule],
     out: &mut impl Write,
@@ -114,14 +115,14 @@ pub(super) fn fuzz<M: Workload>(
 
     let (interrupted, abandoned) = (Arc::default(), Arc::default());
     let programs = programs_of(args, &abandoned)?;
-    let campaign = campaign_of(args, broken, programs.clone().into_source());
+    let campaign = campaign_of(played, args, broken, programs.clone().into_source());
     if args.mutants {
         return mutants::table(&campaign, out);
     }
     let time = time_of(args);
     let has_programs = campaign.options.programs.is_some();
     watch_signals((&interrupted, &abandoned), has_programs)?;
-    let mut tally = Tally::new();
+    let mut tally = Tally::new(played);
     let mut progress = ProgressLine::new(true);
     campaign.run::<M>(|run| {
         if abandoned.load(Ordering::Relaxed) || check_starts(&programs).is_err() {
@@ -148,7 +149,7 @@ pub(super) fn fuzz<M: Workload>(
     tally.failed.sort_by_key(|run| run.plan.seed);
     let is_usual = args.rules.is_empty()
         && args.programs.is_empty()
-        && !played().is_own()
+        && !played.is_own()
         && args.nodes.is_none()
         && args.duration >= FuzzArgs::USUAL_LENGTH;
     let silent = if is_usual {
@@ -164,7 +165,8 @@ pub(super) fn fuzz<M: Workload>(
         } else {
             Duration::ZERO
         };
-        let commands = failure::write_down::<M>(args, &campaign.options, run, patience, &abandoned, out)?;
+        let commands =
+            failure::write_down::<M>(played, args, &campaign.options, run, patience, &abandoned, out)?;
         if let Some(remark) = crate::golab::network::remark(&commands).filter(|_| is_for_labrpc(&programs)) {
             writeln!(out, "  {remark}")?;
         }
@@ -236,7 +238,12 @@ fn threads_of(args: &FuzzArgs) -> NonZeroUsize {
     possible
 }
 
-fn campaign_of(args: &FuzzArgs, broken: &[AnyRule], programs: Option<Arc<dyn ProgramSource>>) -> Campaign {
+fn campaign_of(
+    played: &Played,
+    args: &FuzzArgs,
+    broken: &[AnyRule],
+    programs: Option<Arc<dyn ProgramSource>>,
+) -> Campaign {
     let seeds = match (args.seed, args.seeds) {
         (Some(seed), _) => Seeds {
             first: seed,
@@ -260,7 +267,7 @@ fn campaign_of(args: &FuzzArgs, broken: &[AnyRule], programs: Option<Arc<dyn Pro
         threads: threads_of(args),
         // This check continues from saves, which can't contain programs. It would also fail for a correct
         // state machine of a user, if its snapshots have no fixed order.
-        watch_every: if args.programs.is_empty() && !played().is_own() {
+        watch_every: if args.programs.is_empty() && !played.is_own() {
             args.twice_every
         } else {
             0
@@ -276,6 +283,7 @@ fn time_of(args: &FuzzArgs) -> Option<Duration> {
 
 /// The results so far.
 struct Tally {
+    played: &'static Played,
     begun: Instant,
     seeds: u64,
     simulated: Duration,
@@ -285,8 +293,9 @@ struct Tally {
 }
 
 impl Tally {
-    fn new() -> Self {
+    fn new(played: &'static Played) -> Self {
         Self {
+            played,
             begun: Instant::now(),
             seeds: 0,
             simulated: Duration::ZERO,
@@ -308,7 +317,7 @@ impl Tally {
 
     /// True if no command has reached the user's state machine.
     fn has_tested_nothing(&self) -> bool {
-        played().is_own() && examined_in(&self.coverage).commands == 0
+        self.played.is_own() && examined_in(&self.coverage).commands == 0
     }
 
     #[expect(clippy::cast_precision_loss, reason = "a rate for people")]
@@ -361,7 +370,7 @@ fn print_summary(
     let is_shown = |counter: &&Counter| !has_programs || tally.coverage.of(**counter) > 0;
     for &counter in Counter::ALL
         .iter()
-        .filter(|_| !played().is_own())
+        .filter(|_| !tally.played.is_own())
         .filter(is_shown)
     {
         let mark = if silent.contains(&counter) {
@@ -396,7 +405,7 @@ fn print_summary(
             "nothing was tested, because no command reached `apply`. Try more --seeds, and a longer --for"
         ),
         0 => {
-            if played().is_own() {
+            if tally.played.is_own() {
                 print_checks(examined_in(&tally.coverage), out)?;
             }
             writeln!(out, "no guarantee was violated")
@@ -440,7 +449,7 @@ fn print_checks(examined: Examined, out: &mut impl Write) -> io::Result<()> {
 }
 
 /// Returns the command line that repeats a seed.
-fn command_line(args: &FuzzArgs, options: &Options, seed: u64) -> String {
+fn command_line(played: &Played, args: &FuzzArgs, options: &Options, seed: u64) -> String {
     let nodes = args.nodes.map(|nodes| format!(" --nodes {nodes}"));
     let rules = AnyRule::broken_in(options.rules).map(|rule| format!(" --break {rule}"));
     let is_usual = args.duration == FuzzArgs::USUAL_LENGTH;
@@ -454,5 +463,5 @@ fn command_line(args: &FuzzArgs, options: &Options, seed: u64) -> String {
         .chain(length)
         .chain(watched)
         .collect();
-    format!("{} fuzz --seed {seed}{options}", played().program)
+    format!("{} fuzz --seed {seed}{options}", played.program)
 }

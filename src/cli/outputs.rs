@@ -3,13 +3,15 @@
 use std::path::{Path, PathBuf};
 
 use raft_play_files::__private::Export;
+use raft_play_files::__private::playing;
+use raft_simulator::__private::Played;
 
 use super::command_line::{CommandLine, Subcommand};
 use crate::error::CliError;
 use crate::save::Shelf;
 use crate::save::document::path_named;
 
-pub(super) fn check(line: &CommandLine) -> Result<(), CliError> {
+pub(super) fn check(played: &'static Played, line: &CommandLine) -> Result<(), CliError> {
     check_formats(line)?;
     check_collisions(line)
 }
@@ -41,7 +43,7 @@ pub(super) fn check_format(path: &Path, export: Export) -> Result<(), CliError> 
 
 /// Returns an error if an output of the command is also another of its files.
 fn check_collisions(line: &CommandLine) -> Result<(), CliError> {
-    let save = |name: &Option<String>| Shelf::here().file_of(name.as_deref()?);
+    let save = |name: &Option<String>| playing(Shelf::here(), played).file_of(name.as_deref()?);
     let document = |name: &Option<String>| path_named(name.as_deref()?, Path::is_file);
     let (inputs, outputs) = match &line.subcommand {
         None => {

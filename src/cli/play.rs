@@ -8,7 +8,7 @@ use std::process::ExitCode;
 
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Args as _, Command, FromArgMatches as _};
-use raft_simulator::__private::{Played, caught, note_if_caught, played};
+use raft_simulator::__private::{Played, caught, note_if_caught};
 
 use super::command_line::{CommandLine, Subcommand};
 use super::run::AddedRunArgs;
@@ -39,7 +39,7 @@ const EXAMPLES_CHECKED: u64 = 256;
 /// subcommand `run` plays a cluster without a screen, and `fuzz` searches for mistakes of the state machine.
 /// `examples/seats.rs` shows the usual case, in which `M` is a [`Typed`](crate::machine::Typed).
 ///
-/// A program can play only one state machine, and that needs a [name](crate::machine::Inspect::machine_name).
+/// The state machine needs a [name](crate::machine::Inspect::machine_name).
 pub fn play<M: Workload>() -> ExitCode {
     play_with::<M>(&std::env::args_os().collect::<Vec<_>>())
 }
@@ -49,7 +49,7 @@ pub fn play_with<M: Workload>(arguments: &[OsString]) -> ExitCode {
     let program = arguments.first().map_or(Path::new("PROGRAM"), Path::new);
     let example =
         |number| M::sample_command(0, number).unwrap_or_else(|| M::command(&mut Random::new(number, 0)));
-    Played::of::<M>(shell_word(program), example).install();
+    let played = Played::of::<M>(shell_word(program), example);
 
     // The simulator names such a panic with its entry. Shrinking would print it hundreds of times.
     let speak = panic::take_hook();
@@ -60,7 +60,7 @@ pub fn play_with<M: Workload>(arguments: &[OsString]) -> ExitCode {
     }));
 
     let matches = command().get_matches_from(arguments);
-    match check_machine::<M>().and_then(|()| perform::<M>(&matches)) {
+    match check_machine(played).and_then(|()| perform::<M>(played, &matches)) {
         Ok(code) => code,
         Err(error) if error.is_broken_pipe() => ExitCode::SUCCESS,
         Err(error) => {
@@ -94,21 +94,21 @@ fn command() -> Command {
 }
 
 /// Finds what would else show only later, or never: the fuzzer would skip a wrong example.
-fn check_machine<M: Workload>() -> Result<(), CliError> {
+fn check_machine(played: &Played) -> Result<(), CliError> {
     let wrong = |problem: String| CliError::Usage(format!("the state machine can't be played: {problem}"));
-    if M::machine_name().is_none() {
+    if played.name.is_none() {
         return Err(wrong(
             "it needs a name for its saves. Implement `Inspect::machine_name`".to_owned(),
         ));
     }
 
-    let check = |number| played().check_command(&(played().example)(number));
+    let check = |number| played.check_command(&(played.example)(number));
     let checked = caught(|| (1..=EXAMPLES_CHECKED).try_for_each(check));
     let checked = checked.map_err(|panic| wrong(panic.to_string()))?;
     checked.map_err(|error| wrong(format!("its example {error}")))
 }
 
-fn perform<M: Workload>(matches: &ArgMatches) -> Result<ExitCode, CliError> {
+fn perform<M: Workload>(played: &'static Played, matches: &ArgMatches) -> Result<ExitCode, CliError> {
     let (name, own) = matches.subcommand().unwrap_or(("", matches));
     let is_given = |id: &str| own.value_source(id) == Some(ValueSource::CommandLine);
     if let Some(option) = own
@@ -128,15 +128,15 @@ fn perform<M: Workload>(matches: &ArgMatches) -> Result<ExitCode, CliError> {
         .map(|_| Subcommand::from_arg_matches(matches));
     let screen = ScreenArgs::from_arg_matches(matches).map_err(usage)?;
     let line = CommandLine::new(subcommand.transpose().map_err(usage)?, screen);
-    outputs::check(&line)?;
+    outputs::check(played, &line)?;
 
     let (out, complaints) = (io::stdout(), io::stderr());
     match &line.subcommand {
         Some(Subcommand::Run { args, added }) => {
-            run::run::<M>(args, added, &mut out.lock(), &mut complaints.lock())
+            run::run::<M>(played, args, added, &mut out.lock(), &mut complaints.lock())
         }
-        Some(Subcommand::Fuzz { args, broken }) => fuzz::fuzz::<M>(args, &broken.0, &mut out.lock()),
+        Some(Subcommand::Fuzz { args, broken }) => fuzz::fuzz::<M>(played, args, &broken.0, &mut out.lock()),
         Some(_) => unreachable!("`command` has no other subcommands"),
-        None => screen::screen::<M>(&line.screen, line.added),
+        None => screen::screen::<M>(played, &line.screen, line.added),
     }
 }

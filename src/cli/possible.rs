@@ -5,8 +5,10 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::Args;
+use raft_play_files::__private::labels_in;
 use raft_play_files::__private::typed::{Asked, asked_of, remarks_on, with_labels, with_names};
 use raft_play_files::possible::{Answer, Question, State, Verdict, ask, ask_of_logs};
+use raft_simulator::__private::Played;
 
 use super::progress::ProgressLine;
 use super::{Format, start};
@@ -62,12 +64,15 @@ impl PossibleArgs {
 }
 
 pub(super) fn possible(args: &PossibleArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
-    let (shelf, name) = (start::shelf(BYTES_MAX >> 20), args.save_name());
+    let (shelf, name) = (
+        start::shelf(Played::key_value(), BYTES_MAX >> 20),
+        args.save_name(),
+    );
     let run = name.as_ref().map(|name| shelf.load_run(name)).transpose()?;
     let state: State = match (&args.logs, &run) {
         (Some(logs), _) => logs.parse().map_err(CliError::Usage)?,
         (None, run) => {
-            let labels = run.as_ref().and_then(|run| run.__private_labels.clone());
+            let labels = run.as_ref().and_then(|run| labels_in(run).cloned());
             with_labels(State::default(), labels.unwrap_or_default())
         }
     };

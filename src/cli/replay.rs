@@ -7,6 +7,7 @@ use std::process::ExitCode;
 use std::sync::{Arc, LazyLock};
 
 use raft_play_labs::__private::replay::{Evidence, Logs, Run, Suspicion, read_all};
+use raft_simulator::__private::Played;
 use regex::{Captures, Regex};
 use serde::Serialize;
 
@@ -386,7 +387,13 @@ impl Replayed {
             nodes: Some(self.count),
             seed: 0,
         };
-        start::begin(source, Some(&*self.source), HostKind::Inline, None)
+        start::begin(
+            Played::key_value(),
+            source,
+            Some(&*self.source),
+            HostKind::Inline,
+            None,
+        )
     }
 
     /// Returns when the log first violates a guarantee or ends, and whether it violates one.

@@ -20,7 +20,7 @@ pub(super) use self::line::{print_line, terminal_columns};
 use self::teller::Teller;
 use super::progress::ProgressLine;
 use super::report::{Report, hash_text};
-use super::start::{self, Begun};
+use super::start::{self, Begun, Scene};
 use super::values::{self, Expectation};
 use super::{Format, Host};
 use crate::error::CliError;
@@ -30,10 +30,12 @@ use crate::playground::{HostKind, Spacetime, TimedCommand, World};
 use crate::programs::{NamedProgram, Programs, TimeTravel, interrupt_on_signals};
 use crate::save::{self, Overwrite};
 use crate::types::VirtualTime;
-use raft_play_files::__private::language::{Rehearsal, WrittenScript};
+use raft_play_files::__private::language::WrittenScript;
 use raft_play_files::possible;
 use raft_play_labs::__private::programs::check_starts;
-use raft_simulator::__private::history_in;
+use raft_simulator::__private::{
+    Names, Played, diagram_of, error_with_names, history_in, played_in, restore_world,
+};
 
 pub(crate) const EXAMPLES: &str = "\
 Examples:
@@ -129,6 +131,7 @@ const EVENTS_AT_ONCE: u32 = 1024;
 
 /// Runs a cluster and prints the output. The exit code depends on the expected result.
 pub(super) fn run<M: Inspect + Default>(
+    played: &'static Played,
     args: &RunArgs,
     added: &AddedRunArgs,
     out: &mut impl Write,
@@ -146,7 +149,7 @@ pub(super) fn run<M: Inspect + Default>(
         return recorded::run(path, args, added, out);
     }
     let script = script_of(args, complaints)?;
-    let shelf = start::shelf(args.save_limit);
+    let shelf = start::shelf(played, args.save_limit);
     let (source, mut past) = past::source(args, &shelf, script.as_ref().map(|written| &written.script))?;
     let to_rehearse = script.is_some().then(|| source.clone());
     #[cfg(feature = "tui")]
@@ -159,18 +162,13 @@ pub(super) fn run<M: Inspect + Default>(
         scene,
         then,
     } = start::begin::<M>(
+        played,
         source,
         programs.clone().into_source().as_deref(),
         args.host.into(),
         args.data_dir.clone(),
     )?;
-    long_notes::warn(&scene.notes, args.save_to_load.as_deref(), complaints)?;
-    let warning = (world.happened() == 0)
-        .then(|| possible::warning(&world.snapshot()))
-        .flatten();
-    warning
-        .iter()
-        .try_for_each(|warning| writeln!(complaints, "warning: {warning}"))?;
+    let is_impossible = warn_of_start(&mut world, &scene, args, complaints)?;
     if args.history.is_some() {
         world.keep_calls().map_err(CliError::NoHistory)?;
     }
@@ -180,10 +178,11 @@ pub(super) fn run<M: Inspect + Default>(
     let end = world.now().after(args.duration);
     let diagram = args.lamport.as_ref().map(|_| {
         let (from, to) = args.stretch.unwrap_or((world.now(), end));
-        Spacetime::new::<M>(&world.snapshot(), from, to.min(end))
+        diagram_of::<M>(&world.snapshot(), from, to.min(end), played, scene.names())
     });
     let mut run = Run {
         world,
+        scene,
         teller: Teller::new(args, added, narrator, diagram, out),
         scripted: then.clone().into(),
         early: 0,
@@ -201,7 +200,7 @@ pub(super) fn run<M: Inspect + Default>(
     let path = path.unwrap_or_else(|| args.save_to_load.as_deref().unwrap_or_default().into());
     #[cfg(feature = "tui")]
     if let (Some(path), Some(source)) = (&args.record, to_record) {
-        record::<M>(path, source, &commands, (args, end))?;
+        record::<M>(played, path, source, &commands, (args, end))?;
     }
     let ran = run.carry_out(&commands, &path, end).and_then(|left| {
         run.complain_of_commands(
@@ -213,10 +212,19 @@ pub(super) fn run<M: Inspect + Default>(
     });
     // The last rows can explain why a command has failed.
     run.teller.finish()?;
-    ran?;
     drop(run.line);
+
+    let names = run.scene.names();
+    // The released error would say `S1`.
+    if let (Err(CliError::Command { path, at, source }), false) = (&ran, names.is_empty()) {
+        let reason = error_with_names(source, &names);
+        writeln!(complaints, "{}: the command at {at}: {reason}", path.display())?;
+        return Ok(ExitCode::FAILURE);
+    }
+    ran?;
+
     if let (Some(path), Some(diagram)) = (&args.lamport, run.teller.diagram) {
-        let title = scene.title.clone();
+        let title = run.scene.title.clone();
         let title = title.unwrap_or_else(|| format!("Seed {}", args.seed));
         write_diagram(path, diagram, &title, complaints)?;
     }
@@ -225,17 +233,36 @@ pub(super) fn run<M: Inspect + Default>(
         if let Some(past) = &mut past {
             past.extend(run.done, world.now(), world.carried_out());
         }
-        start::save(&mut world, scene, (still, past), (path, &shelf))?;
+        start::save(&mut world, run.scene, (still, past), (path, &shelf))?;
     }
-    if warning.is_some() && !world.violations().is_empty() {
+    if is_impossible && !world.violations().is_empty() {
         writeln!(complaints, "A guarantee is violated. {}", possible::CAUSE)?;
     }
-    finish(world, args, out, complaints)
+    finish(world, &names, args, out, complaints)
+}
+
+/// Prints what is amiss with the start of a run. Returns true if Raft can't reach it.
+fn warn_of_start<M: Inspect + Default>(
+    world: &mut World<M>,
+    scene: &Scene,
+    args: &RunArgs,
+    complaints: &mut impl Write,
+) -> Result<bool, CliError> {
+    long_notes::warn(&scene.notes, args.save_to_load.as_deref(), complaints)?;
+
+    // Only a state that was written by hand can be impossible, and that has no events yet.
+    let warning = (world.happened() == 0).then(|| possible::warning(&world.snapshot()));
+    let Some(warning) = warning.flatten() else {
+        return Ok(false);
+    };
+    writeln!(complaints, "warning: {}", scene.names().apply(&warning))?;
+    Ok(true)
 }
 
 /// Writes the client history and the result, and returns the exit code.
 fn finish<M: Inspect + Default>(
     mut world: World<M>,
+    names: &Names,
     args: &RunArgs,
     out: &mut impl Write,
     complaints: &mut impl Write,
@@ -244,7 +271,7 @@ fn finish<M: Inspect + Default>(
         write_history(path, &history, complaints)?;
     }
     match args.format {
-        Format::Text => sum_up(&mut world, out)?,
+        Format::Text => sum_up(&mut world, names, out)?,
         Format::Json => print_report(&mut world, out)?,
     }
     world.sync_mirrors();
@@ -291,6 +318,7 @@ fn programs(args: &RunArgs, interrupted: &Arc<AtomicBool>) -> io::Result<Program
 /// Records the run, or a part of it, in presenter mode.
 #[cfg(feature = "tui")]
 fn record<M: Inspect + Default>(
+    played: &'static Played,
     path: &Path,
     source: start::Source,
     commands: &[TimedCommand],
@@ -302,9 +330,10 @@ fn record<M: Inspect + Default>(
     use raft_play_screen::state::action::Size;
     use raft_play_screen::state::view::View;
     let format = animation::Format::of(path).map_err(CliError::Usage)?;
-    let begun = start::begin::<M>(source, None, HostKind::Inline, None)?;
+    let begun = start::begin::<M>(played, source, None, HostKind::Inline, None)?;
     let (from, to) = args.stretch.unwrap_or((begun.world.now(), end));
-    let world = NarratedWorld::new(begun.world, begun.narrator).followed_by(commands.to_vec());
+    let mut world = NarratedWorld::new(begun.world, begun.narrator).followed_by(commands.to_vec());
+    raft_play_screen::__private::label(&mut world, begun.scene.labels);
     let shot = Shot {
         from,
         to: to.min(end),
@@ -381,6 +410,7 @@ fn merged(mut commands: Vec<TimedCommand>, others: Vec<TimedCommand>) -> Vec<Tim
 /// The state of the run.
 struct Run<'a, M, O> {
     world: World<M>,
+    scene: Scene,
     teller: Teller<'a, O>,
     /// The commands of the save that are still to come. The others are the user's own.
     scripted: VecDeque<TimedCommand>,
@@ -415,13 +445,12 @@ impl<M: Inspect + Default, O: Write> Run<'_, M, O> {
 
         let script = start::resolved(written, path, || {
             // Programs can't be copied, so they start a second time. A data folder must be opened only once.
+            let played = played_in(&self.world);
             let rehearsal = if args.data_dir.is_none() {
-                start::rehearsal(source, self.programs.clone().into_source().as_deref())?
+                start::rehearsal(played, source, self.programs.clone().into_source().as_deref())?
             } else {
-                Rehearsal::new(
-                    World::<M>::restore(self.world.image()?, HostKind::Inline, None)?,
-                    &scheduled,
-                )
+                let copy: World<M> = restore_world(played, self.world.image()?, HostKind::Inline, None)?;
+                self.scene.rehearsal(copy, &scheduled)
             };
             // `--for` limits the run.
             Ok(rehearsal.up_to(u64::MAX))
@@ -523,10 +552,10 @@ impl<M: Inspect + Default, O: Write> Run<'_, M, O> {
     }
 }
 
-fn sum_up<M: Inspect + Default>(world: &mut World<M>, out: &mut impl Write) -> io::Result<()> {
+fn sum_up<M: Inspect + Default>(world: &mut World<M>, names: &Names, out: &mut impl Write) -> io::Result<()> {
     let snapshot = world.snapshot();
     let leader = match snapshot.leaders().first() {
-        Some(leader) => format!("{} leads term {}", leader.id, leader.term),
+        Some(leader) => format!("{} leads term {}", names.of(leader.id), leader.term),
         None => "no leader".to_owned(),
     };
     let commit = snapshot

@@ -23,7 +23,7 @@ use crate::save::{BYTES_MAX, Save, SavedRun, Shelf};
 use crate::words::shell_word;
 use raft_play_files::__private::language::WrittenScript;
 use raft_play_files::__private::typed::with_figure_2;
-use raft_play_files::__private::with_plain_figure_2;
+use raft_play_files::__private::{played_by, playing, with_plain_figure_2};
 use raft_play_screen::__private::{blank_desk, lesson, mirror_to_temporary, observing, showing};
 use raft_play_screen::app::{App, Repeat, Start};
 use raft_play_screen::cluster::observed::ObservedWorld;
@@ -40,7 +40,7 @@ use raft_play_screen::store::history::Slots;
 use raft_play_screen::store::observed::ObservedDesk;
 use raft_play_screen::store::open::OpenError;
 use raft_play_screen::store::simulated::{Desk, Store as _};
-use raft_simulator::__private::played;
+use raft_simulator::__private::Played;
 
 /// How the screen looks, for commands with few options.
 #[derive(Clone, Debug, Args)]
@@ -85,7 +85,7 @@ pub(super) fn show_observed(
     keymap::install(config.keys);
     let end = world.known_until();
     let desk = ObservedDesk {
-        store: start::shelf(BYTES_MAX >> 20),
+        store: start::shelf(Played::key_value(), BYTES_MAX >> 20),
         farewell,
     };
     let mut app = observing(world, desk, start);
@@ -125,6 +125,7 @@ fn show_recording(path: &Path, args: &ScreenArgs) -> Result<ExitCode, CliError> 
 
 /// Runs the screen until the user quits.
 pub(super) fn screen<M: Inspect + Default>(
+    played: &'static Played,
     args: &ScreenArgs,
     added: AddedScreenArgs,
 ) -> Result<ExitCode, CliError> {
@@ -141,7 +142,7 @@ pub(super) fn screen<M: Inspect + Default>(
     if added.is_figure_2 {
         opening = as_figure_2(opening, args)?;
     }
-    screen_of::<M>(args, opening, replayed.as_ref())
+    screen_of::<M>(played, args, opening, replayed.as_ref())
 }
 
 /// Returns the same start for servers that follow plain Figure 2.
@@ -153,9 +154,11 @@ fn as_figure_2(opening: Opening, args: &ScreenArgs) -> Result<Opening, CliError>
             let (nodes, seed) = (nodes.or(config.nodes).unwrap_or(start::NODES), seed.unwrap_or(0));
             SavedRun::parse(&format!("(nodes: {nodes}, seed: {seed})"), "the new cluster")?
         }
-        Opening::Name(name) => {
-            start::shelf(args.save_limit.unwrap_or(config.save_limit())).load_run(&name)?
-        }
+        Opening::Name(name) => start::shelf(
+            Played::key_value(),
+            args.save_limit.unwrap_or(config.save_limit()),
+        )
+        .load_run(&name)?,
         _ => unreachable!("the other options conflict with --figure-2"),
     };
 
@@ -172,12 +175,17 @@ fn as_figure_2(opening: Opening, args: &ScreenArgs) -> Result<Opening, CliError>
 
 /// Shows the log of another implementation, up to its first violation.
 pub(super) fn show_replay(args: &ScreenArgs, replayed: &Replayed) -> Result<ExitCode, CliError> {
-    screen_of::<KeyValue>(args, opening_of(args)?, Some(replayed))
+    screen_of::<KeyValue>(Played::key_value(), args, opening_of(args)?, Some(replayed))
 }
 
 /// Shows a save that is not in a file, for example a trial of an experiment.
 pub(super) fn show(save: Save) -> Result<ExitCode, CliError> {
-    screen_of::<KeyValue>(&ScreenArgs::default(), Opening::Run(Box::new(save.into())), None)
+    screen_of::<KeyValue>(
+        Played::key_value(),
+        &ScreenArgs::default(),
+        Opening::Run(Box::new(save.into())),
+        None,
+    )
 }
 
 /// Shows something for a subcommand.
@@ -189,7 +197,7 @@ pub(super) fn show_opening(look: &Look, opening: Opening) -> Result<ExitCode, Cl
         config: look.config.clone(),
         ..ScreenArgs::default()
     };
-    screen_of::<KeyValue>(&args, opening, None)
+    screen_of::<KeyValue>(Played::key_value(), &args, opening, None)
 }
 
 /// Returns what the command line asks for.
@@ -210,12 +218,13 @@ fn opening_of(args: &ScreenArgs) -> Result<Opening, CliError> {
 }
 
 fn screen_of<M: Inspect + Default>(
+    played: &'static Played,
     args: &ScreenArgs,
     opening: Opening,
     replayed: Option<&Replayed>,
 ) -> Result<ExitCode, CliError> {
     let config = config::read(args.config.as_deref())?;
-    let shelf = start::shelf(args.save_limit.unwrap_or(config.save_limit()));
+    let shelf = start::shelf(played, args.save_limit.unwrap_or(config.save_limit()));
     let opening = match opening {
         Opening::New(None, seed) if args.data_dir.is_none() => Opening::New(config.nodes, seed),
         // Only here can the program wait for a pipe.
@@ -242,7 +251,11 @@ fn screen_of<M: Inspect + Default>(
         ) {
             let folder = std::env::current_dir().unwrap_or_default();
             let is_named = matches!(opening, Opening::Name(_));
-            let shelf = if is_named { shelf } else { Shelf::new(folder, None) };
+            let shelf = if is_named {
+                shelf
+            } else {
+                playing(Shelf::new(folder, None), played)
+            };
             showing::<M, _>(opening, desk(args, shelf, replayed), None, None, start).map_err(refused)?;
         }
         return Err(missing.into());
@@ -250,7 +263,7 @@ fn screen_of<M: Inspect + Default>(
     let script = args
         .commands
         .as_deref()
-        .map(|path| script_for::<M>(path, &opening, args));
+        .map(|path| script_for::<M>(played, path, &opening, args));
     let script = script.transpose()?;
     keymap::install(config.keys);
     // Declared before the cluster, so that the folder is deleted after its files are closed.
@@ -301,6 +314,7 @@ fn screen_of<M: Inspect + Default>(
 
 /// Reads the script of `--commands`, for the cluster that the screen opens.
 fn script_for<M: Inspect + Default>(
+    played: &'static Played,
     path: &Path,
     opening: &Opening,
     args: &ScreenArgs,
@@ -308,10 +322,14 @@ fn script_for<M: Inspect + Default>(
     start::resolved(WrittenScript::read(path)?, path, || {
         let source = match opening {
             &Opening::New(nodes, Some(seed)) => start::Source::Fresh { nodes, seed },
-            Opening::Run(run) => start::Source::Save(Box::new(run.save.clone())),
+            Opening::Run(run) => start::Source::of(SavedRun::clone(run)),
             _ => return Err(CliError::Usage("Typed commands need a new cluster".to_owned())),
         };
-        start::rehearsal::<M>(source, programs_of(&args.programs).into_source().as_deref())
+        start::rehearsal::<M>(
+            played,
+            source,
+            programs_of(&args.programs).into_source().as_deref(),
+        )
     })
 }
 
@@ -382,7 +400,7 @@ fn headless(args: &ScreenArgs, opening: &Opening, shelf: &Shelf) -> String {
         Opening::Course(_) => "election".to_owned(),
         _ => "SAVE".to_owned(),
     };
-    format!("{} run {start} --for 10s", played().program)
+    format!("{} run {start} --for 10s", played_by(shelf).program)
 }
 
 /// Returns the programs that the user named. The user can go back in time.

@@ -6,6 +6,7 @@ use std::process::ExitCode;
 
 use clap::Args;
 use raft_play_files::__private::{AnyRule, all_stories, any_rule_named, rule_of, story_of};
+use raft_simulator::__private::Played;
 use serde_json::json;
 
 use super::{Format, start};
@@ -56,7 +57,7 @@ pub(super) fn without(args: &WithoutArgs, out: &mut impl Write) -> Result<ExitCo
         let (rule, harm) = (rule_of(story), story.harm.words());
         if let Some(path) = &args.save {
             let scene = story.scene().map_err(CliError::Usage)?;
-            start::shelf(BYTES_MAX >> 20).write_run(path, &scene, Overwrite::Replace)?;
+            start::shelf(Played::key_value(), BYTES_MAX >> 20).write_run(path, &scene, Overwrite::Replace)?;
         }
         match (args.format, args.rule) {
             (Some(Format::Json), _) => {

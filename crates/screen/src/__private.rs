@@ -10,5 +10,5 @@ pub use crate::app::exports::take_export;
 pub use crate::app::start::observing;
 pub use crate::app::start::{mirror_to_temporary, show_as_failed, showing};
 pub use crate::app::travel::visit;
-pub use crate::cluster::details::drain_told;
+pub use crate::cluster::details::{drain_told, label};
 pub use crate::store::begin::{blank_desk, cluster_at};

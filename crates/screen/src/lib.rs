@@ -52,7 +52,6 @@ use raft_server as server;
 use raft_server::node;
 use raft_server::{machine, storage};
 use raft_simulator::__private as meaning;
-use raft_simulator::__private::played;
 use raft_simulator::__private::story;
 use raft_simulator::check;
 use raft_simulator::playground;

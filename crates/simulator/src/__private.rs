@@ -16,7 +16,7 @@ pub use crate::playground::narrate::{
     by_position, credit_to_script, list_of, plain_meaning, tell_command_with_meaning, tell_with_meanings,
     with_names, without_log_file,
 };
-pub use crate::playground::played::{NoCommand, OtherMachine, Played, played};
+pub use crate::playground::played::{NoCommand, OtherMachine, Played};
 pub use crate::playground::recording::{Fault, with_network};
 pub use crate::playground::spacetime::diagram_of;
 pub use crate::playground::world::{

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use raft_simulator::__private::{brink_under, played, unusual_start};
+use raft_simulator::__private::{Played, brink_under, unusual_start};
 
 use super::super::FuzzArgs;
 use super::super::start::{self, Scene, Source};
@@ -31,6 +31,7 @@ const IRREGULAR: &str = "The same seed gave another result the second time. So t
 /// Prints a failure, shrinks it, and writes its files. Stops shrinking when `abandoned` is set.
 /// Returns the commands that lead to it.
 pub(super) fn write_down<M: Workload>(
+    played: &'static Played,
     args: &FuzzArgs,
     options: &Options,
     run: &Run,
@@ -48,14 +49,14 @@ pub(super) fn write_down<M: Workload>(
         failure.broken,
         failure.at,
         failure.detail,
-        command_line(args, options, seed)
+        command_line(played, args, options, seed)
     )?;
-    if played().is_own() && fuzz::run::<M>(seed, options).failure != run.failure {
+    if played.is_own() && fuzz::run::<M>(seed, options).failure != run.failure {
         writeln!(out, "  {IRREGULAR}")?;
     }
 
     fs::create_dir_all(&args.out)?;
-    let files = Files::of(args, options, seed);
+    let files = Files::of(played, args, options, seed);
     let begun = Instant::now();
     let go_on = || begun.elapsed() < patience && !abandoned.load(Ordering::Relaxed);
     let small = (!patience.is_zero())
@@ -92,6 +93,7 @@ fn write_wrong_steps(steps: &[WrongStep], failure: &str, out: &mut impl Write) -
 
 /// The paths of the files for a failure.
 struct Files {
+    played: &'static Played,
     commands: PathBuf,
     save: PathBuf,
     start: PathBuf,
@@ -107,9 +109,10 @@ struct Repeat {
 }
 
 impl Files {
-    fn of(args: &FuzzArgs, options: &Options, seed: u64) -> Self {
+    fn of(played: &'static Played, args: &FuzzArgs, options: &Options, seed: u64) -> Self {
         let file = |ending: &str| args.out.join(format!("seed-{seed}{ending}.ron"));
         Self {
+            played,
             commands: file(".commands"),
             save: file(""),
             start: file(".start"),
@@ -129,7 +132,7 @@ impl Files {
         let line = format!("{headless} --for {}", length(VirtualTime::default(), run.end.at));
         write_script(&self.commands, &line, failure, (&run.plan.commands, run.end))?;
         writeln!(out, "  step by step: {line}")?;
-        if played().is_own() {
+        if self.played.is_own() {
             return self.write_end::<M>(&run.plan, run.end, failure, out);
         }
         writeln!(out, "  on the screen: {screen}")?;
@@ -143,7 +146,7 @@ impl Files {
         let Some(mut world) = unusual_start::<M>(plan, self.rules) else {
             let options = format!("--nodes {} --seed {} {rest}", plan.nodes, plan.seed);
             return Ok(Repeat {
-                headless: format!("{} run {options}", played().program),
+                headless: format!("{} run {options}", self.played.program),
                 screen: format!("raft-play {options}"),
             });
         };
@@ -193,7 +196,7 @@ impl Files {
             writeln!(out, "  on the screen: {screen}")?;
             return Ok(());
         }
-        if played().is_own() {
+        if self.played.is_own() {
             let plan = Plan {
                 commands: small.commands(),
                 ..plan.clone()
@@ -220,7 +223,7 @@ impl Files {
             nodes: Some(nodes),
             seed,
         };
-        let mut world = start::begin::<M>(source, None, HostKind::Inline, None)?.world;
+        let mut world = start::begin::<M>(self.played, source, None, HostKind::Inline, None)?.world;
 
         let mut given = Vec::new();
         for timed in &plan.commands {
@@ -240,14 +243,15 @@ impl Files {
         let scene = Scene {
             title: Some(format!("Seed {seed}: the failure")),
             notes: texts.into_iter().map(Into::into).collect(),
+            labels: None,
         };
-        let store = start::shelf(save::BYTES_MAX >> 20);
+        let store = start::shelf(self.played, save::BYTES_MAX >> 20);
         start::save(&mut world, scene, (Vec::new(), Some(past)), (&self.save, &store))?;
 
         writeln!(
             out,
             "  on the screen: {} --load {}",
-            played().program,
+            self.played.program,
             shell_word(&self.save)
         )?;
         Ok(())

@@ -1,5 +1,7 @@
 //! The start of a run, and the past that `--save` writes.
 
+use raft_play_files::__private::labels_in;
+
 use super::super::RunArgs;
 use super::super::start::{NODES, Source};
 use crate::error::CliError;
@@ -24,7 +26,10 @@ pub(super) fn source(
             args.data_dir.is_none().then(|| Past::new(Some(start))),
         ));
     };
-    let SavedRun { mut save, past, .. } = shelf.load_run(name)?;
+
+    let run = shelf.load_run(name)?;
+    let labels = labels_in(&run).cloned();
+    let SavedRun { mut save, past, .. } = run;
     let mut start = Begun::of(name, &save);
     // A script belongs to the revision of the scene with which it was recorded.
     if let (Begun::Shipped(name), Some(revision)) = (&mut start, script.and_then(Script::recorded_revision))
@@ -40,7 +45,7 @@ pub(super) fn source(
     }
     let past = past.filter(|past| past.start.is_some() && save.then.is_empty());
     Ok((
-        Source::Save(Box::new(save)),
+        Source::Save(Box::new(save), labels),
         past.or_else(|| Some(Past::new(Some(start)))),
     ))
 }

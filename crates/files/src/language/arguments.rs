@@ -74,7 +74,7 @@ impl Cluster<'_> {
     }
 
     /// Returns a server as an example of a command has it: its own name, or its number.
-    pub(super) fn argument(&self, id: NodeId) -> String {
+    pub fn argument(&self, id: NodeId) -> String {
         let names = self.names.spelled();
         if names.is_empty() {
             id.number().to_string()

@@ -16,6 +16,7 @@ use crate::state::opening::Opening;
 use crate::state::view::{Host, Overlay, Pace, Selection};
 use crate::store::files::Source;
 use crate::store::open::Found;
+use crate::teaching::labelled;
 use crate::teaching::{EditedServer, edited, typed};
 use crate::types::{LogIndex, NodeId, Term};
 
@@ -158,7 +159,7 @@ impl<W: Playable> App<W> {
     fn open_edited(&mut self, server: &EditedServer, state: State) -> Result<(), String> {
         let before = self.files.get_mut().current_run(self.session.world_mut());
         let before = before.ok_or("The logs of your own programs can't be edited")?;
-        let mut save = edited(&before.save, server).map_err(|error| error.to_string())?;
+        let mut save = edited(&before.save, server, self.played()).map_err(|error| error.to_string())?;
         save.title.get_or_insert_with(|| possible::TITLE.to_owned());
 
         // A series of edits is one piece of work, and one entry in the browser's history.
@@ -289,8 +290,7 @@ impl<W: Playable> App<W> {
 
         let asked = possible::plain_state(self.session.snapshot())
             .map(|state| Opening::Logs(self.labelled(state), Some(question)));
-        let mut run = SavedRun::from(save);
-        run.__private_labels = self.session.story().labels().cloned();
+        let run = labelled(SavedRun::from(save), self.session.story().labels().cloned());
         self.open(Opening::Run(Box::new(run)))?;
         self.trail.address = asked.map(|opening| opening.address()).unwrap_or_default();
         if let Some(navigation) = &mut self.trail.navigation {

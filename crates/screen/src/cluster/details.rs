@@ -56,7 +56,7 @@ pub(crate) fn labels_of<W: Playable>(world: &mut W) -> Option<Labels> {
 }
 
 /// Sets the labels of a cluster, if it can have any.
-pub(crate) fn label<W: Playable>(world: &mut W, labels: Option<Labels>) {
+pub fn label<W: Playable>(world: &mut W, labels: Option<Labels>) {
     if let Some(details) = details(world) {
         details.label(labels);
     }

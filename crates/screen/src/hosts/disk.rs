@@ -19,6 +19,7 @@ use crate::save::{self, DocumentError, Listed, Origin, Save, SaveError, SavedRun
 use crate::state::view::OpenRow;
 use crate::store::host::{Overwrite, Refusal, Store};
 use crate::system::shell::SHELL;
+use crate::teaching::played_by;
 use crate::types::VirtualTime;
 
 /// Maximum size of saves that have a preview, in bytes.
@@ -181,7 +182,7 @@ impl Store for Shelf {
     }
 
     fn __private_played(&self) -> &'static Played {
-        crate::played()
+        played_by(self)
     }
 
     fn inform_speaker(&mut self, notes: &SpeakerNotes) -> Result<(), String> {

@@ -318,7 +318,7 @@ fn ranked(needle: &str, pool: Vec<PaletteRow>) -> Vec<PaletteRow> {
 
 fn best(needle: &str, pool: &[PaletteRow], text: fn(&PaletteRow) -> &str) -> Vec<PaletteRow> {
     let mut matcher = Matcher::new(Config::DEFAULT);
-    let pattern = Pattern::action_in(needle, CaseMatching::Ignore, Normalization::Smart);
+    let pattern = Pattern::parse(needle, CaseMatching::Ignore, Normalization::Smart);
     let mut buffer = Vec::new();
     let mut scored: Vec<_> = pool
         .iter()

@@ -18,13 +18,14 @@ use crate::state::view::OpenRow;
 use crate::store::error::{FileError, Unsupported};
 use crate::store::files::{Exports, Opened, Repeat, Rerun, Saves, Screenshot, Source, Tasks};
 use crate::store::host::Overwrite;
+use crate::teaching::labels_in;
 use crate::types::VirtualTime;
 
 pub(super) struct Adapter<W>(pub(super) Box<dyn Library<W>>);
 
 impl<W: Playable> Adapter<W> {
     fn open_run(&mut self, run: SavedRun) -> Result<Opened<W>, FileError> {
-        let labels = run.__private_labels.clone();
+        let labels = labels_in(&run).cloned();
         let mut opened: Opened<W> = self.0.open_state(run.save).map_err(FileError::Host)?.into();
         label(&mut opened.world, labels);
 

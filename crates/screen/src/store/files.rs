@@ -23,7 +23,7 @@ use crate::state::action::Size;
 use crate::state::assignment::Assignment;
 use crate::state::overlay::TaskProgress;
 use crate::state::view::{OpenRow, Scene};
-use crate::teaching::Labels;
+use crate::teaching::{Labels, labelled};
 use crate::types::VirtualTime;
 
 /// All files of a screen that shows clusters of the type `W`.
@@ -252,9 +252,7 @@ pub(crate) enum Source {
 impl Source {
     /// Returns a state without a past, with the labels of its typed logs.
     pub(crate) fn state(save: Save, labels: Option<Labels>) -> Self {
-        let mut run = SavedRun::from(save);
-        run.__private_labels = labels;
-        Self::Run(Box::new(run))
+        Self::Run(Box::new(labelled(save.into(), labels)))
     }
 }
 

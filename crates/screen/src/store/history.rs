@@ -17,6 +17,7 @@ use crate::save::scalar::neutralised;
 use crate::save::shelf::{LAST, PREVIOUS, SPARE};
 use crate::save::{SavedRun, ron_options};
 use crate::state::view::OpenRow;
+use crate::teaching::{machine_of, parse_run};
 
 /// Maximum number of automatic saves, besides `last`.
 pub(crate) const PIECES_MAX: usize = 100;
@@ -186,10 +187,10 @@ impl dyn Slots {
             .to_string(&label)
             .map_err(|error| error.to_string())?;
         let _lock = self.lock();
-        let (name, has_other_work) = match self.has_other_work(LAST, piece.continues) {
+        let (name, has_other_work) = match self.has_other_work(LAST, piece) {
             Some(has_other_work) => (LAST, has_other_work),
             // A save that can't be read stays where its own program looks for it.
-            None => (SPARE, self.has_other_work(SPARE, piece.continues).unwrap_or(true)),
+            None => (SPARE, self.has_other_work(SPARE, piece).unwrap_or(true)),
         };
         if has_other_work && !piece.is_work {
             return Ok(Kept {
@@ -223,16 +224,16 @@ impl dyn Slots {
         })
     }
 
-    /// Returns whether a save has work besides this version, or `None` if it can't be read.
-    fn has_other_work(&self, name: &str, own: Option<Version>) -> Option<bool> {
+    /// Returns whether a save has work besides the version that a piece continues, or `None` if it can't be read.
+    fn has_other_work(&self, name: &str, piece: &Piece) -> Option<bool> {
         if self.size(name).is_none() {
             return Some(false);
         }
         let text = match self.label(name) {
-            Some(label) if label.work.is_some() && label.work == own => return Some(false),
+            Some(label) if label.work.is_some() && label.work == piece.continues => return Some(false),
             _ => self.read(name, usize::try_from(self.limits().0).unwrap_or(usize::MAX))?,
         };
-        let run = SavedRun::parse(&text, name).ok()?;
+        let run = parse_run(&text, name, machine_of(&piece.run)).ok()?;
         let has_marks = run.past.as_ref().is_some_and(|past| !past.bookmarks.is_empty());
         let has_work = !run.is_unchanged() || has_marks || run.save.solution.is_some();
         Some(self.label(name).map_or(has_work, |label| label.work.is_some()))

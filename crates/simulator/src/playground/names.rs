@@ -140,17 +140,6 @@ impl Names {
         let names = names.filter(|names| differ(names)).unwrap_or_default();
         names.into_iter().map(Some).collect()
     }
-
-    /// Returns the names that a reader can't recognise in their [`shortened`](Self::shortened) form.
-    pub fn unrecognisable(&self) -> Vec<(NodeId, &str)> {
-        let short = self.shortened();
-        let is_recognisable = |(id, name): &(NodeId, &str)| {
-            short
-                .own_name(*id)
-                .is_some_and(|short| plain(short).ends_with(&plain(name)))
-        };
-        self.own().filter(|own| !is_recognisable(own)).collect()
-    }
 }
 
 fn ids() -> impl Iterator<Item = NodeId> {

@@ -4,14 +4,11 @@
 //! a [`Played`]. A released function that takes none means the key-value store.
 
 use std::error::Error;
-use std::sync::OnceLock;
 
 use bytes::Bytes;
 
 use super::{Command, CommandError, HostKind, ImageError, World, WorldImage};
 use crate::machine::{Inspect, KeyValue, plain};
-
-static INSTALLED: OnceLock<&'static Played> = OnceLock::new();
 
 /// Says why a command can never be executed in a cluster.
 type Objection = Box<dyn Fn(&Command) -> Option<CommandError>>;
@@ -56,12 +53,7 @@ fn title(name: Option<&str>) -> String {
     )
 }
 
-/// Returns the state machine of this program. The default is the key-value store.
-pub fn played() -> &'static Played {
-    INSTALLED.get().copied().unwrap_or(Played::key_value())
-}
-
-/// A program plays one state machine under one name.
+/// Functions can't be compared, so the names decide.
 impl PartialEq for Played {
     fn eq(&self, other: &Self) -> bool {
         (self.name, self.program) == (other.name, other.program)
@@ -119,11 +111,6 @@ impl Played {
             parse_command: M::parse_command,
             describe_answer: M::describe_answer,
         }
-    }
-
-    /// Makes this the state machine of the program. Only the first call counts.
-    pub fn install(&'static self) {
-        INSTALLED.get_or_init(|| self);
     }
 
     /// True unless this is the key-value store, which scenes, lessons, tasks and the course need.

@@ -69,26 +69,20 @@ pub fn is_part_of_a_cluster(state: &State) -> bool {
     whole.servers.len() > state.servers.len() && unknown::ways(&whole).next().is_some()
 }
 
-/// Says which server on a screen has which log, as far as that is not obvious: `Alice is S1`.
+/// Says which logs a screen has given to the servers with `?`.
 pub fn screen_legend(state: &State) -> Option<String> {
-    let named = state.labels.names.unrecognisable().into_iter();
-    let opened = for_screen(state).servers;
-    let unknown = state
-        .those(|server| server.given == Given::Nothing)
-        .into_iter()
-        .map(|place| {
-            let Server { id, ref log, .. } = opened[place];
-            match log.last().index {
-                0 => format!("{id} starts empty for `?`"),
-                _ => format!("{id} gets a possible log for `?`"),
-            }
-        });
+    let (opened, names) = (for_screen(state).servers, state.labels.shown_names());
+    let sentence = |place: usize| {
+        let Server { id, ref log, .. } = opened[place];
+        match log.last().index {
+            0 => format!("{} starts empty for `?`", names.of(id)),
+            _ => format!("{} gets a possible log for `?`", names.of(id)),
+        }
+    };
 
-    let pairs: Vec<String> = named
-        .map(|(id, name)| format!("{name} is {id}"))
-        .chain(unknown)
-        .collect();
-    (!pairs.is_empty()).then(|| format!("{}.", pairs.join(", ")))
+    let unknown = state.those(|server| server.given == Given::Nothing);
+    let parts: Vec<String> = unknown.into_iter().map(sentence).collect();
+    (!parts.is_empty()).then(|| format!("{}.", parts.join(", ")))
 }
 
 /// Reads a question about a state. A text that is not understood asks for all answers.

@@ -21,6 +21,7 @@ use crate::store::begin::{headless_of, opened};
 use crate::store::error::{FileError, TaskError};
 use crate::store::files::Opened;
 use crate::store::open::{NODES, OpenError};
+use crate::teaching::labels_in;
 
 type Opening<M> = Result<Opened<NarratedWorld<M>>, FileError>;
 
@@ -66,7 +67,7 @@ impl<S: Store> Desk<S> {
     /// Opens a run that was loaded by this name. The screen recovers its past. If it is a task, the user
     /// continues it.
     pub(crate) fn continue_run<M: Inspect + Default>(&mut self, run: SavedRun, name: &str) -> Opening<M> {
-        let labels = run.__private_labels.clone();
+        let labels = labels_in(&run).cloned();
         let pose = run.past.is_some().then(|| run.pose.clone());
         let (SavedRun { save, past, .. }, task) = continued(run).map_err(FileError::Invalid)?;
 

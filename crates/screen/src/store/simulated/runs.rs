@@ -8,6 +8,7 @@ use crate::machine::Inspect;
 use crate::save::share::Begun;
 use crate::save::{self, Fingerprint, Past, Save, SavedRun};
 use crate::store::error::FileError;
+use crate::teaching::{labelled, with_machine};
 
 /// Returns the run to show, with its title and notes, and the task that it continues.
 pub fn continued(run: SavedRun) -> Result<(SavedRun, Option<Homework>), String> {
@@ -79,8 +80,7 @@ impl<S: Store> Desk<S> {
             (None, _) => {}
         }
 
-        let mut run = SavedRun::new(save, past);
-        run.__private_labels = world.labels().cloned();
-        Ok(run)
+        let run = with_machine(SavedRun::new(save, past), self.played());
+        Ok(labelled(run, world.labels().cloned()))
     }
 }
