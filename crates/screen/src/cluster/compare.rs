@@ -36,11 +36,13 @@ pub(crate) struct Compared {
 }
 
 impl Compared {
-    /// Returns what a side itself knows. Each of its lines is a row.
-    pub(crate) fn of(side: &Side) -> Self {
+    /// Returns what a side itself knows. Each of its lines is a row, in the words of the `shown` story.
+    pub(crate) fn of(side: &Side, shown: &Story) -> Self {
         let passed = side.story.partition_point(|line| line.at <= side.snapshot.now);
+        let mut story = Story::of(shown.played(), shown.labels());
+        story.extend(side.story[..passed].iter().cloned());
         Self {
-            story: side.story[..passed].to_vec().into(),
+            story,
             requests: Vec::new(),
         }
     }

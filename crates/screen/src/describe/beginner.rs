@@ -7,9 +7,12 @@ use serde::Serialize;
 use super::{content, message, server};
 use crate::cluster::speed::is_routine;
 use crate::consensus::Rule;
-use crate::played;
+use crate::meaning::Played;
 use crate::playground::{Condition, MessageView, NodeView, Place, RoleView, Snapshot};
 use crate::types::{AppendEntriesResponse, Configuration, Envelope, Message, NodeId, Payload};
+
+/// The course always runs the key-value store.
+const PLAYED: &Played = Played::key_value();
 
 /// The words of the glossary that the course has introduced.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -84,7 +87,7 @@ impl Vocabulary {
             Payload::OpenSession { .. } => "session".to_owned(),
             Payload::ClusterTime(_) => "time".to_owned(),
             Payload::SessionCommand(command) => {
-                format!("{} {}", command.serial, (played().describe)(&command.command))
+                format!("{} {}", command.serial, (PLAYED.describe)(&command.command))
             }
             // The level without majorities has one voter. For its learner, that entry changes nothing.
             Payload::Configuration(_) if !self.has("voter") => "no-op".to_owned(),
@@ -92,7 +95,7 @@ impl Vocabulary {
                 learners: BTreeSet::new(),
                 ..Configuration::clone(configuration)
             }),
-            _ => payload.brief(played().describe),
+            _ => payload.brief(PLAYED.describe),
         }
     }
 
@@ -133,14 +136,14 @@ impl Vocabulary {
                     |node: &&NodeView| node.log.iter().all(|(_, entry)| entry.payload == Payload::Noop);
                 match snapshot.node(envelope.from).filter(has_no_write) {
                     Some(sender) => format!("snapshot {}", self.values(sender)),
-                    None => message::carried(message),
+                    None => message::carried(message, PLAYED),
                 }
             }
             Message::AppendEntriesResponse(response) => self.answer(response, envelope, snapshot),
             _ => match message.result() {
                 Some(true) => "yes".to_owned(),
                 Some(false) => "no".to_owned(),
-                None => message::carried(message),
+                None => message::carried(message, PLAYED),
             },
         }
     }

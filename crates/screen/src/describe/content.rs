@@ -2,8 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::meaning::by_position;
-use crate::played;
+use crate::meaning::{Played, by_position};
 use crate::playground::NodeView;
 use crate::types::{Configuration, Entry, LogIndex, LogPosition, NodeId, Payload};
 
@@ -30,19 +29,19 @@ pub(crate) fn values(node: &NodeView) -> String {
 }
 
 /// Formats the content of an entry: `x=1`, `no-op`, `{1-3}`.
-pub(crate) fn entry(entry: &Entry) -> String {
+pub(crate) fn entry(entry: &Entry, played: &Played) -> String {
     match &entry.payload {
         Payload::Configuration(configuration) => members(configuration),
-        payload => payload.brief(played().describe),
+        payload => payload.brief(played.describe),
     }
 }
 
 /// Names an entry by its content, or else by its position: `x=1`, `entry 3 (term 4)`.
-pub(crate) fn named(index: LogIndex, own: &Entry) -> String {
+pub(crate) fn named(index: LogIndex, own: &Entry, played: &Played) -> String {
     let position = LogPosition::new(index, own.term);
     match own.payload {
         Payload::Noop => by_position(position, position),
-        _ => entry(own),
+        _ => entry(own, played),
     }
 }
 

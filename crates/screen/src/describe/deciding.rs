@@ -8,6 +8,7 @@ use serde::Serialize;
 
 use super::content;
 use super::prediction::Count;
+use crate::cluster::story::Story;
 use crate::meaning::{Check, Checked, Decision, by_position};
 use crate::playground::{NodeView, RoleView, Snapshot};
 use crate::types::{LogIndex, LogPosition, NodeId, Payload, Term};
@@ -53,11 +54,13 @@ pub(crate) struct Pointer {
 }
 
 impl Deciding {
-    /// Describes a decision of `node`. The snapshot is the moment after it.
-    pub(crate) fn of(decision: &Decision, node: &NodeView, snapshot: &Snapshot) -> Self {
+    /// Describes a decision of `node`. The snapshot is the moment after it. The story supplies the words
+    /// for servers and commands.
+    pub(crate) fn of(decision: &Decision, node: &NodeView, snapshot: &Snapshot, story: &Story) -> Self {
         let mut finger = Finger {
             node,
             snapshot,
+            story,
             shown: Self {
                 servers: BTreeSet::from([node.id]),
                 ..Self::default()
@@ -118,6 +121,7 @@ fn entries(range: &RangeInclusive<LogIndex>) -> String {
 struct Finger<'a> {
     node: &'a NodeView,
     snapshot: &'a Snapshot,
+    story: &'a Story,
     shown: Deciding,
 }
 
@@ -144,8 +148,8 @@ impl Finger<'_> {
     fn name(&self, index: LogIndex) -> Option<String> {
         let entry = self.node.log.entry(index)?;
         Some(match entry.payload {
-            Payload::Noop => content::named(index, entry),
-            _ => format!("entry {index} ({})", content::entry(entry)),
+            Payload::Noop => content::named(index, entry, self.story.played()),
+            _ => format!("entry {index} ({})", content::entry(entry, self.story.played())),
         })
     }
 

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use super::content;
 use crate::language;
+use crate::meaning::Played;
 use crate::playground::{MessageId, MessageView, Snapshot, Whereabouts};
 use crate::types::{
     AppendEntriesResponse, ClientRequest, Forward, ForwardResponse, Gossip, InstallSnapshotResponse,
@@ -21,7 +22,7 @@ pub fn kind(message: &Message) -> &'static str {
 }
 
 /// Returns what a message carries, in a word: `x=2`, `vote?`, `✓`, `✗`.
-pub(crate) fn carried(message: &Message) -> String {
+pub(crate) fn carried(message: &Message, played: &Played) -> String {
     let word = match (message, message.result()) {
         (_, Some(true)) => "✓",
         (_, Some(false)) => "✗",
@@ -29,7 +30,10 @@ pub(crate) fn carried(message: &Message) -> String {
         (Message::RequestPreVote(_), _) => "pre-vote?",
         (Message::TimeoutNow(_), _) => "take over",
         (Message::AppendEntries(request), _) => {
-            let mut texts = request.entries.iter().map(|(_, entry)| content::entry(entry));
+            let mut texts = request
+                .entries
+                .iter()
+                .map(|(_, entry)| content::entry(entry, played));
             let first = texts.next().filter(|text| text.chars().count() <= LETTERS);
             return match (request.entries.len(), first) {
                 (0, _) => kind(message).to_owned(),

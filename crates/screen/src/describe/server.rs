@@ -7,6 +7,7 @@ use serde::Serialize;
 use super::prediction::{Count, counted};
 use raft_simulator::__private::without_log_file;
 
+use crate::cluster::story::Story;
 use crate::playground::{Condition, NodeView, Place, RoleView, Snapshot};
 use crate::types::NodeId;
 
@@ -162,7 +163,12 @@ pub(crate) fn time_left(node: &NodeView, snapshot: &Snapshot) -> Option<u64> {
 }
 
 /// Describes the copies that a leader counts, or else its lease.
-pub(crate) fn progress(leader: &NodeView, snapshot: &Snapshot, is_asked: bool) -> Option<String> {
+pub(crate) fn progress(
+    leader: &NodeView,
+    snapshot: &Snapshot,
+    story: &Story,
+    is_asked: bool,
+) -> Option<String> {
     let RoleView::Leader { lease_end, .. } = &leader.role else {
         return None;
     };
@@ -179,7 +185,7 @@ pub(crate) fn progress(leader: &NodeView, snapshot: &Snapshot, is_asked: bool) -
     };
     Some(format!(
         "{}: {} knows of {copies}{rest}",
-        counted.name(entry),
+        counted.name(entry, story.played()),
         leader.id
     ))
 }

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use super::content;
 use super::prediction::Count;
 use super::server::Standing;
+use crate::cluster::story::Story;
 use crate::playground::{NodeView, Snapshot, node_names};
 use crate::story::{Piece, Sentence, Status, Tone, piece, plain};
 use crate::types::{LogPosition, NodeId};
@@ -13,15 +14,15 @@ use crate::types::{LogPosition, NodeId};
 type StatusOf<'a> = &'a dyn Fn(LogPosition) -> Option<Status>;
 
 /// Says who leads, whether that helps, and what waits because of it.
-pub(crate) fn situation(snapshot: &Snapshot, status_of: StatusOf<'_>) -> Sentence {
+pub(crate) fn situation(snapshot: &Snapshot, story: &Story, status_of: StatusOf<'_>) -> Sentence {
     if snapshot.nodes.iter().all(|node| node.unknown.role) {
         return Vec::new();
     }
 
     match snapshot.leaders()[..] {
         [] => vec![plain(without_leader(snapshot))],
-        [leader] => with_leader(leader, snapshot, status_of),
-        ref leaders => with_leaders(leaders, snapshot, status_of),
+        [leader] => with_leader(leader, snapshot, story, status_of),
+        ref leaders => with_leaders(leaders, snapshot, story, status_of),
     }
 }
 
@@ -76,7 +77,7 @@ fn reach(node: &NodeView, snapshot: &Snapshot) -> Count {
 }
 
 /// Returns the last command of a leader's log with its status, unless it is committed.
-fn waiting(leader: &NodeView, status_of: StatusOf<'_>) -> Option<(Piece, Status)> {
+fn waiting(leader: &NodeView, story: &Story, status_of: StatusOf<'_>) -> Option<(Piece, Status)> {
     let last = leader.log.last_position();
     let entry = leader
         .log
@@ -90,7 +91,7 @@ fn waiting(leader: &NodeView, status_of: StatusOf<'_>) -> Option<(Piece, Status)
         term: entry.term,
         is_committed: false,
     };
-    (status != Status::Committed).then(|| (piece(content::entry(entry), tone), status))
+    (status != Status::Committed).then(|| (piece(content::entry(entry, story.played()), tone), status))
 }
 
 /// Ends a sentence with the entry that is not committed for this reason.
@@ -120,7 +121,7 @@ fn without_leader(snapshot: &Snapshot) -> String {
     format!("No leader. {reason}.")
 }
 
-fn with_leader(leader: &NodeView, snapshot: &Snapshot, status_of: StatusOf<'_>) -> Sentence {
+fn with_leader(leader: &NodeView, snapshot: &Snapshot, story: &Story, status_of: StatusOf<'_>) -> Sentence {
     let NodeView { id, term, .. } = leader;
     let reach = reach(leader, snapshot);
 
@@ -131,7 +132,7 @@ fn with_leader(leader: &NodeView, snapshot: &Snapshot, status_of: StatusOf<'_>) 
         }
         _ if !reach.is_enough() => {
             let reason = format!("{id} leads term {term}, but reaches only {}", reach.shares());
-            if let Some(entry) = waiting(leader, status_of) {
+            if let Some(entry) = waiting(leader, story, status_of) {
                 return so_it_waits(&reason, entry);
             }
             format!("{reason}, so it can't commit.")
@@ -149,7 +150,12 @@ fn with_leader(leader: &NodeView, snapshot: &Snapshot, status_of: StatusOf<'_>) 
     vec![plain(text)]
 }
 
-fn with_leaders(leaders: &[&NodeView], snapshot: &Snapshot, status_of: StatusOf<'_>) -> Sentence {
+fn with_leaders(
+    leaders: &[&NodeView],
+    snapshot: &Snapshot,
+    story: &Story,
+    status_of: StatusOf<'_>,
+) -> Sentence {
     let (strong, weak): (Vec<&NodeView>, Vec<&NodeView>) = leaders
         .iter()
         .partition(|leader| reach(leader, snapshot).is_enough());
@@ -165,7 +171,10 @@ fn with_leaders(leaders: &[&NodeView], snapshot: &Snapshot, status_of: StatusOf<
     };
     let text = format!("{} leaders. {reason}", number(leaders.len()));
 
-    match weak.into_iter().find_map(|leader| waiting(leader, status_of)) {
+    match weak
+        .into_iter()
+        .find_map(|leader| waiting(leader, story, status_of))
+    {
         Some(entry) if strong.len() < 2 => so_it_waits(&text, entry),
         Some(_) | None => vec![plain(format!("{text}."))],
     }

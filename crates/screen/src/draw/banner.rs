@@ -6,12 +6,15 @@ use ratatui::layout::Rect;
 use super::text::{Pen, width, wrap, wrap_rows};
 use crate::cluster::session::Banner;
 use crate::draw::theme::{Theme, glyph};
-use crate::played;
 use crate::state::view::Scene;
 
 /// Returns the height of the banner. The mistake of a user's state machine has two states, which must both fit.
 pub(super) fn rows(scene: &Scene<'_>, columns: u16) -> u16 {
-    let own = scene.view.violation.as_ref().filter(|_| played().is_own());
+    let own = scene
+        .view
+        .violation
+        .as_ref()
+        .filter(|_| scene.story.played().is_own());
     let needed = own.map_or(0, |banner| {
         wrap(&message(scene, banner), columns.saturating_sub(2)).len()
     });

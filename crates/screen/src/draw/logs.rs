@@ -26,7 +26,6 @@ use super::{Hit, pane};
 use crate::describe::deciding::Deciding;
 use crate::describe::prediction::Count;
 use crate::draw::theme::{Theme, glyph};
-use crate::played;
 use crate::playground::Condition;
 use crate::state::servers::Servers;
 use crate::state::view::{Pane, Scene};
@@ -43,8 +42,9 @@ pub(super) fn draw_pane(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &m
 /// Returns the keys of the cursor, or else explains the signs that are in the table.
 fn hint(scene: &Scene<'_>, table: &Table<'_>, theme: &Theme, room: u16) -> String {
     if scene.view.finger().is_some() {
-        let can_edit =
-            scene.view.servers == Servers::Simulated && scene.view.assignment.is_none() && !played().is_own();
+        let can_edit = scene.view.servers == Servers::Simulated
+            && scene.view.assignment.is_none()
+            && !scene.story.played().is_own();
         let keys = if can_edit {
             "edit: + - term · a add · d delete · c commit"
         } else {

@@ -44,7 +44,10 @@ pub fn draw(
         Overlay::Compare(comparison) => {
             let compared = match frame.compared {
                 Some(compared) => compared,
-                None => &comparison.sides.each_ref().map(Compared::of),
+                None => &comparison
+                    .sides
+                    .each_ref()
+                    .map(|side| Compared::of(side, scene.story)),
             };
             compare::draw(scene, comparison, compared, theme, screen, buffer);
         }

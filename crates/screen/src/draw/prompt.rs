@@ -9,7 +9,7 @@ use tui_input::Input;
 use super::text::{Pen, fit, width};
 use crate::draw::theme::Theme;
 use crate::machine::plain;
-use crate::played;
+use crate::meaning::Played;
 use crate::playground::node_names;
 use crate::state::servers::Servers;
 use crate::state::view::{PartitionDraft, SaveDialog, Scene};
@@ -61,7 +61,8 @@ pub fn propose(
     strip(theme, area, buffer);
     let to = scene.view.proposal_goal(scene.snapshot);
     let label = to.map_or_else(|| " Propose: ".to_owned(), |to| format!(" Propose at {to}: "));
-    let own = played().is_own().then(own_examples);
+    let played = scene.story.played();
+    let own = played.is_own().then(|| own_examples(played));
     let examples = match scene.view.servers {
         Servers::Simulated => "x=7 · set x 7 · get x · delete x · cas x 7 8 · append x 1",
         Servers::Live | Servers::Recorded => "x=7 · get x · delete x",
@@ -77,9 +78,9 @@ pub fn propose(
 }
 
 /// Lists the first examples of a user's state machine.
-fn own_examples() -> String {
+fn own_examples(played: &Played) -> String {
     let mut examples: Vec<String> = Vec::new();
-    for example in (1..=8).map(played().example).map(|line| plain(&line)) {
+    for example in (1..=8).map(played.example).map(|line| plain(&line)) {
         if !examples.contains(&example) {
             examples.push(example);
         }

@@ -69,7 +69,7 @@ pub(super) fn progress(scene: &Scene<'_>) -> Option<String> {
     let would_distract = view.presents && scene.deciding().is_some();
     let is_unwritten = counted(leader, snapshot).is_some_and(|own| own.index.number() <= scene.unwritten());
     let is_shown = view.course.is_none() && !view.notes.hide_answer() && !would_distract && !is_unwritten;
-    server::progress(leader, snapshot, view.notes.ask()).filter(|_| is_shown)
+    server::progress(leader, snapshot, scene.story, view.notes.ask()).filter(|_| is_shown)
 }
 
 /// Describes the result of a request, in up to `room` columns before a mark for a wrong answer.

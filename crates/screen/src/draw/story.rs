@@ -20,7 +20,6 @@ use crate::describe::signs::Signs;
 use crate::draw::theme::{Theme, glyph};
 use crate::input::keymap;
 use crate::meaning::Lifeline;
-use crate::played;
 use crate::playground::{Mark, Weight};
 use crate::state::first_steps::PURPOSE;
 use crate::state::view::{Pane, Scene};
@@ -69,7 +68,7 @@ pub(super) fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Bu
             .skip(8)
             .write(&format!("only {text}{count}"), theme.warn);
     }
-    if scene.view.welcomes && !played().is_own() {
+    if scene.view.welcomes && !scene.story.played().is_own() {
         let key = keymap::key_for("learn").unwrap_or_else(|| ":learn".to_owned());
         pane::foot(&format!("New to Raft? {key} teaches you"), theme, area, buffer);
     }

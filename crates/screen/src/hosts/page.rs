@@ -358,12 +358,7 @@ impl Stage {
                 .map(|rule| rule.word().to_owned())
                 .collect(),
             hides_notes: scene.view.notes.hidden && !scene.view.notes.steps.is_empty(),
-            selected: selected.map(|node| {
-                (
-                    node.id,
-                    answers(node, snapshot, &scene.view.notes, "“Answer” shows it"),
-                )
-            }),
+            selected: selected.map(|node| (node.id, answers(node, scene, "“Answer” shows it"))),
             toast: scene.view.toast.as_ref().map(|toast| {
                 (
                     toast.for_buttons.as_ref().unwrap_or(&toast.text).clone(),

@@ -60,7 +60,7 @@ impl Scene<'_> {
 
         let decision = self.story.meaning(line).decision.as_ref()?;
         let node = self.snapshot.node(self.story[line].node?)?;
-        Some(Deciding::of(decision, node, self.snapshot))
+        Some(Deciding::of(decision, node, self.snapshot, self.story))
     }
 
     /// Tells the event at which time stands, or else the situation. It has at least one form, the longest first.

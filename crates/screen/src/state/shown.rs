@@ -178,7 +178,7 @@ impl<'a> Scene<'a> {
 
     /// States the situation in one sentence.
     pub(crate) fn situation(&self) -> Sentence {
-        situation::situation(self.snapshot, &|position| {
+        situation::situation(self.snapshot, self.story, &|position| {
             let has_it = |own: &&Request| own.entry.as_ref().is_some_and(|entry| entry.position == position);
             self.told_requests().find(has_it).map(Request::status)
         })
@@ -280,7 +280,7 @@ impl<'a> Scene<'a> {
                 Message::AppendEntries(request) if self.is_board() && is_one_bare_entry(&request.entries) => {
                     "1 entry".to_owned()
                 }
-                other => message::carried(other),
+                other => message::carried(other, self.story.played()),
             },
         }
     }

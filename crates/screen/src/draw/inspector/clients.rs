@@ -9,8 +9,7 @@ use unicode_width::UnicodeWidthChar;
 use super::super::text::{Pen, width};
 use crate::consensus::ReadWay;
 use crate::draw::theme::{Theme, glyph};
-use crate::played;
-use crate::playground::{BarEnd, ClientBar, ClientLane, ClientsVerdict, ClientsView, Load};
+use crate::playground::{BarEnd, ClientBar, ClientLane, ClientsVerdict, ClientsView};
 use crate::state::view::Scene;
 use crate::types::VirtualTime;
 
@@ -28,7 +27,7 @@ pub fn draw(scene: &Scene<'_>, theme: &Theme, inner: Rect, buffer: &mut Buffer) 
     let Some(clients) = scene.clients else {
         return;
     };
-    let (mark, forms, style) = verdict(clients, scene.snapshot.settings.load, theme);
+    let (mark, forms, style) = verdict(clients, scene, theme);
     // Choose the longest form that fits, or else the shortest.
     let fits = |form: &&String| width(form) + 3 <= inner.width;
     let words = forms
@@ -71,12 +70,13 @@ pub fn draw(scene: &Scene<'_>, theme: &Theme, inner: Rect, buffer: &mut Buffer) 
 }
 
 /// Returns the results of both checks, in several lengths, longest first.
-fn verdict(clients: &ClientsView, load: Option<Load>, theme: &Theme) -> (char, Vec<String>, Style) {
+fn verdict(clients: &ClientsView, scene: &Scene<'_>, theme: &Theme) -> (char, Vec<String>, Style) {
     let calls = match (clients.calls, clients.unknown) {
         (1, 0) => "1 call".to_owned(),
         (calls, 0) => format!("{calls} calls"),
         (calls, open) => format!("{calls} calls, {open} without an answer"),
     };
+    let load = scene.snapshot.settings.load;
     let calls = load.map_or(calls.clone(), |load| format!("{calls}; {}/s", load.per_second));
     match (&clients.verdict, &clients.witness) {
         (ClientsVerdict::NotKept(reason), None) => (glyph::DOT, vec![reason.clone()], theme.warn),
@@ -105,7 +105,7 @@ fn verdict(clients: &ClientsView, load: Option<Load>, theme: &Theme) -> (char, V
             ],
             theme.good,
         ),
-        (ClientsVerdict::Undecided, None) if played().is_own() => (
+        (ClientsVerdict::Undecided, None) if scene.story.played().is_own() => (
             glyph::CHECK,
             vec![format!("all answers agree with the log   ({calls})")],
             theme.good,

@@ -69,8 +69,7 @@ pub fn draw(scene: &Scene<'_>, node: &NodeView, theme: &Theme, inner: Rect, buff
         pen.skip(gap).prose(answer, theme.base, theme);
     }
     if let Some(found) = scene.disk.filter(|found| found.node == node.id) {
-        let scroll = scene.view.disk_scroll;
-        records::draw(found, scroll, snapshot.now, theme, places.records, buffer);
+        records::draw(scene, found, theme, places.records, buffer);
     }
 }
 

@@ -11,9 +11,8 @@ use crate::describe::prediction::{self, CommitOutlook, Count, Missing, ReadOutlo
 use crate::draw::text::fill;
 use crate::draw::theme::Theme;
 use crate::lesson::Step;
-use crate::played;
 use crate::playground::{Condition, NodeView, Place, RoleView, Snapshot, Unknown, node_names};
-use crate::state::view::{Notes, Scene};
+use crate::state::view::Scene;
 use crate::types::{LogIndex, NodeId};
 
 /// Width of the questions.
@@ -35,7 +34,7 @@ pub fn draw(node: &NodeView, scene: &Scene<'_>, theme: &Theme, inner: Rect, buff
         GAP,
         inner.width.saturating_sub(2),
     );
-    let answers = answers(node, scene.snapshot, &scene.view.notes, "PgDn shows the answer");
+    let answers = answers(node, scene, "PgDn shows the answer");
     if inner.width < BESIDE_FROM {
         return draw_narrow(&facts, &answers, theme, inner, buffer);
     }
@@ -106,7 +105,10 @@ fn in_rows(lines: &[String], gap: &str, spare: &mut usize) -> Vec<String> {
 
 /// Returns questions about a server, with their answers. While the notes ask for a prediction, the
 /// answers that would give it away are left out. `reveal` says how the user sees the note's answer.
-pub(crate) fn answers(node: &NodeView, snapshot: &Snapshot, notes: &Notes, reveal: &str) -> Vec<Answer> {
+pub(crate) fn answers(node: &NodeView, scene: &Scene<'_>, reveal: &str) -> Vec<Answer> {
+    let snapshot = scene.snapshot;
+    let notes = &scene.view.notes;
+
     if snapshot.is_observed {
         // The other answers need the messages, the timers and the state machine.
         let reached = node.unreachable.as_ref().map(|reason| {
@@ -158,7 +160,7 @@ pub(crate) fn answers(node: &NodeView, snapshot: &Snapshot, notes: &Notes, revea
         routes,
         sessions,
         can_win.map(predicted),
-        Some(what_is_read(node, snapshot)),
+        Some(what_is_read(node, scene)),
         later_can_win.map(predicted),
         Some(what_it_hears(node, snapshot)),
         Some(what_runs(node, snapshot)),
@@ -427,7 +429,7 @@ fn verb<'a>(nodes: &BTreeSet<NodeId>, one: &'a str, many: &'a str) -> &'a str {
     if nodes.len() == 1 { one } else { many }
 }
 
-fn what_is_read(node: &NodeView, snapshot: &Snapshot) -> Answer {
+fn what_is_read(node: &NodeView, scene: &Scene<'_>) -> Answer {
     let question = "What would a read return?".to_owned();
     if node.condition == Condition::Down {
         return (question, "nothing: the server is down".to_owned());
@@ -442,8 +444,9 @@ fn what_is_read(node: &NodeView, snapshot: &Snapshot) -> Answer {
     } else {
         pairs.join(" ")
     };
-    let contents = fit(&contents, if played().is_own() { LOCAL_OWN } else { LOCAL });
-    let others = other_reads(node, snapshot);
+    let is_own = scene.story.played().is_own();
+    let contents = fit(&contents, if is_own { LOCAL_OWN } else { LOCAL });
+    let others = other_reads(node, scene.snapshot);
     (question, format!("local: {contents} · {others}"))
 }
 

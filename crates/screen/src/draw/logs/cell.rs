@@ -74,7 +74,7 @@ impl Cell {
             ),
             Some(knows) => (knows.entry(&entry.payload), None),
             None if scene.is_board() && entry.payload == Payload::Noop => (String::new(), None),
-            None => (content::entry(entry), None),
+            None => (content::entry(entry, scene.story.played()), None),
         };
         Some(Self {
             term,

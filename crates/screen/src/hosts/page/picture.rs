@@ -250,7 +250,10 @@ fn count(node: &NodeView, scene: &Scene<'_>) -> Option<(Vec<String>, Option<Tall
             let counted = prediction::counted(node, snapshot)
                 .filter(|own| matters && !is_early && own.index.number() > scene.unwritten())?;
             let entry = node.log.entry(counted.index)?;
-            let name = knows.map_or_else(|| counted.name(entry), |knows| knows.entry(&entry.payload));
+            let name = knows.map_or_else(
+                || counted.name(entry, scene.story.played()),
+                |knows| knows.entry(&entry.payload),
+            );
 
             // A beginner counts the copies in the picture, not those that the leader has heard of.
             let has_copy = |other: &&NodeView| other.log.iter().any(|(_, own)| own.payload == entry.payload);

@@ -7,11 +7,14 @@ use ratatui::style::Style;
 
 use super::super::super::text::{Pen, fit, width};
 use super::super::node::short;
+use crate::cluster::story::Story;
 use crate::describe::content;
 use crate::draw::theme::{Theme, glyph};
+use crate::meaning::Played;
 use crate::playground::{DiskRecords, Fate, WrittenBatch};
+use crate::state::view::Scene;
 use crate::storage::wal::{ListedRecord, Says, SegmentNumber, TornTail};
-use crate::types::{Entry, LogIndex, VirtualTime};
+use crate::types::{Entry, LogIndex};
 
 /// Width from which the end of each sync is shown.
 const WIDE_FROM: u16 = 96;
@@ -91,14 +94,7 @@ pub fn writes_in_view(records: &DiskRecords, scroll: Option<u64>, inner: Rect) -
 }
 
 /// Draws the header and as many rows as fit.
-pub fn draw(
-    records: &DiskRecords,
-    scroll: Option<u64>,
-    now: VirtualTime,
-    theme: &Theme,
-    inner: Rect,
-    buffer: &mut Buffer,
-) {
+pub fn draw(scene: &Scene<'_>, records: &DiskRecords, theme: &Theme, inner: Rect, buffer: &mut Buffer) {
     if let Some(reason) = &records.unreadable {
         Pen::new(buffer, inner, 0).skip(1).prose(reason, theme.bad, theme);
         return;
@@ -113,7 +109,7 @@ pub fn draw(
     if head > 0 {
         draw_head(theme, &mut Pen::new(buffer, inner, 0));
     }
-    for (line, row) in (head..inner.height).zip(in_view(records, scroll, inner)) {
+    for (line, row) in (head..inner.height).zip(in_view(records, scene.view.disk_scroll, inner)) {
         let mut pen = Pen::new(buffer, inner, line);
         match row {
             Row::Earlier(count) => {
@@ -126,7 +122,7 @@ pub fn draw(
             }
             Row::Record(write, record) => {
                 let write = &records.writes[write];
-                draw_record(write, record, now, theme, &mut pen);
+                draw_record(scene, write, record, theme, &mut pen);
             }
             Row::Mark => draw_mark(records, inner.width, theme, &mut pen),
             Row::Torn(torn) => {
@@ -165,7 +161,7 @@ fn draw_head(theme: &Theme, pen: &mut Pen<'_>) {
         .write(&bytes, theme.faint);
 }
 
-fn draw_record(write: &WrittenBatch, record: usize, now: VirtualTime, theme: &Theme, pen: &mut Pen<'_>) {
+fn draw_record(scene: &Scene<'_>, write: &WrittenBatch, record: usize, theme: &Theme, pen: &mut Pen<'_>) {
     let ListedRecord { bytes, says } = &write.records[record];
     let columns = pen.left();
     let (lead, style, faint) = match write.fate {
@@ -186,7 +182,7 @@ fn draw_record(write: &WrittenBatch, record: usize, now: VirtualTime, theme: &Th
     let of_records: u64 = write.records.iter().map(|record| record.bytes).sum();
     let header = (write.place.end - write.place.start).saturating_sub(of_records);
     let bytes = bytes + if is_first { header } else { 0 };
-    let (kind, text) = in_words(says);
+    let (kind, text) = in_words(says, scene.story);
     pen.skip(1)
         .put(lead, theme.warn)
         .write(&format!("{number:>NUMBER$}{place:>PLACE$}  "), faint)
@@ -204,7 +200,7 @@ fn draw_record(write: &WrittenBatch, record: usize, now: VirtualTime, theme: &Th
     if let Some(until) = until.filter(|_| is_first) {
         let text = until.map_or_else(
             || "no sync under way".to_owned(),
-            |until| format!("its sync ends in {}", short(until.since(now))),
+            |until| format!("its sync ends in {}", short(until.since(scene.snapshot.now))),
         );
         pen.align_right(UNTIL).write(&text, theme.warn);
     }
@@ -238,7 +234,7 @@ fn draw_mark(records: &DiskRecords, columns: u16, theme: &Theme, pen: &mut Pen<'
 }
 
 /// Returns the kind and the content of a record.
-fn in_words(says: &Says) -> (&'static str, String) {
+fn in_words(says: &Says, story: &Story) -> (&'static str, String) {
     match says {
         Says::Ballot(metadata) => {
             let vote = metadata
@@ -246,7 +242,7 @@ fn in_words(says: &Says) -> (&'static str, String) {
                 .map_or_else(|| "no vote".to_owned(), |vote| format!("vote for {vote}"));
             ("ballot", format!("term {}, {vote}", metadata.term))
         }
-        Says::Append { first, entries } => ("append", appended(*first, entries)),
+        Says::Append { first, entries } => ("append", appended(*first, entries, story.played())),
         Says::Truncate(from) => ("truncate", format!("deletes the entries from {from} on")),
         Says::Snapshot { file, last, bytes } => (
             "snapshot",
@@ -263,11 +259,11 @@ fn in_words(says: &Says) -> (&'static str, String) {
 }
 
 /// Formats entries as `3 x=1, 4 x=2 (term 2)`. The term is only shown where it changes.
-fn appended(first: LogIndex, entries: &[Entry]) -> String {
+fn appended(first: LogIndex, entries: &[Entry], played: &Played) -> String {
     let indices = (first.number()..).zip(entries);
     let texts = indices.enumerate().map(|(place, (index, entry))| {
         let next = entries.get(place + 1).map(|entry| entry.term);
-        let text = format!("{index} {}", content::entry(entry));
+        let text = format!("{index} {}", content::entry(entry, played));
         if next == Some(entry.term) {
             text
         } else {
