@@ -4,12 +4,13 @@
 
 import { answerOf } from "client";
 import { make, show } from "dom";
+import { serverName } from "names";
 
 /** The most messages that are named. A busy cluster has more than a listener can follow. */
 const MESSAGES = 12;
 
 /** @param {number[]} ids */
-const namesOf = (ids) => ids.map((id) => `S${id}`).join(", ");
+const namesOf = (ids) => ids.map(serverName).join(", ");
 
 /** @param {Stage} stage */
 function networkOf({ picture: { islands, faults }, cut }) {
@@ -17,7 +18,7 @@ function networkOf({ picture: { islands, faults }, cut }) {
 
     // The partition says enough about the links between its groups.
     const inner = cut.filter((ends) => islands.some(({ servers }) => ends.every((id) => servers.includes(id))));
-    const links = inner.map(([from, to]) => `The link from S${from} to S${to} is cut`);
+    const links = inner.map(([from, to]) => `The link from ${serverName(from)} to ${serverName(to)} is cut`);
 
     const own = faults.flatMap((fault) => ("at" in fault ? `Fault at ${namesOf([fault.at].flat())}: ${fault.words[0]}` : []));
     return [...groups, ...links, ...own];
@@ -29,7 +30,7 @@ function clientOf({ picture: { client, showsClient }, requests }) {
         return [];
     }
     const sentences = requests.map((request, place) => {
-        const receiver = request.to === null ? "" : ` to S${request.to}`;
+        const receiver = request.to === null ? "" : ` to ${serverName(request.to)}`;
         return `The client has sent ${request.sent}${receiver}: ${answerOf(request, client[place]).text}`;
     });
     return sentences.length ? sentences : ["The client has sent no request"];
@@ -39,7 +40,7 @@ function clientOf({ picture: { client, showsClient }, requests }) {
 function messagesOf({ picture, messages }) {
     const all = messages.map((message, place) => ({ ...message, label: picture.labels[place] }));
     const named = [...all.filter(({ held }) => held !== null), ...all.filter(({ held, label }) => held === null && label)];
-    const sentences = named.map(({ from, to, held, label }) => `${held === null ? "Message" : "Held message"} from S${from} to S${to}: ${label || "heartbeat"}`);
+    const sentences = named.map(({ from, to, held, label }) => `${held === null ? "Message" : "Held message"} from ${serverName(from)} to ${serverName(to)}: ${label || "heartbeat"}`);
 
     const rest = sentences.length - MESSAGES;
     return rest > 0 ? [...sentences.slice(0, MESSAGES), `Further messages: ${rest}`] : sentences;
@@ -52,8 +53,8 @@ function marksOf({ picture: { deciding } }) {
     }
     const { marks, comparison, pointer } = deciding;
     return [
-        ...marks.map(({ server, index }) => `Marked: entry ${index} of S${server}`),
-        ...(comparison ? [`S${comparison.server} finds: ${comparison.texts[0]}`] : []),
+        ...marks.map(({ server, index }) => `Marked: entry ${index} of ${serverName(server)}`),
+        ...(comparison ? [`${serverName(comparison.server)} finds: ${comparison.texts[0]}`] : []),
         ...(pointer ? [`At entry ${pointer.index}: ${pointer.text}`] : []),
     ];
 }

@@ -1,6 +1,7 @@
 // What is known of a server or a message, under the names of the paper, and what can be done to it.
 
 import { make, perform, show } from "dom";
+import { serverName } from "names";
 import { wordsOfPage } from "notes";
 import { rolesOf } from "servers";
 import { askButton, mayAsk, questionsOnEntry, questionsOnServer } from "possible";
@@ -27,7 +28,7 @@ function fieldsOf(server, hidesCommits) {
     const { currentTerm, votedFor, commitIndex, lastApplied, lastIndex, onDisk, values } = server;
     const fields = [
         ["currentTerm", currentTerm],
-        ["votedFor", votedFor ? `S${votedFor}` : "null"],
+        ["votedFor", votedFor ? serverName(votedFor) : "null"],
         ["commitIndex", hidesCommits ? "?" : commitIndex],
         ["lastApplied", hidesCommits ? "?" : lastApplied],
     ];
@@ -39,7 +40,7 @@ function fieldsOf(server, hidesCommits) {
     }
     const peers = Object.entries(server.nextIndex);
     if (peers.length) {
-        const list = (indices) => indices.map(([id, index]) => `S${id}: ${index}`).join("  ");
+        const list = (indices) => indices.map(([id, index]) => `${serverName(id)}: ${index}`).join("  ");
         fields.push(["nextIndex[]", list(peers)]);
         fields.push(["matchIndex[]", list(Object.entries(server.matchIndex))]);
     }
@@ -115,7 +116,7 @@ export class Details {
         const [, answers] = stage.selected;
         const questions = answers.map(([question, answer]) => [question, wordsOfPage(answer)]);
         this.#draw(
-            `S${server.id} · ${rolesOf(figure)[0]}`,
+            `${serverName(server.id)} · ${rolesOf(figure)[0]}`,
             { fields: fieldsOf(server, stage.note?.hidesCommits), questions },
             [],
             mayAsk(stage) ? questionsOnServer(server.id) : [],
@@ -125,13 +126,13 @@ export class Details {
     message(message, isThere) {
         const { from, to, fields } = message;
         const questions = isThere ? [] : [["It is no longer on the way.", ""]];
-        this.#draw(`${nameOf(message)} · S${from} → S${to}`, { fields, questions }, isThere ? actionsOnMessage(message) : []);
+        this.#draw(`${nameOf(message)} · ${serverName(from)} → ${serverName(to)}`, { fields, questions }, isThere ? actionsOnMessage(message) : []);
     }
 
     /** The chosen link. */
     link({ from, to, what }) {
         const hint = "Click a link to choose it, and again for its other direction.";
-        this.#draw(`Link S${from} → S${to}`, { fields: [], questions: [[what.replace(/^.*?: /, ""), ""], ["", hint]] }, LINK_ACTIONS);
+        this.#draw(`Link ${serverName(from)} → ${serverName(to)}`, { fields: [], questions: [[what.replace(/^.*?: /, ""), ""], ["", hint]] }, LINK_ACTIONS);
     }
 
     /** The messages in flight, or all that can happen next. */

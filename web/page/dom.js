@@ -3,7 +3,7 @@
 // A frame changes only what differs from the last one. It compares with what the page has written, not
 // with what the document contains: the browser may have translated that.
 
-import { namesInUse, renamed } from "names";
+import { namesInUse } from "names";
 
 /**
  * The children and attributes that the page has given to each element.
@@ -13,13 +13,11 @@ const contents = new WeakMap();
 /** @type {WeakMap<Element, Record<string, unknown>>} */
 const settings = new WeakMap();
 
-const named = (child) => (typeof child === "string" ? renamed(child) : child);
-
 /** Creates an element. `attributes` can have `on` for a click, and `class`. */
 export function make(tag, attributes = {}, ...children) {
     const element = document.createElement(tag);
-    set(element, "aria-label" in attributes ? { ...attributes, "aria-label": named(attributes["aria-label"]) } : attributes);
-    contents.set(element, children.flat(Infinity).map(named));
+    set(element, attributes);
+    contents.set(element, children.flat(Infinity));
     element.append(...contents.get(element));
     return element;
 }
@@ -110,7 +108,7 @@ export function show(element, state, children) {
     element.shown = name;
     const focused = element.ownerDocument.activeElement;
     const old = focused !== element && element.contains(focused) && [...element.querySelectorAll("button")];
-    update(element, children().map(named));
+    update(element, children());
     if (old && focused !== element.ownerDocument.activeElement) {
         // The focus goes to the button that replaces the focused one, as "Restart" replaces "Crash".
         const successor = [...element.querySelectorAll("button")].find((button) => !old.includes(button));

@@ -3,6 +3,7 @@
 /** @import { Lab, Stage } from "./stage.js" */
 
 import { make, perform, show } from "dom";
+import { serverName } from "names";
 import { askButton, mayAsk, questionsOnEntry, questionsOnServer } from "possible";
 
 export const EDIT_HINT = "Click an entry to change it, or a server to change its current term.";
@@ -43,7 +44,7 @@ export function drawEditor(element, stage) {
     const entry = server.log.find(({ index }) => index === cursor);
     const isServer = cursor === null;
     const what = isServer ? `current term ${server.currentTerm}` : `${entry ? "" : "no "}entry ${cursor}`;
-    const title = `S${server.id} · ${what}${entry ? ` of term ${entry.term}` : ""}`;
+    const title = `${serverName(server.id)} · ${what}${entry ? ` of term ${entry.term}` : ""}`;
     const edits = [
         ["-", "Term −"],
         ["+", "Term +"],

@@ -3,6 +3,7 @@
 /** @import { Stage } from "./stage.js" */
 
 import { make, show } from "dom";
+import { serverName } from "names";
 
 /**
  * @param {HTMLElement} element
@@ -13,16 +14,16 @@ export function drawFields(element, { servers, note }) {
     const leader = leaders.sort((one, other) => other.currentTerm - one.currentTerm).at(0);
     const heads = ["server", "currentTerm", "votedFor", "last index", "commitIndex", "lastApplied", "nextIndex", "matchIndex"];
     const rows = servers.map(({ id, role, currentTerm, votedFor, lastIndex, commitIndex, lastApplied }) => [
-        `S${id}`,
+        serverName(id),
         currentTerm,
-        votedFor ? `S${votedFor}` : "null",
+        votedFor ? serverName(votedFor) : "null",
         lastIndex,
         // A crash loses the volatile state. A question hides it.
         ...[commitIndex, lastApplied].map((index) => (role === "crashed" ? "–" : note?.hidesCommits ? "?" : index)),
         leader?.nextIndex[id] ?? "–",
         leader?.matchIndex[id] ?? "–",
     ]);
-    const caption = `State, as in Figure 2.${leader ? ` The last two rows are kept by the leader, S${leader.id}.` : ""}`;
+    const caption = `State, as in Figure 2.${leader ? ` The last two rows are kept by the leader, ${serverName(leader.id)}.` : ""}`;
     show(element, [rows, caption], () => [
         make("header", {}, make("p", {}, caption), make("button", { "data-key": "i", class: "close", "aria-label": "Close" }, "✕")),
         make(

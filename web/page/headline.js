@@ -5,6 +5,7 @@
 
 import { make, show } from "dom";
 import { isEditing } from "editor";
+import { serverName } from "names";
 import { sentenceOf } from "sentence";
 import { leads } from "servers";
 
@@ -30,7 +31,7 @@ function questionOf(stage) {
         };
     }
     if (open?.linkFrom) {
-        return { asks: `Cut or restore the link from S${open.linkFrom} to …`, how: "Choose the other server.", buttons: [cancel] };
+        return { asks: `Cut or restore the link from ${serverName(open.linkFrom)} to …`, how: "Choose the other server.", buttons: [cancel] };
     }
     if (open?.entry !== undefined && !isEditing(stage)) {
         const why = make("button", { "data-key": "Enter", class: "main" }, "Why?");

@@ -4,6 +4,7 @@
 /** @import { Box, Lost, Message, Point, Seat, Stage } from "./stage.js" */
 
 import { around, clamp, contains, wayOf } from "geometry";
+import { serverName } from "names";
 import { isActive } from "servers";
 import { widthOf } from "sheet";
 
@@ -90,7 +91,7 @@ export function drawLinks(frame, { picture, servers, cut, open, course }, ways) 
             room.take(around(middle, unit * 0.8, unit * 0.8));
             layers.messages.put(`cut${name}`, "path", cross(middle, unit * 0.35));
         }
-        const texts = cuts.length === 1 ? [`S${cuts[0][0]}→S${cuts[0][1]}`] : cuts.length ? [] : (fault?.words ?? []);
+        const texts = cuts.length === 1 ? [`${serverName(cuts[0][0])}→${serverName(cuts[0][1])}`] : cuts.length ? [] : (fault?.words ?? []);
         const letters = { size: small, weight: 600, fill: "var(--bad)" };
         const centre = { x: middle.x, y: middle.y - small * (cuts.length ? 1.2 : 0.8) };
         const text = texts.find((form) => room.take(around(centre, widthOf(form, letters), small * 1.2)));

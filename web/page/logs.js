@@ -4,7 +4,7 @@
 /** @import { Frame } from "./frame.js" */
 /** @import { Box, Deciding, Entry, Figure, Server, Stage } from "./stage.js" */
 /** @typedef {Pick<Frame, "motion" | "hues" | "unit" | "small" | "seats" | "server"> & { layers: Pick<Frame["layers"], "logs" | "flying"> }} Pen */
-/** @typedef {{ role: number | null, term: number | null, commit: number | null, start: number }} Heading the x of each column */
+/** @typedef {{ name: number, role: number | null, term: number | null, commit: number | null, start: number }} Heading the room for a name, and the x of each column */
 /** @typedef {{ start: number, width: number, first: number, count: number, last: number, isBare: boolean, isPlain?: boolean, isBoard?: boolean, unwritten: number }} Columns */
 /**
  * @typedef {object} Moment
@@ -25,6 +25,7 @@
 import { chipOf } from "chip";
 import { around, between, centreOf, clamp, mix } from "geometry";
 import { POINTER, drawMarks } from "marks";
+import { hasOwnName, numberedName } from "names";
 import { LOGS_GAPS, LOGS_HEAD } from "seating";
 import { isActive, rolesOf } from "servers";
 import { SMALLEST, shortened, widthOf } from "sheet";
@@ -348,7 +349,12 @@ export class Logs {
 
 /** @type {(pen: Pen, moment: Moment, area: Box) => Heading} */
 function headingOf({ unit, small }, { servers, figures, hasCommits, isPlain }, area) {
-    let x = area.x + unit * (servers.some(({ id }) => id > 9) ? 2.6 : 2);
+    const usual = unit * (servers.some(({ id }) => id > 9) ? 2.6 : 2);
+    const named = servers.some(({ id }) => hasOwnName(id)) ? servers : [];
+    const widest = Math.max(0, ...named.map(({ id }) => widthOf(numberedName(id), { size: unit, weight: 700 })));
+    // A long name must not take the room of the entries.
+    const name = Math.min(widest, area.width / 4);
+    let x = area.x + Math.max(usual, name + 0.7 * unit);
     /** @type {(isShown: boolean, width: number, share: number) => number | null} */
     const column = (isShown, width, share) => {
         if (!isShown) {
@@ -361,7 +367,7 @@ function headingOf({ unit, small }, { servers, figures, hasCommits, isPlain }, a
     const role = column(area.width >= 38 * unit, 7.6 * small, 0);
     const term = column(figures[0].hasTerm && !isPlain, 2.7 * small, 0.5);
     const commit = column(hasCommits && !isPlain && area.width >= 30 * unit, 4 * small, 0.5);
-    return { role, term, commit, start: x };
+    return { name: name || Infinity, role, term, commit, start: x };
 }
 
 /** @type {(pen: Pen, heading: Heading, figure: Figure, server: Server, row: Box) => void} */
@@ -371,7 +377,7 @@ function drawHeading({ layers: { logs }, hues, unit, small, server: selected }, 
     const hue = hues(currentTerm);
     const fill = id === selected ? "var(--you)" : figure.standing === "down" ? "var(--dim)" : "var(--ink)";
     logs.put(`row${id}`, "rect", { ...row, "data-row": id });
-    logs.write(`row${id}name`, { x: row.x + 2, y }, `S${id}`, { ...bold, fill, anchor: "start" });
+    logs.write(`row${id}name`, { x: row.x + 2, y }, shortened(numberedName(id), bold, heading.name + 1), { ...bold, fill, anchor: "start" });
 
     if (heading.role !== null) {
         const letters = isActive(figure) ? { size: small, weight: 700, fill: hue.text } : { size: small, fill: "var(--dim)" };

@@ -3,9 +3,10 @@
 /** @import { Members, Stage } from "./stage.js" */
 
 import { make, show } from "dom";
+import { serverName } from "names";
 
 /** @param {number[]} ids */
-const names = (ids) => ids.map((id) => `S${id}`).join(" ");
+const names = (ids) => ids.map(serverName).join(" ");
 
 /**
  * @param {string} name

@@ -14,6 +14,7 @@
 
 import { make, say, show } from "dom";
 import { usesKeyboard } from "focus";
+import { serverName } from "names";
 import { allRules, switchOf } from "rules";
 
 /**
@@ -40,14 +41,14 @@ function itemsOf({ selected, servers, mayAsk, otherBranch, hidesNotes, note, pic
             { label: "Write a value of your own …", does: "N", also: "propose type" },
             { label: "Start or stop steady writes", does: "w", also: "workload" },
         ]],
-        [`S${id}`, [
-            { label: `Cut the power of S${id}`, does: "C", also: "failure disk" },
-            { label: `Freeze S${id}`, does: "f" },
-            { label: `Cut or restore a link of S${id} …`, does: "x" },
-            { label: `Make S${id} the leader`, does: `:transfer ${id}`, also: "transfer", isOffered: role === "follower" },
-            { label: `Make S${id} a voter`, does: `:promote ${id}`, also: "promote learner", isOffered: role === "learner" },
-            { label: `Take a snapshot at S${id}`, does: `:snapshot ${id}`, also: "compact" },
-            { label: `Remove S${id}`, does: `:remove ${id}`, also: "membership" },
+        [serverName(id), [
+            { label: `Cut the power of ${serverName(id)}`, does: "C", also: "failure disk" },
+            { label: `Freeze ${serverName(id)}`, does: "f" },
+            { label: `Cut or restore a link of ${serverName(id)} …`, does: "x" },
+            { label: `Make ${serverName(id)} the leader`, does: `:transfer ${id}`, also: "transfer", isOffered: role === "follower" },
+            { label: `Make ${serverName(id)} a voter`, does: `:promote ${id}`, also: "promote learner", isOffered: role === "learner" },
+            { label: `Take a snapshot at ${serverName(id)}`, does: `:snapshot ${id}`, also: "compact" },
+            { label: `Remove ${serverName(id)}`, does: `:remove ${id}`, also: "membership" },
         ]],
         ["Cluster", [
             { label: "Move servers between islands …", does: "p", key: "|", also: "partition split groups" },

@@ -1,10 +1,10 @@
-// A lecturer's own names for the servers. The program and the picture say `S1`, and each text is renamed
-// when it is shown. The new names are no longer than the usual ones, so the layout need not know of them.
+// The names of the servers: a lecturer's own, or else `S1`, `S2` and so on. The texts of the program have
+// them already, so only the page's own texts ask for them. No finished text is ever rewritten.
 
 /** @type {Record<string, string>} */
 let names = {};
 
-/** @param {Record<string, string>} own the new name for each usual one */
+/** @param {Record<string, string>} own the lecturer's name for each usual one */
 export function useNames(own) {
     names = own;
 }
@@ -12,11 +12,34 @@ export function useNames(own) {
 /** Returns a value that changes with the names. */
 export const namesInUse = () => names;
 
-/** @param {string} text */
-export const renamed = (text) => text.replace(/\bS\d+\b/g, (usual) => names[usual] ?? usual);
+/** @param {number} id */
+export const hasOwnName = (id) => `S${id}` in names;
+
+/** @param {number} id */
+export const serverName = (id) => names[`S${id}`] ?? `S${id}`;
 
 /**
- * Protects a text that has the lecturer's names already, with a character that has no width.
- * @param {string} text
+ * Returns a name with the number that selects its server: `2 Bob`. Names such as `P2` show it themselves.
+ * @param {number} id
  */
-export const verbatim = (text) => text.replace(/\bS\d+\b/g, (name) => (name in names ? `S\u2060${name.slice(1)}` : name));
+export function numberedName(id) {
+    const hideNumbers = Object.entries(names).some(([usual, own]) => own.replace(/^\D*/, "") !== usual.slice(1));
+    return hideNumbers ? `${id} ${serverName(id)}` : serverName(id);
+}
+
+/**
+ * Returns the ID of the server with this name.
+ * @param {string} name
+ * @returns {number | undefined}
+ */
+export function serverWith(name) {
+    const usual = Object.keys(names).find((key) => names[key] === name) ?? (name in names ? "" : name);
+    return /^S\d+$/.test(usual) ? Number(usual.slice(1)) : undefined;
+}
+
+/** Returns a pattern for the names in a sentence. One such as `a` can't be told from the other words. */
+export function namePattern() {
+    const distinct = Object.values(names).filter((name) => !/^[a-z]+$/.test(name));
+    const longestFirst = distinct.sort((one, other) => other.length - one.length);
+    return [...longestFirst.map((name) => name.replace(/[()]/g, "\\$&")), "S\\d+"].join("|");
+}

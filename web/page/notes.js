@@ -1,7 +1,7 @@
 // The notes of a scene. Their keys become buttons, because a page may have no keyboard.
 
 import { make, show } from "dom";
-import { verbatim } from "names";
+import { serverName } from "names";
 
 /** What the keys of a note do, in one or two words. */
 const LABELS = {
@@ -45,7 +45,7 @@ export function labelOf(words) {
     if (!label) {
         return words;
     }
-    return id ? (LABELS_OF[keys]?.(`S${id}`) ?? `${label} S${id}`) : label;
+    return id ? (LABELS_OF[keys]?.(serverName(id)) ?? `${label} ${serverName(id)}`) : label;
 }
 
 /**
@@ -108,7 +108,7 @@ export function drawNote(element, note, { runs, now, story, here }) {
         const { text, number, of, nextTurn } = note;
         const button = (label, keys, more) => make("button", { "data-do": keys, ...more }, label);
         // The choices for a vote in the hall stand in the second line. Each stays in one piece.
-        const [question, line = ""] = verbatim(text).split(/\n(?=A\) )/);
+        const [question, line = ""] = text.split(/\n(?=A\) )/);
         const votes = line.split(/ {2,}/).flatMap((choice, place) => (choice ? [place ? " " : "\n", make("span", { class: "vote" }, choice)] : []));
         const parts = partsOf(question).map((part) =>
             Array.isArray(part) ? button(...part, { class: "inline" }) : part,

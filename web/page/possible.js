@@ -3,6 +3,7 @@
 /** @import { Entry, Host, Stage } from "./stage.js" */
 
 import { make, show } from "dom";
+import { serverName } from "names";
 
 /** @typedef {{ headline: string, reason: string, isBad: boolean }} Verdict */
 
@@ -16,7 +17,7 @@ export const mayAsk = (stage) => stage.mayAsk;
  * Returns the labels and commands of the questions about a server.
  * @param {number} id
  */
-export const questionsOnServer = (id) => [["Can it lead next?", `possible S${id} leads next`]];
+export const questionsOnServer = (id) => [["Can it lead next?", `possible ${serverName(id)} leads next`]];
 
 /**
  * Returns the labels and commands of the questions about an entry.

@@ -4,6 +4,7 @@
 /** @import { Piece } from "./stage.js" */
 
 import { make } from "dom";
+import { namePattern, serverWith } from "names";
 
 /** @param {Piece[]} pieces */
 export const textOf = (pieces) => pieces.map(({ text }) => text).join("");
@@ -15,9 +16,11 @@ export const textOf = (pieces) => pieces.map(({ text }) => text).join("");
  * @param {(server: number) => number | undefined} termOf
  */
 export function coloured(text, hues, termOf = () => undefined) {
-    return text.split(/\b(S\d+|[Tt]erm \d+)\b/).map((part, place) => {
-        const number = Number(part.replace(/\D/g, ""));
-        const term = part.startsWith("S") ? termOf(number) : number;
+    // A name after `=` is a part of a user's value.
+    const marked = new RegExp(`(?<![\\p{L}\\p{N}_=])(${namePattern()}|[Tt]erm \\d+)(?![\\p{L}\\p{N}_])`, "u");
+    return text.split(marked).map((part, place) => {
+        const server = serverWith(part);
+        const term = server === undefined ? Number(part.replace(/\D/g, "")) : termOf(server);
         return place % 2 === 1 && term ? make("span", { class: "named", style: `color:${hues(term).text}` }, part) : part;
     });
 }

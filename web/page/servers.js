@@ -4,6 +4,7 @@
 /** @import { Box, Figure, Seat, Server, Stage } from "./stage.js" */
 
 import { around, centreOf, clamp, encloses } from "geometry";
+import { hasOwnName, serverName } from "names";
 import { PILL, overhangOf } from "seating";
 import { LINE, SMALLEST, shortened, widthOf } from "sheet";
 
@@ -100,16 +101,19 @@ function drawBody(frame, { now, longestTimeout }, figure, { id, currentTerm, tim
         });
     }
 
-    const name = { size: Math.max(SMALLEST, r * 0.56), weight: 700, fill: leads(figure) ? hue.on : isDown ? "var(--dim)" : "var(--ink)" };
+    // A lecturer's name gets smaller letters, and is cut if those do not fit into the circle either.
+    const room = hasOwnName(id) ? r * 1.6 : Infinity;
+    const fitting = room / widthOf(serverName(id), { size: 1, weight: 700 });
+    const name = { size: Math.max(SMALLEST, Math.min(r * 0.56, fitting)), weight: 700, fill: leads(figure) ? hue.on : isDown ? "var(--dim)" : "var(--ink)" };
     const second = { size: Math.max(SMALLEST, r * 0.36), weight: 600, fill: leads(figure) || isDown ? name.fill : hue.text };
     const forms = isDown ? ["down"] : figure.hasTerm ? [`term ${currentTerm}`, `t${currentTerm}`] : [];
     const below = r >= 18 ? forms.find((text) => widthOf(text, second) <= r * 1.5) : undefined;
-    layer.write(`s${id}name`, { x, y: below ? y - (second.size * LINE) / 2 : y }, `S${id}`, name);
+    layer.write(`s${id}name`, { x, y: below ? y - (second.size * LINE) / 2 : y }, shortened(serverName(id), name, room + 1), name);
     if (below) {
         layer.write(`s${id}term`, { x, y: y + (name.size * LINE) / 2 }, below, second);
     }
 
-    const facts = [`S${id}`, figure.words[0], figure.hasTerm && `term ${currentTerm}`, figure.remark[0], figure.values];
+    const facts = [serverName(id), figure.words[0], figure.hasTerm && `term ${currentTerm}`, figure.remark[0], figure.values];
     buttons.put(`s${id}button`, "circle", {
         cx: x,
         cy: y,

@@ -5,8 +5,6 @@
 /** @typedef {{ size: number, weight?: number, fill?: string, anchor?: "start" | "middle" | "end" }} Letters */
 /** @typedef {{ element: SVGElement, attributes: Attributes, text: string }} Shape */
 
-import { renamed } from "names";
-
 export const SVG = "http://www.w3.org/2000/svg";
 /** The same as in style.css. */
 export const FONT = '-apple-system, BlinkMacSystemFont, "Segoe UI", Roboto, "Liberation Sans", system-ui, sans-serif';
@@ -109,8 +107,7 @@ export class Layer {
      * @param {string} tag
      * @param {Attributes} attributes
      */
-    put(name, tag, attributes, words = "") {
-        const text = renamed(words);
+    put(name, tag, attributes, text = "") {
         const old = this.#before.get(name);
         const element = old?.element ?? shape(tag, { "data-name": name });
         update(element, attributes, old?.attributes ?? {});

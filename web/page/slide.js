@@ -1,6 +1,5 @@
 // The picture as an SVG file, for a slide.
 
-import { renamed } from "names";
 import { FONT, SVG, shape, shortened, widthOf } from "sheet";
 
 /** The shapes that only take clicks. */
@@ -24,7 +23,7 @@ export function slideOf(svg, headline) {
     const room = svg.clientWidth;
     const letters = { size: Math.min(1.6 * unit, room / widthOf(headline, { size: 1, weight: 700 })), weight: 700 };
     const title = shape("text", { x: unit, y: 2.4 * unit, "font-size": letters.size, "font-weight": 700, fill: "var(--ink)" });
-    title.textContent = shortened(renamed(headline), letters, room + 1);
+    title.textContent = shortened(headline, letters, room + 1);
 
     const slide = document.createElementNS(SVG, "svg");
     for (const [name, value] of Object.entries({ width, height, viewBox: `0 0 ${width} ${height}`, "font-family": FONT })) {

@@ -3,10 +3,11 @@
 /** @import { Fault, Stage } from "./stage.js" */
 
 import { make, show } from "dom";
+import { serverName } from "names";
 
 /** @param {Fault} fault */
 function nameOf(fault) {
-    const site = fault.site === "link" ? `S${fault.at[0]}→S${fault.at[1]} ` : fault.site === "server" ? `S${fault.at} ` : "";
+    const site = fault.site === "link" ? `${serverName(fault.at[0])}→${serverName(fault.at[1])} ` : fault.site === "server" ? `${serverName(fault.at)} ` : "";
     return site + fault.words[0];
 }
 

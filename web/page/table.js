@@ -3,6 +3,7 @@
 /** @import { Stage } from "./stage.js" */
 
 import { make, show } from "dom";
+import { serverName } from "names";
 
 /**
  * Shows the logs of a moment in an element.
@@ -26,7 +27,7 @@ export function drawTable(element, { servers, picture, course, activity }) {
             const facts = [entry.value, hasTerm && `term ${entry.term}`, isCommitted && "committed", index > onDisk && !isPlain && "not on disk yet"];
             return facts.filter(Boolean).join(", ");
         });
-        return [[`S${id}`, words[0]].filter(Boolean).join(", "), ...cells, ...(hasCommitColumn ? [`${commit ?? "unknown"}`] : [])];
+        return [[serverName(id), words[0]].filter(Boolean).join(", "), ...cells, ...(hasCommitColumn ? [`${commit ?? "unknown"}`] : [])];
     });
     const isPart = indices[0] > 1 || servers.some(({ lastIndex }) => lastIndex > (indices.at(-1) ?? 0));
     const heads = ["Server", ...indices.map((index) => `Entry ${index}`), ...(hasCommitColumn ? ["Commit index"] : [])];

@@ -3,6 +3,7 @@
 /** @import { Stage } from "./stage.js" */
 
 import { make, show } from "dom";
+import { serverName } from "names";
 
 /**
  * Shows the verbs. The parent of the element handles their clicks.
@@ -11,7 +12,7 @@ import { make, show } from "dom";
  * @param {{ wanted: string | undefined, hasMore: boolean }} look the key of the suggested verb, and whether "More" is open
  */
 export function drawVerbs(element, { verbs, selected, servers, course }, { wanted, hasMore }) {
-    const subject = verbs.length && servers.length > 1 ? `S${selected?.[0]}` : "";
+    const subject = verbs.length && selected && servers.length > 1 ? serverName(selected[0]) : "";
     const hint = course?.buttons.find(({ key }) => key === "?");
 
     show(element, [verbs, subject, wanted, hasMore, hint, Boolean(course)], () => {

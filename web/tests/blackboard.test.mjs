@@ -40,3 +40,16 @@ test("a typed command means the server with that name", async () => {
     assert.match(await person.page.getByRole("rowheader").nth(1).textContent(), /^S1, (down|crashed)/);
     await person.leaves();
 });
+
+test("servers have their whole names, and a user's value keeps its text", async () => {
+    const person = await open("#logs=Alice:+1+1+leader/Bob:+1/Carol:+1", LAPTOP);
+    await (await person.command("propose 1 owner=S1")).frame();
+    const textOf = (name) => person.page.locator(`[data-name=${name}]`).textContent();
+    assert.equal(await textOf("s1name"), "Alice");
+    assert.equal(await textOf("row2name"), "2 Bob");
+
+    const text = await person.page.locator("#cluster").textContent();
+    assert.match(text, /owner=S1/);
+    assert.doesNotMatch(text, /(?<!owner=)\bS[1-3]\b/);
+    await person.leaves();
+});
