@@ -9,8 +9,8 @@
 //! - Nothing covers anything, except a window that the user has opened, or a message to the user.
 //! - Marks come from the events of the algorithm. The steps of the drill would need the state before a
 //!   message, and assume that all rules are kept.
-//! - A lecturer's names replace `S1` in the finished frame. They are cut to the same width, so no pane
-//!   knows of them.
+//! - A server is put into words with `scene.story.names()`, because a lecturer can have named it. Narrow
+//!   places get their form of a name from `label`.
 
 mod banner;
 mod cluster;
@@ -26,7 +26,6 @@ pub mod layout;
 pub(crate) mod links;
 mod logs;
 pub(crate) mod messages;
-mod names;
 pub(crate) mod notes;
 mod open;
 mod over;
@@ -58,12 +57,11 @@ use self::layout::Layout;
 use self::logs::table::Table;
 use self::theme::{Theme, to_ascii};
 use crate::input::keymap::KeyHint;
-use crate::input::palette::can_name_servers;
 #[expect(deprecated, reason = "released paths stay")]
 pub use crate::released::pictures::draw;
 use crate::state::frame::Frame;
 use crate::state::sliders::Slider;
-use crate::state::view::{LinkChoice, Overlay, Pane, Scene};
+use crate::state::view::{LinkChoice, Pane, Scene};
 use crate::types::{LogIndex, NodeId, VirtualTime};
 
 impl KeyHint {
@@ -125,7 +123,9 @@ pub(crate) type Help<'a> = (&'a [KeyHint], Option<&'a str>);
 /// important first. The last hint of `bar` is always shown.
 pub(crate) fn draw_frame(frame: &Frame<'_>, keys: &[KeyHint], bar: &[KeyHint], canvas: &mut Canvas<'_>) {
     let scene = &frame.scene;
-    let theme = Theme::of(scene.view).for_terms_of(scene.snapshot);
+    let theme = Theme::of(scene.view)
+        .for_terms_of(scene.snapshot)
+        .for_names(scene.story.names());
     if scene.view.ascii {
         let spelled = |hints: &[KeyHint]| hints.iter().map(|hint| hint.spelled(&theme)).collect::<Vec<_>>();
         draw_in_theme(frame, &spelled(keys), &spelled(bar), &theme, canvas);
@@ -158,7 +158,10 @@ fn draw_in_theme(
         if frame.is_unsaved {
             header::draw_unsaved(theme, whole_header, buffer);
         }
-        draw_overlay_with_names(frame, theme, &layout, keys, buffer)
+        let cursor = over::draw(frame, theme, &layout, keys, buffer);
+        // The toast is drawn last, so that nothing covers it.
+        toast::draw(scene, theme, over::free_row(scene, &layout), buffer);
+        cursor
     } else {
         small::draw(scene.view.host, theme, area, buffer);
         None
@@ -166,43 +169,6 @@ fn draw_in_theme(
     if let Some(cursor) = cursor {
         canvas.set_cursor_position(cursor);
     }
-}
-
-/// Draws the overlay and the toast, and gives the servers the lecturer's names. Returns the text cursor.
-fn draw_overlay_with_names(
-    frame: &Frame<'_>,
-    theme: &Theme,
-    layout: &Layout,
-    keys: &[KeyHint],
-    buffer: &mut Buffer,
-) -> Option<Position> {
-    let scene = &frame.scene;
-    let overlay = scene.view.overlay.as_ref();
-    let (names, mut spared) = (scene.story.names().shortened(), Vec::from_iter(layout.notes));
-
-    // The palette repeats what the user types, which can be other logs with other names.
-    let is_users = matches!(overlay, Some(Overlay::Palette(own)) if !can_name_servers(own.input.value()));
-    if is_users {
-        names::rename(&names, &spared, buffer);
-    }
-
-    let cursor = over::draw(frame, theme, layout, keys, buffer);
-    // The toast is drawn last, so that nothing covers it.
-    toast::draw(scene, theme, over::free_row(scene, layout), buffer);
-
-    if !is_users {
-        if let Some((cursor, input)) = cursor.zip(overlay.and_then(Overlay::input)) {
-            let before = u16::try_from(input.visual_cursor()).unwrap_or(u16::MAX);
-            spared.push(Rect::new(
-                cursor.x.saturating_sub(before),
-                cursor.y,
-                text::width(input.value()),
-                1,
-            ));
-        }
-        names::rename(&names, &spared, buffer);
-    }
-    cursor
 }
 
 fn draw_main(frame: &Frame<'_>, theme: &Theme, layout: &Layout, bar: &[KeyHint], buffer: &mut Buffer) {

@@ -13,3 +13,4 @@ mod observed;
 pub(crate) mod owner;
 pub(crate) mod palette;
 pub(crate) mod pictures;
+pub(crate) mod words;

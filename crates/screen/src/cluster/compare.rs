@@ -189,7 +189,7 @@ mod tests {
     #[test]
     fn the_first_own_row_is_always_shown() {
         let lines: Vec<_> = (0..).zip(["a", "b", "c", "d", "e", "f"]).collect();
-        let compared = Compared::of(&side(BranchId::MAIN, 60, &lines));
+        let compared = Compared::of(&side(BranchId::MAIN, 60, &lines), &Story::new());
         let shown = |room| compared.shown(Some(VirtualTime::from_nanos(2)), room);
         assert_eq!(shown(9), [0, 1, 2, 3, 4, 5]);
         assert_eq!(shown(4), [2, 3, 4, 5]);

@@ -1,5 +1,6 @@
 //! The story filter. It can select lines by server, by kind and by text.
 
+use crate::meaning::Names;
 use crate::playground::{Mark, StoryLine};
 use crate::types::NodeId;
 
@@ -36,6 +37,15 @@ impl Filter {
         let parts: Vec<Part> = text.split_whitespace().map(part).collect();
         let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
         (!parts.is_empty()).then_some(Self { text, parts })
+    }
+
+    /// Lets the words of the filter name servers. A name wins over a usual one, as `S1` after `S0`.
+    pub(super) fn with_names(mut self, names: &Names) -> Self {
+        let words = self.text.split_whitespace();
+        self.parts = words
+            .map(|word| names.find(word).map_or_else(|| part(word), Part::Node))
+            .collect();
+        self
     }
 
     /// Returns the text of the filter.
@@ -114,6 +124,22 @@ mod tests {
         for hidden in ["S4", "commit", "s3 crash", "votes S9", "S3 nothing"] {
             assert!(!shows(hidden, &line), "`{hidden}`");
         }
+    }
+
+    #[test]
+    fn a_name_finds_the_lines_of_its_server() {
+        let line = StoryLine {
+            node: Some(NodeId::new(2)),
+            ..story_line(7, "it votes for Ann")
+        };
+        let finds = |word: &str, names: [&str; 2]| {
+            let names: Names = names.into_iter().map(|name| Some(name.to_owned())).collect();
+            Filter::new(word).unwrap().with_names(&names).shows(&line)
+        };
+        assert!(finds("bob", ["Ann", "Bob"]));
+        assert!(finds("S2", ["Ann", "Bob"]));
+        assert!(!finds("Ann", ["Ann", "Bob"]));
+        assert!(finds("S1", ["S0", "S1"]));
     }
 
     #[test]

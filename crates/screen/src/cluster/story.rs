@@ -87,7 +87,7 @@ impl Story {
     pub fn show_only(&mut self, filter: Option<Filter>) {
         self.only = filter.map(|filter| {
             let mut only = Only {
-                filter,
+                filter: filter.with_names(self.names()),
                 shown: Vec::new(),
             };
             only.take_in(self, 0);

@@ -9,7 +9,7 @@ use serde::Serialize;
 use super::content;
 use super::prediction::Count;
 use crate::cluster::story::Story;
-use crate::meaning::{Check, Checked, Decision, by_position};
+use crate::meaning::{Check, Checked, Decision, Name, by_position};
 use crate::playground::{NodeView, RoleView, Snapshot};
 use crate::types::{LogIndex, LogPosition, NodeId, Payload, Term};
 
@@ -125,7 +125,11 @@ struct Finger<'a> {
     shown: Deciding,
 }
 
-impl Finger<'_> {
+impl<'a> Finger<'a> {
+    fn server(&self, id: NodeId) -> Name<'a> {
+        self.story.names().of(id)
+    }
+
     /// Marks a place in a log. No log has a place 0.
     fn mark(&mut self, server: NodeId, index: LogIndex) {
         self.shown.servers.insert(server);
@@ -168,7 +172,7 @@ impl Finger<'_> {
             _ => None,
         };
         let text = if now == Some(index) {
-            format!("nextIndex for {follower} = {index}")
+            format!("nextIndex for {} = {index}", self.server(follower))
         } else {
             format!("sent with nextIndex {index}")
         };
@@ -199,12 +203,15 @@ impl Finger<'_> {
     fn refusal(&mut self, check: Check) {
         self.mark_check(check, true);
 
-        let (id, LogPosition { index, term }) = (self.node.id, check.previous);
+        let server = self.server(self.node.id);
+        let LogPosition { index, term } = check.previous;
         self.shown.sentences = vec![match check.own {
             Some(own) => {
-                format!("{id} refuses: its entry {index} has term {own}, and the leader's has term {term}.")
+                format!(
+                    "{server} refuses: its entry {index} has term {own}, and the leader's has term {term}."
+                )
             }
-            None => format!("{id} refuses: it has no entry {index}."),
+            None => format!("{server} refuses: it has no entry {index}."),
         }];
     }
 
@@ -218,13 +225,14 @@ impl Finger<'_> {
     ) {
         self.mark_check(check, false);
 
-        let (id, LogPosition { index, term }) = (self.node.id, check.previous);
+        let server = self.server(self.node.id);
+        let LogPosition { index, term } = check.previous;
         let accepts = match check.own {
-            _ if index == LogIndex::GENESIS => format!("{id} accepts: all logs match before entry 1."),
+            _ if index == LogIndex::GENESIS => format!("{server} accepts: all logs match before entry 1."),
             Some(own) if own != term => {
-                format!("{id} accepts, although its entry {index} has term {own}, not {term}.")
+                format!("{server} accepts, although its entry {index} has term {own}, not {term}.")
             }
-            Some(_) | None => format!("{id} accepts: entry {index} has term {term} in both logs."),
+            Some(_) | None => format!("{server} accepts: entry {index} has term {term} in both logs."),
         };
         let entries = entries(range);
         let names = name
@@ -232,17 +240,18 @@ impl Finger<'_> {
             .into_iter()
             .chain([entries.clone()]);
         let whole = names.map(|name| format!("{accepts} It {verb} {name}."));
-        let short = format!("{id} accepts after entry {index}, and {verb} {entries}.");
+        let short = format!("{server} accepts after entry {index}, and {verb} {entries}.");
         self.shown.sentences = whole.chain([short]).collect();
     }
 
     fn late_request(&mut self, check: Check, kept: &RangeInclusive<LogIndex>) {
         self.mark_check(check, false);
 
-        let (id, last, kept) = (self.node.id, kept.start().previous(), entries(kept));
+        let server = self.server(self.node.id);
+        let (last, kept) = (kept.start().previous(), entries(kept));
         self.shown.sentences = vec![
-            format!("{id} accepts a late request that ends at entry {last}. It keeps {kept}."),
-            format!("{id} keeps {kept}."),
+            format!("{server} accepts a late request that ends at entry {last}. It keeps {kept}."),
+            format!("{server} keeps {kept}."),
         ];
     }
 
@@ -252,7 +261,8 @@ impl Finger<'_> {
         self.shown.servers.insert(follower);
         self.point_at_next(id, follower, next);
 
-        let lowers = format!("{id} lowers nextIndex for {follower} to {next}");
+        let [server, follower] = [id, follower].map(|id| self.server(id));
+        let lowers = format!("{server} lowers nextIndex for {follower} to {next}");
         let sends = self
             .node
             .log
@@ -282,15 +292,13 @@ impl Finger<'_> {
             is_refusal: true,
         });
 
+        let [server, follower] = [self.node.id, follower].map(|id| self.server(id));
         let reason = if next > index {
             format!("{follower} says that nothing matches after entry {index}")
         } else {
             format!("it skips its entries of terms above {term}")
         };
-        let sentence = format!(
-            "{} lowers nextIndex for {follower} to {next}: {reason}.",
-            self.node.id
-        );
+        let sentence = format!("{server} lowers nextIndex for {follower} to {next}: {reason}.");
         self.shown.sentences.insert(0, sentence);
     }
 
@@ -319,6 +327,7 @@ impl Finger<'_> {
             );
         }
 
+        let [server, candidate] = [id, candidate].map(|id| self.server(id));
         let term = own.term;
         let reason = match (own.cmp(&theirs), own.index.number(), theirs.index.number()) {
             (_, 0, 0) => "both logs are empty".to_owned(),
@@ -344,11 +353,11 @@ impl Finger<'_> {
             ", although"
         };
         let decisions = if is_granted {
-            vec![format!("{id} votes for {candidate}")]
+            vec![format!("{server} votes for {candidate}")]
         } else {
             vec![
-                format!("{id} denies {candidate} its vote"),
-                format!("{id} denies {candidate}"),
+                format!("{server} denies {candidate} its vote"),
+                format!("{server} denies {candidate}"),
             ]
         };
         let whole = decisions
@@ -361,12 +370,13 @@ impl Finger<'_> {
         let NodeView { id, term, .. } = *self.node;
         self.shown.servers.insert(sender);
         self.compare("current term", format!("{term} > {theirs}"), true);
+        let [server, sender] = [id, sender].map(|id| self.server(id));
 
         self.shown.sentences = vec![
             format!(
-                "{id} refuses: {sender}'s request has the old term {theirs}. It replies with term {term}."
+                "{server} refuses: {sender}'s request has the old term {theirs}. It replies with term {term}."
             ),
-            format!("{id} refuses {sender}: old term."),
+            format!("{server} refuses {sender}: old term."),
         ];
     }
 
@@ -375,14 +385,15 @@ impl Finger<'_> {
         let given = if vote == id {
             "itself".to_owned()
         } else {
-            vote.to_string()
+            self.server(vote).to_string()
         };
         self.shown.servers.insert(candidate);
         self.compare("already", format!("voted for {given}"), true);
+        let [server, candidate] = [id, candidate].map(|id| self.server(id));
 
         self.shown.sentences = vec![
-            format!("{id} denies {candidate} its vote: it has already voted for {given} in term {term}."),
-            format!("{id} denies {candidate}: it voted for {given}."),
+            format!("{server} denies {candidate} its vote: it has already voted for {given} in term {term}."),
+            format!("{server} denies {candidate}: it voted for {given}."),
         ];
     }
 
@@ -416,14 +427,14 @@ impl Finger<'_> {
             text: format!("{shares}, {terms}"),
         });
 
-        let id = self.node.id;
+        let server = self.server(self.node.id);
         let names = self
             .name(entry.index)
             .into_iter()
             .chain([format!("entry {}", entry.index)]);
-        let whole = names.map(|name| format!("{id} {verb} {name}: {shares} confirmed it, {reason}."));
+        let whole = names.map(|name| format!("{server} {verb} {name}: {shares} confirmed it, {reason}."));
         self.shown.sentences = whole
-            .chain([format!("{id} {verb} entry {}.", entry.index)])
+            .chain([format!("{server} {verb} entry {}.", entry.index)])
             .collect();
     }
 }

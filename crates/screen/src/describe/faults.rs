@@ -5,6 +5,7 @@ use serde::Serialize;
 
 pub(crate) use crate::language::Disks;
 use crate::language::is_delayed;
+use crate::meaning::Names;
 use crate::playground::{DiskSettings, LinkSettings, NodeView, Snapshot, Span};
 use crate::types::NodeId;
 
@@ -35,12 +36,12 @@ impl Fault {
     }
 
     /// Names it with its site: `S1→S4 loss 30 %`.
-    pub(crate) fn with_site(&self) -> String {
+    pub(crate) fn with_site(&self, names: &Names) -> String {
         let words = &self.words[0];
         match self.site {
             Site::AllLinks | Site::AllDisks => words.clone(),
-            Site::Link(from, to) => format!("{from}→{to} {words}"),
-            Site::Server(id) => format!("{id} {words}"),
+            Site::Link(from, to) => format!("{}→{} {words}", names.of(from), names.of(to)),
+            Site::Server(id) => format!("{} {words}", names.of(id)),
         }
     }
 }

@@ -4,16 +4,24 @@ use std::time::Duration;
 
 use super::content;
 use crate::language;
-use crate::meaning::Played;
+use crate::meaning::{Names, Played};
 use crate::playground::{MessageId, MessageView, Snapshot, Whereabouts};
+#[expect(deprecated, reason = "released paths stay")]
+pub use crate::released::words::{label, state};
 use crate::types::{
     AppendEntriesResponse, ClientRequest, Forward, ForwardResponse, Gossip, InstallSnapshotResponse,
     LogIndex, Message, ProposalOutcome, RequestPreVoteResponse, RequestVoteResponse, VirtualTime,
 };
 
 /// Describes the kind, the sender and the receiver: `append S3→S1`.
-pub fn label(message: &MessageView) -> String {
-    language::message_label(message)
+pub(crate) fn title(message: &MessageView, names: &Names) -> String {
+    let envelope = &message.envelope;
+    format!(
+        "{} {}→{}",
+        kind(&envelope.message),
+        names.of(envelope.from),
+        names.of(envelope.to)
+    )
 }
 
 /// Names the kind of a message in one or two words.
@@ -124,11 +132,11 @@ pub fn says(message: &Message) -> String {
 }
 
 /// Describes where a message is: `in 3.2 ms`, `held, 3.2 ms left`, `at S2, frozen`.
-pub fn state(message: &MessageView, now: VirtualTime) -> String {
+pub(crate) fn whereabouts(message: &MessageView, now: VirtualTime, names: &Names) -> String {
     match message.whereabouts {
         Whereabouts::OnTheWire => format!("in {}", millis(message.due.since(now))),
         Whereabouts::Held { since } => format!("held, {} left", millis(message.due.since(since))),
-        Whereabouts::Arrived => format!("at {}, frozen", message.envelope.to),
+        Whereabouts::Arrived => format!("at {}, frozen", names.of(message.envelope.to)),
     }
 }
 

@@ -8,6 +8,7 @@ use super::prediction::{Count, counted};
 use raft_simulator::__private::without_log_file;
 
 use crate::cluster::story::Story;
+use crate::meaning::Names;
 use crate::playground::{Condition, NodeView, Place, RoleView, Snapshot};
 use crate::types::NodeId;
 
@@ -83,7 +84,7 @@ pub(crate) fn is_stale(leader: &NodeView, snapshot: &Snapshot) -> bool {
 }
 
 /// Describes what matters more than a server's values, in several lengths, longest first.
-pub(crate) fn activity(node: &NodeView, snapshot: &Snapshot) -> Vec<String> {
+pub(crate) fn activity(node: &NodeView, snapshot: &Snapshot, names: &Names) -> Vec<String> {
     if let Some(reason) = node.unreachable.as_ref().or(node.failure.as_ref()) {
         return vec![reason.clone(), without_log_file(reason).to_owned()];
     }
@@ -96,7 +97,7 @@ pub(crate) fn activity(node: &NodeView, snapshot: &Snapshot) -> Vec<String> {
         }
         (_, RoleView::Leader { transfer, .. }) => {
             let forms = |target| ["transfers to", "transfer:", "to"].map(|words| format!("{words} {target}"));
-            transfer.iter().flat_map(forms).collect()
+            transfer.iter().map(|id| names.of(*id)).flat_map(forms).collect()
         }
         (_, RoleView::Candidate { granted, .. } | RoleView::PreCandidate { granted, .. }) => {
             let count = Count::of(granted, node, snapshot);
@@ -172,9 +173,10 @@ pub(crate) fn progress(
     let RoleView::Leader { lease_end, .. } = &leader.role else {
         return None;
     };
+    let name = story.names().of(leader.id);
     let Some(counted) = counted(leader, snapshot) else {
         let left = lease_end.filter(|end| *end > snapshot.now)?.since(snapshot.now);
-        return Some(format!("{}'s lease: {} ms left", leader.id, left.as_millis()));
+        return Some(format!("{name}'s lease: {} ms left", left.as_millis()));
     };
     let (entry, known) = (leader.log.entry(counted.index)?, &counted.known);
     let copies = known.counted("copy", "copies");
@@ -184,8 +186,7 @@ pub(crate) fn progress(
         false => format!(", and {}", known.needed()),
     };
     Some(format!(
-        "{}: {} knows of {copies}{rest}",
-        counted.name(entry, story.played()),
-        leader.id
+        "{}: {name} knows of {copies}{rest}",
+        counted.name(entry, story.played())
     ))
 }

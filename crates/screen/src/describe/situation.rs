@@ -6,7 +6,8 @@ use super::content;
 use super::prediction::Count;
 use super::server::Standing;
 use crate::cluster::story::Story;
-use crate::playground::{NodeView, Snapshot, node_names};
+use crate::meaning::{Names, list_of};
+use crate::playground::{NodeView, Snapshot};
 use crate::story::{Piece, Sentence, Status, Tone, piece, plain};
 use crate::types::{LogPosition, NodeId};
 
@@ -20,18 +21,18 @@ pub(crate) fn situation(snapshot: &Snapshot, story: &Story, status_of: StatusOf<
     }
 
     match snapshot.leaders()[..] {
-        [] => vec![plain(without_leader(snapshot))],
+        [] => vec![plain(without_leader(snapshot, story.names()))],
         [leader] => with_leader(leader, snapshot, story, status_of),
         ref leaders => with_leaders(leaders, snapshot, story, status_of),
     }
 }
 
 /// Says only who leads, for a reader who must find out the rest.
-pub(crate) fn leadership(snapshot: &Snapshot, names_term: bool) -> String {
+pub(crate) fn leadership(snapshot: &Snapshot, names: &Names, names_term: bool) -> String {
     match snapshot.leaders()[..] {
         [] => "No leader.".to_owned(),
-        [leader] if names_term => format!("{} leads term {}.", leader.id, leader.term),
-        [leader] => format!("{} leads.", leader.id),
+        [leader] if names_term => format!("{} leads term {}.", names.of(leader.id), leader.term),
+        [leader] => format!("{} leads.", names.of(leader.id)),
         ref leaders => format!("{} leaders.", number(leaders.len())),
     }
 }
@@ -106,7 +107,7 @@ pub(crate) fn can_elect(snapshot: &Snapshot) -> bool {
     nodes.any(|node| reach(node, snapshot).is_enough())
 }
 
-fn without_leader(snapshot: &Snapshot) -> String {
+fn without_leader(snapshot: &Snapshot, names: &Names) -> String {
     let nodes = || snapshot.nodes.iter();
     let is_candidate = |node: &&NodeView| Standing::of(node, snapshot).is_active();
     let candidates: Vec<NodeId> = nodes().filter(is_candidate).map(|node| node.id).collect();
@@ -115,23 +116,24 @@ fn without_leader(snapshot: &Snapshot) -> String {
         _ if !nodes().any(NodeView::is_up) => "No server runs".to_owned(),
         _ if !can_elect(snapshot) => "No server reaches a majority, so none can win".to_owned(),
         [] => "The first timer to expire starts an election".to_owned(),
-        [one] => format!("{one} asks for votes"),
-        _ => format!("{} ask for votes", node_names(&candidates)),
+        [one] => format!("{} asks for votes", names.of(one)),
+        _ => format!("{} ask for votes", list_of(names, &candidates)),
     };
     format!("No leader. {reason}.")
 }
 
 fn with_leader(leader: &NodeView, snapshot: &Snapshot, story: &Story, status_of: StatusOf<'_>) -> Sentence {
-    let NodeView { id, term, .. } = leader;
+    let name = story.names().of(leader.id);
+    let term = leader.term;
     let reach = reach(leader, snapshot);
 
     let text = match Standing::of(leader, snapshot) {
-        Standing::Frozen => format!("{id} leads term {term}, but it is frozen."),
+        Standing::Frozen => format!("{name} leads term {term}, but it is frozen."),
         Standing::StaleLeader => {
-            format!("No working leader. {id} does not know yet that term {term} is over.")
+            format!("No working leader. {name} does not know yet that term {term} is over.")
         }
         _ if !reach.is_enough() => {
-            let reason = format!("{id} leads term {term}, but reaches only {}", reach.shares());
+            let reason = format!("{name} leads term {term}, but reaches only {}", reach.shares());
             if let Some(entry) = waiting(leader, story, status_of) {
                 return so_it_waits(&reason, entry);
             }
@@ -139,13 +141,13 @@ fn with_leader(leader: &NodeView, snapshot: &Snapshot, story: &Story, status_of:
         }
         _ if !reach.is_all() => {
             format!(
-                "{id} leads term {term}. It reaches {}, which is a majority.",
+                "{name} leads term {term}. It reaches {}, which is a majority.",
                 reach.shares()
             )
         }
         // A log says nothing about links, and nothing about a server that was killed.
-        _ if leader.unknown.log || snapshot.is_observed => format!("{id} leads term {term}."),
-        _ => format!("{id} leads term {term}, and reaches all voters."),
+        _ if leader.unknown.log || snapshot.is_observed => format!("{name} leads term {term}."),
+        _ => format!("{name} leads term {term}, and reaches all voters."),
     };
     vec![plain(text)]
 }
@@ -160,14 +162,15 @@ fn with_leaders(
         .iter()
         .partition(|leader| reach(leader, snapshot).is_enough());
 
+    let name = |node: &NodeView| story.names().of(node.id);
     // The leaders are ordered by term, the highest first.
     let reason = match strong[..] {
         [] => "None reaches a majority".to_owned(),
-        [one] => format!("Only {} reaches a majority", one.id),
+        [one] => format!("Only {} reaches a majority", name(one)),
         [one, other, ..] if one.term == other.term => {
-            format!("{} and {} both lead term {}", one.id, other.id, one.term)
+            format!("{} and {} both lead term {}", name(one), name(other), one.term)
         }
-        [newest, other, ..] => format!("{} has not heard of term {} yet", other.id, newest.term),
+        [newest, other, ..] => format!("{} has not heard of term {} yet", name(other), newest.term),
     };
     let text = format!("{} leaders. {reason}", number(leaders.len()));
 

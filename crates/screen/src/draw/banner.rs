@@ -27,7 +27,7 @@ fn message(scene: &Scene<'_>, banner: &Banner) -> String {
         "{} {harm}Violated: {}. {}",
         glyph::DOWN,
         banner.property,
-        banner.detail
+        scene.detail_of(banner)
     )
 }
 

@@ -43,10 +43,10 @@ impl Parts {
         // Many servers need the client's place, too.
         let mut rest = inner;
         let client = has_place.then(|| Corner::take(&mut rest)).flatten();
-        let beside_client = Seating::of(scene.snapshot, scene.groups(), rest);
+        let beside_client = Seating::of(scene, rest);
         let (client, seating) = match beside_client {
             Some(seating) => (client, seating),
-            None => (None, Seating::of(scene.snapshot, scene.groups(), inner)?),
+            None => (None, Seating::of(scene, inner)?),
         };
         Some(Self {
             has_frame,

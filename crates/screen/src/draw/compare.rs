@@ -9,12 +9,13 @@ use super::layout::{take_left, take_top};
 use super::logs::table::{self, Table};
 use super::story::{Item, Lifelines, draw_item};
 use super::text::Pen;
-use super::{logs, pane, status};
+use super::{label, logs, pane, status};
 use crate::cluster::compare::{Compared, Comparison};
 use crate::cluster::position::PRESENT;
 use crate::describe::server::Standing;
 use crate::describe::server::is_stale;
 use crate::draw::theme::{Theme, glyph};
+use crate::meaning::Names;
 use crate::playground::{NodeView, Snapshot};
 use crate::state::view::{Pace, Scene, View};
 
@@ -73,7 +74,14 @@ pub fn draw(
     let room = rest.height.saturating_sub(1 + client_rows + STORY_ROWS);
     let log_rows = most(&|scene| table::rows(scene, 1) - 1).min(room);
 
-    titles(comparison, theme, &Columns::of(take_top(&mut rest, 1)), buffer);
+    let names = label::cut(scene.story.names(), label::ORDINARY_NAME);
+    titles(
+        comparison,
+        &names,
+        theme,
+        &Columns::of(take_top(&mut rest, 1)),
+        buffer,
+    );
     draw_cards(
         &scenes,
         (room - log_rows).min(CARD_ROWS),
@@ -99,10 +107,8 @@ pub fn draw(
 /// Draws the cards of both branches in rows that it takes from `rest`, if they fit.
 fn draw_cards(scenes: &[Scene<'_>; 2], height: u16, rest: &mut Rect, theme: &Theme, buffer: &mut Buffer) {
     let columns = Columns::of(Rect { height, ..*rest });
-    let seatings = [0, 1].map(|side| {
-        let scene = &scenes[side];
-        Seating::of(scene.snapshot, scene.groups(), columns.sides[side]).filter(Seating::has_frames)
-    });
+    let seatings =
+        [0, 1].map(|side| Seating::of(&scenes[side], columns.sides[side]).filter(Seating::has_frames));
     let [Some(one), Some(other)] = seatings else {
         return;
     };
@@ -180,7 +186,7 @@ impl Columns {
     }
 }
 
-fn titles(comparison: &Comparison, theme: &Theme, columns: &Columns, buffer: &mut Buffer) {
+fn titles(comparison: &Comparison, names: &Names, theme: &Theme, columns: &Columns, buffer: &mut Buffer) {
     for (side, area) in comparison.sides.iter().zip(columns.sides) {
         let leaders = side.snapshot.leaders();
         let leads: Vec<String> = leaders
@@ -191,7 +197,7 @@ fn titles(comparison: &Comparison, theme: &Theme, columns: &Columns, buffer: &mu
                 } else {
                     glyph::LEADER
                 };
-                format!("{sign} {} t{}", leader.id, leader.term)
+                format!("{sign} {} t{}", names.of(leader.id), leader.term)
             })
             .collect();
         let leads = if leads.is_empty() {

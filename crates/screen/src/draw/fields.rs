@@ -5,10 +5,11 @@ use std::collections::BTreeMap;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
-use super::pane;
 use super::text::{Pen, width as text_width};
+use super::{label, pane};
 use crate::cluster::speed::is_routine;
 use crate::draw::theme::Theme;
+use crate::meaning::Names;
 use crate::playground::{Condition, MessageView, NodeView, PeerView, RoleView, Snapshot};
 use crate::state::view::Scene;
 use crate::types::{LogIndex, Message, NodeId, Term};
@@ -30,10 +31,11 @@ pub fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     else {
         return;
     };
+    let names = label::cut(scene.story.names(), label::ORDINARY_NAME);
     let message = message_of(node.id, scene.snapshot);
     let groups: Vec<Group> = [
-        Some(fields_of(node, scene.view.notes.hide_answer())),
-        message.map(fields_of_message),
+        Some(fields_of(node, &names, scene.view.notes.hide_answer())),
+        message.map(|message| fields_of_message(message, &names)),
     ]
     .into_iter()
     .flatten()
@@ -65,10 +67,10 @@ fn draw_group(group: &Group, theme: &Theme, area: Rect, buffer: &mut Buffer) {
 
 /// Returns the state of a server. While a note hides its answer (`hides_commits`), it leaves out what is
 /// committed.
-fn fields_of(node: &NodeView, hides_commits: bool) -> Group {
+fn fields_of(node: &NodeView, names: &Names, hides_commits: bool) -> Group {
     let vote = node
         .vote
-        .map_or_else(|| "none".to_owned(), |vote| vote.to_string());
+        .map_or_else(|| "none".to_owned(), |vote| names.of(vote).to_string());
     let mut fields = vec![("currentTerm", node.term.to_string()), ("votedFor", vote)];
     // A server loses the rest of its state when it stops.
     if node.condition != Condition::Down {
@@ -85,15 +87,15 @@ fn fields_of(node: &NodeView, hides_commits: bool) -> Group {
     }
     let others = match &node.role {
         RoleView::Leader { peers, .. } => {
-            let names: Vec<String> = peers.keys().map(ToString::to_string).collect();
-            format!(" · [] is about {}", names.join(" "))
+            let peers: Vec<String> = peers.keys().map(|id| names.of(*id).to_string()).collect();
+            format!(" · [] is about {}", peers.join(" "))
         }
         RoleView::PreCandidate { .. } | RoleView::Candidate { .. } | RoleView::Follower { .. } => {
             String::new()
         }
     };
     Group {
-        heading: format!("{}{others}", node.id),
+        heading: format!("{}{others}", names.of(node.id)),
         term: node.term,
         fields,
     }
@@ -120,7 +122,7 @@ fn message_of(node: NodeId, snapshot: &Snapshot) -> Option<&MessageView> {
     })
 }
 
-fn fields_of_message(message: &MessageView) -> Group {
+fn fields_of_message(message: &MessageView, names: &Names) -> Group {
     let envelope = &message.envelope;
     let (name, fields) = match &envelope.message {
         Message::AppendEntries(request) => (
@@ -143,7 +145,9 @@ fn fields_of_message(message: &MessageView) -> Group {
     Group {
         heading: format!(
             "{name} {} → {}, term {}",
-            envelope.from, envelope.to, envelope.term
+            names.of(envelope.from),
+            names.of(envelope.to),
+            envelope.term
         ),
         term: envelope.term,
         fields,

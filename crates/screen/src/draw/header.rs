@@ -13,6 +13,7 @@ use crate::describe::groups::Cut;
 use crate::describe::server::{Standing, is_stale};
 use crate::draw::theme::{Theme, glyph};
 use crate::input::key::KeyCode;
+use crate::meaning::Names;
 use crate::playground::{Condition, NodeView};
 use crate::state::frame::Frame;
 use crate::state::view::{Pace, Scene};
@@ -63,7 +64,7 @@ pub fn draw(frame: &Frame<'_>, faults: &[Fault], theme: &Theme, area: Rect, buff
     let (safe, safe_style) = safe(scene, frame.has_failed, theme);
     let mut parts = time(scene, theme);
     parts.extend(leaders(scene, theme));
-    parts.extend(of_faults(faults, theme));
+    parts.extend(of_faults(faults, scene.story.names(), theme));
     parts.extend(settings(scene, theme));
     parts.extend(pressed_key(scene, theme));
     parts.extend(frame.heading.map(|heading| {
@@ -177,20 +178,20 @@ fn speed(scene: &Scene<'_>) -> Option<String> {
 }
 
 /// Names the faults of links, disks and clocks, and the command that ends them.
-fn of_faults(faults: &[Fault], theme: &Theme) -> Vec<Part> {
+fn of_faults(faults: &[Fault], names: &Names, theme: &Theme) -> Vec<Part> {
     let Some(first) = faults.first() else {
         return Vec::new();
     };
-    let names: Vec<String> = faults.iter().map(Fault::with_site).collect();
-    let some = (1..names.len())
+    let words: Vec<String> = faults.iter().map(|fault| fault.with_site(names)).collect();
+    let some = (1..words.len())
         .rev()
-        .map(|count| format!(" {} +{} ", names[..count].join(", "), names.len() - count));
+        .map(|count| format!(" {} +{} ", words[..count].join(", "), words.len() - count));
     let shortest = match faults.len() {
         1 => format!(" {} ", first.words[0]),
         count => format!(" {count} faults "),
     };
 
-    let forms = [format!(" {} ", names.join(", "))]
+    let forms = [format!(" {} ", words.join(", "))]
         .into_iter()
         .chain(some)
         .chain([shortest]);
@@ -229,12 +230,13 @@ fn settings(scene: &Scene<'_>, theme: &Theme) -> Vec<Part> {
             format!("{} rules broken", broken.len()),
         ],
     };
+    let names = scene.story.names();
     let link = |cut: &Cut| {
         format!(
             "{}{}{}",
-            cut.from,
+            names.of(cut.from),
             if cut.is_both_ways { '–' } else { '→' },
-            cut.to
+            names.of(cut.to)
         )
     };
     let cuts: Vec<String> = scene.cut_links().iter().map(link).collect();
@@ -277,7 +279,9 @@ fn leaders(scene: &Scene<'_>, theme: &Theme) -> Vec<Part> {
         )];
     }
     let part = |leader: &NodeView| {
-        let (id, term) = (leader.id, leader.term);
+        let term = leader.term;
+        let name = scene.story.names().of(leader.id).to_string();
+        let brief = fit(&name, label::ORDINARY_NAME);
         let frozen = if leader.condition == Condition::Frozen {
             " frozen"
         } else {
@@ -286,15 +290,15 @@ fn leaders(scene: &Scene<'_>, theme: &Theme) -> Vec<Part> {
         if is_stale(leader, scene.snapshot) {
             let sign = label::symbol(Standing::StaleLeader);
             let forms = [
-                format!(" {sign} {id} is a stale leader "),
-                format!(" {sign} {id} stale "),
+                format!(" {sign} {name} is a stale leader "),
+                format!(" {sign} {brief} stale "),
             ];
             return Part::optional(6, on_ground(theme.term(term), theme), forms);
         }
         let sign = glyph::LEADER;
         let forms = [
-            format!(" {sign} {id} leads term {term}{frozen} "),
-            format!(" {sign} {id} t{term}{frozen} "),
+            format!(" {sign} {name} leads term {term}{frozen} "),
+            format!(" {sign} {brief} t{term}{frozen} "),
         ];
         Part::new(3, theme.term_block(term), forms)
     };

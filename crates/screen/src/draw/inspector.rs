@@ -16,11 +16,12 @@ use crate::state::view::{Scene, Tab};
 pub fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let snapshot = scene.snapshot;
     let selected = scene.view.selected(snapshot).and_then(|id| snapshot.node(id));
+    let names = scene.story.names();
     let name = match (scene.view.tab, selected) {
-        (Tab::Node, Some(node)) => node.id.to_string(),
+        (Tab::Node, Some(node)) => names.of(node.id).to_string(),
         (Tab::Node, None) => "Node".to_owned(),
         (Tab::Branches, _) => "Branches".to_owned(),
-        (Tab::Disk, Some(node)) => format!("Disk of {}", node.id),
+        (Tab::Disk, Some(node)) => format!("Disk of {}", names.of(node.id)),
         (Tab::Disk, None) => "Disk".to_owned(),
         (Tab::Clients, _) => "Clients".to_owned(),
     };

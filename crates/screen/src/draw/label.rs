@@ -1,10 +1,83 @@
-//! The symbol and the colour of a server.
+//! The name, the symbol and the colour of a server.
 
 use ratatui::style::{Modifier, Style};
 
 use crate::describe::server::Standing;
+use crate::draw::text::{digits, fit, width};
 use crate::draw::theme::{Theme, glyph};
-use crate::types::Term;
+use crate::meaning::Names;
+use crate::state::view::Scene;
+use crate::types::{NodeId, Term};
+
+/// Width of a name for which every place makes room. A longer one can be cut.
+pub(super) const ORDINARY_NAME: u16 = 8;
+
+/// Returns names of up to this width. A name that is cut ends with `…`.
+pub(super) fn cut(names: &Names, columns: u16) -> Names {
+    names
+        .all()
+        .map(|(_, name)| Some(fit(name, columns).into_owned()))
+        .collect()
+}
+
+/// True if the names do not show the numbers by which keys pick their servers. `P1` does, but `Bob` and
+/// `S0` do not.
+pub(super) fn hide_numbers(names: &Names) -> bool {
+    names.own().any(|(id, name)| {
+        name.trim_start_matches(|sign: char| !sign.is_ascii_digit()) != id.number().to_string()
+    })
+}
+
+/// The widths of a column in which each server has its number and its name: `2 Bob`.
+#[derive(Clone, Copy)]
+pub(super) struct NameColumn {
+    /// The number and the space after it. 0 without numbers.
+    pub(super) number: u16,
+    pub(super) name: u16,
+}
+
+impl NameColumn {
+    /// Makes room for names of up to `most` cells, and for the numbers if the names hide them.
+    pub(super) fn of(scene: &Scene<'_>, most: u16) -> Self {
+        let names = scene.story.names();
+        let ids = || scene.snapshot.nodes.iter().map(|node| node.id);
+        let widest = ids().map(|id| width(&names.of(id).to_string())).max();
+        let highest = ids().map(NodeId::number).max().unwrap_or(0);
+        Self {
+            number: if hide_numbers(names) {
+                digits(highest) + 1
+            } else {
+                0
+            },
+            name: widest.unwrap_or(0).min(most),
+        }
+    }
+
+    pub(super) const fn width(self) -> u16 {
+        self.number + self.name
+    }
+
+    /// Makes the column as narrow as `room`. The numbers give way before a name is cut.
+    pub(super) fn within(self, room: u16) -> Self {
+        Self {
+            number: if self.width() <= room { self.number } else { 0 },
+            name: self.name.min(room),
+        }
+    }
+
+    /// Returns the number of a server with its space. It is empty without numbers.
+    pub(super) fn number_of(self, id: NodeId) -> String {
+        match usize::from(self.number).checked_sub(1) {
+            Some(columns) => format!("{:>columns$} ", id.number()),
+            None => String::new(),
+        }
+    }
+
+    /// Returns the name of a server, cut to the column.
+    pub(super) fn name_of(self, id: NodeId, names: &Names) -> String {
+        fit(&names.of(id).to_string(), self.name).into_owned()
+    }
+}
 
 /// Returns the symbol of a role or a condition.
 pub(super) const fn symbol(standing: Standing) -> char {

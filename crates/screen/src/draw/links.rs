@@ -8,12 +8,14 @@ use ratatui::style::Modifier;
 use super::Hit;
 use super::pane;
 use super::text::{Pen, fit, width};
+use crate::draw::label::{NameColumn, ORDINARY_NAME};
 use crate::draw::theme::{Theme, glyph};
+use crate::meaning::Names;
 use crate::playground::{LinkSettings, Snapshot};
-use crate::state::view::LinkChoice;
+use crate::state::view::{LinkChoice, Scene};
 use crate::types::NodeId;
 
-/// Width of the names before the first link.
+/// Minimum width of the names before the first link.
 const NAMES: u16 = 5;
 /// Maximum width of a link.
 const WIDEST: u16 = 16;
@@ -27,6 +29,9 @@ const BELOW: u16 = 3;
 /// The position and size of the table.
 struct Table {
     inner: Rect,
+    senders: NameColumn,
+    /// Width of the area before the first link.
+    before: u16,
     cell: u16,
     /// The first visible row and column. If not everything fits, the selected link stays visible.
     first: (usize, usize),
@@ -35,9 +40,12 @@ struct Table {
 }
 
 impl Table {
-    fn of(snapshot: &Snapshot, choice: LinkChoice, inner: Rect) -> Self {
+    fn of(scene: &Scene<'_>, choice: LinkChoice, inner: Rect) -> Self {
+        let snapshot = scene.snapshot;
+        let senders = NameColumn::of(scene, (inner.width / 8).max(ORDINARY_NAME));
+        let before = NAMES.max(senders.width() + 2);
         let count = u16::try_from(snapshot.nodes.len()).unwrap_or(u16::MAX).max(1);
-        let room = inner.width.saturating_sub(NAMES);
+        let room = inner.width.saturating_sub(before);
         let cell = (room / count).clamp(2, WIDEST);
         let columns = (room / cell).min(count);
         let rows = inner.height.saturating_sub(1 + BELOW).min(count);
@@ -45,6 +53,8 @@ impl Table {
         let first = |at: usize, shown: u16| (at + 1).saturating_sub(usize::from(shown));
         Self {
             inner,
+            senders,
+            before,
             cell,
             first: (first(place(choice.from), rows), first(place(choice.to), columns)),
             rows,
@@ -65,10 +75,12 @@ fn area(screen: Rect) -> Rect {
     }
 }
 
-pub fn draw(snapshot: &Snapshot, choice: LinkChoice, theme: &Theme, screen: Rect, buffer: &mut Buffer) {
+pub fn draw(scene: &Scene<'_>, choice: LinkChoice, theme: &Theme, screen: Rect, buffer: &mut Buffer) {
+    let snapshot = scene.snapshot;
+    let names = scene.story.names();
     let title = "Links · from the row to the column";
     let inner = pane::draw_box(title, "Esc closes", theme, area(screen), buffer);
-    let table = Table::of(snapshot, choice, inner);
+    let table = Table::of(scene, choice, inner);
     let nodes = snapshot.nodes.len();
     if usize::from(table.rows) < nodes {
         let (first, last) = (table.first.0 + 1, table.first.0 + usize::from(table.rows));
@@ -76,32 +88,41 @@ pub fn draw(snapshot: &Snapshot, choice: LinkChoice, theme: &Theme, screen: Rect
         pane::foot(&left_out, theme, area(screen), buffer);
     }
     let mut pen = Pen::new(buffer, inner, 0);
-    pen.skip(NAMES);
-    let columns = usize::from(table.cell);
+    pen.skip(table.before);
+    // A few letters of a name say less than its number.
+    let has_names = table.cell >= 4 && table.cell > table.senders.name.min(6);
     for to in Table::ids(snapshot, table.first.1, table.columns) {
         // If there is no room for names, only numbers are shown. Every other one is dimmed, so that
         // they can be told apart.
-        let (name, style) = match (columns, to.number() % 2) {
-            (4.., _) => (to.to_string(), theme.strong),
+        let (name, style) = match (has_names, to.number() % 2) {
+            (true, _) => (
+                fit(&names.of(to).to_string(), table.cell - 1).into_owned(),
+                theme.strong,
+            ),
             (_, 1) => (to.number().to_string(), theme.strong),
             (_, _) => (to.number().to_string(), theme.faint),
         };
-        pen.write(&format!("{name:<columns$}"), style);
+        pen.write(&padded(&name, table.cell), style);
     }
     for (row, from) in (1..).zip(Table::ids(snapshot, table.first.0, table.rows)) {
         let mut pen = Pen::new(buffer, inner, row);
-        pen.write(
-            &format!("{:<1$}", from.to_string(), usize::from(NAMES)),
-            theme.strong,
-        );
+        let name = table.senders.name_of(from, names);
+        pen.write(&table.senders.number_of(from), theme.faint)
+            .write(&padded(&name, table.before - table.senders.number), theme.strong);
         for to in Table::ids(snapshot, table.first.1, table.columns) {
             let is_chosen = choice == LinkChoice { from, to };
             cell(snapshot, (from, to), is_chosen, table.cell, theme, &mut pen);
         }
     }
     let below = table.rows + 2;
-    let words = in_words(snapshot, choice);
+    let words = in_words(snapshot, names, choice);
     Pen::new(buffer, inner, below).prose(&words, theme.strong, theme);
+}
+
+/// Fills a text with spaces. A format would count characters, but a character can be two cells wide.
+fn padded(text: &str, columns: u16) -> String {
+    let gap = usize::from(columns.saturating_sub(width(text)));
+    format!("{text}{:gap$}", "")
 }
 
 fn cell(
@@ -168,9 +189,10 @@ fn percent(ppm: u32) -> String {
 }
 
 /// Describes the selected link.
-pub fn in_words(snapshot: &Snapshot, LinkChoice { from, to }: LinkChoice) -> String {
+pub fn in_words(snapshot: &Snapshot, names: &Names, LinkChoice { from, to }: LinkChoice) -> String {
+    let sender = names.of(from);
     if from == to {
-        return format!("{from} has no link to itself");
+        return format!("{sender} has no link to itself");
     }
     let settings = snapshot.link(from, to);
     let shares = [
@@ -193,22 +215,29 @@ pub fn in_words(snapshot: &Snapshot, LinkChoice { from, to }: LinkChoice) -> Str
     } else {
         ""
     };
-    format!("{from} → {to}: {} ms, {shares}{cut}", span(&settings))
+    format!(
+        "{sender} → {}: {} ms, {shares}{cut}",
+        names.of(to),
+        span(&settings)
+    )
 }
 
 /// Returns the link at a position on the screen.
-pub fn hit(snapshot: &Snapshot, choice: LinkChoice, screen: Rect, place: Position) -> Hit {
+pub fn hit(scene: &Scene<'_>, choice: LinkChoice, screen: Rect, place: Position) -> Hit {
     let inner = pane::box_inner(area(screen));
-    let table = Table::of(snapshot, choice, inner);
+    let table = Table::of(scene, choice, inner);
     let row = place
         .y
         .checked_sub(table.inner.y + 1)
         .filter(|row| *row < table.rows);
-    let column = place.x.checked_sub(table.inner.x + NAMES).map(|x| x / table.cell);
+    let column = place
+        .x
+        .checked_sub(table.inner.x + table.before)
+        .map(|x| x / table.cell);
     let (Some(row), Some(column)) = (row, column.filter(|column| *column < table.columns)) else {
         return Hit::Nothing;
     };
-    let id = |at: usize| snapshot.nodes.get(at).map(|node| node.id);
+    let id = |at: usize| scene.snapshot.nodes.get(at).map(|node| node.id);
     let from = id(table.first.0 + usize::from(row));
     let to = id(table.first.1 + usize::from(column));
     from.zip(to)

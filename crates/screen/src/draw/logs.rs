@@ -74,9 +74,13 @@ fn hint(scene: &Scene<'_>, table: &Table<'_>, theme: &Theme, room: u16) -> Strin
         (shown < all).then(|| format!("{shown} of {all} servers: ← →")),
         letters(table),
         scene.view.log_scroll.map(|_| "[ ] scroll".to_owned()),
-        leader
-            .filter(|_| has(glyph::CONFLICT))
-            .map(|leader| format!("{} differs from {}", glyph::CONFLICT, leader.id)),
+        leader.filter(|_| has(glyph::CONFLICT)).map(|leader| {
+            format!(
+                "{} differs from {}",
+                glyph::CONFLICT,
+                table.heading.name_of(leader.id, scene)
+            )
+        }),
         has(glyph::CHECK).then(|| format!("{} known committed", glyph::CHECK)),
         (is_course && table.columns.iter().any(|column| column.measures.number > 0))
             .then(|| "t: term".to_owned()),
@@ -279,7 +283,7 @@ fn draw_copies(scene: &Scene<'_>, table: &Table<'_>, theme: &Theme, row: Rect, b
     let Some(count) = majority else { return };
 
     // The count is about the selected server's entries, which can differ from the leader's.
-    let name = format!("{}'s copies", node.id);
+    let name = format!("{}'s copies", table.heading.name_of(node.id, scene));
     let with_majority = (!is_asked).then(|| format!("{name} ({})", count.needed()));
     let names: Vec<String> = with_majority.into_iter().chain([name]).collect();
     Pen::new(buffer, row, 0).skip(1).write(

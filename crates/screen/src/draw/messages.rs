@@ -5,12 +5,14 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 
 use super::text::{Pen, fit, width};
-use super::{Hit, palette, pane};
+use super::{Hit, label, palette, pane};
 use crate::describe::message;
 use crate::draw::layout::Layout;
 use crate::draw::theme::{Theme, glyph};
+use crate::meaning::Names;
 use crate::playground::{Choice, MessageView, NodeView, RoleView, Snapshot, Whereabouts};
 use crate::state::message_list::{MessageList, message_of};
+use crate::state::view::Scene;
 use crate::types::NodeId;
 
 /// Minimum height, including the frame.
@@ -50,10 +52,12 @@ fn list(inner: Rect) -> Rect {
     }
 }
 
-pub fn draw(snapshot: &Snapshot, hand: &MessageList, theme: &Theme, layout: &Layout, buffer: &mut Buffer) {
+pub fn draw(scene: &Scene<'_>, hand: &MessageList, theme: &Theme, layout: &Layout, buffer: &mut Buffer) {
+    let snapshot = scene.snapshot;
+    let names = scene.story.names();
     let area = area(layout, *buffer.area());
     let rows = hand.rows(snapshot);
-    let filter = hand.filter();
+    let filter = hand.filter_in_words(names);
     let hint = if filter.is_empty() { "Esc closes" } else { &filter };
     let list = list(pane::box_inner(area));
     let chosen = hand.chosen(&rows);
@@ -65,7 +69,11 @@ pub fn draw(snapshot: &Snapshot, hand: &MessageList, theme: &Theme, layout: &Lay
         Pen::new(buffer, inner, 0).write(nothing, theme.faint);
         return;
     };
-    let parts: Vec<Row> = shown.clone().map(|place| row_of(snapshot, rows[place])).collect();
+    let brief = label::cut(names, label::ORDINARY_NAME);
+    let parts: Vec<Row> = shown
+        .clone()
+        .map(|place| row_of(snapshot, &brief, rows[place]))
+        .collect();
     let label = parts
         .iter()
         .map(|parts| width(&parts.label))
@@ -77,7 +85,7 @@ pub fn draw(snapshot: &Snapshot, hand: &MessageList, theme: &Theme, layout: &Lay
             palette::highlight(list, row, theme, buffer);
         }
     }
-    let words = super::text::wrap(&in_words(snapshot, choice), inner.width);
+    let words = super::text::wrap(&in_words(snapshot, names, choice), inner.width);
     for (row, line) in (list.height..inner.height).zip(&words) {
         Pen::new(buffer, inner, row).prose(line, theme.strong, theme);
     }
@@ -146,22 +154,22 @@ struct Row {
 }
 
 /// A row in words: its name, and what it does or says.
-pub fn summary(snapshot: &Snapshot, choice: Choice) -> (String, String) {
+pub fn summary(snapshot: &Snapshot, names: &Names, choice: Choice) -> (String, String) {
     let Row {
         label, says, state, ..
-    } = row_of(snapshot, choice);
+    } = row_of(snapshot, names, choice);
     (label, format!("{says} · {state}"))
 }
 
-fn row_of(snapshot: &Snapshot, choice: Choice) -> Row {
+fn row_of(snapshot: &Snapshot, names: &Names, choice: Choice) -> Row {
     if let Some(message) = message_of(snapshot, choice) {
-        return row_of_message(snapshot, message);
+        return row_of_message(snapshot, names, message);
     }
     let due = snapshot.choices().into_iter().find(|(_, other)| *other == choice);
     let state = due.map_or_else(String::new, |(due, _)| {
         format!("in {}", message::millis(due.since(snapshot.now)))
     });
-    let (label, says) = event(snapshot, choice);
+    let (label, says) = event(snapshot, names, choice);
     Row {
         number: String::new(),
         sign: glyph::DOT.to_string(),
@@ -172,48 +180,51 @@ fn row_of(snapshot: &Snapshot, choice: Choice) -> Row {
     }
 }
 
-fn row_of_message(snapshot: &Snapshot, message: &MessageView) -> Row {
+fn row_of_message(snapshot: &Snapshot, names: &Names, message: &MessageView) -> Row {
     let (letter, verdict) = message::letters(&message.envelope.message);
     Row {
         number: message.id.to_string(),
         sign: std::iter::once(letter).chain(verdict).collect(),
-        label: message::label(message),
+        label: message::title(message, names),
         says: format!(
             "t {} · {}",
             message.envelope.term,
             message::says(&message.envelope.message)
         ),
-        state: message::state(message, snapshot.now),
+        state: message::whereabouts(message, snapshot.now, names),
         sent: format!("sent {} s", message.sent),
     }
 }
 
 /// Returns the name and the effect of an event that is not a message.
-fn event(snapshot: &Snapshot, choice: Choice) -> (String, String) {
+fn event(snapshot: &Snapshot, names: &Names, choice: Choice) -> (String, String) {
     let node = |id: NodeId| snapshot.node(id);
     match choice {
         Choice::Message(id) => (format!("message {id}"), "has arrived".to_owned()),
         Choice::Timer(id) => match node(id).map(|node| (&node.role, node.term)) {
             Some((RoleView::Leader { .. }, term)) => (
-                format!("{id}'s heartbeat"),
+                format!("{}'s heartbeat", names.of(id)),
                 format!("term {term}: sends heartbeats"),
             ),
             Some((_, term)) => (
-                format!("{id}'s timer"),
+                format!("{}'s timer", names.of(id)),
                 format!("term {term}: starts an election"),
             ),
-            None => (format!("{id}'s timer"), String::new()),
+            None => (format!("{}'s timer", names.of(id)), String::new()),
         },
-        Choice::Write(id) => (format!("{id}'s disk"), node(id).map_or_else(String::new, writes)),
+        Choice::Write(id) => (
+            format!("{}'s disk", names.of(id)),
+            node(id).map_or_else(String::new, writes),
+        ),
         Choice::Snapshot(id) => {
             let through = node(id).and_then(|node| node.taking);
             let says = through.map_or_else(String::new, |(index, _)| {
                 format!("completes its snapshot up to {index}")
             });
-            (format!("{id}'s snapshot"), says)
+            (format!("{}'s snapshot", names.of(id)), says)
         }
         Choice::Gossip(id) => (
-            format!("{id}'s gossip"),
+            format!("{}'s gossip", names.of(id)),
             "sends addresses to another server".to_owned(),
         ),
     }
@@ -227,20 +238,20 @@ fn writes(node: &NodeView) -> String {
 }
 
 /// Describes the selected event.
-pub fn in_words(snapshot: &Snapshot, choice: Choice) -> String {
+pub fn in_words(snapshot: &Snapshot, names: &Names, choice: Choice) -> String {
     let Some(message) = message_of(snapshot, choice) else {
-        let (label, says) = event(snapshot, choice);
+        let (label, says) = event(snapshot, names, choice);
         return format!("{label}: {says}");
     };
     format!(
         "{}: {}, term {}: {} · sent {} s · due {} s · {}",
         message.id,
-        message::label(message),
+        message::title(message, names),
         message.envelope.term,
         message::says(&message.envelope.message),
         message.sent,
         message.due,
-        message::state(message, snapshot.now),
+        message::whereabouts(message, snapshot.now, names),
     )
 }
 

@@ -20,6 +20,7 @@ pub fn draw(
     buffer: &mut Buffer,
 ) -> Option<Position> {
     let scene = &frame.scene;
+    let names = scene.story.names();
     let screen = *buffer.area();
     let bottom = Rect {
         height: layout.timeline.height + layout.keys.height,
@@ -32,11 +33,11 @@ pub fn draw(
         Overlay::Palette(palette) => return palette::draw(palette, theme, screen, buffer),
         Overlay::Open(dialog) => return open::draw(dialog, theme, screen, buffer),
         Overlay::Propose(input) => return prompt::propose(scene, input, theme, bottom, buffer),
-        Overlay::Filter(input) => return prompt::filter(input, theme, bottom, buffer),
+        Overlay::Filter(input) => return prompt::filter(input, names, theme, bottom, buffer),
         Overlay::Save(dialog) => return prompt::save(dialog, theme, bottom, buffer),
-        Overlay::Partition(draft) => prompt::partition(draft, theme, bottom, buffer),
-        Overlay::Messages(hand) => messages::draw(scene.snapshot, hand, theme, layout, buffer),
-        Overlay::Links(choice) => links::draw(scene.snapshot, *choice, theme, screen, buffer),
+        Overlay::Partition(draft) => prompt::partition(draft, names, theme, bottom, buffer),
+        Overlay::Messages(hand) => messages::draw(scene, hand, theme, layout, buffer),
+        Overlay::Links(choice) => links::draw(scene, *choice, theme, screen, buffer),
         Overlay::Sliders(slider) => {
             sliders::draw(&scene.snapshot.settings, *slider, theme, layout, buffer);
         }
@@ -51,7 +52,7 @@ pub fn draw(
             };
             compare::draw(scene, comparison, compared, theme, screen, buffer);
         }
-        Overlay::Link { from, one_way } => prompt::link(*from, *one_way, theme, bottom, buffer),
+        Overlay::Link { from, one_way } => prompt::link(names.of(*from), *one_way, theme, bottom, buffer),
         // The logs pane draws the cursor, and the key bar shows its keys.
         Overlay::Point(_) => {}
     }
@@ -99,7 +100,7 @@ pub fn hit(scene: &Scene<'_>, layout: &Layout, area: Rect, place: Position) -> O
         Overlay::Messages(hand) if messages::covers(layout, area, place) => {
             Some(messages::hit(scene.snapshot, hand, layout, area, place))
         }
-        Overlay::Links(choice) => Some(links::hit(scene.snapshot, *choice, area, place)),
+        Overlay::Links(choice) => Some(links::hit(scene, *choice, area, place)),
         Overlay::Sliders(_) => sliders::hit(layout, place),
         Overlay::Help(_)
         | Overlay::Why(_)

@@ -1,16 +1,18 @@
 //! Prompts. They replace the timeline and the key bar, so that they cover nothing that the user
 //! needs.
 
+use std::collections::BTreeSet;
+
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use ratatui::widgets::{Clear, Widget};
 use tui_input::Input;
 
+use super::label;
 use super::text::{Pen, fit, width};
 use crate::draw::theme::Theme;
 use crate::machine::plain;
-use crate::meaning::Played;
-use crate::playground::node_names;
+use crate::meaning::{Name, Names, Played, list_of};
 use crate::state::servers::Servers;
 use crate::state::view::{PartitionDraft, SaveDialog, Scene};
 use crate::types::NodeId;
@@ -59,7 +61,10 @@ pub fn propose(
     buffer: &mut Buffer,
 ) -> Option<Position> {
     strip(theme, area, buffer);
-    let to = scene.view.proposal_goal(scene.snapshot);
+    let to = scene
+        .view
+        .proposal_goal(scene.snapshot)
+        .map(|id| scene.story.names().of(id));
     let label = to.map_or_else(|| " Propose: ".to_owned(), |to| format!(" Propose at {to}: "));
     let played = scene.story.played();
     let own = played.is_own().then(|| own_examples(played));
@@ -89,10 +94,17 @@ fn own_examples(played: &Played) -> String {
 }
 
 /// Draws the prompt for a story filter.
-pub fn filter(typed: &Input, theme: &Theme, area: Rect, buffer: &mut Buffer) -> Option<Position> {
+pub fn filter(
+    typed: &Input,
+    names: &Names,
+    theme: &Theme,
+    area: Rect,
+    buffer: &mut Buffer,
+) -> Option<Position> {
     strip(theme, area, buffer);
+    let server = names.all().take(3).last().map_or("S3", |(_, name)| name);
     hint(
-        "S3 · election leader commit cut crash · any text; all words must fit",
+        &format!("{server} · election leader commit cut crash · any text; all words must fit"),
         "Enter · Esc all",
         theme,
         area,
@@ -120,11 +132,11 @@ pub fn save(dialog: &SaveDialog, theme: &Theme, area: Rect, buffer: &mut Buffer)
 }
 
 /// Draws the dialog for a partition.
-pub fn partition(draft: &PartitionDraft, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+pub fn partition(draft: &PartitionDraft, names: &Names, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     strip(theme, area, buffer);
     let mut pen = Pen::new(buffer, area, 0);
     pen.write(" Partition ", theme.accent);
-    for (place, group) in draft.groups.iter().enumerate() {
+    for (place, group) in groups_in_words(draft, names, pen.left()).iter().enumerate() {
         if place > 0 {
             pen.write(&format!(" {} ", '|'), theme.wall);
         }
@@ -133,10 +145,12 @@ pub fn partition(draft: &PartitionDraft, theme: &Theme, area: Rect, buffer: &mut
         } else {
             theme.strong
         };
-        pen.write(&format!("{{{}}}", node_names(group)), style);
+        pen.write(group, style);
     }
-    let nodes: usize = draft.groups.iter().map(std::collections::BTreeSet::len).sum();
-    let how = if nodes > 9 {
+    let nodes: usize = draft.groups.iter().map(BTreeSet::len).sum();
+    let how = if nodes > 9 && !names.is_empty() {
+        "digits move a server: 1 2 is server 12 · | new group"
+    } else if nodes > 9 {
         "digits move a server: 1 2 is S12 · | new group"
     } else {
         "digits move a server into the marked group · | new group"
@@ -144,8 +158,31 @@ pub fn partition(draft: &PartitionDraft, theme: &Theme, area: Rect, buffer: &mut
     hint(how, "Enter · Esc", theme, area, buffer);
 }
 
+/// Lists the servers of each group. Digits move them, so a name gives way to its number if room is short.
+fn groups_in_words(draft: &PartitionDraft, names: &Names, room: u16) -> Vec<String> {
+    let listed = |server: &dyn Fn(NodeId) -> String, gap: &str| -> Vec<String> {
+        let of_group = |group: &BTreeSet<NodeId>| {
+            let servers: Vec<String> = group.iter().map(|id| server(*id)).collect();
+            format!("{{{}}}", servers.join(gap))
+        };
+        draft.groups.iter().map(of_group).collect()
+    };
+
+    let brief = label::cut(names, label::ORDINARY_NAME);
+    let groups = if label::hide_numbers(names) {
+        listed(&|id| format!("{} {}", id.number(), brief.of(id)), ", ")
+    } else {
+        let of_group = |group| format!("{{{}}}", list_of(&brief, group));
+        draft.groups.iter().map(of_group).collect()
+    };
+    if names.is_empty() || width(&groups.join(" | ")) <= room {
+        return groups;
+    }
+    listed(&|id| id.number().to_string(), " ")
+}
+
 /// Draws the prompt for the other end of a link.
-pub fn link(from: NodeId, one_way: bool, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+pub fn link(from: Name<'_>, one_way: bool, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     strip(theme, area, buffer);
     let (what, explanation) = if one_way {
         (

@@ -93,7 +93,8 @@ pub(super) fn outcome(bar: &ClientBar, scene: &Scene<'_>, theme: &Theme, room: u
 /// Describes a request: `client x=1 → S2: waits`.
 fn of_request(bar: &ClientBar, scene: &Scene<'_>, theme: &Theme, room: u16) -> Part {
     const NAME: &str = "client ";
-    let to = request::receiver(bar).map_or_else(|| ": ".to_owned(), |to| format!(" → {to}: "));
+    let receiver = request::receiver(bar).map(|id| scene.story.names().of(id));
+    let to = receiver.map_or_else(|| ": ".to_owned(), |to| format!(" → {to}: "));
     let (outcome, style) = outcome(bar, scene, theme, room / 3);
 
     let left = room.saturating_sub(width(NAME) + width(&to) + width(&outcome));

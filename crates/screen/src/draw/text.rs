@@ -10,7 +10,8 @@ use textwrap::wrap_algorithms::wrap_first_fit;
 use unicode_width::UnicodeWidthStr;
 
 use crate::draw::theme::{Theme, glyph};
-use crate::types::Term;
+use crate::meaning::Names;
+use crate::types::{NodeId, Term};
 
 /// Returns the width of a text in columns.
 pub fn width(text: &str) -> u16 {
@@ -188,10 +189,12 @@ impl<'b> Pen<'b> {
         let mut previous = "";
         for piece in text.split_inclusive(' ') {
             let word = piece.trim_end();
-            // Exclude punctuation after a name or a number: `term 3)`.
-            let end = bare(word).len();
-            self.write(&piece[..end], word_style(previous, word, style, theme))
-                .write(&piece[end..], style);
+            let (marked, own) = match server_in(word, theme.names()) {
+                Some(name) => (name, style.add_modifier(Modifier::BOLD)),
+                // Exclude punctuation after a number: `term 3)`.
+                None => (bare(word), term_style(previous, word, style, theme)),
+            };
+            self.write(marked, own).write(&piece[marked.len()..], style);
             previous = word;
         }
         self
@@ -221,15 +224,25 @@ fn bare(word: &str) -> &str {
     word.trim_end_matches(|character: char| !character.is_ascii_digit())
 }
 
-fn word_style(previous: &str, word: &str, style: Style, theme: &Theme) -> Style {
-    let bare = bare(word);
-    let number = |digits: &str| digits.parse::<u64>().ok();
-    let is_node = bare.strip_prefix('S').and_then(number).is_some();
-    if is_node {
-        return style.add_modifier(Modifier::BOLD);
+/// Returns the beginning of a word that names a server: `Bob` in `Bob's`. A name within a word, as in
+/// `owner=Bob`, is a part of a user's text.
+fn server_in<'w>(word: &'w str, names: &Names) -> Option<&'w str> {
+    let stem = word.trim_end_matches(['.', ',', ':', ';', '?']);
+    let stem = stem.strip_suffix("'s").unwrap_or(stem);
+    // A name such as `a` or `left` can't be told from the words around it.
+    let is_plain_word = stem.chars().all(|letter| letter.is_ascii_lowercase());
+    if !is_plain_word && names.all().any(|(_, name)| name == stem) {
+        return Some(stem);
     }
-    let bare = bare.trim_start_matches('(');
-    match number(bare).filter(|_| matches!(previous.trim_start_matches('('), "term" | "t")) {
+
+    let usual = bare(word);
+    let id = NodeId::new(usual.strip_prefix('S')?.parse().ok()?);
+    names.own_name(id).is_none().then_some(usual)
+}
+
+fn term_style(previous: &str, word: &str, style: Style, theme: &Theme) -> Style {
+    let number = bare(word).trim_start_matches('(').parse().ok();
+    match number.filter(|_| matches!(previous.trim_start_matches('('), "term" | "t")) {
         Some(term) => style.patch(theme.term(Term::new(term)).add_modifier(Modifier::BOLD)),
         None => style,
     }

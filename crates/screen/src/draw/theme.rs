@@ -13,6 +13,7 @@ use std::collections::BTreeSet;
 use ratatui::buffer::Buffer;
 use ratatui::style::{Color, Modifier, Style};
 
+use crate::meaning::Names;
 use crate::playground::Snapshot;
 use crate::state::view::{Motion, ThemeName, View};
 use crate::types::{LogIndex, Term};
@@ -51,6 +52,8 @@ pub struct Theme {
     pale: Option<(&'static [u8], u8)>,
     /// The terms whose own colour is taken, each with the place of another colour.
     moved: Vec<(Term, usize)>,
+    /// The names of the servers, which are bold in prose.
+    names: Names,
 }
 
 /// How the terms are distinguished.
@@ -107,6 +110,18 @@ impl Theme {
                 .extend(place.filter(|place| *place != own).map(|place| (term, place)));
         }
         self
+    }
+
+    /// Lets prose recognise these names of servers.
+    pub(crate) fn for_names(self, names: &Names) -> Self {
+        Self {
+            names: names.clone(),
+            ..self
+        }
+    }
+
+    pub(super) const fn names(&self) -> &Names {
+        &self.names
     }
 
     fn colour_of(&self, colours: &[u8], term: Term) -> u8 {
@@ -170,6 +185,7 @@ impl Theme {
             palette: Palette::Colours(&[75, 214, 42, 176, 227, 252, 141, 87, 180, 148], 16),
             pale: Some((&[24, 94, 22, 53, 58, 240, 54, 23, 95, 64], 231)),
             moved: Vec::new(),
+            names: Names::default(),
         }
     }
 
@@ -191,6 +207,7 @@ impl Theme {
             palette: Palette::Colours(&[25, 130, 22, 126, 94, 240, 55, 23, 88, 58], 231),
             pale: Some((&[153, 223, 157, 225, 230, 252, 183, 159, 224, 187], 16)),
             moved: Vec::new(),
+            names: Names::default(),
         }
     }
 
@@ -212,6 +229,7 @@ impl Theme {
             palette: Palette::Colours(&[51, 226, 46, 213, 214, 231, 147, 210], 16),
             pale: Some((&[24, 58, 22, 53, 94, 240, 54, 52], 231)),
             moved: Vec::new(),
+            names: Names::default(),
         }
     }
 
@@ -235,6 +253,7 @@ impl Theme {
             palette: Palette::Plain,
             pale: None,
             moved: Vec::new(),
+            names: Names::default(),
         }
     }
 

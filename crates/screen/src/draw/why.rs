@@ -53,7 +53,10 @@ pub(super) fn draw_of(
         }
         Cause::Untold(sentence) => rows.extend(sentence.lines().flat_map(|line| styled(line, theme.base))),
     }
-    for (line, decides) in arrival.iter().flat_map(|arrival| arrival.lines()) {
+    for (line, decides) in arrival
+        .iter()
+        .flat_map(|arrival| arrival.lines(scene.story.names()))
+    {
         rows.extend(styled(&line, if decides { theme.strong } else { theme.base }));
     }
     draw_lines(scene, &rows, theme, layout, buffer);

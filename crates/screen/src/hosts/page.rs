@@ -201,7 +201,9 @@ pub enum Open {
 }
 
 impl Open {
-    fn of(overlay: &Overlay, snapshot: &Snapshot) -> Self {
+    fn of(overlay: &Overlay, scene: &Scene<'_>) -> Self {
+        let snapshot = scene.snapshot;
+        let names = scene.story.names();
         match overlay {
             Overlay::Why(_) | Overlay::Because(_) => Self::Why,
             Overlay::Help(_) => Self::Help(Dialog::help()),
@@ -210,12 +212,12 @@ impl Open {
             Overlay::Links(choice) => Self::Link {
                 from: choice.from,
                 to: choice.to,
-                what: links::in_words(snapshot, *choice),
+                what: links::in_words(snapshot, names, *choice),
             },
             Overlay::Sliders(slider) => Self::Help(Dialog::sliders(*slider, &snapshot.settings)),
             Overlay::Point(entry) => Self::Entry(entry.map(LogIndex::number)),
             Overlay::Messages(hand) => Self::Messages {
-                list: Dialog::messages(hand, snapshot),
+                list: Dialog::messages(hand, snapshot, names),
                 chosen: hand.message(snapshot).map(|message| message.id),
             },
             Overlay::Task(progress) => Self::Help(Dialog::task(progress)),
@@ -279,7 +281,8 @@ impl<W: Playable> App<W> {
         let frame = self.frame();
         let mut stage = Stage::of(&frame.scene, self.lost(), self.runs(), first);
         if let Some((why, arrival)) = stage.why.as_mut().zip(frame.arrival) {
-            why.values = arrival.lines().into_iter().map(|(line, _)| line).collect();
+            let lines = arrival.lines(frame.scene.story.names());
+            why.values = lines.into_iter().map(|(line, _)| line).collect();
             why.otherwise.clear();
         }
         if let Some(note) = &mut stage.note {
@@ -334,7 +337,7 @@ impl Stage {
             messages: snapshot
                 .messages
                 .iter()
-                .map(|message| Parcel::of(message, runs))
+                .map(|message| Parcel::of(message, scene.story.names(), runs))
                 .collect(),
             lost: message::lost(lost, snapshot),
             partition: match &scene.view.overlay {
@@ -349,7 +352,7 @@ impl Stage {
                 .view
                 .overlay
                 .as_ref()
-                .map(|overlay| Open::of(overlay, snapshot)),
+                .map(|overlay| Open::of(overlay, scene)),
             keys: keys(scene),
             other_branch: scene.journey.other_branch().map(|branch| branch.to_string()),
             marks: sentence::marks(scene.story),
@@ -369,7 +372,7 @@ impl Stage {
                 .view
                 .violation
                 .as_ref()
-                .map(|banner| (banner.property.clone(), banner.detail.clone())),
+                .map(|banner| (banner.property.clone(), scene.detail_of(banner))),
             requests: scene.view.shown_requests().iter().map(Request::of).collect(),
             members: snapshot.configuration().map(Members::of),
             extensions: extensions(snapshot),

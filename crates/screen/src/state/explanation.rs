@@ -6,9 +6,12 @@
 
 use super::message_list::MessageList;
 use crate::describe::message;
+use crate::meaning::Names;
 use crate::playground::{
     Choice, Condition, Made, MessageId, MessageView, NodeView, RoleView, Snapshot, StoryLine,
 };
+#[expect(deprecated, reason = "released paths stay")]
+pub use crate::released::words::find;
 use crate::teaching::drill::{Case, Step};
 use crate::types::{AppendEntriesResponse, LogIndex, Message, NodeId, VirtualTime};
 
@@ -82,19 +85,24 @@ pub fn thing_of(snapshot: &Snapshot, choice: Choice) -> Explainable {
 /// # Errors
 ///
 /// Returns a message for the user if the thing doesn't exist.
-pub fn find(thing: Explainable, snapshot: &Snapshot, passed: &[StoryLine]) -> Result<Because, String> {
+pub(crate) fn explain(
+    thing: Explainable,
+    snapshot: &Snapshot,
+    names: &Names,
+    passed: &[StoryLine],
+) -> Result<Because, String> {
     let node = |id| {
         let found = snapshot.node(id);
-        found.ok_or_else(|| super::prompt::no_such_node(snapshot, id))
+        found.ok_or_else(|| super::prompt::missing_server(snapshot, names, id))
     };
     let (thing, cause) = match thing {
         Explainable::Message(id) => {
             let message = message::find(snapshot, id).ok_or_else(|| format!("{id} has already arrived"))?;
-            of_message(message, passed)
+            of_message(message, names, passed)
         }
-        Explainable::Entry { node: id, index } => of_entry(node(id)?, index, passed)?,
-        Explainable::Node(id) => of_node(node(id)?, passed),
-        Explainable::Vote(id) => of_vote(node(id)?, passed),
+        Explainable::Entry { node: id, index } => of_entry(node(id)?, names, index, passed)?,
+        Explainable::Node(id) => of_node(node(id)?, names, passed),
+        Explainable::Vote(id) => of_vote(node(id)?, names, passed),
     };
     Ok(Because {
         thing,
@@ -150,17 +158,16 @@ impl Arrival {
     }
 
     /// Returns its lines, each with true if it is the deciding step.
-    pub(crate) fn lines(&self) -> Vec<(String, bool)> {
+    pub(crate) fn lines(&self, names: &Names) -> Vec<(String, bool)> {
         let mut lines = vec![(
-            format!("Figure 2 at {}, if it arrived now:", self.receiver),
+            format!("Figure 2 at {}, if it arrived now:", names.of(self.receiver)),
             false,
         )];
         for (number, step) in (1..).zip(&self.steps) {
             let sign = if step.decides { "▸" } else { "" };
-            lines.push((
-                format!("{sign}{number}. {} {}", step.question, step.finding),
-                step.decides,
-            ));
+            // The steps speak only of terms, indices and servers, never of a command.
+            let step_in_words = names.apply(&format!("{} {}", step.question, step.finding));
+            lines.push((format!("{sign}{number}. {step_in_words}"), step.decides));
         }
         if self.lacks_rule {
             lines.push((
@@ -172,7 +179,7 @@ impl Arrival {
     }
 }
 
-fn of_message(message: &MessageView, passed: &[StoryLine]) -> (String, Cause) {
+fn of_message(message: &MessageView, names: &Names, passed: &[StoryLine]) -> (String, Cause) {
     let envelope = &message.envelope;
     let (from, to) = (envelope.from, envelope.to);
     let line = |is_it: &dyn Fn(Made) -> bool| last_line(passed, from, message.sent, is_it);
@@ -196,7 +203,7 @@ fn of_message(message: &MessageView, passed: &[StoryLine]) -> (String, Cause) {
             or_untold(line(&|made| made == Made::Sending { follower: to }), untold)
         }
         Message::AppendEntriesResponse(AppendEntriesResponse::StaleTerm) | Message::InstallSnapshotResponse(_) => Cause::Untold(format!(
-            "This is {from}'s response to {to}. The Story leaves it out."
+            "This is {}'s response to {}. The Story leaves it out.", names.of(from), names.of(to)
         )),
         Message::Forward(_) | Message::ForwardResponse(_) => Cause::Untold(
             "This message forwards a client's request to the leader, or returns the answer. The Story leaves it out."
@@ -210,36 +217,47 @@ fn of_message(message: &MessageView, passed: &[StoryLine]) -> (String, Cause) {
     };
     let says = message::says(&envelope.message);
     (
-        format!("{}, sent {} s: {says}", message::label(message), message.sent),
+        format!(
+            "{}, sent {} s: {says}",
+            message::title(message, names),
+            message.sent
+        ),
         cause,
     )
 }
 
-fn of_entry(node: &NodeView, index: LogIndex, passed: &[StoryLine]) -> Result<(String, Cause), String> {
+fn of_entry(
+    node: &NodeView,
+    names: &Names,
+    index: LogIndex,
+    passed: &[StoryLine],
+) -> Result<(String, Cause), String> {
     let id = node.id;
+    let name = names.of(id);
     if index < node.log.first_index() {
         let cause = Cause::Untold(format!(
-            "{id} discarded this entry, because its snapshot contains it (§7)."
+            "{name} discarded this entry, because its snapshot contains it (§7)."
         ));
-        return Ok((format!("entry {index} of {id}"), cause));
+        return Ok((format!("entry {index} of {name}"), cause));
     }
     let term = node.log.term_at(index);
     let term = term.ok_or_else(|| {
         format!(
-            "{id}'s log has no entry {index}: it ends at {}",
+            "{name}'s log has no entry {index}: it ends at {}",
             node.log.last_index()
         )
     })?;
     let line = last_line(passed, id, END, |made| holds(made, index));
-    let untold = format!("{id} had this entry before the Story begins.");
+    let untold = format!("{name} had this entry before the Story begins.");
     Ok((
-        format!("entry {index} of {id}, of term {term}"),
+        format!("entry {index} of {name}, of term {term}"),
         or_untold(line, untold),
     ))
 }
 
-fn of_node(node: &NodeView, passed: &[StoryLine]) -> (String, Cause) {
+fn of_node(node: &NodeView, names: &Names, passed: &[StoryLine]) -> (String, Cause) {
     let id = node.id;
+    let name = names.of(id);
     let role = match (&node.role, node.condition) {
         (_, Condition::Down) => "down",
         (_, Condition::Frozen) => "frozen",
@@ -254,23 +272,24 @@ fn of_node(node: &NodeView, passed: &[StoryLine]) -> (String, Cause) {
     let untold =
         "Servers start as followers, and remain followers while they hear from a leader (§5.2).".to_owned();
     (
-        format!("{id}: {role}, term {}", node.term),
+        format!("{name}: {role}, term {}", node.term),
         or_untold(line, untold),
     )
 }
 
-fn of_vote(node: &NodeView, passed: &[StoryLine]) -> (String, Cause) {
+fn of_vote(node: &NodeView, names: &Names, passed: &[StoryLine]) -> (String, Cause) {
     let (id, term) = (node.id, node.term);
+    let name = names.of(id);
     let Some(vote) = node.vote else {
-        let cause = Cause::Untold(format!("{id} has not voted in term {term}."));
-        return (format!("{id}'s vote in term {term}"), cause);
+        let cause = Cause::Untold(format!("{name} has not voted in term {term}."));
+        return (format!("{name}'s vote in term {term}"), cause);
     };
     let line = last_line(passed, id, END, |made| {
         made == Made::Vote { candidate: vote } || vote == id && is_standing(made)
     });
-    let untold = format!("{id} voted before the Story begins.");
+    let untold = format!("{name} voted before the Story begins.");
     (
-        format!("{id}'s vote in term {term}: {vote}"),
+        format!("{name}'s vote in term {term}: {}", names.of(vote)),
         or_untold(line, untold),
     )
 }

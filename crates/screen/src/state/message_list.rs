@@ -3,6 +3,7 @@
 use super::prompt;
 use crate::cluster::speed::is_routine;
 use crate::cluster::story::Step;
+use crate::meaning::Names;
 use crate::playground::{Choice, MessageId, MessageView, Snapshot, Whereabouts};
 use crate::types::{NodeId, VirtualTime};
 
@@ -137,9 +138,9 @@ impl MessageList {
     }
 
     /// Describes the filter of the list. Returns an empty text if everything is listed.
-    pub fn filter(&self) -> String {
+    pub(crate) fn filter_in_words(&self, names: &Names) -> String {
         let mut parts = Vec::new();
-        parts.extend(self.only.map(|id| format!("only {id}")));
+        parts.extend(self.only.map(|id| format!("only {}", names.of(id))));
         parts.extend((self.routine == Routine::LeftOut).then(|| "no heartbeats".to_owned()));
         parts.join(", ")
     }

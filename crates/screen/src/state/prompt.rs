@@ -6,7 +6,10 @@ use tui_input::Input;
 
 use super::view::{OpenDialog, OpenRow, PartitionDraft};
 use crate::cluster::story::Step;
+use crate::meaning::{Names, list_of};
 use crate::playground::{Command, Snapshot};
+#[expect(deprecated, reason = "released paths stay")]
+pub use crate::released::words::{link, no_such_node};
 use crate::types::NodeId;
 
 /// Returns a partition draft that isolates `selected` from all other servers.
@@ -66,15 +69,25 @@ pub fn partition(draft: &PartitionDraft) -> Result<Command, String> {
 ///
 /// Returns a message for the user if there is no such link, or if a partition separates the
 /// servers.
-pub fn link(snapshot: &Snapshot, from: NodeId, to: NodeId, one_way: bool) -> Result<Command, String> {
+pub(crate) fn toggle_link(
+    snapshot: &Snapshot,
+    names: &Names,
+    from: NodeId,
+    to: NodeId,
+    one_way: bool,
+) -> Result<Command, String> {
     if snapshot.node(to).is_none() {
-        return Err(no_such_node(snapshot, to));
+        return Err(missing_server(snapshot, names, to));
     }
     if from == to {
-        return Err(format!("{from} has no link to itself"));
+        return Err(format!("{} has no link to itself", names.of(from)));
     }
     if are_parted(snapshot, from, to) {
-        return Err(format!("{from} and {to} are already partitioned. h heals"));
+        return Err(format!(
+            "{} and {} are already partitioned. h heals",
+            names.of(from),
+            names.of(to)
+        ));
     }
     let is_cut = |from, to| snapshot.cut.contains(&(from, to));
     Ok(match (one_way, is_cut(from, to), is_cut(to, from)) {
@@ -95,7 +108,13 @@ fn are_parted(snapshot: &Snapshot, from: NodeId, to: NodeId) -> bool {
 }
 
 /// Returns the message for a server that doesn't exist.
-pub fn no_such_node(snapshot: &Snapshot, id: NodeId) -> String {
+pub(crate) fn missing_server(snapshot: &Snapshot, names: &Names, id: NodeId) -> String {
+    // Own names have no range. One of them can also be the usual name of the server that is missing.
+    if !names.is_empty() {
+        let servers = list_of(names, snapshot.nodes.iter().map(|node| &node.id));
+        return format!("There is no server {}. The servers are {servers}", id.number());
+    }
+
     match (snapshot.nodes.first(), snapshot.nodes.last()) {
         (Some(first), Some(last)) if first.id != last.id => {
             format!("There is no {id}. The servers are {} to {}", first.id, last.id)

@@ -5,6 +5,7 @@ use super::overlay::Overlay;
 use super::view::{Scene, Selection};
 use crate::check::Property;
 use crate::cluster::harm;
+use crate::cluster::session::Banner;
 use crate::cluster::speed::is_routine;
 use crate::consensus::__private::is_plain_figure_2;
 use crate::describe::beginner::Vocabulary;
@@ -12,6 +13,7 @@ use crate::describe::face::Face;
 use crate::describe::groups::{Cut, Group, cut_links, groups};
 use crate::describe::request;
 use crate::describe::{content, message, server, situation};
+use crate::meaning::detail_with_names;
 use crate::playground::{
     BarEnd, ClientBar, Condition, MessageId, MessageView, NodeView, RoleView, Whereabouts,
 };
@@ -104,7 +106,8 @@ impl<'a> Scene<'a> {
 
     /// Returns what a server is doing, or else its values. The longest form is first.
     pub(crate) fn details(&self, node: &NodeView) -> Vec<String> {
-        let mut details = server::activity(node, self.snapshot);
+        let names = self.story.names();
+        let mut details = server::activity(node, self.snapshot, names);
         let is_idle = details.is_empty() || (node.condition == Condition::Down && node.failure.is_none());
 
         // Once a follower knows its leader, its values say more than its vote.
@@ -114,11 +117,15 @@ impl<'a> Scene<'a> {
             && !is_settled
             && let Some(vote) = server::deciding_vote(node, self.snapshot)
         {
-            return vec![
-                format!("voted for {vote}"),
-                format!("voted {vote}"),
-                format!("for {vote}"),
+            let name = names.of(vote);
+            let mut forms = vec![
+                format!("voted for {name}"),
+                format!("voted {name}"),
+                format!("for {name}"),
             ];
+            // A small card has room for two letters of a name, and the number says more than they do.
+            forms.extend(names.own_name(vote).map(|_| format!("for {}", vote.number())));
+            return forms;
         }
         if details.is_empty() && self.view.shows_values() {
             details.push(content::values(node));
@@ -199,6 +206,17 @@ impl<'a> Scene<'a> {
         let violation = self.view.violation.as_ref()?;
         let is_about_reads = violation.property == Property::ReadsSeeAcknowledged.title();
         (is_about_reads && violation.at == at && bar.way.is_some()).then_some("old")
+    }
+
+    /// Returns the detail of a violation, with the names of the servers.
+    pub(crate) fn detail_of(&self, banner: &Banner) -> String {
+        match Property::ALL
+            .iter()
+            .find(|property| property.title() == banner.property)
+        {
+            Some(&property) => detail_with_names(property, &banner.detail, self.story.names()),
+            None => banner.detail.clone(),
+        }
     }
 
     /// Returns the harm that has stopped time, if a rule is off.

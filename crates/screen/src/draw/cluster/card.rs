@@ -1,16 +1,61 @@
 //! A server as a card: name and term in its upper edge, and its election timer as its lower edge.
 
 use ratatui::buffer::Buffer;
-use ratatui::layout::Rect;
+use ratatui::layout::{Rect, Size};
 use ratatui::style::{Modifier, Style};
 
+use crate::describe::face::Face;
 use crate::describe::faults::{Fault, Site};
 use crate::describe::server::Standing;
-use crate::draw::text::{Pen, longest, width};
+use crate::draw::label::{NameColumn, ORDINARY_NAME};
+use crate::draw::text::{Pen, digits, longest, width};
 use crate::draw::theme::{Theme, glyph};
 use crate::draw::{label, pane};
 use crate::playground::NodeView;
 use crate::state::view::Scene;
+
+/// Maximum width of a name on a card.
+const LONG_NAME: u16 = 14;
+/// Width of the marker, and of the two corners of a frame.
+const MARKER_AND_CORNERS: u16 = 3;
+
+/// Returns the width of a card's first row without the name. A card without a frame has its symbol and
+/// a space in place of the corners.
+fn beside_name(scene: &Scene<'_>) -> u16 {
+    let terms = scene.snapshot.nodes.iter().map(|node| node.term.number());
+    MARKER_AND_CORNERS + width(" t") + digits(terms.max().unwrap_or(0))
+}
+
+/// Returns the sizes that a card needs for the names, if it is at least as large as `least`. The first
+/// one shows most.
+pub(super) fn sizes(scene: &Scene<'_>, least: Size) -> Vec<Size> {
+    let beside = beside_name(scene);
+    let ordinary = NameColumn::of(scene, ORDINARY_NAME);
+    let mut widths = vec![
+        NameColumn::of(scene, LONG_NAME).width() + beside,
+        ordinary.width() + beside,
+        ordinary.name + beside,
+    ];
+    // In a frame, the term can make way for a name.
+    if least.height > 1 && !scene.story.names().is_empty() {
+        widths.push(ordinary.name + MARKER_AND_CORNERS);
+    }
+
+    let size = |width: u16| Size::new(width.max(least.width), least.height);
+    let mut sizes: Vec<Size> = widths.into_iter().map(size).collect();
+    sizes.dedup();
+    sizes
+}
+
+/// Returns the room for the name on a card, and true if the term fits beside it. All cards get the same.
+fn name_column(scene: &Scene<'_>, card: Rect) -> (NameColumn, bool) {
+    let whole = NameColumn::of(scene, LONG_NAME);
+    let beside_term = card.width.saturating_sub(beside_name(scene));
+    if card.height == 1 || whole.name.min(ORDINARY_NAME) <= beside_term {
+        return (whole.within(beside_term), true);
+    }
+    (whole.within(card.width - MARKER_AND_CORNERS), false)
+}
 
 pub(super) fn draw(
     scene: &Scene<'_>,
@@ -23,7 +68,10 @@ pub(super) fn draw(
     let face = scene.face(node);
     let is_selected = scene.view.selected(scene.snapshot) == Some(node.id);
     let marker = if is_selected { glyph::HERE } else { ' ' };
-    let (symbol, name) = (label::symbol(face.standing), node.id.to_string());
+    let symbol = label::symbol(face.standing);
+    let (column, has_room_for_term) = name_column(scene, area);
+    let number = column.number_of(node.id);
+    let name = column.name_of(node.id, scene.story.names());
     let is_leader = face.standing == Standing::Leader;
     let role = if is_leader {
         theme.term_tinted(node.term).add_modifier(Modifier::BOLD)
@@ -38,6 +86,7 @@ pub(super) fn draw(
         let term = face.term.map(|term| format!(" t{term}")).unwrap_or_default();
         Pen::new(buffer, area, 0)
             .put(marker, theme.accent)
+            .write(&number, theme.faint)
             .write(&name, name_style)
             .put(' ', Style::new())
             .put(symbol, role)
@@ -59,9 +108,17 @@ pub(super) fn draw(
     };
     let mut pen = Pen::new(buffer, edges, 0);
     pen.put(marker, theme.accent)
+        .write(&number, theme.faint)
         .write(&name, name_style)
         .put(' ', edge);
-    if let Some(term) = &face.term {
+    let mut timer = edges;
+    if let Some(term) = face.term.as_ref().filter(|_| !has_room_for_term) {
+        let term = format!(" t{term}");
+        timer.width = edges.width.saturating_sub(width(&term));
+        Pen::new(buffer, edges, area.height - 1)
+            .skip(timer.width)
+            .write(&term, term_style);
+    } else if let Some(term) = &face.term {
         let forms = [
             format!(" term {term} "),
             format!(" t{term} "),
@@ -73,20 +130,32 @@ pub(super) fn draw(
     }
     if let Some(left) = face.time_left {
         let style = if left < 200 { theme.warn } else { term_style };
-        Pen::new(buffer, edges, area.height - 1).bar(left, edges.width, style);
+        Pen::new(buffer, timer, area.height - 1).bar(left, timer.width, style);
     }
 
-    let inner = pane::inner(area);
+    draw_inside(node, &face, fault, role, theme, pane::inner(area), buffer);
+}
+
+/// Draws the role, and the details or a fault. `role` is the style of the role.
+fn draw_inside(
+    node: &NodeView,
+    face: &Face,
+    fault: Option<&Fault>,
+    role: Style,
+    theme: &Theme,
+    inner: Rect,
+    buffer: &mut Buffer,
+) {
     let plain = match face.standing {
         Standing::Leader => theme.term_tinted(node.term),
         Standing::Down => theme.faint,
         _ => Style::new(),
     };
-    if is_leader {
+    if face.standing == Standing::Leader {
         buffer.set_style(inner, plain);
     }
     let mut pen = Pen::new(buffer, inner, 0);
-    pen.skip(1).put(symbol, role).skip(1);
+    pen.skip(1).put(label::symbol(face.standing), role).skip(1);
     if inner.height > 1 {
         pen.write(&longest(&face.words, inner.width - 3), role);
         pen = Pen::new(buffer, inner, 1);

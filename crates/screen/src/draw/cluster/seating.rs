@@ -3,10 +3,10 @@
 
 use ratatui::layout::{Position, Rect, Size};
 
+use super::card;
 use crate::describe::groups::Group;
 use crate::draw::pane;
-use crate::draw::text::digits;
-use crate::playground::{NodeView, Snapshot};
+use crate::state::view::Scene;
 use crate::types::NodeId;
 
 /// The sizes of cards with a frame, largest first.
@@ -42,24 +42,22 @@ pub(super) struct Island {
 
 impl Seating {
     /// Chooses the largest cards that fit. Returns `None` if not even the smallest ones do.
-    pub(in crate::draw) fn of(snapshot: &Snapshot, groups: Vec<Group>, area: Rect) -> Option<Self> {
-        let most =
-            |number: fn(&NodeView) -> u64| digits(snapshot.nodes.iter().map(number).max().unwrap_or(0));
-        // Room for the marker, `S`, `t`, a space, and two corners or a symbol with its space.
-        let name_and_term = most(|node| node.id.number()) + most(|node| node.term.number()) + 6;
+    pub(in crate::draw) fn of(scene: &Scene<'_>, area: Rect) -> Option<Self> {
+        let groups = scene.groups();
         let counts: Vec<u16> = groups.iter().map(|group| count(group.servers.len())).collect();
         // Smaller cards are better than a column of three, in which a link passes behind a card.
         let cards = &CARDS[usize::from(area.width < WIDE_FROM)..];
         let with_columns = |least| cards.iter().map(move |card| (*card, least));
-        let mut choices = with_columns(2)
+        let choices = with_columns(2)
             .chain(with_columns(1))
             .chain([(LINE, 2), (LINE, 1)]);
-        let places = choices.find_map(|(card, least)| {
-            let card = Size::new(card.width.max(name_and_term), card.height);
-            match counts[..] {
-                [all] => Some(vec![(None, area, arrange(all, card, area)?)]),
-                _ => (1..=counts.len()).find_map(|bands| islands(&counts, (bands, least), card, area)),
-            }
+        let mut choices = choices.flat_map(|(size, least)| {
+            let widened = card::sizes(scene, size).into_iter();
+            widened.map(move |card| (card, least))
+        });
+        let places = choices.find_map(|(card, least)| match counts[..] {
+            [all] => Some(vec![(None, area, arrange(all, card, area)?)]),
+            _ => (1..=counts.len()).find_map(|bands| islands(&counts, (bands, least), card, area)),
         })?;
         let island = |(group, (frame, inner, cards)): (Group, Places)| Island {
             seats: group.servers.iter().copied().zip(cards).collect(),

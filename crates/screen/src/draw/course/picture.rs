@@ -28,7 +28,7 @@ fn parts(scene: &Scene<'_>, knows: &Vocabulary, mut area: Rect) -> (Option<Seati
         all => all - COLUMNS + 8,
     };
     let left = take_left(&mut area, columns);
-    (Seating::of(scene.snapshot, scene.groups(), left), area)
+    (Seating::of(scene, left), area)
 }
 
 pub(super) fn draw(scene: &Scene<'_>, knows: &Vocabulary, theme: &Theme, area: Rect, buffer: &mut Buffer) {

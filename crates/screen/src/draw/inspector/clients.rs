@@ -7,8 +7,10 @@ use ratatui::style::Style;
 use unicode_width::UnicodeWidthChar;
 
 use super::super::text::{Pen, width};
+use crate::check::Property;
 use crate::consensus::ReadWay;
 use crate::draw::theme::{Theme, glyph};
+use crate::meaning::{Names, detail_with_names};
 use crate::playground::{BarEnd, ClientBar, ClientLane, ClientsVerdict, ClientsView};
 use crate::state::view::Scene;
 use crate::types::VirtualTime;
@@ -65,7 +67,7 @@ pub fn draw(scene: &Scene<'_>, theme: &Theme, inner: Rect, buffer: &mut Buffer) 
         let (_, style) = looks(bar, theme);
         let mut pen = Pen::new(buffer, inner, row);
         pen.write(&format!(" {:>8}  ", bar.called), theme.faint);
-        pen.prose(&in_words(lane, bar), style, theme);
+        pen.prose(&in_words(lane, bar, scene.story.names()), style, theme);
     }
 }
 
@@ -78,7 +80,8 @@ fn verdict(clients: &ClientsView, scene: &Scene<'_>, theme: &Theme) -> (char, Ve
     };
     let load = scene.snapshot.settings.load;
     let calls = load.map_or(calls.clone(), |load| format!("{calls}; {}/s", load.per_second));
-    match (&clients.verdict, &clients.witness) {
+    let with_names = |seen: &str| detail_with_names(Property::ClientsSeeOneLog, seen, scene.story.names());
+    match (&clients.verdict, clients.witness.as_deref().map(with_names)) {
         (ClientsVerdict::NotKept(reason), None) => (glyph::DOT, vec![reason.clone()], theme.warn),
         (ClientsVerdict::Nothing, None) => (glyph::DOT, vec![HINT.to_owned()], theme.base),
         (ClientsVerdict::NotLinearizable(why), _) => (
@@ -283,7 +286,7 @@ fn draw_times(scale: Scale, theme: &Theme, pen: &mut Pen<'_>) {
 }
 
 /// Describes a request: `client 2: x=1 at S3 -> ok at 12.430`.
-fn in_words(lane: &ClientLane, bar: &ClientBar) -> String {
+fn in_words(lane: &ClientLane, bar: &ClientBar, names: &Names) -> String {
     let who = match lane.session {
         Some(session) => session.to_string(),
         None => format!("client {}", lane.number),
@@ -291,7 +294,7 @@ fn in_words(lane: &ClientLane, bar: &ClientBar) -> String {
     let at = bar
         .tries
         .first()
-        .map_or_else(String::new, |(_, at)| format!(" at {at}"));
+        .map_or_else(String::new, |(_, to)| format!(" at {}", names.of(*to)));
     let way = match bar.way {
         Some(ReadWay::Log) => " by log",
         Some(ReadWay::Index) => " by index",

@@ -8,15 +8,19 @@ use ratatui::layout::Rect;
 
 use super::super::text::{Pen, fit, wrap};
 use crate::describe::prediction::{self, CommitOutlook, Count, Missing, ReadOutlook, Round};
+use crate::draw::label::NameColumn;
 use crate::draw::text::fill;
 use crate::draw::theme::Theme;
 use crate::lesson::Step;
-use crate::playground::{Condition, NodeView, Place, RoleView, Snapshot, Unknown, node_names};
+use crate::meaning::{Names, list_of};
+use crate::playground::{Condition, NodeView, Place, RoleView, Snapshot, Unknown};
 use crate::state::view::Scene;
 use crate::types::{LogIndex, NodeId};
 
 /// Width of the questions.
 pub(super) const QUESTION: u16 = 26;
+/// Width of a name for which the questions have room.
+const SHORT_NAME: u16 = 3;
 /// Width from which an answer is in the row of its question.
 const BESIDE_FROM: u16 = 76;
 /// Maximum width of the answer to local reads, which is the state of the state machine.
@@ -30,7 +34,7 @@ const GAP: &str = "   ";
 /// answers. Returns the number of answers that are left out.
 pub fn draw(node: &NodeView, scene: &Scene<'_>, theme: &Theme, inner: Rect, buffer: &mut Buffer) -> usize {
     let facts = fill(
-        &facts(node, scene.view.notes.hide_answer()),
+        &facts(node, scene.story.names(), scene.view.notes.hide_answer()),
         GAP,
         inner.width.saturating_sub(2),
     );
@@ -38,7 +42,8 @@ pub fn draw(node: &NodeView, scene: &Scene<'_>, theme: &Theme, inner: Rect, buff
     if inner.width < BESIDE_FROM {
         return draw_narrow(&facts, &answers, theme, inner, buffer);
     }
-    let room = inner.width.saturating_sub(QUESTION + 2);
+    let questions = QUESTION + NameColumn::of(scene, u16::MAX).name.saturating_sub(SHORT_NAME);
+    let room = inner.width.saturating_sub(questions + 2);
     let answers: Vec<(String, Vec<String>)> = answers
         .into_iter()
         .map(|(question, answer)| (question, wrap(&answer, room)))
@@ -60,7 +65,7 @@ pub fn draw(node: &NodeView, scene: &Scene<'_>, theme: &Theme, inner: Rect, buff
         Pen::new(buffer, inner, row).skip(1).write(question, theme.accent);
         for line in in_rows(answer, " ", &mut spare) {
             let mut pen = Pen::new(buffer, inner, row);
-            pen.skip(QUESTION + 1).prose(&line, theme.base, theme);
+            pen.skip(questions + 1).prose(&line, theme.base, theme);
             row += 1;
         }
         told += 1;
@@ -108,6 +113,7 @@ fn in_rows(lines: &[String], gap: &str, spare: &mut usize) -> Vec<String> {
 pub(crate) fn answers(node: &NodeView, scene: &Scene<'_>, reveal: &str) -> Vec<Answer> {
     let snapshot = scene.snapshot;
     let notes = &scene.view.notes;
+    let names = scene.story.names();
 
     if snapshot.is_observed {
         // The other answers need the messages, the timers and the state machine.
@@ -117,7 +123,7 @@ pub(crate) fn answers(node: &NodeView, scene: &Scene<'_>, reveal: &str) -> Vec<A
         });
         return reached
             .into_iter()
-            .chain([why_not_committed(node, snapshot)])
+            .chain([why_not_committed(node, snapshot, names)])
             .collect();
     }
     let predicted = |(question, answer)| {
@@ -134,7 +140,7 @@ pub(crate) fn answers(node: &NodeView, scene: &Scene<'_>, reveal: &str) -> Vec<A
         return vec![("What is unknown?".to_owned(), answer)];
     }
     // While the servers gossip, the question about addresses is more important.
-    let routes = where_others_are(node, snapshot);
+    let routes = where_others_are(node, snapshot, names);
     let (routes, later_routes) = if snapshot.settings.gossip {
         (routes, None)
     } else {
@@ -144,11 +150,11 @@ pub(crate) fn answers(node: &NodeView, scene: &Scene<'_>, reveal: &str) -> Vec<A
     // elections.
     let sessions = which_sessions(node);
     let (can_win, later_can_win) = if sessions.is_some() {
-        (None, can_win(node, snapshot))
+        (None, can_win(node, snapshot, names))
     } else {
-        (can_win(node, snapshot), None)
+        (can_win(node, snapshot, names), None)
     };
-    let (question, answer) = why_not_committed(node, snapshot);
+    let (question, answer) = why_not_committed(node, snapshot, names);
     // The question itself would say if everything is committed.
     let question = if notes.ask() {
         "What is committed?".to_owned()
@@ -162,7 +168,7 @@ pub(crate) fn answers(node: &NodeView, scene: &Scene<'_>, reveal: &str) -> Vec<A
         can_win.map(predicted),
         Some(what_is_read(node, scene)),
         later_can_win.map(predicted),
-        Some(what_it_hears(node, snapshot)),
+        Some(what_it_hears(node, snapshot, names)),
         Some(what_runs(node, snapshot)),
         later_routes,
     ];
@@ -171,10 +177,11 @@ pub(crate) fn answers(node: &NodeView, scene: &Scene<'_>, reveal: &str) -> Vec<A
 
 /// Returns the state of a server. While a note hides its answer (`hides_commits`), it leaves out what is
 /// committed.
-fn facts(node: &NodeView, hides_commits: bool) -> Vec<String> {
-    let vote = node
-        .vote
-        .map_or_else(|| "no vote yet".to_owned(), |vote| format!("voted for {vote}"));
+fn facts(node: &NodeView, names: &Names, hides_commits: bool) -> Vec<String> {
+    let vote = node.vote.map_or_else(
+        || "no vote yet".to_owned(),
+        |vote| format!("voted for {}", names.of(vote)),
+    );
     let last = node.log.last_index();
     let at_risk = last.since(node.durable);
     let disk = match at_risk {
@@ -224,13 +231,14 @@ fn facts(node: &NodeView, hides_commits: bool) -> Vec<String> {
 /// A question and its answer.
 pub(crate) type Answer = (String, String);
 
-fn why_not_committed(node: &NodeView, snapshot: &Snapshot) -> Answer {
+fn why_not_committed(node: &NodeView, snapshot: &Snapshot, names: &Names) -> Answer {
+    let name = names.of(node.id);
     let answer = match prediction::commit(node, snapshot) {
         CommitOutlook::AllCommitted => {
             let answer = if node.log.last_index() == LogIndex::GENESIS {
                 "the log is empty".to_owned()
             } else {
-                format!("yes, all entries in the log of {}", node.id)
+                format!("yes, all entries in the log of {name}")
             };
             return ("Is all committed?".to_owned(), answer);
         }
@@ -240,25 +248,28 @@ fn why_not_committed(node: &NodeView, snapshot: &Snapshot) -> Answer {
         }
         CommitOutlook::NoLeader => {
             let question = format!("Is {} committed?", node.commit.next());
-            return (question, format!("{} can't know without a leader", node.id));
+            return (question, format!("{name} can't know without a leader"));
         }
         CommitOutlook::LeaderKnows { leader } => {
             format!(
-                "it is, but {} does not know yet. {leader} tells it with the next message",
-                node.id
+                "it is, but {name} does not know yet. {} tells it with the next message",
+                names.of(leader)
             )
         }
         CommitOutlook::LeaderWaits {
             leader,
             differs: true,
         } => {
-            format!("{leader}, its leader, has a different entry there, or none")
+            format!(
+                "{}, its leader, has a different entry there, or none",
+                names.of(leader)
+            )
         }
         CommitOutlook::LeaderWaits {
             leader,
             differs: false,
         } => {
-            format!("{leader}, its leader, has not committed it yet")
+            format!("{}, its leader, has not committed it yet", names.of(leader))
         }
         CommitOutlook::EarlierTerm {
             term,
@@ -273,17 +284,20 @@ fn why_not_committed(node: &NodeView, snapshot: &Snapshot) -> Answer {
                 None => format!("an entry of term {}", node.term),
             };
             if is_committed {
-                let id = node.id;
-                format!("it is, but {id} does not know yet. It waits for {own} (§5.4.2)")
+                format!("it is, but {name} does not know yet. It waits for {own} (§5.4.2)")
             } else {
-                let (id, known) = (node.id, known.shares());
+                let known = known.shares();
                 format!(
-                    "{id} knows of copies at {known} voters, but it is of term {term}. It waits for {own} (§5.4.2)"
+                    "{name} knows of copies at {known} voters, but it is of term {term}. It waits for {own} (§5.4.2)"
                 )
             }
         }
         CommitOutlook::Waits { known, missing } => {
-            format!("{}: {}", known.full("ack", "acks"), reasons(node.id, &missing))
+            format!(
+                "{}: {}",
+                known.full("ack", "acks"),
+                reasons(node.id, &missing, names)
+            )
         }
     };
     let index = node.commit.next();
@@ -292,7 +306,7 @@ fn why_not_committed(node: &NodeView, snapshot: &Snapshot) -> Answer {
 
 /// Describes why acknowledgements are missing. Groups servers with the same reason, and sorts by
 /// the expected order.
-fn reasons(own: NodeId, missing: &[(NodeId, Missing)]) -> String {
+fn reasons(own: NodeId, missing: &[(NodeId, Missing)], names: &Names) -> String {
     let mut groups: Vec<(String, Vec<NodeId>)> = Vec::new();
     let mut sorted = missing.to_vec();
     sorted.sort_by_key(|&(node, missing)| (missing, node));
@@ -309,7 +323,7 @@ fn reasons(own: NodeId, missing: &[(NodeId, Missing)]) -> String {
             let who = if *nodes == [own] {
                 "own disk".to_owned()
             } else {
-                node_names(nodes)
+                list_of(names, nodes)
             };
             format!("{who} {reason}")
         })
@@ -343,7 +357,7 @@ pub(super) fn short(duration: Duration) -> String {
 
 /// Predicts an election. If the server is a leader, predicts it for the server whose timer expires
 /// next.
-fn can_win(node: &NodeView, snapshot: &Snapshot) -> Option<Answer> {
+fn can_win(node: &NodeView, snapshot: &Snapshot, names: &Names) -> Option<Answer> {
     let leads = |node: &NodeView| matches!(node.role, RoleView::Leader { .. });
     let next = || {
         let can_start = |other: &&NodeView| {
@@ -358,9 +372,9 @@ fn can_win(node: &NodeView, snapshot: &Snapshot) -> Option<Answer> {
         node
     };
     let question = if candidate.id == node.id {
-        format!("Can {} win at this try?", node.id)
+        format!("Can {} win at this try?", names.of(node.id))
     } else {
-        format!("Can {} replace it now?", candidate.id)
+        format!("Can {} replace it now?", names.of(candidate.id))
     };
     if !candidate.is_up() {
         return Some((question, "no: it is not running".to_owned()));
@@ -406,19 +420,19 @@ fn can_win(node: &NodeView, snapshot: &Snapshot) -> Option<Answer> {
     let against: Vec<String> = against
         .iter()
         .filter(|(nodes, _)| !nodes.is_empty())
-        .map(|(nodes, reason)| format!("{} {reason}", node_names(*nodes)))
+        .map(|(nodes, reason)| format!("{} {reason}", list_of(names, *nodes)))
         .collect();
     let can_win = Count::of(&in_the_end, candidate, snapshot).is_enough();
     let verdict = if can_win { "yes" } else { "no" };
-    let names = node_names(&outlook.granting);
+    let voters = list_of(names, &outlook.granting);
     let votes = count.full("vote", "votes");
     let votes = match candidate.role {
         _ if outlook.granting.is_empty() => format!("{verdict}: no votes yet in term {term}"),
         RoleView::Candidate { .. } => {
-            format!("{verdict}: in term {term}, it has the votes of {names} ({votes})")
+            format!("{verdict}: in term {term}, it has the votes of {voters} ({votes})")
         }
         RoleView::PreCandidate { .. } | RoleView::Follower { .. } | RoleView::Leader { .. } => {
-            format!("{verdict}: in term {term}, {names} would vote for it ({votes})")
+            format!("{verdict}: in term {term}, {voters} would vote for it ({votes})")
         }
     };
     let parts: Vec<String> = std::iter::once(votes).chain(against).collect();
@@ -446,18 +460,18 @@ fn what_is_read(node: &NodeView, scene: &Scene<'_>) -> Answer {
     };
     let is_own = scene.story.played().is_own();
     let contents = fit(&contents, if is_own { LOCAL_OWN } else { LOCAL });
-    let others = other_reads(node, scene.snapshot);
+    let others = other_reads(node, scene.snapshot, scene.story.names());
     (question, format!("local: {contents} · {others}"))
 }
 
 /// Describes how the server would answer linearizable reads.
-fn other_reads(node: &NodeView, snapshot: &Snapshot) -> String {
+fn other_reads(node: &NodeView, snapshot: &Snapshot, names: &Names) -> String {
     let (is_new, round, lease, entry) = match prediction::reads(node, snapshot) {
         ReadOutlook::Elsewhere { leader, is_passed_on } => {
-            return match (leader, is_passed_on) {
+            return match (leader.map(|id| names.of(id)), is_passed_on) {
                 (Some(leader), true) => format!("others: {leader} answers"),
                 (Some(leader), false) => format!("others: refused, {leader} is the leader"),
-                (None, _) => format!("others: refused, {} knows no leader", node.id),
+                (None, _) => format!("others: refused, {} knows no leader", names.of(node.id)),
             };
         }
         ReadOutlook::Here {
@@ -485,7 +499,7 @@ fn other_reads(node: &NodeView, snapshot: &Snapshot) -> String {
             let asked = if by.is_empty() {
                 "no other voters".to_owned()
             } else {
-                format!("asks {}", node_names(&by))
+                format!("asks {}", list_of(names, &by))
             };
             format!("ReadIndex: {asked} · {lease} · log: as entry {entry}")
         }
@@ -517,7 +531,7 @@ fn which_sessions(node: &NodeView) -> Option<Answer> {
 
 /// Describes the known addresses. Returns `None` if gossip is off and all known addresses are
 /// correct.
-fn where_others_are(node: &NodeView, snapshot: &Snapshot) -> Option<Answer> {
+fn where_others_are(node: &NodeView, snapshot: &Snapshot, names: &Names) -> Option<Answer> {
     let others = || snapshot.nodes.iter().filter(|other| other.id != node.id);
     let is_right = |other: &NodeView| node.routes.address_of(other.id) == Some(&other.routes.own().address);
     let has_a_table = node.routes.id() == node.id;
@@ -526,13 +540,13 @@ fn where_others_are(node: &NodeView, snapshot: &Snapshot) -> Option<Answer> {
     }
     let now = node.clock.at(snapshot.now);
     let routes = others().map(|other| match node.routes.known().get(&other.id) {
-        None => format!("{} ?", other.id),
+        None => format!("{} ?", names.of(other.id)),
         Some(known) => {
             let tenths = known.age_at(now).as_millis() / 100;
             let (address, version) = (&known.route.address, known.route.version);
             format!(
                 "{} {address} v{version} {}.{} s",
-                other.id,
+                names.of(other.id),
                 tenths / 10,
                 tenths % 10
             )
@@ -542,7 +556,7 @@ fn where_others_are(node: &NodeView, snapshot: &Snapshot) -> Option<Answer> {
     Some(("Which addresses does it know?".to_owned(), routes.join(", ")))
 }
 
-fn what_it_hears(node: &NodeView, snapshot: &Snapshot) -> Answer {
+fn what_it_hears(node: &NodeView, snapshot: &Snapshot, names: &Names) -> Answer {
     let question = "Are its links working?".to_owned();
     match node.condition {
         Condition::Up => {}
@@ -565,11 +579,11 @@ fn what_it_hears(node: &NodeView, snapshot: &Snapshot) -> Answer {
     let answer = if deaf.is_empty() && mute.is_empty() {
         "yes, all of them".to_owned()
     } else if deaf == mute {
-        format!("cut off from {}", node_names(&deaf))
+        format!("cut off from {}", list_of(names, &deaf))
     } else {
         let part = |nodes: &[NodeId], text: &str| match nodes {
             [] => String::new(),
-            [..] => format!("{text} {}", node_names(nodes)),
+            [..] => format!("{text} {}", list_of(names, nodes)),
         };
         let parts = [
             part(&deaf, "does not receive from"),

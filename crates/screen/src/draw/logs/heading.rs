@@ -6,12 +6,13 @@ use ratatui::layout::Rect;
 use super::table::Lane;
 use crate::consensus::ReplicationState;
 use crate::describe::server::Standing;
-use crate::draw::label;
+use crate::draw::label::{self, NameColumn};
 use crate::draw::layout::take_left;
 use crate::draw::text::{Pen, longest, width};
 use crate::draw::theme::{Theme, glyph};
 use crate::playground::{Condition, NodeView, RoleView};
 use crate::state::view::Scene;
+use crate::types::NodeId;
 
 /// Width of a lane from which roles have their longest words.
 const WORDS_FROM: u16 = 96;
@@ -68,7 +69,7 @@ impl Number {
 pub(super) struct Heading {
     /// The letter of the group. 0 without letters.
     letter: u16,
-    name: u16,
+    names: NameColumn,
     role: u16,
     numbers: Vec<(Number, u16)>,
     /// The numbers of a selected leader. They stand at the end of a lane, so that no cell moves for them.
@@ -103,7 +104,9 @@ impl Heading {
 
         Self {
             letter: u16::from(has_letters),
-            name: 1 + widest(&|node| node.id.to_string()) + 1,
+            // A long name must not take the room of the entries.
+            names: NameColumn::of(scene, (lane / 8).max(label::ORDINARY_NAME))
+                .within((lane / 5).max(label::ORDINARY_NAME)),
             role: match lane {
                 // The picture of the course shows the roles, unless the marks take its place.
                 _ if is_course && scene.deciding().is_none() => 0,
@@ -120,11 +123,21 @@ impl Heading {
         }
     }
 
+    /// Returns the name of a server, as its row shows it.
+    pub(super) fn name_of(&self, id: NodeId, scene: &Scene<'_>) -> String {
+        self.names.name_of(id, scene.story.names())
+    }
+
+    /// Returns the width of a name with the marker before it, and the gap after it.
+    const fn name_width(&self) -> u16 {
+        1 + self.names.width() + 1
+    }
+
     /// Returns the distance of the first cell from the left edge.
     pub(super) fn width(&self) -> u16 {
         let numbers: u16 = self.numbers.iter().map(|(_, columns)| columns).sum();
         let gap = if self.role > 1 { 2 } else { self.role };
-        self.letter + self.name + self.role + numbers + gap
+        self.letter + self.name_width() + self.role + numbers + gap
     }
 
     /// Returns the width of what stands after the last cell.
@@ -135,7 +148,7 @@ impl Heading {
     /// Returns each number with its part of a row.
     fn places(&self, row: Rect) -> Vec<(Number, Rect)> {
         let starts = [
-            self.letter + self.name + self.role,
+            self.letter + self.name_width() + self.role,
             row.width.saturating_sub(self.trailing()),
         ];
         let mut places = Vec::new();
@@ -176,9 +189,10 @@ impl Heading {
 
         let mut rest = lane.area;
         Pen::new(buffer, take_left(&mut rest, self.letter), 0).put(letter(lane.group), group);
-        Pen::new(buffer, take_left(&mut rest, self.name), 0)
+        Pen::new(buffer, take_left(&mut rest, self.name_width()), 0)
             .put(if is_selected { glyph::HERE } else { ' ' }, theme.accent)
-            .write(&node.id.to_string(), name);
+            .write(&self.names.number_of(node.id), theme.faint)
+            .write(&self.name_of(node.id, scene), name);
 
         let role = label::style(standing, node.term, theme);
         let mut pen = Pen::new(buffer, take_left(&mut rest, self.role), 0);

@@ -6,6 +6,7 @@ use tui_input::Input;
 use crate::draw::messages;
 use crate::draw::theme::glyph;
 use crate::input::keymap;
+use crate::meaning::Names;
 use crate::playground::{Settings, Snapshot};
 use crate::state::message_list::MessageList;
 use crate::state::overlay::{ProgressRow, TaskProgress};
@@ -139,18 +140,18 @@ impl Dialog {
         }
     }
 
-    pub(super) fn messages(hand: &MessageList, snapshot: &Snapshot) -> Self {
+    pub(super) fn messages(hand: &MessageList, snapshot: &Snapshot, names: &Names) -> Self {
         let rows = hand.rows(snapshot);
         let chosen = hand.chosen(&rows);
         Self {
             title: messages::title(snapshot, rows.len()),
             choices: rows
                 .iter()
-                .map(|choice| messages::summary(snapshot, *choice))
+                .map(|choice| messages::summary(snapshot, names, *choice))
                 .collect(),
             chosen: chosen.map(|(place, _)| place),
             details: chosen
-                .map(|(_, choice)| messages::in_words(snapshot, choice))
+                .map(|(_, choice)| messages::in_words(snapshot, names, choice))
                 .into_iter()
                 .collect(),
             ..Self::default()

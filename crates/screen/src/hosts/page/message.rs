@@ -7,6 +7,7 @@ use serde::Serialize;
 use super::Millis;
 use super::server::value;
 use crate::cluster::simulated::LostMessage;
+use crate::meaning::Names;
 use crate::playground::{Loss, MessageId, MessageView, Snapshot, Whereabouts};
 use crate::types::{
     AppendEntriesResponse, Entries, Envelope, Gossip, InstallSnapshotResponse, LogPosition, Message, NodeId,
@@ -99,7 +100,7 @@ pub struct LostParcel {
 }
 
 impl Parcel {
-    pub(super) fn of(message: &MessageView, runs: bool) -> Self {
+    pub(super) fn of(message: &MessageView, names: &Names, runs: bool) -> Self {
         let envelope = &message.envelope;
         Self {
             id: message.id,
@@ -115,7 +116,7 @@ impl Parcel {
                 Whereabouts::Held { since } => Some(since.into()),
                 Whereabouts::Arrived => Some(message.due.into()),
             },
-            fields: if runs { Vec::new() } else { fields(envelope) },
+            fields: if runs { Vec::new() } else { fields(envelope, names) },
         }
     }
 }
@@ -178,7 +179,8 @@ fn kind(message: &Message) -> Kind {
 type Field = (&'static str, String);
 
 /// Returns the fields of a message, with their names from Figures 2 and 13 of the paper.
-fn fields(envelope: &Envelope) -> Vec<Field> {
+fn fields(envelope: &Envelope, names: &Names) -> Vec<Field> {
+    let sender = names.of(envelope.from);
     let mut fields = vec![("term", envelope.term.to_string())];
     let last = |last: LogPosition| {
         [
@@ -188,12 +190,12 @@ fn fields(envelope: &Envelope) -> Vec<Field> {
     };
     match &envelope.message {
         Message::RequestVote(request) => {
-            fields.push(("candidateId", envelope.from.to_string()));
+            fields.push(("candidateId", sender.to_string()));
             fields.extend(last(request.last));
         }
         Message::RequestPreVote(request) => {
             fields.push(("PreVote for term", request.asked.to_string()));
-            fields.push(("candidateId", envelope.from.to_string()));
+            fields.push(("candidateId", sender.to_string()));
             fields.extend(last(request.last));
         }
         Message::RequestVoteResponse(reply) => {
@@ -207,7 +209,7 @@ fn fields(envelope: &Envelope) -> Vec<Field> {
             fields.push(("voteGranted", is_granted.to_string()));
         }
         Message::AppendEntries(request) => fields.extend([
-            ("leaderId", envelope.from.to_string()),
+            ("leaderId", sender.to_string()),
             ("prevLogIndex", request.previous.index.to_string()),
             ("prevLogTerm", request.previous.term.to_string()),
             ("entries[]", listed(&request.entries)),
@@ -227,7 +229,7 @@ fn fields(envelope: &Envelope) -> Vec<Field> {
             }
         }
         Message::InstallSnapshot(piece) => fields.extend([
-            ("leaderId", envelope.from.to_string()),
+            ("leaderId", sender.to_string()),
             ("lastIncludedIndex", piece.last.index.to_string()),
             ("lastIncludedTerm", piece.last.term.to_string()),
             ("offset", piece.offset.to_string()),

@@ -159,12 +159,13 @@ fn headline(scene: &Scene<'_>) -> Sentence {
         return vec![piece(harm, Tone::Bad)];
     }
 
+    let names = scene.story.names();
     let text = match scene.view.vocabulary() {
         Some(knows) if knows.has("leader") && snapshot.nodes.len() > 1 => {
-            situation::leadership(snapshot, knows.has("term"))
+            situation::leadership(snapshot, names, knows.has("term"))
         }
         Some(_) => format!("{}.", situation::servers(snapshot.nodes.len())),
-        None if scene.view.notes.ask() => situation::leadership(snapshot, true),
+        None if scene.view.notes.ask() => situation::leadership(snapshot, names, true),
         None => return scene.headlines().swap_remove(0),
     };
     vec![plain(text)]
@@ -299,8 +300,9 @@ fn remark(node: &NodeView, scene: &Scene<'_>) -> Vec<String> {
     let is_saving = node.is_up() && server::is_saving(node, snapshot);
     let has_lease = matches!(node.role, RoleView::Leader { lease_end: Some(end), .. } if end > snapshot.now);
     let is_silent = Standing::of(node, snapshot) == Standing::Down && node.failure.is_none();
-    let activity = server::activity(node, snapshot);
-    match server::deciding_vote(node, snapshot) {
+    let names = scene.story.names();
+    let activity = server::activity(node, snapshot, names);
+    match server::deciding_vote(node, snapshot).map(|id| names.of(id)) {
         Some(vote) if is_saving => vec![format!("voted for {vote}, saving…"), "saving vote…".to_owned()],
         Some(vote) => vec![format!("voted for {vote}"), format!("for {vote}")],
         None if is_silent => Vec::new(),

@@ -80,17 +80,17 @@ fn refusal(tool: Tool, kind: CommandKind, scene: &Scene<'_>) -> Option<String> {
     };
     let may_thaw = tool == Tool::Restart && view.permits(CommandKind::Thaw);
     let is_stopped = node.condition == Condition::Down;
-    let id = node.id;
+    let name = scene.story.names().of(node.id);
 
     Some(match tool {
         _ if !view.permits(kind) && !may_thaw => "This task does not permit that.".to_owned(),
         Tool::Write if snapshot.leaders().is_empty() => {
             "Only a leader takes writes, and there is none now.".to_owned()
         }
-        Tool::Crash | Tool::Timer if is_stopped => format!("{id} is down. Select another server."),
+        Tool::Crash | Tool::Timer if is_stopped => format!("{name} is down. Select another server."),
         Tool::Restart if view.stopped_last.is_none() => "All servers are running.".to_owned(),
         Tool::Timer if matches!(node.role, RoleView::Leader { .. }) => {
-            format!("{id} leads, so it has no election timer. Select another server.")
+            format!("{name} leads, so it has no election timer. Select another server.")
         }
         Tool::CutOff if snapshot.nodes.len() < 2 => "There is no other server.".to_owned(),
         Tool::Repair if snapshot.cut.is_empty() => "No link is cut.".to_owned(),

@@ -237,9 +237,10 @@ fn draw_mark(records: &DiskRecords, columns: u16, theme: &Theme, pen: &mut Pen<'
 fn in_words(says: &Says, story: &Story) -> (&'static str, String) {
     match says {
         Says::Ballot(metadata) => {
-            let vote = metadata
-                .vote
-                .map_or_else(|| "no vote".to_owned(), |vote| format!("vote for {vote}"));
+            let vote = metadata.vote.map_or_else(
+                || "no vote".to_owned(),
+                |vote| format!("vote for {}", story.names().of(vote)),
+            );
             ("ballot", format!("term {}, {vote}", metadata.term))
         }
         Says::Append { first, entries } => ("append", appended(*first, entries, story.played())),

@@ -1,0 +1,55 @@
+//! Texts that call the servers `S1`, `S2` and so on, even if a lecturer has named them.
+
+use crate::describe::message::{title, whereabouts};
+use crate::meaning::Names;
+use crate::playground::{Command, MessageView, Snapshot, StoryLine};
+use crate::state::explanation::{Because, Explainable, explain};
+use crate::state::message_list::MessageList;
+use crate::state::prompt::{missing_server, toggle_link};
+use crate::types::{NodeId, VirtualTime};
+
+/// Describes the kind, the sender and the receiver: `append S3→S1`.
+#[deprecated = "it does not know the names of the servers; `App` does"]
+pub fn label(message: &MessageView) -> String {
+    title(message, Names::usual())
+}
+
+/// Describes where a message is: `in 3.2 ms`, `held, 3.2 ms left`, `at S2, frozen`.
+#[deprecated = "it does not know the names of the servers; `App` does"]
+pub fn state(message: &MessageView, now: VirtualTime) -> String {
+    whereabouts(message, now, Names::usual())
+}
+
+/// Finds the cause of a thing's state. `passed` is the story up to now.
+///
+/// # Errors
+///
+/// Returns a message for the user if the thing doesn't exist.
+#[deprecated = "it does not know the names of the servers; `App` does"]
+pub fn find(thing: Explainable, snapshot: &Snapshot, passed: &[StoryLine]) -> Result<Because, String> {
+    explain(thing, snapshot, Names::usual(), passed)
+}
+
+/// Returns the command that toggles a link: cuts it, or restores it if it is cut.
+///
+/// # Errors
+///
+/// Returns a message for the user if there is no such link, or if a partition separates the servers.
+#[deprecated = "it does not know the names of the servers; `App` does"]
+pub fn link(snapshot: &Snapshot, from: NodeId, to: NodeId, one_way: bool) -> Result<Command, String> {
+    toggle_link(snapshot, Names::usual(), from, to, one_way)
+}
+
+/// Returns the message for a server that doesn't exist.
+#[deprecated = "it does not know the names of the servers; `App` does"]
+pub fn no_such_node(snapshot: &Snapshot, id: NodeId) -> String {
+    missing_server(snapshot, Names::usual(), id)
+}
+
+impl MessageList {
+    /// Describes the filter of the list. Returns an empty text if everything is listed.
+    #[deprecated = "it does not know the names of the servers; `App` does"]
+    pub fn filter(&self) -> String {
+        self.filter_in_words(Names::usual())
+    }
+}
