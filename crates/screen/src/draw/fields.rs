@@ -31,11 +31,11 @@ pub fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     else {
         return;
     };
-    let names = label::cut(scene.story.names(), label::ORDINARY_NAME);
+    let names = scene.story.names();
     let message = message_of(node.id, scene.snapshot);
     let groups: Vec<Group> = [
-        Some(fields_of(node, &names, scene.view.notes.hide_answer())),
-        message.map(|message| fields_of_message(message, &names)),
+        Some(fields_of(node, names, scene.view.notes.hide_answer())),
+        message.map(|message| fields_of_message(message, names)),
     ]
     .into_iter()
     .flatten()
@@ -85,9 +85,10 @@ fn fields_of(node: &NodeView, names: &Names, hides_commits: bool) -> Group {
             fields.push(("lastApplied", node.applied.to_string()));
         }
     }
+    let brief = label::cut(names, label::ORDINARY_NAME);
     let others = match &node.role {
         RoleView::Leader { peers, .. } => {
-            let peers: Vec<String> = peers.keys().map(|id| names.of(*id).to_string()).collect();
+            let peers: Vec<String> = peers.keys().map(|id| brief.of(*id).to_string()).collect();
             format!(" · [] is about {}", peers.join(" "))
         }
         RoleView::PreCandidate { .. } | RoleView::Candidate { .. } | RoleView::Follower { .. } => {
@@ -95,7 +96,7 @@ fn fields_of(node: &NodeView, names: &Names, hides_commits: bool) -> Group {
         }
     };
     Group {
-        heading: format!("{}{others}", names.of(node.id)),
+        heading: format!("{}{others}", brief.of(node.id)),
         term: node.term,
         fields,
     }
@@ -124,6 +125,7 @@ fn message_of(node: NodeId, snapshot: &Snapshot) -> Option<&MessageView> {
 
 fn fields_of_message(message: &MessageView, names: &Names) -> Group {
     let envelope = &message.envelope;
+    let brief = label::cut(names, label::ORDINARY_NAME);
     let (name, fields) = match &envelope.message {
         Message::AppendEntries(request) => (
             "AppendEntries",
@@ -145,8 +147,8 @@ fn fields_of_message(message: &MessageView, names: &Names) -> Group {
     Group {
         heading: format!(
             "{name} {} → {}, term {}",
-            names.of(envelope.from),
-            names.of(envelope.to),
+            brief.of(envelope.from),
+            brief.of(envelope.to),
             envelope.term
         ),
         term: envelope.term,

@@ -6,6 +6,7 @@ use ratatui::layout::Rect;
 use super::text::{Pen, fill, fit, longest, width, wrap, wrap_rows};
 use crate::draw::theme::{Theme, glyph};
 use crate::lesson::Fact;
+use crate::meaning::Names;
 use crate::state::view::{Notes, Scene};
 use crate::story::text_of;
 
@@ -57,9 +58,10 @@ pub fn draw(scene: &Scene<'_>, goes_on: bool, theme: &Theme, area: Rect, buffer:
     let last = lines
         .get(usize::from(area.height.max(1)) - 1)
         .map_or(0, |line| width(line));
+    let names = scene.story.names();
     let hint = [
-        long_hint(notes, goes_on, scene.view.presents),
-        short_hint(notes, goes_on),
+        long_hint(notes, names, goes_on, scene.view.presents),
+        short_hint(notes, names, goes_on),
     ]
     .into_iter()
     .find(|hint| last + 2 + width(hint) <= room)
@@ -166,10 +168,10 @@ fn without_backticks(text: &str) -> (String, std::vec::IntoIter<bool>) {
     (shown, is_key.into_iter())
 }
 
-fn long_hint(notes: &Notes, goes_on: bool, presents: bool) -> String {
+fn long_hint(notes: &Notes, names: &Names, goes_on: bool, presents: bool) -> String {
     let count = notes.steps.len();
     let place = notes.current.min(count.saturating_sub(1)) + 1;
-    let next = match awaited(notes) {
+    let next = match awaited(notes, names) {
         Some(awaited) => format!("{awaited} · "),
         None if place < count || goes_on => "PgDn next · ".to_owned(),
         None => String::new(),
@@ -186,7 +188,7 @@ fn long_hint(notes: &Notes, goes_on: bool, presents: bool) -> String {
 }
 
 /// Describes what the current step waits for. The condition of a question would be its answer.
-fn awaited(notes: &Notes) -> Option<String> {
+fn awaited(notes: &Notes, names: &Names) -> Option<String> {
     let step = notes.steps.get(notes.current).filter(|_| !notes.is_answered)?;
     match &step.until {
         _ if step.asks() => Some("PgDn answer".to_owned()),
@@ -194,15 +196,21 @@ fn awaited(notes: &Notes) -> Option<String> {
         Some(until) if until.facts().all(|fact| matches!(fact, Fact::Time(_))) => {
             Some("Space plays this".to_owned())
         }
-        Some(until) => Some(format!("waits for: {until}")),
+        Some(until) if until.facts().any(quotes_author) => Some(format!("waits for: {until}")),
+        Some(until) => Some(names.apply(&format!("waits for: {until}"))),
         None => None,
     }
 }
 
-fn short_hint(notes: &Notes, goes_on: bool) -> String {
+/// True if the text of a fact contains a command or a value, which must stay as its author wrote it.
+fn quotes_author(fact: &Fact) -> bool {
+    matches!(fact, Fact::Entry(..) | Fact::Value { .. })
+}
+
+fn short_hint(notes: &Notes, names: &Names, goes_on: bool) -> String {
     let count = notes.steps.len();
     let place = notes.current.min(count.saturating_sub(1)) + 1;
-    if let Some(awaited) = awaited(notes) {
+    if let Some(awaited) = awaited(notes, names) {
         awaited
     } else if place < count || goes_on {
         format!("PgDn {place}/{count}")

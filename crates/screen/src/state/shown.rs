@@ -123,8 +123,8 @@ impl<'a> Scene<'a> {
                 format!("voted {name}"),
                 format!("for {name}"),
             ];
-            // A small card has room for two letters of a name, and the number says more than they do.
-            forms.extend(names.own_name(vote).map(|_| format!("for {}", vote.number())));
+            // On a small card, `for` would leave one letter of a name. A vote on a link has this sign.
+            forms.extend(names.own_name(vote).map(|name| format!("✓{name}")));
             return forms;
         }
         if details.is_empty() && self.view.shows_values() {

@@ -125,7 +125,10 @@ pub(super) fn draw(
             format!("t{term} "),
             format!("t{term}"),
         ];
-        let term = longest(&forms, pen.left());
+        // Cards with short names must not look different from the others.
+        let after_column = edges.width.saturating_sub(column.width() + 2);
+        let has_names = !scene.story.names().is_empty();
+        let term = longest(&forms, if has_names { after_column } else { pen.left() });
         pen.align_right(width(&term)).write(&term, term_style);
     }
     if let Some(left) = face.time_left {
