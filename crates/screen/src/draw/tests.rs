@@ -1,5 +1,6 @@
 //! Snapshots of screens at common sizes, mouse targets, and random sizes.
 
+mod names;
 mod read_back;
 mod reader;
 
