@@ -59,7 +59,11 @@ impl<W: Playable> App<W> {
     /// Limits the list to one server. If it is limited to that server already, removes the limit.
     pub(super) fn list_only(&mut self, id: NodeId) {
         if self.session.snapshot().node(id).is_none() {
-            self.complain(crate::state::prompt::no_such_node(self.session.snapshot(), id));
+            self.complain(crate::state::prompt::missing_server(
+                self.session.snapshot(),
+                self.session.story().names(),
+                id,
+            ));
         } else if let Some(Overlay::Messages(hand)) = &mut self.view.overlay {
             hand.only(id);
         }

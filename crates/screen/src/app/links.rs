@@ -77,8 +77,10 @@ impl<W: Playable> App<W> {
             })
         };
         let command = match verb {
-            LinkVerb::Cut => prompt::link(snapshot, from, to, true),
-            LinkVerb::CutBothWays => prompt::link(snapshot, from, to, false),
+            LinkVerb::Cut => prompt::toggle_link(snapshot, self.session.story().names(), from, to, true),
+            LinkVerb::CutBothWays => {
+                prompt::toggle_link(snapshot, self.session.story().names(), from, to, false)
+            }
             LinkVerb::Slower => changed(|settings| LinkSettings {
                 latency: scaled(settings.latency, |part| part.max(LEAST) * 2),
                 ..settings

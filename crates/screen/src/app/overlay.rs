@@ -84,7 +84,7 @@ impl<W: Playable> App<W> {
             Question::Propose => Some(Overlay::Propose(Input::default())),
             Question::Filter => {
                 let text = self.session.story().filter().map_or("", Filter::text);
-                Some(Overlay::Filter(self.session.story().names().apply(text).into()))
+                Some(Overlay::Filter(text.into()))
             }
             Question::Partition => selected
                 .map(|id| prompt::partition_draft(self.session.snapshot(), id))
@@ -170,7 +170,7 @@ impl<W: Playable> App<W> {
     pub(super) fn why_of(&mut self, thing: Explainable, asked_in: Option<AskedIn>) {
         let story = self.session.story();
         let passed = &story[..self.session.journey().passed(story.len())];
-        match explanation::find(thing, self.session.snapshot(), passed) {
+        match explanation::explain(thing, self.session.snapshot(), story.names(), passed) {
             Ok(because) => {
                 self.arrival = Arrival::of(thing, self.session.snapshot());
                 self.view.overlay = Some(Overlay::Because(Box::new(Because { asked_in, ..because })));
@@ -349,8 +349,7 @@ impl<W: Playable> App<W> {
     /// Applies the typed story filter.
     fn filter_as_typed(&mut self) {
         if let Some(Overlay::Filter(input)) = &self.view.overlay {
-            let text = crate::language::with_usual_words(input.value(), self.session.story().names());
-            self.session.show_only(Filter::new(&text));
+            self.session.show_only(Filter::new(input.value()));
             self.view.story_scroll = None;
         }
     }
@@ -427,7 +426,11 @@ impl<W: Playable> App<W> {
 
     pub(super) fn move_into_group(&mut self, id: NodeId) {
         if self.session.snapshot().node(id).is_none() {
-            self.complain(prompt::no_such_node(self.session.snapshot(), id));
+            self.complain(prompt::missing_server(
+                self.session.snapshot(),
+                self.session.story().names(),
+                id,
+            ));
         } else if let Some(Overlay::Partition(draft)) = &mut self.view.overlay {
             prompt::move_node(draft, id);
         }
@@ -443,7 +446,13 @@ impl<W: Playable> App<W> {
         let Some(Overlay::Link { from, one_way }) = self.view.overlay else {
             return;
         };
-        match prompt::link(self.session.snapshot(), from, to, one_way) {
+        match prompt::toggle_link(
+            self.session.snapshot(),
+            self.session.story().names(),
+            from,
+            to,
+            one_way,
+        ) {
             Ok(command) => {
                 self.view.overlay = None;
                 self.command(command);

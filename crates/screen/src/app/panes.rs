@@ -4,7 +4,7 @@ use super::App;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::draw::layout::Layout;
-use crate::state::prompt::no_such_node;
+use crate::state::prompt::missing_server;
 use crate::state::view::{Pane, Selection, Tab};
 use crate::types::NodeId;
 
@@ -13,7 +13,11 @@ impl<W: Playable> App<W> {
         if self.session.snapshot().node(id).is_some() {
             self.view.selection = Selection::Node(id);
         } else {
-            self.complain(no_such_node(self.session.snapshot(), id));
+            self.complain(missing_server(
+                self.session.snapshot(),
+                self.session.story().names(),
+                id,
+            ));
         }
     }
 

@@ -123,7 +123,13 @@ impl<W: Playable> App<W> {
             Hit::Node(to) | Hit::Entry { node: to, .. } if to != from => to,
             _ => return,
         };
-        match prompt::link(self.session.snapshot(), from, to, false) {
+        match prompt::toggle_link(
+            self.session.snapshot(),
+            self.session.story().names(),
+            from,
+            to,
+            false,
+        ) {
             Ok(command) => self.command(command),
             Err(sentence) => self.complain(sentence),
         }

@@ -8,7 +8,7 @@ use crate::export::picture;
 use crate::input::keymap::{self, Mode};
 use crate::playground::{Choice, Snapshot};
 use crate::state::action::{Action, Place, Size};
-use crate::state::explanation::{Because, Cause, Explainable, find};
+use crate::state::explanation::{Because, Cause, Explainable, explain};
 use crate::state::view::Overlay;
 use crate::testing::Keyboard;
 use crate::types::{LogIndex, Message, NodeId};
@@ -169,9 +169,23 @@ fn a_second_click_explains() {
 fn where_no_line_tells_a_sentence_does() {
     let keyboard = Keyboard::new(3, 1);
     let scene = keyboard.app.scene();
-    let because = find(Explainable::Vote(NodeId::new(2)), scene.snapshot, scene.story).expect("there is S2");
+    let because = explain(
+        Explainable::Vote(NodeId::new(2)),
+        scene.snapshot,
+        scene.story.names(),
+        scene.story,
+    )
+    .expect("there is S2");
     assert!(matches!(&because.cause, Cause::Untold(sentence) if sentence.contains("has not voted")));
     let gossip = crate::state::explanation::thing_of(scene.snapshot, Choice::Gossip(NodeId::new(1)));
     assert_eq!(gossip, Explainable::Node(NodeId::new(1)));
-    assert!(find(Explainable::Node(NodeId::new(9)), scene.snapshot, scene.story).is_err());
+    assert!(
+        explain(
+            Explainable::Node(NodeId::new(9)),
+            scene.snapshot,
+            scene.story.names(),
+            scene.story
+        )
+        .is_err()
+    );
 }

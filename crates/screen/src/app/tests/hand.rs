@@ -35,7 +35,7 @@ fn has(keyboard: &Keyboard, wanted: impl Fn(&str) -> bool) -> bool {
         .snapshot
         .messages
         .iter()
-        .map(crate::describe::message::label);
+        .map(|message| crate::describe::message::title(message, crate::meaning::Names::usual()));
     labels.into_iter().any(|label| wanted(&label))
 }
 

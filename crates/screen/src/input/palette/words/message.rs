@@ -37,11 +37,11 @@ fn listed(scope: &Scope<'_>, is_meant: impl Fn(Whereabouts) -> bool) -> Vec<(Str
             term, message: says, ..
         } = &message.envelope;
         (
-            format!("{} {}", message.id, message::label(message)),
+            format!("{} {}", message.id, message::title(message, scope.names)),
             format!(
                 "term {term}, {} · {}",
                 message::says(says),
-                message::state(message, now)
+                message::whereabouts(message, now, scope.names)
             ),
         )
     };
