@@ -6,7 +6,7 @@ use std::process::ExitCode;
 
 use clap::Args;
 use raft_play_files::__private::labels_in;
-use raft_play_files::__private::language::{Rehearsal, WrittenScript};
+use raft_play_files::__private::language::WrittenScript;
 use raft_play_files::__private::lessons::{Finding, check_scene, check_script, has_marks, line_of_note};
 use raft_play_files::__private::lessons::{First, write_lesson};
 use raft_play_screen::__private::lesson;

@@ -13,7 +13,7 @@ use crate::save::document::path_named;
 
 pub(super) fn check(played: &'static Played, line: &CommandLine) -> Result<(), CliError> {
     check_formats(line)?;
-    check_collisions(line)
+    check_collisions(played, line)
 }
 
 /// Returns an error if the name of an output promises another format.
@@ -42,7 +42,7 @@ pub(super) fn check_format(path: &Path, export: Export) -> Result<(), CliError> 
 }
 
 /// Returns an error if an output of the command is also another of its files.
-fn check_collisions(line: &CommandLine) -> Result<(), CliError> {
+fn check_collisions(played: &'static Played, line: &CommandLine) -> Result<(), CliError> {
     let save = |name: &Option<String>| playing(Shelf::here(), played).file_of(name.as_deref()?);
     let document = |name: &Option<String>| path_named(name.as_deref()?, Path::is_file);
     let (inputs, outputs) = match &line.subcommand {

@@ -14,6 +14,9 @@ const WEB: Crate = Crate {
     top: None,
 };
 
+/// The only type of a released module that our own code may import. Its file says why it must be there.
+const OWNER: [&str; 8] = ["use", "crate", "::", "released", "::", "owner", "::", "Owner"];
+
 /// The keywords that can stand between `pub` and the name of an item. A module defines nothing by itself, and
 /// Rust can't deprecate a `use`.
 const KEYWORDS: [&str; 8] = [
@@ -34,7 +37,7 @@ fn uses_released(source: &Source) -> bool {
         // A statement can begin with whole items that end with a brace, so only its end is the `use`.
         let start = statement.iter().position(|word| *word == "use");
         let (code, import) = statement.split_at(start.unwrap_or(statement.len()));
-        let is_exported = code.last() == Some(&"pub");
+        let is_exported = code.last() == Some(&"pub") || import == OWNER;
 
         let is_path = |pair: &[&str]| RELEASED.contains(&pair[0]) && pair[1] == "::";
         code.windows(2).any(is_path) || !is_exported && import.iter().any(|word| RELEASED.contains(word))

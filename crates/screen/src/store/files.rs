@@ -15,6 +15,7 @@ use crate::lesson::{CommandKind, Step};
 use crate::lessons::{Lesson, Written};
 use crate::meaning::Played;
 use crate::playground::{Command, TimedCommand};
+/// Owns the files of a screen, and lends them as `dyn Files`.
 pub(crate) use crate::released::owner::Owner;
 use crate::save::past::Pose;
 use crate::save::share::Begun;
