@@ -36,6 +36,7 @@ mod cli {
     mod grade;
     mod gradebook;
     mod logs;
+    mod names;
     mod possible;
     mod replay;
     mod run;

@@ -172,6 +172,8 @@ impl SavedRun {
             problem: format!("{problem}. Delete `past` to open only the cluster"),
         })?;
         let labels = file.labels.clone().or_else(|| file.nodes.labels());
+        // In released saves, `S1` and `1` mean the first server, whatever the field `labels` calls the others.
+        file.labels.take_if(|labels| labels.hide_usual_names());
         let save = save_of(file, text, name, played)?;
 
         let (past, pose) = past.unzip();

@@ -69,3 +69,14 @@ fn typed_commands_in_a_save_use_its_labels() {
     };
     assert_eq!(save::parse(text, "named").unwrap().then[0].command, expected);
 }
+
+#[test]
+fn labels_do_not_change_the_server_that_a_released_save_means() {
+    let then = |labels: &str| {
+        let text = format!(r#"(nodes: 3, {labels} then: [(at: 1, do: "crash S1"), (at: 2, do: "crash 2")])"#);
+        raft_play_files::save::parse(&text, "save").unwrap().then
+    };
+    for names in [r#"["S0", "S1", "S2"]"#, r#"["0", "1", "2"]"#] {
+        assert_eq!(then(&format!("labels: (names: {names}),")), then(""), "{names}");
+    }
+}

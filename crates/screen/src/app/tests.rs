@@ -9,6 +9,7 @@ mod filter;
 mod hand;
 mod keys;
 mod links;
+mod names;
 mod nodes;
 mod notes;
 mod outcomes;

@@ -41,9 +41,14 @@ impl Filter {
 
     /// Lets the words of the filter name servers. A name wins over a usual one, as `S1` after `S0`.
     pub(super) fn with_names(mut self, names: &Names) -> Self {
+        // The short form of a name such as Tom must not capture the word `to`.
+        let short = names.shortened();
+        let by_short = |word: &str| short.all().find(|(_, name)| *name == word).map(|(id, _)| id);
+        let server = |word: &str| names.find(word).or_else(|| by_short(word));
+
         let words = self.text.split_whitespace();
         self.parts = words
-            .map(|word| names.find(word).map_or_else(|| part(word), Part::Node))
+            .map(|word| server(word).map_or_else(|| part(word), Part::Node))
             .collect();
         self
     }
@@ -138,6 +143,7 @@ mod tests {
         };
         assert!(finds("bob", ["Ann", "Bob"]));
         assert!(finds("S2", ["Ann", "Bob"]));
+        assert!(finds("Ev", ["Ann", "Eve"]));
         assert!(!finds("Ann", ["Ann", "Bob"]));
         assert!(finds("S1", ["S0", "S1"]));
     }

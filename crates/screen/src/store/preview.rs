@@ -3,10 +3,13 @@
 use crate::consensus::__private::AnyRule;
 use crate::machine::Inspect;
 use crate::playground::{HostKind, World};
-use crate::save::Save;
+use crate::save::SavedRun;
+use crate::teaching::{Labels, labels_in};
 
 /// Describes a save: one line of facts, then its first note.
-pub(super) fn preview_of<M: Inspect + Default>(save: Save) -> Vec<String> {
+pub(super) fn preview_of<M: Inspect + Default>(run: SavedRun) -> Vec<String> {
+    let names = labels_in(&run).map(Labels::shown_names).unwrap_or_default();
+    let save = run.save;
     let notes = save.notes.len();
     let first = save.notes.first().map(|note| note.text.replace('`', ""));
     let snapshot = match World::<M>::restore(save.image, HostKind::Inline, None) {
@@ -23,7 +26,7 @@ pub(super) fn preview_of<M: Inspect + Default>(save: Save) -> Vec<String> {
     let leaders: Vec<String> = snapshot
         .leaders()
         .iter()
-        .map(|leader| leader.id.to_string())
+        .map(|leader| names.of(leader.id).to_string())
         .collect();
     let leads = match leaders.as_slice() {
         [] => "no leader".to_owned(),

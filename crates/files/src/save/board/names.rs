@@ -6,9 +6,16 @@ pub(crate) use raft_simulator::__private::is_name;
 use super::Labels;
 use super::label::is_attribute;
 use super::pieces::is_number;
+use crate::language::{LEADER, number_of_node};
 use crate::types::NodeId;
 
 impl Labels {
+    /// True if a name also means a server without own names, as `S1`, `1` and `leader` do.
+    pub(in crate::save) fn hide_usual_names(&self) -> bool {
+        let mut own = self.names.own();
+        own.any(|(_, name)| name == LEADER || number_of_node(name).is_some())
+    }
+
     /// Returns the names for the sentences and the pictures of a run.
     pub fn shown_names(&self) -> Names {
         shown_names(&self.names)

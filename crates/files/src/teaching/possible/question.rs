@@ -220,7 +220,8 @@ impl State {
         let numbered = names
             .own()
             .find(|(_, own)| plain.is_some() && number_in(own) == plain);
-        let own = names.find(name).or(numbered.map(|(id, _)| id));
+        let short = || self.labels.shown_names().shortened().find(name);
+        let own = names.find(name).or(numbered.map(|(id, _)| id)).or_else(short);
 
         // If the user counts from S0, then S1 is never the first server.
         let has_numbers = names.own().any(|(_, own)| number_in(own).is_some());

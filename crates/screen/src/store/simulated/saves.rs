@@ -47,8 +47,8 @@ impl<M: Inspect + Default, S: Store> Saves<NarratedWorld<M>> for Desk<S> {
         if !name.starts_with(TASK) && self.store.is_large(name) {
             return vec!["a large save, without a preview".to_owned()];
         }
-        match self.save_to_preview(name) {
-            Ok(save) => preview_of::<M>(save),
+        match self.run_to_preview(name) {
+            Ok(run) => preview_of::<M>(run),
             Err(error) => vec![error.to_string()],
         }
     }
@@ -200,18 +200,21 @@ impl<M: Inspect + Default, S: Store> Saves<NarratedWorld<M>> for Desk<S> {
 
 impl<S: Store> Desk<S> {
     /// Returns a save, or the start of a task. The notes of a task are those that the user will see.
-    fn save_to_preview(&self, name: &str) -> Result<Save, FileError> {
+    fn run_to_preview(&self, name: &str) -> Result<SavedRun, FileError> {
         if let Some(task) = name.strip_prefix(TASK) {
             let task = tasks::named(task)?;
             let notes = briefing(&task);
-            return Ok(Save { notes, ..task.start });
+            return Ok(Save { notes, ..task.start }.into());
         }
 
-        let mut save = self.store.load(name).map_err(FileError::Host)?;
-        if let Some(homework) = Homework::saved_in(&save).map_err(FileError::Invalid)? {
-            save.notes = briefing(&homework.task);
+        let mut run = self
+            .store
+            .load_run(name, &self.watcher)
+            .map_err(FileError::Host)?;
+        if let Some(homework) = Homework::saved_in(&run.save).map_err(FileError::Invalid)? {
+            run.save.notes = briefing(&homework.task);
         }
-        Ok(save)
+        Ok(run)
     }
 
     /// Returns the start of a past. That of a task follows from the task.

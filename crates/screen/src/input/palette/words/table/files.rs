@@ -130,10 +130,11 @@ fn of_teaching() -> Vec<Word> {
             "possible",
             "possible",
             "can this occur? also: all, S2 leads next",
-            |text, _| {
+            |text, scope| {
+                // Among own names, `S1` can be the second server.
                 Ok(match text.parse() {
-                    Ok(question) => Intent::Released(Action::Possible(question)),
-                    Err(_) => Intent::Possible(text.to_owned()),
+                    Ok(question) if scope.names.is_empty() => Intent::Released(Action::Possible(question)),
+                    Ok(_) | Err(_) => Intent::Possible(text.to_owned()),
                 })
             },
         ),

@@ -1,0 +1,99 @@
+//! A lecturer's names work in commands, in messages to the user, and in all files.
+
+use super::*;
+
+fn named(logs: &str) -> Keyboard {
+    let mut keyboard = Keyboard::new(3, 1);
+    enter(&mut keyboard, &format!("logs {logs}"));
+    keyboard
+}
+
+fn people() -> Keyboard {
+    named("Alice: 1 1 / Bob: 1 1 / Carol: 1")
+}
+
+fn enter(keyboard: &mut Keyboard, line: &str) {
+    keyboard.type_in(&format!(":{line}")).press("Enter");
+}
+
+/// True if a text has a usual name, except in the value that the tests write.
+fn has_usual_name(text: &str) -> bool {
+    let text = text.replace("owner=S1", "");
+    ["S1", "S2", "S3"].iter().any(|name| text.contains(name))
+}
+
+#[test]
+fn a_command_finds_a_server_by_each_of_its_names() {
+    for name in ["Bob", "bob", "Bo", "2", "S2"] {
+        let mut keyboard = people();
+        enter(&mut keyboard, &format!("crash {name}"));
+        assert_eq!(commands(&keyboard), [Command::Crash(NodeId::new(2))], "{name}");
+    }
+}
+
+#[test]
+fn a_refusal_has_the_name() {
+    let mut keyboard = people();
+    enter(&mut keyboard, "restart Carol");
+    assert!(keyboard.toast().starts_with("Carol is"), "{}", keyboard.toast());
+}
+
+#[test]
+fn a_value_is_never_taken_for_a_name() {
+    let mut keyboard = people();
+    for line in ["elect Bob", "wait 100ms", "write Alice=Carol"] {
+        enter(&mut keyboard, line);
+    }
+
+    let last = commands(&keyboard).pop();
+    assert!(
+        matches!(&last, Some(Command::Propose { command, .. }) if command == "Alice=Carol"),
+        "{last:?}"
+    );
+}
+
+#[test]
+fn a_question_means_the_server_that_the_screen_calls_so() {
+    for (logs, name, answer) in [
+        ("S0: 1 / S1: 1 2 / S2: 1 2", "S1", "Can S1 lead next? Yes"),
+        ("S0: 1 / S1: 1 2 / S2: 1 2", "S0", "Can S0 lead next? No"),
+        (
+            "Alice: 1 / Bob: 1 2 / Carol: 1 2",
+            "Alice",
+            "Can Alice lead next? No",
+        ),
+        ("Alice: 1 / Bob: 1 2 / Carol: 1 2", "Bo", "Can Bob lead next? Yes"),
+    ] {
+        let mut keyboard = named(logs);
+        enter(&mut keyboard, &format!("possible {name} leads next"));
+        assert!(keyboard.toast().starts_with(answer), "{}", keyboard.toast());
+    }
+}
+
+#[test]
+fn the_names_stay_through_saves_time_travel_and_exports() {
+    let mut keyboard = people();
+    let lines = "elect Bob; wait 100ms; write owner=S1; wait 100ms; save mine; new 3; open mine; home; end; \
+        lamport diagram.svg 0..1; record film.cast 0..0.2 steps; export picture.svg";
+    for line in lines.split("; ") {
+        keyboard.app.update(Action::Resize(crate::state::action::Size {
+            width: 120,
+            height: 36,
+        }));
+        enter(&mut keyboard, line);
+        assert_eq!(keyboard.app.mode(), Mode::Main, "{line}: {}", keyboard.toast());
+    }
+
+    let story: String = keyboard
+        .app
+        .scene()
+        .story
+        .iter()
+        .map(|line| &*line.long)
+        .collect();
+    let files = ["diagram.svg", "film.cast", "picture.svg"].map(|name| keyboard.store.text(name).unwrap());
+    for text in files.iter().chain([&story]) {
+        assert!(text.contains("Bob") && text.contains("owner=S1"), "{text}");
+        assert!(!has_usual_name(text), "{text}");
+    }
+}

@@ -1,0 +1,65 @@
+//! `run` with a lecturer's names for the servers.
+
+use std::fs;
+
+use raft_play::save::SavedRun;
+use raft_play_files::__private::labels_in;
+
+use crate::common::program::{folder_with, run};
+
+const BOARD: &str = r#"(nodes: "index: 10 11 / Alice: 3 3 / Bob: 3 3 / Carol: 3")"#;
+
+fn script(lines: &[&str]) -> String {
+    let timed = |(place, line)| format!("(at: 0.{place}, do: {line:?}),");
+    format!(
+        "(commands: [{}])",
+        lines.iter().enumerate().map(timed).collect::<String>()
+    )
+}
+
+#[test]
+fn the_output_and_the_diagram_have_the_names_and_keep_a_value() {
+    let commands = script(&["elect Bob", "write owner=S1", "crash Carol"]);
+    let folder = folder_with(&[("board.ron", BOARD), ("script.ron", &commands)]);
+
+    for options in ["", " --story", " --all --lamport diagram.svg"] {
+        let ran = run(
+            &folder,
+            &format!("run board.ron --for 0.25s --commands script.ron{options}"),
+        );
+        assert_eq!((ran.code, &*ran.error), (0, ""));
+        assert!(ran.out.contains("end: Bob leads"), "{}", ran.out);
+
+        let diagram = fs::read_to_string(folder.path().join("diagram.svg")).ok();
+        for text in diagram.iter().chain([&ran.out]) {
+            assert!(text.contains("owner=S1") && text.contains("Carol"), "{text}");
+            let rest = text.replace("owner=S1", "");
+            assert!(
+                ["S1", "S2", "S3"].iter().all(|usual| !rest.contains(usual)),
+                "{text}"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_save_keeps_the_names_and_the_first_index() {
+    let folder = folder_with(&[("board.ron", BOARD)]);
+    assert_eq!(run(&folder, "run board.ron --for 1s --save later.ron").code, 0);
+
+    let text = fs::read_to_string(folder.path().join("later.ron")).unwrap();
+    let [before, after] = [BOARD, &text].map(|text| SavedRun::parse(text, "save").unwrap());
+    assert_eq!(labels_in(&after), labels_in(&before));
+    assert_eq!(labels_in(&after).map(|labels| labels.unwritten), Some(9));
+}
+
+#[test]
+fn a_refused_command_names_its_server() {
+    let folder = folder_with(&[
+        ("board.ron", BOARD),
+        ("script.ron", "(commands: [(at: 0.1, do: Restart(2))])"),
+    ]);
+    let ran = run(&folder, "run board.ron --for 1s --commands script.ron");
+    assert_eq!(ran.code, 1);
+    assert!(ran.error.contains("Bob is already running"), "{}", ran.error);
+}
