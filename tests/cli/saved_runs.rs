@@ -247,6 +247,13 @@ fn work_is_saved_without_quitting_and_other_windows_keep_it() {
     let hash_of = |name| Screen::load(folder.path(), name).hash();
     let mut first = Screen::new(folder.path(), 1);
     first.does("500; crash 1").0.tick(Duration::from_secs(1));
+
+    // Another thread writes the save.
+    let has_file = |_| {
+        std::thread::sleep(Duration::from_millis(10));
+        folder.path().join("raft-play/last.ron").exists()
+    };
+    assert!((0..3_000).any(has_file));
     assert_eq!(hash_of("last"), first.hash());
     Screen::new(folder.path(), 2).does("quit").0.leave().unwrap();
     assert_eq!(hash_of("last"), first.hash());
@@ -318,9 +325,13 @@ fn unreadable_files_and_inputs_are_never_replaced() {
         raft_play(folder.path(), "run --for 0s --save raft-play/last.ron").0,
         1
     );
-    for path in &paths {
-        assert_eq!(fs::read_to_string(path).unwrap(), newer);
+
+    // `previous` has moved on in the history, as any earlier work does.
+    for name in ["last", "previous-2", "unfinished-two-down-student-1"] {
+        let path = folder.path().join(format!("raft-play/{name}.ron"));
+        assert_eq!(fs::read_to_string(path).unwrap(), newer, "{name}");
     }
+
     fs::write(folder.path().join("own.ron"), "(nodes: 3)").unwrap();
     for option in ["save", "history", "lamport"] {
         assert_eq!(

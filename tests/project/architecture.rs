@@ -135,7 +135,7 @@ const CRATES: &[Crate] = &[
                 never: REPEATABLE,
             },
         ],
-        top: Some(&["lib", "__private", "compiled", "fuzz", "renamed"]),
+        top: Some(&["lib", "__private", "compiled", "fuzz", "released"]),
     },
     Crate {
         folder: "crates/system",
@@ -258,6 +258,7 @@ const CRATES: &[Crate] = &[
             Layer {
                 module: "language",
                 may_use: &[
+                    "machine",
                     "types",
                     "consensus",
                     "playground",

@@ -201,8 +201,8 @@ fn commands_and_questions_use_the_names_on_the_screen() {
     types(&mut learner, "possible S1 leads next").sees(&["Can S1 be the next leader? Never. S0 S2 have"]);
 
     types(&mut learner, "logs (a) 1 1 / (b) 1 / (c) 1 1");
-    types(&mut learner, "possible c leads next").sees(&["Yes. Sc wins", "Sc times out"]);
-    types(&mut learner, "possible which entries are safe?").sees(&["not understood", "Sb can't lead next"]);
+    types(&mut learner, "possible c leads next").sees(&["Yes. (c) wins", "(c) times out"]);
+    types(&mut learner, "possible which entries are safe?").sees(&["not understood", "(b) can't lead next"]);
 }
 
 #[test]
@@ -224,12 +224,12 @@ fn a_filter_follows_one_follower() {
 fn a_run_begins_again_as_plain_figure_2() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = presents(folder.path(), "A: 1 1 1 1 2 leader / B: 1", "");
-    steps_to(&mut learner, "nextIndex for SB to 2");
+    steps_to(&mut learner, "nextIndex for B to 2");
 
     types(&mut learner, "figure-2");
-    steps_to(&mut learner, "nextIndex for SB to 5").sees(&["plain Figure 2"]);
+    steps_to(&mut learner, "nextIndex for B to 5").sees(&["plain Figure 2"]);
     types(&mut learner, "figure-2 off");
-    steps_to(&mut learner, "SA lowers").sees(&["nextIndex for SB to 2"]);
+    steps_to(&mut learner, "A lowers").sees(&["nextIndex for B to 2"]);
 
     learner.command("nodes 3").command("figure-2").run(80);
     let snapshot = learner.app.scene().snapshot;

@@ -212,10 +212,10 @@ fn the_list_of_rules_opens_a_story_and_all_answers_fit_on_the_screen() {
     learner.sees(&["This rule is off: A leader counts copies only"]);
     learner
         .command("logs A: 1 2 4 / B: 1 2 / C: 1 2 / D: 1 / E: 1 3")
-        .sees(&["SE ● follower"]);
+        .sees(&["5 E ● follower"]);
     learner
         .command("possible all")
-        .sees(&["SD can't lead next", "Entry 3 of term 4: open"]);
+        .sees(&["D can't lead next", "Entry 3 of term 4: open"]);
 }
 
 #[test]

@@ -24,7 +24,7 @@ pub struct Naming<'a> {
 /// by `1` and the first by `S1`. On the screen it is the reverse, because the second one is shown as `S1`.
 #[derive(Clone, Copy, Debug)]
 enum Source {
-    File,
+    Written,
     Screen,
 }
 
@@ -42,7 +42,7 @@ impl<'a> Naming<'a> {
 
     /// For commands in a file. `names` are the typed ones.
     pub(crate) const fn in_file(names: &'a Names) -> Self {
-        let source = Source::File;
+        let source = Source::Written;
         Self { names, source }
     }
 
@@ -54,7 +54,7 @@ impl<'a> Naming<'a> {
     /// Returns the names that always read back as their servers.
     pub(super) fn spelled(self) -> Names {
         match self.source {
-            Source::File => self.names.clone(),
+            Source::Written => self.names.clone(),
             Source::Screen => self.shown(),
         }
     }
@@ -69,7 +69,7 @@ impl<'a> Naming<'a> {
         let shown = self.shown();
         let short = shown.shortened();
         let (forms, hiding) = match self.source {
-            Source::File => ([self.names, &shown, &short], 1),
+            Source::Written => ([self.names, &shown, &short], 1),
             Source::Screen => ([&short, &shown, self.names], 2),
         };
         let forms = if is_usual { &forms[..hiding] } else { &forms[..] };

@@ -24,11 +24,12 @@ impl Labels {
 
 /// Returns typed names as a run shows them.
 ///
-/// A number would read as an index or a term, so `7` becomes `S7`. A row named `Leader` may not lead for
-/// long, so it gets its usual name.
+/// A number would read as an index or a term, so `7` becomes `S7`. `a` would read as a word, so it becomes
+/// `(a)`, as in Figure 7 of the paper. A row named `Leader` may not lead for long, so it gets its usual name.
 pub(crate) fn shown_names(typed: &Names) -> Names {
     let shown = |(id, name): (NodeId, &str)| match name {
         _ if is_number(name) => format!("S{name}"),
+        _ if matches!(name.as_bytes(), [b'a'..=b'z']) => format!("({name})"),
         _ if is_attribute(name) && name.len() > 2 => id.to_string(),
         _ => name.to_owned(),
     };

@@ -29,10 +29,17 @@ fn exported(keyboard: &mut Keyboard) -> String {
     shown
 }
 
+/// Records the run, and returns the last picture that a player shows.
 fn recorded(keyboard: &mut Keyboard) -> String {
     let now = keyboard.app.scene().snapshot.now;
     does(keyboard, &format!("record film.cast 0..{now} steps"));
-    keyboard.store.text("film.cast").unwrap()
+
+    let mut player = vt100::Parser::new(SIZE.height.try_into().unwrap(), SIZE.width.try_into().unwrap(), 0);
+    for line in keyboard.store.text("film.cast").unwrap().lines().skip(1) {
+        let event: serde_json::Value = serde_json::from_str(line).unwrap();
+        player.process(event[2].as_str().unwrap().as_bytes());
+    }
+    player.screen().contents()
 }
 
 #[test]
@@ -40,11 +47,8 @@ fn pictures_show_the_fault_of_one_disk() {
     let mut keyboard = Keyboard::new(3, 1);
     does(&mut keyboard, "disk 2 50..80; elect 1; wait 100ms");
 
-    assert!(exported(&mut keyboard).contains("50–80"));
-    assert!(
-        recorded(&mut keyboard).matches("50–80").count() > 1,
-        "the Story alone names it once"
-    );
+    assert!(exported(&mut keyboard).contains("S2 disk 80 ms"));
+    assert!(recorded(&mut keyboard).contains("S2 disk 80 ms"));
 }
 
 #[test]
@@ -64,7 +68,7 @@ fn a_picture_of_a_comparison_shows_the_requests_of_both_branches() {
     let mut keyboard = Keyboard::new(3, 1);
     does(
         &mut keyboard,
-        "elect 1; write first=1; wait 100ms; undo; write second=2; wait 100ms",
+        "elect 1; wait 100ms; write first=1; wait 100ms; undo; write second=2; wait 100ms",
     );
     does(&mut keyboard, "compare main");
 

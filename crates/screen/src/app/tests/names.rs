@@ -55,14 +55,26 @@ fn a_value_is_never_taken_for_a_name() {
 #[test]
 fn a_question_means_the_server_that_the_screen_calls_so() {
     for (logs, name, answer) in [
-        ("S0: 1 / S1: 1 2 / S2: 1 2", "S1", "Can S1 lead next? Yes"),
-        ("S0: 1 / S1: 1 2 / S2: 1 2", "S0", "Can S0 lead next? No"),
+        (
+            "S0: 1 / S1: 1 2 / S2: 1 2",
+            "S1",
+            "Can S1 be the next leader? Yes",
+        ),
+        (
+            "S0: 1 / S1: 1 2 / S2: 1 2",
+            "S0",
+            "Can S0 be the next leader? Never",
+        ),
         (
             "Alice: 1 / Bob: 1 2 / Carol: 1 2",
             "Alice",
-            "Can Alice lead next? No",
+            "Can Alice be the next leader? Never",
         ),
-        ("Alice: 1 / Bob: 1 2 / Carol: 1 2", "Bo", "Can Bob lead next? Yes"),
+        (
+            "Alice: 1 / Bob: 1 2 / Carol: 1 2",
+            "Bo",
+            "Can Bob be the next leader? Yes",
+        ),
     ] {
         let mut keyboard = named(logs);
         enter(&mut keyboard, &format!("possible {name} leads next"));

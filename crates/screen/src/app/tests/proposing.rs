@@ -45,7 +45,7 @@ fn n_without_a_leader_says_what_to_do() {
 fn n_goes_on_after_what_a_loaded_log_holds() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     keyboard.press("n n n").press("s").type_in("three").press("Enter");
-    assert_eq!(keyboard.toast(), "Saved as /memory/three");
+    assert_eq!(keyboard.toast(), "Saved as three");
     keyboard.press("o Enter n");
     let last = commands(&keyboard).pop();
     assert!(

@@ -352,6 +352,8 @@ fn each_included_scene_is_read_back() {
             let view = View {
                 presents,
                 toast: None,
+                // A note can hide the commit index.
+                notes: crate::state::view::Notes::default(),
                 ..scene.view.clone()
             };
             let has_cards = assert_true(&scene, &view, size);
