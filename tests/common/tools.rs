@@ -20,17 +20,14 @@ pub fn python() -> &'static str {
 }
 
 /// Says that the current test leaves something out. In CI, that is a failure.
-#[expect(clippy::explicit_write, reason = "`eprintln!` is hidden if the test passes")]
 pub fn skip(reason: &str) {
     let is_ci = std::env::var_os("CI").is_some_and(|value| !value.is_empty());
     assert!(!is_ci, "CI must run all tests, but {reason}");
+
+    // `eprintln!` is hidden if the test passes.
+    let mut stderr = std::io::stderr();
     let thread = std::thread::current();
-    writeln!(
-        std::io::stderr(),
-        "SKIPPED {}: {reason}",
-        thread.name().unwrap_or_default()
-    )
-    .unwrap();
+    writeln!(stderr, "SKIPPED {}: {reason}", thread.name().unwrap_or_default()).unwrap();
 }
 
 /// True if a program works. Windows and macOS have placeholders for programs that are not installed.

@@ -152,7 +152,7 @@ impl<W: Playable> App<W> {
 
     pub(super) fn export(&mut self, name: &str) {
         let svg = screenshot::svg(self.size, self.view.theme, |canvas| {
-            self.draw(&self.keys(), canvas)
+            self.draw(&self.keys(), canvas);
         });
         let screenshot = Screenshot {
             svg: &svg,

@@ -1,5 +1,10 @@
 //! The files of a host, in memory. They hold the same texts as files on a disk.
 
+#![expect(
+    clippy::disallowed_types,
+    reason = "`Slots` must be `Sync`, and a test has one thread"
+)]
+
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard};

@@ -32,11 +32,14 @@ fn is_server(before: &[&str], word: &str, after: &[&str]) -> bool {
 
 /// True if the first word of a fact names a server.
 fn is_subject(word: &str, after: &[&str]) -> bool {
+    // `x is 1 at S2` begins with a key.
+    let is_key = matches!(after, ["is", _, "at", ..]);
+    // `a leader` is any leader, even if a server is called `a`.
+    let is_article =
+        matches!(after, ["leader" | "candidate", ..]) && ["a", "the", "no", "new", "1"].contains(&word);
+
     match after {
-        // `x is 1 at S2` begins with a key.
-        ["is", _, "at", ..] => false,
-        // `a leader` is any leader, even if a server is called `a`.
-        ["leader" | "candidate", ..] if ["a", "the", "no", "new", "1"].contains(&word) => false,
+        _ if is_key || is_article => false,
         [next, ..] => word != "entry" && PREDICATES.split(' ').any(|it| it == next.trim_end_matches(',')),
         [] => false,
     }

@@ -424,15 +424,15 @@ fn can_win(node: &NodeView, snapshot: &Snapshot, names: &Names) -> Option<Answer
         .collect();
     let can_win = Count::of(&in_the_end, candidate, snapshot).is_enough();
     let verdict = if can_win { "yes" } else { "no" };
-    let voters = list_of(names, &outlook.granting);
+    let granting = list_of(names, &outlook.granting);
     let votes = count.full("vote", "votes");
     let votes = match candidate.role {
         _ if outlook.granting.is_empty() => format!("{verdict}: no votes yet in term {term}"),
         RoleView::Candidate { .. } => {
-            format!("{verdict}: in term {term}, it has the votes of {voters} ({votes})")
+            format!("{verdict}: in term {term}, it has the votes of {granting} ({votes})")
         }
         RoleView::PreCandidate { .. } | RoleView::Follower { .. } | RoleView::Leader { .. } => {
-            format!("{verdict}: in term {term}, {voters} would vote for it ({votes})")
+            format!("{verdict}: in term {term}, {granting} would vote for it ({votes})")
         }
     };
     let parts: Vec<String> = std::iter::once(votes).chain(against).collect();

@@ -47,7 +47,7 @@ impl<S: Store> Desk<S> {
 
         if let Some(task) = included_task {
             let text = TaskText::included(task).ok_or_else(|| FileError::UnknownTask {
-                name: neutralised(task).to_string(),
+                name: neutralised(task),
                 known: tasks::shipped_names().collect(),
             });
             return self.open_text(text?);
