@@ -1,19 +1,21 @@
 //! `raft-play possible`: answers a question about a save or about typed logs.
 
 use std::io::Write;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::Args;
-use raft_play_files::__private::labels_in;
-use raft_play_files::__private::typed::{Asked, asked_of, remarks_on, with_labels, with_names};
+use raft_play_files::__private::typed::{
+    Asked, asked_of, labels_of, remarks_on, scene_of, with_labels, with_names,
+};
+use raft_play_files::__private::{Labels, labelled, labels_in};
 use raft_play_files::possible::{Answer, Question, State, Verdict, ask, ask_of_logs};
 use raft_simulator::__private::Played;
 
 use super::progress::ProgressLine;
 use super::{Format, start};
 use crate::error::CliError;
-use crate::save::{BYTES_MAX, Overwrite, SavedRun};
+use crate::save::{BYTES_MAX, Overwrite, SavedRun, Shelf};
 
 pub(crate) const EXAMPLES: &str = "\
 Examples:
@@ -75,6 +77,10 @@ pub(super) fn possible(args: &PossibleArgs, out: &mut impl Write) -> Result<Exit
             let labels = run.as_ref().and_then(|run| labels_in(run).cloned());
             with_labels(State::default(), labels.unwrap_or_default())
         }
+    };
+    let labels = match &run {
+        Some(run) => labels_in(run).cloned().unwrap_or_default(),
+        None => labels_of(&state),
     };
     let asked = question_of(args, &state).map_err(CliError::Usage)?;
     let question = asked.question;
@@ -142,15 +148,31 @@ pub(super) fn possible(args: &PossibleArgs, out: &mut impl Write) -> Result<Exit
             )?;
         }
     }
-    match (&args.save, answer.save(question)) {
-        (Some(path), Some(save)) => drop(shelf.write_run(path, &save.into(), Overwrite::Replace)?),
-        (Some(path), None) => super::warn(&format!(
-            "{} is not written, because this answer has no run",
-            path.display()
-        )),
-        (None, _) => {}
+    if let Some(path) = &args.save {
+        save_run(&answer, question, labels, (path, &shelf))?;
     }
     Ok(ExitCode::from(if asked.is_understood { 0 } else { 2 }))
+}
+
+/// Saves the run that proves an answer, with the names and the first index of the typed logs.
+fn save_run(
+    answer: &Answer,
+    question: Question,
+    labels: Labels,
+    (path, shelf): (&Path, &Shelf),
+) -> Result<(), CliError> {
+    let Some(save) = scene_of(answer, question, &labels.shown_names()) else {
+        super::warn(&format!(
+            "{} is not written, because this answer has no run",
+            path.display()
+        ));
+        return Ok(());
+    };
+
+    // Labels need a newer format, so a save has them only if they say something.
+    let labels = Some(labels).filter(|labels| *labels != Labels::default());
+    shelf.write_run(path, &labelled(save.into(), labels), Overwrite::Replace)?;
+    Ok(())
 }
 
 fn question_of(args: &PossibleArgs, state: &State) -> Result<Asked, String> {

@@ -1,5 +1,6 @@
 //! The JSON output of a run.
 
+use raft_simulator::__private::Names;
 use serde::Serialize;
 
 use crate::check::Violation;
@@ -62,6 +63,9 @@ struct WrongStepReport {
 #[derive(Debug, Serialize)]
 struct NodeReport {
     id: u64,
+    /// Only a run of typed logs with own names has this.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    name: Option<String>,
     role: &'static str,
     up: bool,
     term: u64,
@@ -102,6 +106,14 @@ impl Report {
                 waiting: requests.waiting(),
             },
         }
+    }
+
+    /// Adds a lecturer's own names. All other fields refer to servers by their IDs.
+    pub(super) fn with_names(mut self, names: &Names) -> Self {
+        for node in self.nodes.iter_mut().filter(|_| !names.is_empty()) {
+            node.name = Some(names.of(NodeId::new(node.id)).to_string());
+        }
+        self
     }
 }
 
@@ -155,6 +167,7 @@ impl NodeReport {
         });
         Self {
             id: node.id.number(),
+            name: None,
             role: match node.role {
                 RoleView::Follower { .. } => "follower",
                 RoleView::PreCandidate { .. } => "pre-candidate",

@@ -272,7 +272,7 @@ fn finish<M: Inspect + Default>(
     }
     match args.format {
         Format::Text => sum_up(&mut world, names, out)?,
-        Format::Json => print_report(&mut world, out)?,
+        Format::Json => print_report(&mut world, names, out)?,
     }
     world.sync_mirrors();
     let failures = world.drain_complaints();
@@ -585,14 +585,18 @@ fn sum_up<M: Inspect + Default>(world: &mut World<M>, names: &Names, out: &mut i
     }
 }
 
-fn print_report<M: Inspect + Default>(world: &mut World<M>, out: &mut impl Write) -> io::Result<()> {
+fn print_report<M: Inspect + Default>(
+    world: &mut World<M>,
+    names: &Names,
+    out: &mut impl Write,
+) -> io::Result<()> {
     let snapshot = world.snapshot();
     let report = Report::of::<M>(
         &snapshot,
         (world.violations(), world.wrong_steps()),
         world.requests(),
     );
-    serde_json::to_writer(&mut *out, &report)?;
+    serde_json::to_writer(&mut *out, &report.with_names(names))?;
     writeln!(out)
 }
 

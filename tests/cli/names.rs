@@ -63,3 +63,23 @@ fn a_refused_command_names_its_server() {
     assert_eq!(ran.code, 1);
     assert!(ran.error.contains("Bob is already running"), "{}", ran.error);
 }
+
+#[test]
+fn the_run_of_an_answer_keeps_the_names_and_the_report_has_them() {
+    let folder = folder_with(&[("board.ron", BOARD)]);
+    assert_eq!(
+        run(&folder, "possible board.ron Bob leads next --save proof.ron").code,
+        0
+    );
+
+    let text = fs::read_to_string(folder.path().join("proof.ron")).unwrap();
+    let proof = SavedRun::parse(&text, "proof").unwrap();
+    assert_eq!(proof.save.title.as_deref(), Some("Can Bob be the next leader?"));
+    assert_eq!(labels_in(&proof).map(|labels| labels.unwritten), Some(9));
+
+    let report = &run(&folder, "run proof.ron --for 1s --format json").json()[0];
+    assert_eq!(
+        (&report["leader"], &report["nodes"][1]["name"]),
+        (&2.into(), &"Bob".into())
+    );
+}

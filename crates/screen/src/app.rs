@@ -107,6 +107,8 @@ pub struct App<W: Playable> {
     keys: keys::Keys,
     keeping: Keeping,
     saving: Option<saving::Saving>,
+    /// The window that the palette has replaced. `:export` shows it again.
+    covered: Option<Overlay>,
     /// The steps that go with the latest [`Overlay::Because`].
     arrival: Option<Arrival>,
 }
@@ -209,6 +211,7 @@ impl<W: Playable> App<W> {
             keys: keys::Keys::default(),
             keeping: Keeping::default(),
             saving: None,
+            covered: None,
             arrival: None,
         };
         app.cx().begin_keeping(None);

@@ -41,7 +41,8 @@ impl Cluster<'_> {
 
         let id = own.or_else(|| number_of_node(text));
         let id = id.ok_or_else(|| format!("`{text}` is not a server. Name one as {}.", self.examples()))?;
-        if self.snapshot.node(id).is_some() {
+        let is_meant = own.is_some() || !self.names.is_misleading(text, id);
+        if is_meant && self.snapshot.node(id).is_some() {
             return Ok(id);
         }
 
@@ -60,7 +61,10 @@ impl Cluster<'_> {
     pub(crate) fn node_called(&self, word: &str) -> Option<NodeId> {
         let exists = |id| self.snapshot.node(id).is_some();
         let is_usual = word == LEADER || number_of_node(word).is_some_and(exists);
-        self.names.find(word, is_usual)
+        let ids = self.snapshot.nodes.iter().map(|node| node.id);
+        self.names
+            .find(word, is_usual)
+            .or_else(|| self.names.find_joined(word, ids))
     }
 
     /// True if the text has the form of a server's name. The server may not exist.

@@ -6,7 +6,7 @@
 #[cfg(test)]
 mod tests;
 
-use super::arguments::LEADER;
+use super::arguments::{LEADER, number_of_node};
 use crate::save::board::{Names, shown_names};
 use crate::types::NodeId;
 
@@ -57,6 +57,25 @@ impl<'a> Naming<'a> {
             Source::Written => self.names.clone(),
             Source::Screen => self.shown(),
         }
+    }
+
+    /// True if a usual name would pick a server that the screen shows under another number, as `S5` would among
+    /// `S0` to `S4`. A released file can rely on that, so only the screen refuses it.
+    pub(super) fn is_misleading(self, word: &str, id: NodeId) -> bool {
+        let shown = self.shown().of(id).to_string();
+        let has_other_number = number_of_node(&shown).is_some_and(|number| number != id);
+        matches!(self.source, Source::Screen) && word.starts_with(['S', 's']) && has_other_number
+    }
+
+    /// Returns the server that has joined later, and that the screen shows under this name.
+    pub(super) fn find_joined(self, word: &str, ids: impl Iterator<Item = NodeId>) -> Option<NodeId> {
+        if self.names.is_empty() || matches!(self.source, Source::Written) {
+            return None;
+        }
+
+        let shown = self.shown();
+        let mut joined = ids.filter(|id| id.number() > shown.all().count() as u64);
+        joined.find(|id| shown.of(*id).to_string().eq_ignore_ascii_case(word))
     }
 
     /// Returns the server that a word means by an own name. `is_usual` says that the word also means a server

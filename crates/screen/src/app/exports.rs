@@ -151,6 +151,8 @@ impl<W: Playable> App<W> {
     }
 
     pub(super) fn export(&mut self, name: &str) {
+        // The header of presenter mode would show the Enter that has ended the command.
+        self.view.last_key = None;
         let svg = screenshot::svg(self.size, self.view.theme, |canvas| {
             self.draw(&self.keys(), canvas);
         });

@@ -124,7 +124,7 @@ impl<W: Playable> App<W> {
                 let (line, question) = (format!("answer {number} {}", asked.answer), asked.text.clone());
                 let mut palette = palette::begun_with(&line, &self.scope());
                 self.remark_in(&mut palette);
-                self.view.overlay = Some(Overlay::Palette(palette));
+                self.covered = self.view.overlay.replace(Overlay::Palette(palette));
                 self.trail.is_answering = true;
                 self.tell(question);
             }

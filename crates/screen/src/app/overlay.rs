@@ -10,7 +10,7 @@ use crate::cluster::story::Step;
 use crate::draw;
 use crate::input::palette::{self, Entered};
 use crate::playground::{Command, Weight};
-use crate::state::action::Question;
+use crate::state::action::{Action, Question};
 use crate::state::explanation::{self, Arrival, AskedIn, Because, Explainable};
 use crate::state::opening::Opening;
 use crate::state::prompt;
@@ -97,7 +97,10 @@ impl<W: Playable> App<W> {
             Question::Save => Some(Overlay::Save(SaveDialog::default())),
             Question::Open => Some(Overlay::Open(self.open_dialog())),
         };
-        self.view.overlay = overlay;
+
+        // A window with a line to type in is no picture.
+        let before = std::mem::replace(&mut self.view.overlay, overlay);
+        self.covered = before.filter(|before| before.input().is_none());
         if let Some(typed) = self.typed.get_mut(&self.mode()) {
             typed.restart();
         }
@@ -390,7 +393,11 @@ impl<W: Playable> App<W> {
             return;
         };
         let palette = self.view.overlay.take();
+        if matches!(action, Action::Export(_)) {
+            self.view.overlay.clone_from(&self.covered);
+        }
         self.carry_out(action);
+
         // If a command was refused, the palette stays open and shows the reason, so that the user
         // can correct the command. Logs that Raft can't reach are not refused: they open with a verdict.
         if self.view.overlay.is_none()

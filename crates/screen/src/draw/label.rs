@@ -12,12 +12,29 @@ use crate::types::{NodeId, Term};
 /// Width of a name for which every place makes room. A longer one can be cut.
 pub(super) const ORDINARY_NAME: u16 = 8;
 
-/// Returns names of up to this width. A name that is cut ends with `…`.
+/// Returns names of up to this width.
 pub(super) fn cut(names: &Names, columns: u16) -> Names {
     names
         .all()
-        .map(|(_, name)| Some(fit(name, columns).into_owned()))
+        .map(|(id, _)| Some(cut_name(names, id, columns)))
         .collect()
+}
+
+/// Cuts a name with `…`. If another name begins in the same way, its last character stays: `Frankf…2`.
+fn cut_name(names: &Names, id: NodeId, columns: u16) -> String {
+    let name = names.of(id).to_string();
+    let cut = fit(&name, columns);
+    let has_twin = names
+        .all()
+        .any(|(other, own)| other != id && fit(own, columns) == cut);
+
+    match name.char_indices().next_back() {
+        Some((at, last)) if has_twin && columns > 3 => {
+            let room = columns - width(&name[at..]);
+            format!("{}{last}", fit(&name, room))
+        }
+        _ => cut.into_owned(),
+    }
 }
 
 /// True if the names do not show the numbers by which keys pick their servers. `P1` does, but `Bob` and
@@ -75,7 +92,7 @@ impl NameColumn {
 
     /// Returns the name of a server, cut to the column.
     pub(super) fn name_of(self, id: NodeId, names: &Names) -> String {
-        fit(&names.of(id).to_string(), self.name).into_owned()
+        cut_name(names, id, self.name)
     }
 }
 

@@ -37,7 +37,7 @@ impl fmt::Display for Name<'_> {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.listed() {
             Some(own) => formatter.pad(own),
-            None => self.id.fmt(formatter),
+            None => self.names.after_the_list(self.id).fmt(formatter),
         }
     }
 }
@@ -75,9 +75,22 @@ impl Names {
         &USUAL
     }
 
-    /// Returns the name of a server. One that has joined later has its usual name.
+    /// Returns the name of a server. One that has joined later has a usual name.
     pub fn of(&self, id: NodeId) -> Name<'_> {
         Name { id, names: self }
+    }
+
+    /// Returns the ID whose usual name a server gets that has joined later. After `S2`, `S3` and `S4`, the fourth
+    /// server must be called `S5`.
+    fn after_the_list(&self, id: NodeId) -> NodeId {
+        let taken = self.0.iter().filter_map(|name| usual_id(&name.to_uppercase()));
+        let highest = taken.max().map_or(0, NodeId::number);
+        let shift = highest.saturating_sub(self.0.len() as u64);
+        if id == NodeId::LEADER {
+            id
+        } else {
+            NodeId::new(id.number().saturating_add(shift))
+        }
     }
 
     /// True if all servers have their usual names.
@@ -112,15 +125,17 @@ impl Names {
     pub fn apply(&self, text: &str) -> String {
         let rename = |piece: &str| {
             let word = piece.trim_end_matches(|letter: char| !letter.is_alphanumeric());
-            let name = self.own().find(|(id, _)| id.to_string() == word);
-            format!("{}{}", name.map_or(word, |(_, name)| name), &piece[word.len()..])
+            match usual_id(word) {
+                Some(id) => format!("{}{}", self.of(id), &piece[word.len()..]),
+                None => piece.to_owned(),
+            }
         };
         text.split_inclusive(|letter: char| !letter.is_alphanumeric())
             .map(rename)
             .collect()
     }
 
-    /// Returns names that are no wider than the usual ones, for the heads of narrow columns: `Sa`
+    /// Returns the short forms of the names, which commands accept, too: `Sa`
     /// for `(a)`, `n0` for `node0`, `Al` for `Alice`. If two would be equal, all keep their usual names.
     #[must_use]
     pub fn shortened(&self) -> Self {
@@ -140,6 +155,12 @@ impl Names {
         let names = names.filter(|names| differ(names)).unwrap_or_default();
         names.into_iter().map(Some).collect()
     }
+}
+
+/// Returns the server whose usual name is this word.
+fn usual_id(word: &str) -> Option<NodeId> {
+    let id = NodeId::new(word.strip_prefix('S')?.parse().ok()?);
+    (id.to_string() == word).then_some(id)
 }
 
 fn ids() -> impl Iterator<Item = NodeId> {

@@ -108,6 +108,7 @@ pub fn with_names(mut answer: Answer, state: &State) -> Answer {
 /// Returns the scene of an answer, with these names in its notes.
 pub fn scene_of(answer: &Answer, question: Question, names: &Names) -> Option<Save> {
     let mut save = answer.save(question)?;
+    save.title = save.title.map(|title| names.apply(&title));
     for note in &mut save.notes {
         *note = note.reworded(|text| names.apply(text));
     }

@@ -20,7 +20,7 @@ fn does(keyboard: &mut Keyboard, lines: &str) {
 
 /// Exports the screen, and checks that the file is the picture of the terminal.
 fn exported(keyboard: &mut Keyboard) -> String {
-    does(keyboard, "export picture.svg");
+    keyboard.type_in(":export picture.svg").press("Enter");
     keyboard.app.view.toast = None;
 
     let app = &keyboard.app;

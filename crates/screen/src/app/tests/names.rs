@@ -109,3 +109,28 @@ fn the_names_stay_through_saves_time_travel_and_exports() {
         assert!(!has_usual_name(text), "{text}");
     }
 }
+
+#[test]
+fn no_name_means_a_server_with_another_number() {
+    let mut keyboard = named("S0: 1 / S1: 1 / S2: 1");
+    enter(&mut keyboard, "crash S3");
+    assert_eq!(keyboard.toast(), "There is no S3. The servers are S0 to S2");
+}
+
+#[test]
+fn a_new_server_gets_a_name_of_its_own() {
+    let mut keyboard = named("S2: 1 / S3: 1 / S4: 1");
+    for line in ["elect S2", "wait 200ms", "join", "wait 200ms", "crash S5"] {
+        enter(&mut keyboard, line);
+    }
+
+    assert_eq!(commands(&keyboard).pop(), Some(Command::Crash(NodeId::new(4))));
+    assert_eq!(keyboard.last_line(), "you crash S5");
+}
+
+#[test]
+fn long_names_stay_distinct() {
+    let mut keyboard = named("Frankfurt-am-Main-1: 1 / Frankfurt-am-Main-2: 1 / Ann: 1 / Bob: 1 / Eve: 1");
+    let picture = screen(&mut keyboard, 80, 24);
+    assert!(picture.contains("…1") && picture.contains("…2"), "{picture}");
+}

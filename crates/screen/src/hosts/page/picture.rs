@@ -138,9 +138,12 @@ impl Picture {
             shows_client: knows.is_some() || !scene.view.requests.is_empty(),
             is_board: scene.is_board(),
             unwritten: scene.unwritten(),
-            names: names
-                .own()
-                .map(|(id, name)| (id.to_string(), name.to_owned()))
+            names: snapshot
+                .nodes
+                .iter()
+                .map(|node| (node.id.to_string(), names.of(node.id).to_string()))
+                .chain(names.own().map(|(id, name)| (id.to_string(), name.to_owned())))
+                .filter(|(usual, own)| usual != own)
                 .collect(),
         }
     }

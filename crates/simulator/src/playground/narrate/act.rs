@@ -449,7 +449,7 @@ fn part(names: &Names, groups: &[Vec<NodeId>]) -> Telling {
     let short = if columns(&listed) <= SHORT_WIDTH {
         listed.clone()
     } else {
-        format!("you partition the network: {}", groups.len())
+        format!("you partition them into {} groups", groups.len())
     };
     let telling = network(None, short).long(listed).mark(Mark::Cut);
     sides.into_iter().fold(telling, |telling, side| {
