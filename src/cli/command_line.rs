@@ -1,7 +1,7 @@
-//! The whole command line: each subcommand with all its options, and the function that executes it.
+//! The whole command line: each subcommand with the structs of its options, and the function that executes it.
 //!
-//! Structs such as `RunArgs` are released and exhaustive, so they can't get another field. Their variant has
-//! a private struct beside them, such as `AddedRunArgs`. A new option is a field there.
+//! If all fields of a struct are public, as in `RunArgs`, programs can build it, so it can't get another field.
+//! Its variant then has a private struct beside it, such as `AddedRunArgs`. A new option is a field there.
 
 use std::io;
 use std::process::ExitCode;

@@ -1,6 +1,7 @@
 //! What every included scene must do. These tests find a new scene by themselves.
 //!
-//! The tests of the screen also press the keys that its notes name, and present it with a clicker.
+//! The tests of the screen also press the keys that its notes name, and present it with a clicker
+//! if it needs no user.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -83,10 +84,12 @@ fn each_scene_is_safe_unless_it_breaks_a_rule() {
     }
 }
 
+/// A note that waits for the user is only a remark, unless the scene has slides for a lecture.
 #[test]
-fn a_lecture_can_play_the_commands_and_meet_the_conditions_of_each_scene() {
+fn the_commands_of_each_scene_play_and_its_slides_meet_their_conditions() {
     for (name, scene) in scenes() {
-        let findings = check_scene(&scene, save::shipped_text(name).unwrap(), true).unwrap();
+        let mut findings = check_scene(&scene, save::shipped_text(name).unwrap(), false).unwrap();
+        findings.retain(|finding| finding.is_mistake);
         assert_eq!(findings, [], "{name}");
     }
 }

@@ -263,7 +263,7 @@ impl<W: Playable> App<W> {
         let explains_message = matches!(self.view.overlay, Some(Overlay::Because(_)));
         Frame {
             heading: self.shown_heading(),
-            goes_on: self.next_turn() == Some(NextTurn::Scene),
+            has_next_scene: self.next_turn() == Some(NextTurn::Scene),
             search: self.search(),
             arrival: self.arrival.as_ref().filter(|_| explains_message),
             is_unsaved: self.unsaved().is_some(),

@@ -182,7 +182,7 @@ fn draw_main(frame: &Frame<'_>, theme: &Theme, layout: &Layout, bar: &[KeyHint],
         task::draw_pane(assignment, theme, area, buffer);
     }
     if let Some(area) = layout.notes {
-        notes::draw(scene, frame.goes_on, theme, area, buffer);
+        notes::draw(scene, frame.has_next_scene, theme, area, buffer);
     }
     if let Some(area) = layout.caption {
         notes::draw_headline(scene, theme, area, buffer);

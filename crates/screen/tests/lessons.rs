@@ -10,12 +10,13 @@ use std::path::Path;
 
 use raft_play_files::__private::lessons::{INCLUDED_NAME, Lesson};
 use raft_play_files::__private::{all_stories, rule_of};
-use raft_play_files::save::{Shelf, shipped_names};
+use raft_play_files::save::Shelf;
 use raft_play_screen::__private::lesson::{overflows, read_file};
 use raft_play_screen::app::{AppRequest, NextTurn};
 use raft_play_screen::state::opening::Opening;
 
 use crate::learner::Learner;
+use crate::lecture::presentable_scenes;
 
 const THURSDAY: &str = include_str!("../../../tests/released/lesson-1/thursday.md");
 
@@ -267,7 +268,7 @@ fn all_scenes_and_stories_play_and_fit() {
     let stories = all_stories()
         .into_iter()
         .map(|story| format!("without {}", rule_of(&story)));
-    for line in stories.chain(shipped_names().map(|name| format!("open {name}"))) {
+    for line in stories.chain(presentable_scenes().map(|name| format!("open {name}"))) {
         let lesson = read(&format!("```raft\n{line}\n```"));
         assert_eq!(
             (&lesson.findings, overflows(&lesson)),
@@ -281,7 +282,7 @@ fn all_scenes_and_stories_play_and_fit() {
 #[test]
 fn a_scene_has_the_same_slides_in_a_lesson_and_in_a_lecture() {
     let folder = tempfile::tempdir().unwrap();
-    for name in shipped_names() {
+    for name in presentable_scenes() {
         let mut lecturer = Learner::opens(folder.path(), Opening::Lecture(name.to_owned(), (1, 1)), None);
         let mut teacher = presents(folder.path(), format!("```raft\nopen {name}\n```"));
         assert_eq!(

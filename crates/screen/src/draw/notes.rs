@@ -40,8 +40,8 @@ pub(crate) fn rows_of(text: &str, columns: u16) -> u16 {
     u16::try_from(rows).unwrap_or(u16::MAX)
 }
 
-/// Draws the current note. With `goes_on`, a further scene follows the last note.
-pub fn draw(scene: &Scene<'_>, goes_on: bool, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+/// Draws the current note. With `has_next_scene`, a further scene follows the last note.
+pub fn draw(scene: &Scene<'_>, has_next_scene: bool, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let notes = &scene.view.notes;
     let Some(step) = notes
         .steps
@@ -60,8 +60,8 @@ pub fn draw(scene: &Scene<'_>, goes_on: bool, theme: &Theme, area: Rect, buffer:
         .map_or(0, |line| width(line));
     let names = scene.story.names();
     let hint = [
-        long_hint(notes, names, goes_on, scene.view.presents),
-        short_hint(notes, names, goes_on),
+        long_hint(notes, names, has_next_scene, scene.view.presents),
+        short_hint(notes, names, has_next_scene),
     ]
     .into_iter()
     .find(|hint| last + 2 + width(hint) <= room)
@@ -168,12 +168,12 @@ fn without_backticks(text: &str) -> (String, std::vec::IntoIter<bool>) {
     (shown, is_key.into_iter())
 }
 
-fn long_hint(notes: &Notes, names: &Names, goes_on: bool, presents: bool) -> String {
+fn long_hint(notes: &Notes, names: &Names, has_next_scene: bool, presents: bool) -> String {
     let count = notes.steps.len();
     let place = notes.current.min(count.saturating_sub(1)) + 1;
     let next = match awaited(notes, names) {
         Some(awaited) => format!("{awaited} · "),
-        None if place < count || goes_on => "PgDn next · ".to_owned(),
+        None if place < count || has_next_scene => "PgDn next · ".to_owned(),
         None => String::new(),
     };
     let back = if place > 1 { "PgUp back · " } else { "" };
@@ -207,12 +207,12 @@ fn quotes_author(fact: &Fact) -> bool {
     matches!(fact, Fact::Entry(..) | Fact::Value { .. })
 }
 
-fn short_hint(notes: &Notes, names: &Names, goes_on: bool) -> String {
+fn short_hint(notes: &Notes, names: &Names, has_next_scene: bool) -> String {
     let count = notes.steps.len();
     let place = notes.current.min(count.saturating_sub(1)) + 1;
     if let Some(awaited) = awaited(notes, names) {
         awaited
-    } else if place < count || goes_on {
+    } else if place < count || has_next_scene {
         format!("PgDn {place}/{count}")
     } else {
         format!("{place}/{count}")

@@ -9,23 +9,23 @@ use crate::describe::faults::{Disks, Fault, faults};
 /// The content of one picture. A new fact that a pane shows is a field here.
 #[derive(Clone, Copy)]
 pub(crate) struct Frame<'a> {
-    /// The cluster, its story and the view. Most panes need nothing else.
+    /// The cluster, its story and the view. Most panes need nothing else. This is no scene from `saves`.
     pub(crate) scene: Scene<'a>,
     /// The servers whose disks have their own settings.
     pub(crate) disks: &'a Disks,
-    /// Both branches of the last comparison.
+    /// Both branches of the last comparison. `None` if the frame has only a scene.
     pub(crate) compared: Option<&'a [Compared; 2]>,
-    /// True if the run is that of a test that has failed.
+    /// True if the run is that of a failed test of the Go lab.
     pub(crate) has_failed: bool,
     /// The heading of the part, in a lesson.
     pub(crate) heading: Option<&'a str>,
     /// True if `PgDn` opens the next scene of a lecture.
-    pub(crate) goes_on: bool,
+    pub(crate) has_next_scene: bool,
     /// The text that the user searches for in the help.
     pub(crate) search: Option<&'a str>,
     /// The steps of Figure 2, if the open explanation is that of a message.
     pub(crate) arrival: Option<&'a Arrival>,
-    /// True if saving fails.
+    /// True if the user's work is in no save, because saving fails.
     pub(crate) is_unsaved: bool,
 }
 
@@ -58,7 +58,7 @@ impl<'a> Frame<'a> {
             compared: None,
             has_failed: false,
             heading: None,
-            goes_on: false,
+            has_next_scene: false,
             search: None,
             arrival: None,
             is_unsaved: false,

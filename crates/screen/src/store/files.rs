@@ -1,6 +1,10 @@
 //! The one way in which the application reaches files: [`Saves`], [`Tasks`] and [`Exports`].
 //!
-//! A method with a default is one that a real cluster has no use for.
+//! A `Desk` implements all methods, for simulated clusters. The defaults are for real clusters, which have no
+//! tasks, no past and no automatic saves.
+//!
+//! A save is more than a cluster. Before it saves, the application attaches the commands so far to the cluster,
+//! as its [`Past`]. It passes the state of the screen as a [`Pose`].
 
 use std::path::PathBuf;
 
@@ -54,7 +58,7 @@ pub(crate) trait Saves<W> {
 
     /// Opens a save, but the current cluster stays the one that is saved and shared.
     fn peek(&mut self, name: &str) -> Result<Opened<W>, FileError> {
-        self.open(Source::Name(name.to_owned()))
+        Err(Unsupported::OpeningOverRealCluster(name.to_owned()).into())
     }
 
     /// Returns a cluster at the start of the current cluster's past.
@@ -96,10 +100,10 @@ pub(crate) trait Saves<W> {
         false
     }
 
-    /// Replaces the save named `last`. Only a screen without a history of work needs this.
+    /// Replaces the save named `last`. Only a screen without [`Slots`](super::history::Slots) needs this.
     fn save_last(&mut self, world: &mut W) -> Result<PathBuf, FileError>;
 
-    /// Writes the save named `previous`. Only a screen without a history of work needs this.
+    /// Writes the save named `previous`. Only a screen without [`Slots`](super::history::Slots) needs this.
     fn save_previous(&mut self, _run: &SavedRun) -> Result<(), FileError> {
         Err(Unsupported::Writing.into())
     }

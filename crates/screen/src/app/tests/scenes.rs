@@ -89,7 +89,13 @@ fn each_scene_can_be_played_by_its_notes_alone() {
             player.follows(&step.text);
             if step.until.is_some() {
                 player.runs(PATIENCE_MS, number);
-                assert_eq!(player.note(), number + 1, "{name}: waits for ever at {step:?}");
+                // After the last note, there is none to turn to.
+                let next = (number + 1).min(steps.len() - 1);
+                assert_eq!(
+                    player.note(),
+                    next,
+                    "{name}: the keys and commands of this note do not meet its condition: {step:?}"
+                );
                 continue;
             }
             player.keyboard.press("PgDn");
