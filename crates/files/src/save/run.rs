@@ -1,4 +1,5 @@
-//! What a [`SavedRun`] knows beyond its released fields: its state machine, and the labels of typed logs.
+//! The state machine of a [`SavedRun`] or a [`Shelf`], and the labels of typed logs. Their released methods
+//! know neither.
 //!
 //! A run that was read has the state machine of its reader. A run from a released constructor has the
 //! key-value store. Writers take the state machine from the run.
@@ -6,7 +7,7 @@
 use raft_simulator::__private::Played;
 
 use super::board::Labels;
-use super::{BYTES_MAX, SaveError, SavedRun, check_length};
+use super::{BYTES_MAX, SaveError, SavedRun, Shelf, check_length};
 
 /// Like [`SavedRun::parse`], for a save of this state machine.
 pub fn parse_run(text: &str, name: &str, played: &'static Played) -> Result<SavedRun, SaveError> {
@@ -34,4 +35,16 @@ pub fn labelled(run: SavedRun, labels: Option<Labels>) -> SavedRun {
 /// Returns the labels of a run that began with typed logs.
 pub const fn labels_in(run: &SavedRun) -> Option<&Labels> {
     run.labels.as_ref()
+}
+
+/// Returns a shelf for the saves of this state machine.
+#[must_use]
+pub fn playing(mut shelf: Shelf, played: &'static Played) -> Shelf {
+    shelf.played = played;
+    shelf
+}
+
+/// Returns the state machine of a shelf.
+pub const fn played_by(shelf: &Shelf) -> &'static Played {
+    shelf.played
 }

@@ -101,18 +101,7 @@ pub struct Shelf {
     last: Option<PathBuf>,
     bytes_max: u64,
     /// The state machine of all saves that it reads and writes.
-    played: &'static Played,
-}
-
-/// Returns a shelf for the saves of this state machine.
-#[must_use]
-pub fn playing(shelf: Shelf, played: &'static Played) -> Shelf {
-    Shelf { played, ..shelf }
-}
-
-/// Returns the state machine of a shelf.
-pub const fn played_by(shelf: &Shelf) -> &'static Played {
-    shelf.played
+    pub(super) played: &'static Played,
 }
 
 impl Shelf {
