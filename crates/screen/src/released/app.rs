@@ -3,6 +3,8 @@
 use super::adapter::Adapter;
 use super::library::Library;
 use super::owner::Owner;
+use crate::app::exports::take_export;
+use crate::app::travel::visit;
 use crate::app::{App, Start};
 use crate::cluster::session::Playable;
 use crate::lecture::Lecture;
@@ -14,6 +16,20 @@ impl<W: Playable> App<W> {
     #[deprecated = "use `showing`"]
     pub fn new(world: W, library: Box<dyn Library<W>>, start: Start) -> Self {
         Self::playing(world, Owner::of_adapter(Adapter(library)), start)
+    }
+
+    /// The web crates of the releases call this. It is no API.
+    #[doc(hidden)]
+    #[deprecated = "use `__private::visit`"]
+    pub fn __private_visit(&mut self, line: usize) {
+        visit(self, line);
+    }
+
+    /// The web crates of the releases call this. It is no API.
+    #[doc(hidden)]
+    #[deprecated = "use `__private::take_export`"]
+    pub fn __private_take_export(&mut self) -> Option<String> {
+        take_export(self)
     }
 
     /// Begins a lecture in presenter mode, at a note of a scene. Both are numbers from 1.
