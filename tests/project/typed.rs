@@ -141,11 +141,17 @@ fn the_new_commands_of_each_release_can_be_typed() {
             .iter()
             .any(|name| path.ends_with(format!("{name}/help/palette.txt")))
     };
+    // The name of a lesson is relative to the current folder, which is the checkout.
+    let in_folder = |line: &str, folder: &Path| match line.strip_prefix("save ") {
+        Some(name) => format!("save {}", folder.join(name).display()),
+        None => line.to_owned(),
+    };
+
     for file in files("help").iter().filter(|path| is_whole(path)) {
         for line in fs::read_to_string(file).unwrap().lines() {
             let folder = tempfile::tempdir().unwrap();
             let mut typed = started(folder.path(), "");
-            types(&mut typed, line);
+            types(&mut typed, &in_folder(line, folder.path()));
             let error = match &typed.0.scene().view.overlay {
                 Some(Overlay::Palette(palette)) => palette.error.clone().unwrap_or_default(),
                 _ => typed.error().to_owned(),
@@ -153,7 +159,7 @@ fn the_new_commands_of_each_release_can_be_typed() {
 
             let folder = tempfile::tempdir().unwrap();
             let mut called = started(folder.path(), "");
-            called.does(line);
+            called.does(&in_folder(line, folder.path()));
             assert_eq!((typed.hash(), &*error), (called.hash(), called.error()), "{line}");
         }
     }

@@ -51,7 +51,7 @@ pub(crate) fn commands_of(line: &str, cluster: &Cluster<'_>) -> Result<Vec<Comma
     let (name, arguments) = command_in(line);
     let verb = find_verb(name)?;
     verb.parse(arguments.trim(), cluster).map_err(|error| {
-        if arguments.is_empty() {
+        if arguments.is_empty() && verb.usage != verb.name {
             format!(
                 "`{name}` needs an argument. Usage: {} ({})",
                 verb.usage, verb.what

@@ -62,18 +62,20 @@ fn each_has_a_title_and_notes_that_fit_their_strip() {
     assert_eq!(names, shipped_names().collect::<Vec<_>>());
     for save in listed {
         assert_eq!(save.origin, Origin::Shipped);
-        assert!(save.title.expect("it can be read").is_some());
-        let Save { notes, image, .. } = shipped().load(&save.name).unwrap();
-        assert!((2..=6).contains(&notes.len()), "{}", save.name);
-        assert!(
-            notes
-                .iter()
-                .flat_map(|note| [Some(&note.text), note.answer.as_ref()])
-                .flatten()
-                .all(|text| text.chars().filter(|character| *character != '`').count() <= 110),
-            "{notes:#?}"
-        );
-        assert_eq!(image.now, VirtualTime::default());
+        let name = &save.name;
+        assert!(save.title.unwrap().is_some(), "{name} needs a `title`");
+
+        let Save { notes, image, .. } = shipped().load(name).unwrap();
+        assert!((2..=6).contains(&notes.len()), "{name} needs 2 to 6 notes");
+        let texts = notes
+            .iter()
+            .flat_map(|note| [Some(&note.text), note.answer.as_ref()]);
+        for text in texts.flatten() {
+            let length = text.chars().filter(|character| *character != '`').count();
+            assert!(length <= 110, "{name}: shorten this to 110 characters: {text}");
+        }
+
+        assert_eq!(image.now, VirtualTime::default(), "{name} must begin at time 0");
         World::<KeyValue>::restore(image, HostKind::Threads, None).expect("on threads too");
     }
 }

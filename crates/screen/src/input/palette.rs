@@ -61,7 +61,7 @@ fn read(word: &Word, rest: &str, scope: &Scope<'_>) -> Result<Intent, String> {
     // A key may do what the bare name alone does not say: `c` crashes the selected server.
     intent.or_else(|error| match keymap::action_for(&joined(word.name, rest)) {
         Some(action) => Ok(Intent::Released(action)),
-        None if rest.is_empty() => Err(needs_more(word)),
+        None if rest.is_empty() && word.usage != word.name => Err(needs_more(word)),
         None => Err(error),
     })
 }
