@@ -1,4 +1,4 @@
-//! What every included scene must do. These tests find a new scene by themselves.
+//! Tests that every included scene must pass. They discover a new scene automatically.
 //!
 //! The tests of the screen also press the keys that its notes name, and present it with a clicker
 //! if it needs no user.

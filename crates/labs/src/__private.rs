@@ -15,7 +15,7 @@ pub mod output {
     pub use crate::output::*;
 }
 
-/// What running programs have shown, and how many can run at once.
+/// The observed behaviour of running programs, and the limit on how many can run at once.
 pub mod programs {
     pub use crate::programs::observed::*;
     pub use crate::programs::open_files::*;

@@ -1,4 +1,4 @@
-//! What the programs have shown since they were started.
+//! The behaviour that the programs have shown since they were started.
 
 use std::sync::atomic::Ordering;
 
