@@ -24,7 +24,8 @@ import { allRules, switchOf } from "rules";
  */
 function itemsOf({ selected, servers, mayAsk, otherBranch, hidesNotes, note, picture, extensions, speed }) {
     const id = selected?.[0];
-    const role = servers.find((server) => server.id === id)?.role;
+    const role = servers.find((other) => other.id === id)?.role;
+    const server = id === undefined ? "" : serverName(id);
     /** @type {(name: string, command: string) => Item} */
     const extension = (name, command) => {
         const turn = extensions.includes(name) ? "off" : "on";
@@ -41,14 +42,14 @@ function itemsOf({ selected, servers, mayAsk, otherBranch, hidesNotes, note, pic
             { label: "Write a value of your own …", does: "N", also: "propose type" },
             { label: "Start or stop steady writes", does: "w", also: "workload" },
         ]],
-        [serverName(id), [
-            { label: `Cut the power of ${serverName(id)}`, does: "C", also: "failure disk" },
-            { label: `Freeze ${serverName(id)}`, does: "f" },
-            { label: `Cut or restore a link of ${serverName(id)} …`, does: "x" },
-            { label: `Make ${serverName(id)} the leader`, does: `:transfer ${id}`, also: "transfer", isOffered: role === "follower" },
-            { label: `Make ${serverName(id)} a voter`, does: `:promote ${id}`, also: "promote learner", isOffered: role === "learner" },
-            { label: `Take a snapshot at ${serverName(id)}`, does: `:snapshot ${id}`, also: "compact" },
-            { label: `Remove ${serverName(id)}`, does: `:remove ${id}`, also: "membership" },
+        [server, [
+            { label: `Cut the power of ${server}`, does: "C", also: "failure disk" },
+            { label: `Freeze ${server}`, does: "f" },
+            { label: `Cut or restore a link of ${server} …`, does: "x" },
+            { label: `Make ${server} the leader`, does: `:transfer ${id}`, also: "transfer", isOffered: role === "follower" },
+            { label: `Make ${server} a voter`, does: `:promote ${id}`, also: "promote learner", isOffered: role === "learner" },
+            { label: `Take a snapshot at ${server}`, does: `:snapshot ${id}`, also: "compact" },
+            { label: `Remove ${server}`, does: `:remove ${id}`, also: "membership" },
         ]],
         ["Cluster", [
             { label: "Move servers between islands …", does: "p", key: "|", also: "partition split groups" },

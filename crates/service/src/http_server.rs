@@ -69,7 +69,7 @@ pub fn bind(address: impl ToSocketAddrs) -> io::Result<std::net::TcpListener> {
 
 /// Answers requests until `stop` changes. Each connection keeps a copy of `stop` until its open request
 /// is complete. `passed_on` brings connections from other ports. `answer` also learns if the client runs
-/// on this computer. A request with a query has its [`Socket`] as an extension.
+/// on this computer. A request with a query has its `Socket` as an extension.
 pub async fn serve<A, F, B>(
     listener: TcpListener,
     mut passed_on: UnboundedReceiver<std::net::TcpStream>,

@@ -330,24 +330,24 @@ fn of_repair(repair: &Repair, names: &Names) -> Vec<Sentence> {
 
     let count = usize::try_from(deleted.count()).unwrap_or(usize::MAX);
     let gap = if count > deleted.named.len() { " … " } else { " " };
-    let mut deletes = vec![plain(format!("{follower} deletes"))];
+    let mut sentence = vec![plain(format!("{follower} deletes"))];
     match &deleted.named[..] {
         all @ [first, .., last] if all.iter().all(|own| own.is_empty) => {
-            deletes.push(plain(format!(" {}", by_position(first.position, last.position))));
+            sentence.push(plain(format!(" {}", by_position(first.position, last.position))));
         }
         all => {
             for (place, own) in all.iter().enumerate() {
-                deletes.extend([plain(if place == 0 { " " } else { gap }), entry(own, false)]);
+                sentence.extend([plain(if place == 0 { " " } else { gap }), entry(own, false)]);
             }
         }
     }
 
     let whole = repair
         .is_done
-        .then(|| [&deletes[..], &[plain(format!(", and {progress}"))]].concat());
+        .then(|| [&sentence[..], &[plain(format!(", and {progress}"))]].concat());
     let short = vec![plain(format!(
         "{follower} deletes {}",
         counted(count, "entry", "entries")
     ))];
-    whole.into_iter().chain([deletes, short]).collect()
+    whole.into_iter().chain([sentence, short]).collect()
 }
