@@ -148,6 +148,8 @@ struct Camera<'a> {
     heading: Option<&'a str>,
     terminal: Terminal<TestBackend>,
     frames: usize,
+    /// The ways to make this recording shorter.
+    remedies: &'static str,
     reel: Reel,
 }
 
@@ -166,6 +168,11 @@ impl<'a> Camera<'a> {
             heading,
             terminal,
             frames: 0,
+            remedies: if shot.steps {
+                "a shorter part"
+            } else {
+                "a shorter part, a higher speed, or only the steps"
+            },
             reel: match format {
                 Format::Svg => Reel::Svg(picture::Film::new(ground, ink)),
                 Format::Cast => Reel::Cast(Cast::new(width, height - 1)),
@@ -183,7 +190,8 @@ impl<'a> Camera<'a> {
         if self.frames + frames > FRAMES_MOST {
             let most = FRAME.as_secs_f32() * f32::from(u16::try_from(FRAMES_MOST).unwrap_or(u16::MAX));
             return Err(format!(
-                "the recording would be longer than {most} s. Choose a shorter part, a higher speed, or only the steps"
+                "the recording would be longer than {most} s. Choose {}",
+                self.remedies
             ));
         }
         view.last_leader = view.followed_leader(session.snapshot());
