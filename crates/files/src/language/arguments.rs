@@ -46,14 +46,26 @@ impl Cluster<'_> {
             return Ok(id);
         }
 
+        Err(self.missing(text, id))
+    }
+
+    /// Says that there is no server for a number or a usual name.
+    fn missing(&self, text: &str, id: NodeId) -> String {
         let nodes = &self.snapshot.nodes;
-        match (nodes.first(), nodes.last()) {
-            (Some(first), Some(last)) => Err(format!(
-                "There is no {id}. The servers are {} to {}",
-                self.name(first.id),
-                self.name(last.id)
-            )),
-            _ => Err(format!("There is no {id}, because there are no servers")),
+        let (Some(first), Some(last)) = (nodes.first(), nodes.last()) else {
+            return format!("There is no {id}, because there are no servers");
+        };
+        if self.names.shown().is_empty() {
+            return format!("There is no {id}. The servers are {} to {}", first.id, last.id);
+        }
+
+        // Own names have no range, and one of them can be `S0`.
+        let servers: Vec<String> = nodes.iter().map(|node| self.name(node.id)).collect();
+        let servers = servers.join(", ");
+        if text.starts_with(['S', 's']) {
+            format!("There is no {id}. The servers are {servers}")
+        } else {
+            format!("There is no server {text}. Counted from 1, the servers are {servers}")
         }
     }
 
@@ -90,12 +102,13 @@ impl Cluster<'_> {
     /// Lists the ways to name a server.
     fn examples(&self) -> String {
         let names = self.names.spelled();
-        let own: Vec<&str> = names.all().map(|(_, name)| name).collect();
-        if own.is_empty() {
-            "3, S3 or leader".to_owned()
-        } else {
-            format!("{} or leader", own.join(", "))
+        if names.is_empty() {
+            return "3, S3 or leader".to_owned();
         }
+
+        let nodes = self.snapshot.nodes.iter();
+        let own: Vec<String> = nodes.map(|node| names.of(node.id).to_string()).collect();
+        format!("{} or leader", own.join(", "))
     }
 
     /// Splits a text at a separator between two servers. A name such as `node-1` can contain one, too.

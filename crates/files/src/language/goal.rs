@@ -106,10 +106,17 @@ impl Goal {
     /// Parses a text in which servers can have their own names.
     pub(super) fn parse(text: &str, cluster: &Cluster<'_>) -> Result<Self, GoalError> {
         let usual = servers::renamed(text, |word| cluster.node_called(word).map(|id| id.to_string()));
-        Ok(Self {
-            text: text.split_whitespace().collect::<Vec<_>>().join(" "),
-            ..usual.parse()?
-        })
+        let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
+
+        match usual.parse() {
+            Ok(goal) => Ok(Self { text, ..goal }),
+            // The error quotes the user's own words.
+            Err(GoalError(wrong)) => {
+                let mut parts = usual.split(" and ").zip(text.split(" and "));
+                let typed = parts.find_map(|(renamed, typed)| (renamed == wrong).then_some(typed));
+                Err(GoalError(typed.unwrap_or(&text).to_owned()))
+            }
+        }
     }
 
     /// Returns the goal for a condition as a person would type it, or `None` if that text can't be read.

@@ -7,7 +7,7 @@ use serde::Serialize;
 use super::{content, message, server};
 use crate::cluster::speed::is_routine;
 use crate::consensus::Rule;
-use crate::meaning::Played;
+use crate::meaning::{Names, Played};
 use crate::playground::{Condition, MessageView, NodeView, Place, RoleView, Snapshot};
 use crate::types::{AppendEntriesResponse, Configuration, Envelope, Message, NodeId, Payload};
 
@@ -91,10 +91,13 @@ impl Vocabulary {
             }
             // The level without majorities has one voter. For its learner, that entry changes nothing.
             Payload::Configuration(_) if !self.has("voter") => "no-op".to_owned(),
-            Payload::Configuration(configuration) => content::members(&Configuration {
-                learners: BTreeSet::new(),
-                ..Configuration::clone(configuration)
-            }),
+            Payload::Configuration(configuration) => {
+                let voters = Configuration {
+                    learners: BTreeSet::new(),
+                    ..Configuration::clone(configuration)
+                };
+                content::members(&voters, Names::usual())
+            }
             _ => payload.brief(PLAYED.describe),
         }
     }
@@ -136,14 +139,14 @@ impl Vocabulary {
                     |node: &&NodeView| node.log.iter().all(|(_, entry)| entry.payload == Payload::Noop);
                 match snapshot.node(envelope.from).filter(has_no_write) {
                     Some(sender) => format!("snapshot {}", self.values(sender)),
-                    None => message::carried(message, PLAYED),
+                    None => message::carried(message, PLAYED, Names::usual()),
                 }
             }
             Message::AppendEntriesResponse(response) => self.answer(response, envelope, snapshot),
             _ => match message.result() {
                 Some(true) => "yes".to_owned(),
                 Some(false) => "no".to_owned(),
-                None => message::carried(message, PLAYED),
+                None => message::carried(message, PLAYED, Names::usual()),
             },
         }
     }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::meaning::{Played, by_position};
+use crate::meaning::{Names, Played, by_position, configuration_with_names};
 use crate::playground::NodeView;
 use crate::types::{Configuration, Entry, LogIndex, LogPosition, NodeId, Payload};
 
@@ -29,24 +29,29 @@ pub(crate) fn values(node: &NodeView) -> String {
 }
 
 /// Formats the content of an entry: `x=1`, `no-op`, `{1-3}`.
-pub(crate) fn entry(entry: &Entry, played: &Played) -> String {
+pub(crate) fn entry(entry: &Entry, played: &Played, names: &Names) -> String {
     match &entry.payload {
-        Payload::Configuration(configuration) => members(configuration),
+        Payload::Configuration(configuration) => members(configuration, names),
         payload => payload.brief(played.describe),
     }
 }
 
 /// Names an entry by its content, or else by its position: `x=1`, `entry 3 (term 4)`.
-pub(crate) fn named(index: LogIndex, own: &Entry, played: &Played) -> String {
+pub(crate) fn named(index: LogIndex, own: &Entry, played: &Played, names: &Names) -> String {
     let position = LogPosition::new(index, own.term);
     match own.payload {
         Payload::Noop => by_position(position, position),
-        _ => entry(own, played),
+        _ => entry(own, played, names),
     }
 }
 
 /// Formats a configuration: `{1-5}+6`, or `{1-3}>{3-5}` during joint consensus.
-pub(crate) fn members(configuration: &Configuration) -> String {
+pub(crate) fn members(configuration: &Configuration, names: &Names) -> String {
+    // Among servers from S0 on, the numbers would point at the wrong ones.
+    if !names.is_empty() {
+        return configuration_with_names(configuration, names);
+    }
+
     let outgoing = configuration.outgoing.as_ref();
     let outgoing = outgoing.map_or_else(String::new, |old| format!("{{{}}}>", runs(old)));
     let learners = if configuration.learners.is_empty() {
@@ -86,11 +91,12 @@ mod tests {
     fn a_configuration_is_members() {
         let of = |outgoing: Option<&[u64]>, voters: &[u64], learners: &[u64]| {
             let ids = |numbers: &[u64]| ids(numbers.iter().copied());
-            members(&Configuration {
+            let configuration = Configuration {
                 outgoing: outgoing.map(ids),
                 learners: ids(learners),
                 ..Configuration::of_voters(ids(voters))
-            })
+            };
+            members(&configuration, Names::usual())
         };
         assert_eq!(of(None, &[1, 2, 3, 4, 5], &[]), "{1-5}");
         assert_eq!(of(None, &[1, 2], &[6]), "{1 2}+6");

@@ -152,8 +152,11 @@ impl<'a> Finger<'a> {
     fn name(&self, index: LogIndex) -> Option<String> {
         let entry = self.node.log.entry(index)?;
         Some(match entry.payload {
-            Payload::Noop => content::named(index, entry, self.story.played()),
-            _ => format!("entry {index} ({})", content::entry(entry, self.story.played())),
+            Payload::Noop => content::named(index, entry, self.story.played(), self.story.names()),
+            _ => format!(
+                "entry {index} ({})",
+                content::entry(entry, self.story.played(), self.story.names())
+            ),
         })
     }
 

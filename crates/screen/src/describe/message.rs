@@ -30,7 +30,7 @@ pub fn kind(message: &Message) -> &'static str {
 }
 
 /// Returns what a message carries, in a word: `x=2`, `vote?`, `✓`, `✗`.
-pub(crate) fn carried(message: &Message, played: &Played) -> String {
+pub(crate) fn carried(message: &Message, played: &Played, names: &Names) -> String {
     let word = match (message, message.result()) {
         (_, Some(true)) => "✓",
         (_, Some(false)) => "✗",
@@ -41,7 +41,7 @@ pub(crate) fn carried(message: &Message, played: &Played) -> String {
             let mut texts = request
                 .entries
                 .iter()
-                .map(|(_, entry)| content::entry(entry, played));
+                .map(|(_, entry)| content::entry(entry, played, names));
             let first = texts.next().filter(|text| text.chars().count() <= LETTERS);
             return match (request.entries.len(), first) {
                 (0, _) => kind(message).to_owned(),

@@ -15,7 +15,7 @@ pub use reads::{ReadOutlook, Round, reads};
 
 use crate::consensus::__private::is_plain_figure_2;
 use crate::consensus::Rule;
-use crate::meaning::Played;
+use crate::meaning::{Names, Played};
 use crate::playground::{Condition, NodeView, Place, RoleView, Snapshot};
 use crate::types::{AppendEntriesResponse, Entry, LogIndex, Message, NodeId, Payload, Term};
 
@@ -119,10 +119,10 @@ pub struct Counted {
 
 impl Counted {
     /// Names the entry. An earlier term is left out, because the text goes on to object to it.
-    pub(crate) fn name(&self, entry: &Entry, played: &Played) -> String {
+    pub(crate) fn name(&self, entry: &Entry, played: &Played, names: &Names) -> String {
         match entry.payload {
             Payload::Noop if self.is_of_earlier_term => format!("entry {}", self.index),
-            _ => super::content::named(self.index, entry, played),
+            _ => super::content::named(self.index, entry, played, names),
         }
     }
 }

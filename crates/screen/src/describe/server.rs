@@ -187,6 +187,6 @@ pub(crate) fn progress(
     };
     Some(format!(
         "{}: {name} knows of {copies}{rest}",
-        counted.name(entry, story.played())
+        counted.name(entry, story.played(), story.names())
     ))
 }

@@ -92,7 +92,12 @@ fn waiting(leader: &NodeView, story: &Story, status_of: StatusOf<'_>) -> Option<
         term: entry.term,
         is_committed: false,
     };
-    (status != Status::Committed).then(|| (piece(content::entry(entry, story.played()), tone), status))
+    (status != Status::Committed).then(|| {
+        (
+            piece(content::entry(entry, story.played(), story.names()), tone),
+            status,
+        )
+    })
 }
 
 /// Ends a sentence with the entry that is not committed for this reason.

@@ -221,7 +221,7 @@ impl Open {
                 chosen: hand.message(snapshot).map(|message| message.id),
             },
             Overlay::Task(progress) => Self::Help(Dialog::task(progress)),
-            Overlay::Compare(comparison) => Self::Compare(Box::new(Branches::of(comparison))),
+            Overlay::Compare(comparison) => Self::Compare(Box::new(Branches::of(comparison, names))),
             Overlay::Palette(palette) => Self::Dialog(Dialog::palette(palette)),
             Overlay::Open(open) => Self::Dialog(Dialog::open(open)),
             Overlay::Save(save) => Self::Dialog(Dialog::save(save)),
@@ -329,7 +329,15 @@ impl Stage {
             servers: snapshot
                 .nodes
                 .iter()
-                .map(|node| Server::of(node, snapshot, first, scene.view.shows_values()))
+                .map(|node| {
+                    Server::of(
+                        node,
+                        snapshot,
+                        scene.story.names(),
+                        first,
+                        scene.view.shows_values(),
+                    )
+                })
                 .collect(),
             model: model.map(|node| node.id),
             copies: model.map_or_else(Vec::new, |model| copies(model, snapshot, first)),

@@ -298,7 +298,7 @@ impl<'a> Scene<'a> {
                 Message::AppendEntries(request) if self.is_board() && is_one_bare_entry(&request.entries) => {
                     "1 entry".to_owned()
                 }
-                other => message::carried(other, self.story.played()),
+                other => message::carried(other, self.story.played(), self.story.names()),
             },
         }
     }

@@ -291,7 +291,8 @@ pub fn tell_with_meanings(
         } = &record.what
         {
             line = line.or_else(|| Some(client::decision_sent(narrator.names.of(*node), answer)));
-            told_answer = Some((*proposal, facts::answer(narrator.story_words(), answer)));
+            let told = facts::answer(&narrator.memory, narrator.story_words(), *node, answer);
+            told_answer = Some((*proposal, told));
         }
 
         let line = line.map(|line| {

@@ -85,7 +85,11 @@ fn errors_use_the_names() {
             "elect to",
             "`to` is not a server. Name one as Tom, Bob, Olivia or leader.",
         ),
-        ("elect 4", "There is no S4. The servers are Tom to Olivia"),
+        ("elect S4", "There is no S4. The servers are Tom, Bob, Olivia"),
+        (
+            "elect 0",
+            "There is no server 0. Counted from 1, the servers are Tom, Bob, Olivia",
+        ),
         ("cut 2-Bob", "Bob has no link to itself"),
         ("loss 1-2 5%", "Name a direction, as in Tom>Bob"),
     ] {

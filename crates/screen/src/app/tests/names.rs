@@ -114,7 +114,7 @@ fn the_names_stay_through_saves_time_travel_and_exports() {
 fn no_name_means_a_server_with_another_number() {
     let mut keyboard = named("S0: 1 / S1: 1 / S2: 1");
     enter(&mut keyboard, "crash S3");
-    assert_eq!(keyboard.toast(), "There is no S3. The servers are S0 to S2");
+    assert_eq!(keyboard.toast(), "There is no S3. The servers are S0, S1, S2");
 }
 
 #[test]
@@ -133,4 +133,38 @@ fn long_names_stay_distinct() {
     let mut keyboard = named("Frankfurt-am-Main-1: 1 / Frankfurt-am-Main-2: 1 / Ann: 1 / Bob: 1 / Eve: 1");
     let picture = screen(&mut keyboard, 80, 24);
     assert!(picture.contains("…1") && picture.contains("…2"), "{picture}");
+}
+
+#[test]
+fn an_error_quotes_the_typed_name_and_lists_a_new_server() {
+    let mut keyboard = people();
+    for line in ["elect Bob", "wait 200ms", "join", "wait 200ms", "crash Dave"] {
+        enter(&mut keyboard, line);
+    }
+    assert!(keyboard.toast().contains("Carol, S4 or"), "{}", keyboard.toast());
+
+    let mut keyboard = people();
+    enter(&mut keyboard, "until Alice leads and Bob is 1");
+    assert!(keyboard.toast().starts_with("`Bob is 1`"), "{}", keyboard.toast());
+}
+
+#[test]
+fn a_configuration_has_the_names() {
+    let mut keyboard = named("S0: 1 / S1: 1 / S2: 1");
+    for line in ["elect S1", "wait 200ms", "remove S0", "wait 200ms"] {
+        enter(&mut keyboard, line);
+    }
+
+    let picture = screen(&mut keyboard, 200, 50);
+    assert!(
+        picture.contains("{S1 S2}") && !picture.contains("{2 3}"),
+        "{picture}"
+    );
+
+    let story = keyboard.app.scene().story;
+    let lines: String = story.iter().map(|line| &*line.long).collect();
+    assert!(
+        lines.contains("is done, {S1 S2}") && !lines.contains("{2 3}"),
+        "{lines}"
+    );
 }

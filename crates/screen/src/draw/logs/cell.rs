@@ -74,7 +74,10 @@ impl Cell {
             ),
             Some(knows) => (knows.entry(&entry.payload), None),
             None if scene.is_board() && entry.payload == Payload::Noop => (String::new(), None),
-            None => (content::entry(entry, scene.story.played()), None),
+            None => (
+                content::entry(entry, scene.story.played(), scene.story.names()),
+                None,
+            ),
         };
         Some(Self {
             term,

@@ -4,6 +4,7 @@ use serde::Serialize;
 
 use super::{Count, Millis, Server, copies, first_column};
 use crate::cluster::compare::{Comparison, Side};
+use crate::meaning::Names;
 use crate::types::NodeId;
 
 /// The most events of a branch.
@@ -40,7 +41,7 @@ pub struct Branch {
 }
 
 impl Branches {
-    pub(super) fn of(comparison: &Comparison) -> Self {
+    pub(super) fn of(comparison: &Comparison, names: &Names) -> Self {
         let [one, other] = &comparison.sides;
         let events = |side| {
             let told = comparison.told(side);
@@ -53,13 +54,16 @@ impl Branches {
         Self {
             now: comparison.at().into(),
             differ_from: comparison.parted_at().map(Millis::from),
-            sides: [Branch::of(one, events(0)), Branch::of(other, events(1))],
+            sides: [
+                Branch::of(one, names, events(0)),
+                Branch::of(other, names, events(1)),
+            ],
         }
     }
 }
 
 impl Branch {
-    fn of(side: &Side, events: Vec<(Millis, String, bool)>) -> Self {
+    fn of(side: &Side, names: &Names, events: Vec<(Millis, String, bool)>) -> Self {
         let snapshot = &side.snapshot;
         let first = first_column(snapshot);
         let model = snapshot.reference();
@@ -68,7 +72,7 @@ impl Branch {
             servers: snapshot
                 .nodes
                 .iter()
-                .map(|node| Server::of(node, snapshot, first, true))
+                .map(|node| Server::of(node, snapshot, names, first, true))
                 .collect(),
             model: model.map(|node| node.id),
             copies: model.map_or_else(Vec::new, |model| copies(model, snapshot, first)),

@@ -212,7 +212,7 @@ fn fields(envelope: &Envelope, names: &Names) -> Vec<Field> {
             ("leaderId", sender.to_string()),
             ("prevLogIndex", request.previous.index.to_string()),
             ("prevLogTerm", request.previous.term.to_string()),
-            ("entries[]", listed(&request.entries)),
+            ("entries[]", listed(&request.entries, names)),
             ("leaderCommit", request.commit.to_string()),
         ]),
         Message::AppendEntriesResponse(reply) => {
@@ -251,12 +251,13 @@ fn fields(envelope: &Envelope, names: &Names) -> Vec<Field> {
 }
 
 /// Lists up to [`LISTED`] entries: `x=7 (term 2), x=8 (term 2)`.
-fn listed(entries: &Entries) -> String {
+fn listed(entries: &Entries, names: &Names) -> String {
     if entries.is_empty() {
         return "none: a heartbeat".to_owned();
     }
-    let entry =
-        |(_, entry): (_, &crate::types::Entry)| format!("{} (term {})", value(&entry.payload), entry.term);
+    let entry = |(_, entry): (_, &crate::types::Entry)| {
+        format!("{} (term {})", value(&entry.payload, names), entry.term)
+    };
     let mut listed: Vec<String> = entries.iter().take(LISTED).map(entry).collect();
     let left = entries.len().saturating_sub(LISTED);
     if left > 0 {

@@ -255,7 +255,7 @@ fn count(node: &NodeView, scene: &Scene<'_>) -> Option<(Vec<String>, Option<Tall
                 .filter(|own| matters && !is_early && own.index.number() > scene.unwritten())?;
             let entry = node.log.entry(counted.index)?;
             let name = knows.map_or_else(
-                || counted.name(entry, scene.story.played()),
+                || counted.name(entry, scene.story.played(), scene.story.names()),
                 |knows| knows.entry(&entry.payload),
             );
 

@@ -8,6 +8,7 @@ use super::{Millis, last_column};
 use crate::describe::content;
 use crate::describe::prediction::{self, Count};
 use crate::machine::{Inspect, KeyValue};
+use crate::meaning::Names;
 use crate::playground::{Condition, NodeView, Place, RoleView, Snapshot};
 use crate::types::{Configuration, LogIndex, NodeId, Payload};
 
@@ -134,7 +135,13 @@ pub struct Pending {
 }
 
 impl Server {
-    pub(super) fn of(node: &NodeView, snapshot: &Snapshot, first: u64, shows_values: bool) -> Self {
+    pub(super) fn of(
+        node: &NodeView,
+        snapshot: &Snapshot,
+        names: &Names,
+        first: u64,
+        shows_values: bool,
+    ) -> Self {
         let count = |granted| Count::of(granted, node, snapshot);
         let (votes, peers) = match &node.role {
             RoleView::Candidate { granted, .. } | RoleView::PreCandidate { granted, .. } => {
@@ -178,11 +185,11 @@ impl Server {
             snapshot: node.log.base().index.number(),
             last_index: last,
             log: visible
-                .filter_map(|index| cell(node, LogIndex::new(index), snapshot))
+                .filter_map(|index| cell(node, LogIndex::new(index), snapshot, names))
                 .collect(),
             next_index: of_peers(|peer| peer.next),
             match_index: of_peers(|peer| peer.matched),
-            pending: pending(node, snapshot),
+            pending: pending(node, snapshot, names),
             lease_end: match node.role {
                 RoleView::Leader { lease_end, .. } => {
                     lease_end.filter(|end| *end > snapshot.now).map(Millis::from)
@@ -214,21 +221,21 @@ fn role(node: &NodeView, snapshot: &Snapshot) -> Role {
     }
 }
 
-fn cell(node: &NodeView, index: LogIndex, snapshot: &Snapshot) -> Option<Cell> {
+fn cell(node: &NodeView, index: LogIndex, snapshot: &Snapshot, names: &Names) -> Option<Cell> {
     let entry = node.log.entry(index)?;
     Some(Cell {
         index: index.number(),
         term: entry.term.number(),
-        value: value(&entry.payload),
+        value: value(&entry.payload, names),
         is_committed: snapshot.is_committed(node, index),
     })
 }
 
 /// Describes the content of an entry. The text is shortened.
-pub(super) fn value(payload: &Payload) -> String {
+pub(super) fn value(payload: &Payload, names: &Names) -> String {
     let whole = match payload {
         Payload::Noop => return "no-op".to_owned(),
-        Payload::Configuration(configuration) => content::members(configuration),
+        Payload::Configuration(configuration) => content::members(configuration, names),
         _ => payload.brief(KeyValue::describe),
     };
     match whole.char_indices().nth(LETTERS) {
@@ -237,13 +244,13 @@ pub(super) fn value(payload: &Payload) -> String {
     }
 }
 
-fn pending(node: &NodeView, snapshot: &Snapshot) -> Option<Pending> {
+fn pending(node: &NodeView, snapshot: &Snapshot, names: &Names) -> Option<Pending> {
     if !matches!(node.role, RoleView::Leader { .. }) || node.condition == Condition::Down {
         return None;
     }
     let counted = prediction::counted(node, snapshot)?;
     Some(Pending {
-        entry: cell(node, counted.index, snapshot)?,
+        entry: cell(node, counted.index, snapshot, names)?,
         acknowledged: counted.known,
         on_disk: Count::of(&snapshot.holders(node, counted.index), node, snapshot),
         is_of_earlier_term: counted.is_of_earlier_term,

@@ -2,7 +2,7 @@
 
 use super::Describe;
 use super::memory::Memory;
-use super::naming::briefly;
+use super::naming::{answer_for, briefly};
 use super::reading;
 use super::rerouting::refusal;
 use super::session;
@@ -114,8 +114,9 @@ pub(super) fn answered(
                 .map(|request| label(&request.brief(describe.command)));
             let what = what.map_or_else(String::new, |text| format!(" ({text})"));
             let what = format!("entry {index}{what}");
-            let answer = describe.played.answer(answer);
-            let short = briefly(describe, *index, *index, memory.entry(own.id, *index));
+            let entry = memory.entry(own.id, *index);
+            let answer = answer_for(describe, entry, answer);
+            let short = briefly(describe, *index, *index, entry);
             Some(
                 Telling::step(own, format!("{own} answers {short}: {}", label(&answer)))
                     .long(format!(

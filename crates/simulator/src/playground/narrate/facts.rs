@@ -3,7 +3,7 @@
 use super::Describe;
 use super::meaning::{Answer, Ask, Cause, Fact, NamedEntry, Stretch};
 use super::memory::Memory;
-use super::naming::{NAMED_MAX, named_entry};
+use super::naming::{NAMED_MAX, answer_for, named_entry};
 use super::words::{label, last_label};
 use crate::consensus::{ChangeCause, Event, RoleName};
 use crate::machine::readable;
@@ -309,11 +309,14 @@ impl Facts<'_> {
     }
 }
 
-pub(super) fn answer(describe: Describe<'_>, answer: &ClientAnswer) -> Answer {
+pub(super) fn answer(memory: &Memory, describe: Describe<'_>, own: NodeId, answer: &ClientAnswer) -> Answer {
     match answer {
-        ClientAnswer::Done { answer, .. } | ClientAnswer::Read { answer, .. } => {
-            Answer::Done(last_label(&describe.played.answer(answer)))
-        }
+        ClientAnswer::Done { index, answer } => Answer::Done(last_label(&answer_for(
+            describe,
+            memory.entry(own, *index),
+            answer,
+        ))),
+        ClientAnswer::Read { answer, .. } => Answer::Done(last_label(&describe.played.answer(answer))),
         ClientAnswer::SessionOpened(session) => Answer::Done(session.to_string()),
         ClientAnswer::Joined(node) => Answer::Done(describe.names.of(*node).to_string()),
         ClientAnswer::SessionClosed(_) | ClientAnswer::TransferStarted => Answer::Done(String::new()),

@@ -117,3 +117,13 @@ pub(super) fn briefly(
         None => entries(last, last),
     }
 }
+
+/// Words a server's answer for an entry. A server answers a change of members with their numbers.
+pub(super) fn answer_for(describe: Describe<'_>, entry: Option<&Entry>, answer: &[u8]) -> String {
+    match entry.map(|entry| &entry.payload) {
+        Some(Payload::Configuration(configuration)) if !describe.names.is_empty() => {
+            configuration_with_names(configuration, describe.names)
+        }
+        _ => describe.played.answer(answer),
+    }
+}

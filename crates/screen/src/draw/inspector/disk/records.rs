@@ -10,7 +10,6 @@ use super::super::node::short;
 use crate::cluster::story::Story;
 use crate::describe::content;
 use crate::draw::theme::{Theme, glyph};
-use crate::meaning::Played;
 use crate::playground::{DiskRecords, Fate, WrittenBatch};
 use crate::state::view::Scene;
 use crate::storage::wal::{ListedRecord, Says, SegmentNumber, TornTail};
@@ -243,7 +242,7 @@ fn in_words(says: &Says, story: &Story) -> (&'static str, String) {
             );
             ("ballot", format!("term {}, {vote}", metadata.term))
         }
-        Says::Append { first, entries } => ("append", appended(*first, entries, story.played())),
+        Says::Append { first, entries } => ("append", appended(*first, entries, story)),
         Says::Truncate(from) => ("truncate", format!("deletes the entries from {from} on")),
         Says::Snapshot { file, last, bytes } => (
             "snapshot",
@@ -260,11 +259,11 @@ fn in_words(says: &Says, story: &Story) -> (&'static str, String) {
 }
 
 /// Formats entries as `3 x=1, 4 x=2 (term 2)`. The term is only shown where it changes.
-fn appended(first: LogIndex, entries: &[Entry], played: &Played) -> String {
+fn appended(first: LogIndex, entries: &[Entry], story: &Story) -> String {
     let indices = (first.number()..).zip(entries);
     let texts = indices.enumerate().map(|(place, (index, entry))| {
         let next = entries.get(place + 1).map(|entry| entry.term);
-        let text = format!("{index} {}", content::entry(entry, played));
+        let text = format!("{index} {}", content::entry(entry, story.played(), story.names()));
         if next == Some(entry.term) {
             text
         } else {
