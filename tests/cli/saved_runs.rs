@@ -121,7 +121,7 @@ fn random_sessions_come_back_whole() {
             .collect();
         println!("{seed}: {lines:?}");
         assert_eq!(original.does(&lines.join(";")).does("save mine").error(), "");
-        let mut copies = [
+        let mut copies = vec![
             Screen::load(folder.path(), "mine"),
             Screen::shared(folder.path(), &original.code()),
         ];
@@ -154,10 +154,11 @@ fn another_simulator_shows_the_stored_state_and_says_so() {
     let text = edit(&path, "            seed: 42", "seed: 43");
     let code = SavedRun::parse(&text, "").unwrap().code().unwrap();
     assert!(code.len() < 450, "{code}");
-    for mut copy in [
+    let copies = vec![
         Screen::load(folder.path(), "mine"),
         Screen::shared(folder.path(), &code),
-    ] {
+    ];
+    for mut copy in copies {
         assert!(copy.error().contains("without its past"), "{}", copy.error());
         assert_eq!(servers(&copy), servers(&original));
         copy.does("heal; 1000; propose x=2; 300");
