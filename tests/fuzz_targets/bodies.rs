@@ -253,7 +253,7 @@ pub fn text_on_screen(data: &[u8]) {
         "(title: {text:?}, notes: [{text:?}, \"two\"], nodes: [(role: Leader, log: [1, (1, {command:?})], commit: 2), \
          (term: 1, log: [1], commit: 1, timer: 0.2), (term: 1, timer: 0.3)])"
     );
-    let run = save::parse(&save, "text").expect("any text may stand there");
+    let run = save::parse(&save, "text").expect("the field accepts any text");
 
     // Nothing is saved, so the folder stays as it is.
     let desk = blank_desk(Shelf::new(".", None), HostKind::Inline);

@@ -69,7 +69,7 @@ impl Cluster<'_> {
         }
     }
 
-    /// Returns the server that a word means by an own name.
+    /// Returns the server to which a lecturer has given this name.
     pub(crate) fn node_called(&self, word: &str) -> Option<NodeId> {
         let exists = |id| self.snapshot.node(id).is_some();
         let is_usual = word == LEADER || number_of_node(word).is_some_and(exists);

@@ -78,8 +78,8 @@ impl<'a> Naming<'a> {
         joined.find(|id| shown.of(*id).to_string().eq_ignore_ascii_case(word))
     }
 
-    /// Returns the server that a word means by an own name. `is_usual` says that the word also means a server
-    /// without own names, as `3`, `S3` and `leader` do.
+    /// Returns the server to which a lecturer has given this name. `is_usual` says that the word is also valid
+    /// without such names, as `3`, `S3` and `leader` are.
     pub(super) fn find(self, word: &str, is_usual: bool) -> Option<NodeId> {
         if self.names.is_empty() {
             return None;

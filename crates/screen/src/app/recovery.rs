@@ -18,7 +18,7 @@ const PER_FRAME: Duration = Duration::from_millis(80);
 const PER_ACTION: Duration = Duration::from_secs(1);
 
 impl<W: Playable> App<W> {
-    /// Begins to recover the past that the files have attached to the cluster, if there is one.
+    /// Begins to recover any past that the files have attached to the cluster.
     pub(super) fn begin_recovery(&mut self, pose: Pose) {
         self.recovery = None;
         let Some(past) = self.session.world_mut().replace_past(None) else {

@@ -167,7 +167,7 @@ pub(crate) trait Tasks {
         Err(TaskError::NothingToAnswer.into())
     }
 
-    /// Returns the stored progress in the course, or `None` if there is none.
+    /// Returns the progress in the course, or `None` if nothing is stored.
     fn course_progress(&self) -> Option<Result<String, FileError>> {
         None
     }

@@ -89,7 +89,7 @@ fn each_scene_can_be_played_by_its_notes_alone() {
             player.follows(&step.text);
             if step.until.is_some() {
                 player.runs(PATIENCE_MS, number);
-                // After the last note, there is none to turn to.
+                // The last note has no successor.
                 let next = (number + 1).min(steps.len() - 1);
                 assert_eq!(
                     player.note(),
