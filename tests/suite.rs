@@ -64,6 +64,8 @@ mod lab {
 /// The structure, the manual and the promises of the project.
 mod project {
     mod architecture;
+    #[cfg(feature = "tui")]
+    mod everywhere;
     pub mod examples;
     #[cfg(feature = "tui")]
     mod fuzz_bodies;

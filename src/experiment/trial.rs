@@ -2,13 +2,12 @@
 
 use std::time::Duration;
 
+use raft_play_files::__private::language::{Rehearsal, Wait};
+use raft_play_files::__private::player::{Player, Simulation as _, Stop};
+
 use super::{Experiment, Measure};
-use crate::consensus::Event;
-use crate::lesson::{Condition, Fact, Watch};
-use crate::machine::KeyValue;
-use crate::playground::{
-    CommandError, HostKind, ImageError, Record, RequestOutcome, Snapshot, TimedCommand, TraceEvent, World,
-};
+use crate::lesson::Condition;
+use crate::playground::{CommandError, HostKind, ImageError, RequestOutcome, TimedCommand, World};
 use crate::save::Save;
 use crate::types::{Term, VirtualTime};
 
@@ -70,15 +69,8 @@ fn refusal(at: VirtualTime, source: &CommandError) -> String {
 
 /// A running trial.
 struct Trial {
-    world: World<KeyValue>,
-    /// True if conditions are checked after every event, and not only after those that can change
-    /// them.
-    is_thorough: bool,
-    /// The events of the last step.
-    records: Vec<Record>,
+    rehearsal: Rehearsal,
     end: VirtualTime,
-    events: u64,
-    commands: Vec<TimedCommand>,
 }
 
 impl Experiment {
@@ -88,20 +80,10 @@ impl Experiment {
     ///
     /// If a command is not possible, for example because no server leads.
     pub fn measure(&self, trial: Save) -> Result<Sample, TrialError> {
-        // How long there has been no leader changes without an event.
-        let lasts = |condition: &Condition| {
-            let mut facts = condition.facts();
-            facts.any(|fact| matches!(fact, Fact::NoLeader { .. }))
-        };
-        let is_thorough = match &self.measure {
-            Measure::Time { until } | Measure::Terms { until: Some(until) } => lasts(until),
-            Measure::Share { of } => lasts(of),
-            Measure::Terms { until: None } | Measure::Answered { .. } => false,
-        };
-        self.measure_with(trial, is_thorough)
+        self.measure_with(trial, true)
     }
 
-    fn measure_with(&self, trial: Save, is_thorough: bool) -> Result<Sample, TrialError> {
+    fn measure_with(&self, trial: Save, skips_messages: bool) -> Result<Sample, TrialError> {
         let Save { image, then, .. } = trial;
         let seed = image.seed;
         let mut world = World::restore(image, HostKind::Inline, None)?;
@@ -112,18 +94,18 @@ impl Experiment {
                 source,
             })?;
         }
+
+        let end = world.now().after(self.time);
+        let rehearsal = Rehearsal::new(world, &[]).up_to(EVENTS_MAX);
         let mut trial = Trial {
-            end: world.now().after(self.time),
-            world,
-            is_thorough,
-            records: Vec::new(),
-            events: 0,
-            commands: then,
+            rehearsal: rehearsal.skipping_messages(skips_messages),
+            end,
         };
-        trial.prepare()?;
+        trial.prepare(then)?;
+
         let (value, is_complete) = match &self.measure {
             Measure::Time { until } => {
-                let begun = trial.world.now();
+                let begun = trial.rehearsal.now();
                 let met = trial.run_until(until)?;
                 (millis(met.unwrap_or(trial.end).since(begun)), met.is_some())
             }
@@ -132,7 +114,7 @@ impl Experiment {
                 let is_complete = if let Some(until) = until {
                     trial.run_until(until)?.is_some()
                 } else {
-                    trial.run_on(|_| true)?;
+                    trial.run_to_end(|_| {})?;
                     true
                 };
                 let terms = trial.term().number() - before.number();
@@ -150,84 +132,62 @@ impl Experiment {
 }
 
 impl Trial {
-    /// Gives all commands at their times.
-    fn prepare(&mut self) -> Result<(), TrialError> {
-        for timed in &self.commands {
-            let at = timed.at;
-            if at > self.end {
-                return Err(TrialError::Late { at, end: self.end });
-            }
-            while self.world.next_event_at().is_some_and(|next| next < at) {
-                self.world.go_on();
-                self.world.step();
-            }
-            self.world.go_on();
-            self.world.run_into(at, timed.after);
-            let done = self.world.command(timed.command.clone());
-            done.map_err(|source| TrialError::Command { at, source })?;
-        }
-        Ok(())
+    fn play(&mut self, player: Player, mut watch: impl FnMut(&mut Rehearsal)) -> Result<Stop, TrialError> {
+        let played = self.rehearsal.play_while(player, |rehearsal, _| {
+            watch(rehearsal);
+            true
+        });
+        played.map_err(|_| TrialError::Events(self.rehearsal.now()))
     }
 
-    /// Runs to the end, or until `goes_on` returns false. It is called after every event that can
-    /// change a condition.
-    fn run_on(&mut self, mut goes_on: impl FnMut(&mut World<KeyValue>) -> bool) -> Result<(), TrialError> {
-        while self.world.next_event_at().is_some_and(|next| next <= self.end) {
-            self.events += 1;
-            if self.events > EVENTS_MAX {
-                return Err(TrialError::Events(self.world.now()));
-            }
-            // A violated guarantee stops time. The trial continues.
-            self.world.go_on();
-            self.world.step();
-            self.world.drain_records_into(&mut self.records);
-            let is_relevant = self.is_thorough || self.records.iter().any(can_change_a_condition);
-            if is_relevant && !goes_on(&mut self.world) {
-                return Ok(());
-            }
+    /// Gives all commands at their times.
+    fn prepare(&mut self, commands: Vec<TimedCommand>) -> Result<(), TrialError> {
+        let end = self.end;
+        if let Some(late) = commands.iter().find(|timed| timed.at > end) {
+            return Err(TrialError::Late { at: late.at, end });
         }
-        self.world.go_on();
-        self.world.run_until(self.end);
-        Ok(())
+
+        match self.play(Player::giving(commands), |_| {})? {
+            Stop::Refused(TimedCommand { at, .. }, source) => Err(TrialError::Command { at, source }),
+            Stop::Goal | Stop::Limit | Stop::Interrupted | Stop::Violation => Ok(()),
+        }
+    }
+
+    /// Runs to the end, and calls `watch` after each event.
+    fn run_to_end(&mut self, watch: impl FnMut(&mut Rehearsal)) -> Result<(), TrialError> {
+        self.play(Player::through(self.end), watch).map(drop)
     }
 
     /// Returns the time at which a condition is met, or `None` if that is not before the end.
     fn run_until(&mut self, condition: &Condition) -> Result<Option<VirtualTime>, TrialError> {
-        let commands = std::mem::take(&mut self.commands);
-        let mut watch = Watch::new(condition.clone());
-        let mut is_met = |world: &mut World<KeyValue>| watch.is_met(&world.snapshot(), &commands);
-        if is_met(&mut self.world) {
-            return Ok(Some(self.world.now()));
-        }
-        let mut met = None;
-        self.run_on(|world| {
-            met = is_met(world).then(|| world.now());
-            met.is_none()
-        })?;
-        Ok(met)
+        let player = self.rehearsal.player_for(&Wait::Until(condition.clone()));
+        let stop = self.play(player.up_to(self.end), |_| {})?;
+        Ok((stop == Stop::Goal).then(|| self.rehearsal.now()))
     }
 
     /// Returns the share of the remaining time during which a condition is met, in percent.
     fn share_of(&mut self, condition: &Condition) -> Result<f64, TrialError> {
-        let commands = std::mem::take(&mut self.commands);
-        let mut watch = Watch::new(condition.clone());
-        let mut is_met = |snapshot: &Snapshot| watch.is_met(snapshot, &commands);
-        let begun = self.world.now();
+        let begun = self.rehearsal.now();
         if begun == self.end {
             let reason = "the trial ends with its last command. Change `time`";
             return Err(TrialError::nothing_to_measure(begun, reason));
         }
 
-        let mut holds = is_met(&self.world.snapshot());
+        let mut watch = self.rehearsal.watch(condition.clone());
+        let mut is_met =
+            |rehearsal: &mut Rehearsal| watch.is_met(&rehearsal.snapshot(), rehearsal.commands());
+        let mut holds = is_met(&mut self.rehearsal);
         let (mut since, mut total) = (begun, Duration::ZERO);
-        self.run_on(|world| {
-            let now = world.now();
+        self.run_to_end(|rehearsal| {
+            if !rehearsal.can_have_changed(condition) {
+                return;
+            }
+            let now = rehearsal.now();
             if holds {
                 total += now.since(since);
             }
             since = now;
-            holds = is_met(&world.snapshot());
-            true
+            holds = is_met(rehearsal);
         })?;
         if holds {
             total += self.end.since(since);
@@ -237,9 +197,9 @@ impl Trial {
 
     /// Returns the share of requests that got a result in time, in percent.
     fn share_answered(&mut self, within: Duration) -> Result<f64, TrialError> {
-        let begun = self.world.now();
-        self.run_on(|_| true)?;
-        let calls = self.world.calls().map(|calls| &calls.calls);
+        let begun = self.rehearsal.now();
+        self.run_to_end(|_| {})?;
+        let calls = self.rehearsal.world_mut().calls().map(|calls| &calls.calls);
         let (mut asked, mut answered) = (0_u32, 0_u32);
         for call in calls
             .into_iter()
@@ -264,32 +224,8 @@ impl Trial {
 
     /// Returns the highest term of all servers.
     fn term(&mut self) -> Term {
-        let terms = self.world.snapshot().nodes.into_iter().map(|node| node.term);
+        let terms = self.rehearsal.snapshot().nodes.into_iter().map(|node| node.term);
         terms.max().unwrap_or_default()
-    }
-}
-
-/// Returns false for frequent events that change nothing that a [`Condition`] can be about.
-fn can_change_a_condition(record: &Record) -> bool {
-    match &record.what {
-        TraceEvent::Sent { .. }
-        | TraceEvent::Delivered { .. }
-        | TraceEvent::Lost { .. }
-        | TraceEvent::TimerFired { .. }
-        | TraceEvent::WriteBegun { .. }
-        | TraceEvent::Answered { .. } => false,
-        TraceEvent::Node { event, .. } => !matches!(
-            event,
-            Event::OwnVoteCounted { .. }
-                | Event::VoteGranted { .. }
-                | Event::VoteRefused { .. }
-                | Event::VoteCounted { .. }
-                | Event::RoundConfirmed { .. }
-                | Event::MatchAdvanced { .. }
-                | Event::Flushed { .. }
-                | Event::Ignored { .. }
-        ),
-        _ => true,
     }
 }
 
@@ -314,9 +250,9 @@ mod tests {
             for case in &experiment.cases {
                 for seed in 1..=3 {
                     let trial = || experiment.trial(case, seed).unwrap();
-                    let all = experiment.measure_with(trial(), true).unwrap();
+                    let all = experiment.measure_with(trial(), false).unwrap();
                     assert_eq!(
-                        experiment.measure_with(trial(), false).unwrap(),
+                        experiment.measure_with(trial(), true).unwrap(),
                         all,
                         "{name} {}",
                         case.name()

@@ -181,6 +181,7 @@ const CRATES: &[Crate] = &[
                     "playground",
                     "lesson",
                     "language",
+                    "player",
                     "rehearsal",
                     "save",
                     "syntax",
@@ -204,7 +205,15 @@ const CRATES: &[Crate] = &[
             },
             Layer {
                 module: "teaching::possible",
-                may_use: &["lesson", "save", "playground", "machine", "consensus", "types"],
+                may_use: &[
+                    "lesson",
+                    "player",
+                    "save",
+                    "playground",
+                    "machine",
+                    "consensus",
+                    "types",
+                ],
                 never: SCREENS,
             },
             Layer {
@@ -226,9 +235,10 @@ const CRATES: &[Crate] = &[
                     "course",
                     "language",
                     "lesson",
+                    "player",
+                    "rehearsal",
                     "save",
                     "playground",
-                    "machine",
                     "consensus",
                     "types",
                     "included",
@@ -258,6 +268,7 @@ const CRATES: &[Crate] = &[
             Layer {
                 module: "language",
                 may_use: &[
+                    "check",
                     "machine",
                     "types",
                     "consensus",
@@ -270,8 +281,22 @@ const CRATES: &[Crate] = &[
                 never: PURE,
             },
             Layer {
+                module: "player",
+                may_use: &["types", "machine", "playground", "language"],
+                never: PURE,
+            },
+            Layer {
                 module: "rehearsal",
-                may_use: &["types", "machine", "playground", "language", "lesson", "save"],
+                may_use: &[
+                    "types",
+                    "consensus",
+                    "machine",
+                    "playground",
+                    "language",
+                    "player",
+                    "lesson",
+                    "save",
+                ],
                 never: PURE,
             },
         ],
@@ -305,6 +330,7 @@ const CRATES: &[Crate] = &[
             Layer {
                 module: "lab",
                 may_use: &[
+                    "player",
                     "types",
                     "consensus",
                     "machine",

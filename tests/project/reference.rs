@@ -12,7 +12,7 @@ use raft_play::lesson::CommandKind;
 use raft_play::save::script::Script;
 use raft_play::ui::keymap::{self, Mode};
 use raft_play::ui::palette;
-use raft_play_files::__private::language::{SIGNS, verbs};
+use raft_play_files::__private::language::verbs;
 use raft_play_files::__private::{AnyRule, story_of};
 
 use self::declarations::{fields_in, limits_in, source};
@@ -154,9 +154,9 @@ fn conditions() {
         )
     };
     let body = format!(
-        "Conditions follow `until` in lessons and notes, and state the goals of tasks.\n\n{}{}",
+        "Conditions follow `until`, and state the goals of tasks and experiments.\n\n{}{}",
         rows(CONDITIONS),
-        section("Combined", &rows(COMBINED)) + &section("Only in lessons and after `:until`", &rows(SIGNS))
+        section("Combined", &rows(COMBINED))
     );
     let body = body + &section("Commands in files", &script_commands());
     assert_current("conditions", "Conditions and commands in files", &body);
@@ -241,10 +241,7 @@ fn limits() {
         ),
         ("Scripts", "crates/files/src/save/script.rs"),
         ("Share codes", "crates/files/src/save/share.rs"),
-        (
-            "Lectures",
-            "crates/files/src/teaching/lecture.rs crates/screen/src/activity/playback.rs",
-        ),
+        ("Lectures", "crates/files/src/teaching/lecture.rs"),
         (
             "Lessons",
             "crates/files/src/teaching/lessons.rs crates/files/src/rehearsal.rs crates/files/src/language/wait.rs",

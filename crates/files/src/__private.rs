@@ -12,14 +12,21 @@ pub use crate::save::edit::{EditedServer, edited};
 pub use crate::save::export::{Export, OtherFormat};
 pub use crate::save::run::{labelled, labels_in, machine_of, parse_run, played_by, playing, with_machine};
 pub use crate::save::start::start_after;
-pub use crate::without::any::{all_stories, rule_of, story_of};
+pub use crate::without::any::{all_stories, rule_of, story_in, story_of};
 pub use crate::without::steps::story_as_course;
 
 /// The commands that a user types, and the same commands in files.
 pub mod language {
     pub use crate::language::*;
-    pub use crate::rehearsal::{Rehearsal, Run};
+    pub use crate::rehearsal::{Mishap, Rehearsal, Run};
     pub use crate::save::script::written::WrittenScript;
+}
+
+/// The loop that gives commands and lets time run.
+pub mod player {
+    pub use crate::lesson::{is_step_over, watches};
+    pub use crate::player::*;
+    pub use crate::rehearsal::instead_of;
 }
 
 /// Lecture notes in Markdown, and the slides of every lecture.

@@ -6,8 +6,8 @@
 mod arguments;
 mod client;
 mod cluster;
+pub(crate) mod condition;
 mod faults;
-mod goal;
 mod message;
 mod names;
 mod network;
@@ -22,8 +22,8 @@ mod wait;
 pub(crate) use self::arguments::number_of_node;
 pub use self::arguments::{Cluster, LEADER, bare, count, optional, required};
 pub use self::cluster::switch;
+pub use self::condition::{condition_with_names, decider_of, time_of};
 pub use self::faults::{Disks, is_delayed, remedies};
-pub use self::goal::{Goal, GoalError, Lookout, SIGNS};
 pub(crate) use self::message::empty_link;
 pub use self::message::{message_kind, message_label};
 pub use self::names::Naming;
@@ -32,7 +32,7 @@ pub use self::rule::{any_rule_named, rule_named};
 pub(crate) use self::spelling::spelling_of;
 pub(crate) use self::verbs::verb_called;
 pub use self::verbs::{Verb, find_verb, plain, verb_for, verbs};
-pub use self::wait::{WAIT_MAX, Wait, seed, time_of};
+pub use self::wait::{WAIT_MAX, Wait, seed};
 use crate::playground::Command;
 
 /// Splits a line into the name of its command and the arguments. `x=5` alone is a proposal.

@@ -5,21 +5,17 @@
 //! the cluster or the user's actions is met. The user can always skip a waiting step.
 
 mod command_kind;
-mod condition;
 mod lecture_note;
 mod short_form;
 mod step;
-mod watch;
 
 pub use self::command_kind::CommandKind;
-pub use self::condition::{Claim, Condition, ConditionError, EntryPlace, Fact};
 pub use self::lecture_note::LectureNote;
 pub(crate) use self::short_form::text_or_fields;
 pub use self::step::Step;
 pub(crate) use self::step::StepFile;
-pub use self::watch::Watch;
-pub(crate) use self::watch::{has_entry, latest_leader};
-
+use crate::language::condition::latest_leader;
+pub use crate::language::condition::{Claim, Condition, ConditionError, EntryPlace, Fact, Watch};
 use crate::playground::{Snapshot, TimedCommand};
 use crate::types::{NodeId, Term};
 
@@ -33,6 +29,8 @@ pub struct Guide {
     at: Option<(usize, Option<Watch>)>,
     /// True while the condition has been met since before the step was shown.
     was_met: bool,
+    /// True if an event has ended the step since the last call of `follow`.
+    is_over: bool,
     /// The last step so far.
     reached: usize,
     /// Number of commands before the current step.
@@ -74,19 +72,33 @@ impl Guide {
             self.at = Some((current, step.until.clone().map(watch)));
             self.commands_before = commands.len();
             self.was_met = current < self.reached;
+            self.is_over = false;
             self.reached = self.reached.max(current);
         }
-        let is_met = self.is_met(snapshot, commands);
-        let is_over = is_met && !self.was_met;
-        self.was_met = is_met;
-        is_over
+
+        self.check(snapshot, commands);
+        std::mem::take(&mut self.is_over)
     }
 
-    fn is_met(&mut self, snapshot: &Snapshot, commands: &[TimedCommand]) -> bool {
+    fn check(&mut self, snapshot: &Snapshot, commands: &[TimedCommand]) {
         let since = commands.get(self.commands_before..).unwrap_or_default();
-        match &mut self.at {
+        let is_met = match &mut self.at {
             Some((_, Some(watch))) => watch.is_met(snapshot, since),
             Some((_, None)) | None => false,
-        }
+        };
+        self.is_over |= is_met && !self.was_met;
+        self.was_met = is_met;
     }
+}
+
+/// Returns the condition for which the current step waits, unless an event has met it already.
+pub fn watches(guide: &Guide) -> Option<&Condition> {
+    let (_, watch) = guide.at.as_ref().filter(|_| !guide.is_over)?;
+    watch.as_ref().map(Watch::condition)
+}
+
+/// Checks the current step after an event. If this returns true, so does the next call of [`Guide::follow`].
+pub fn is_step_over(guide: &mut Guide, snapshot: &Snapshot, commands: &[TimedCommand]) -> bool {
+    guide.check(snapshot, commands);
+    guide.is_over
 }

@@ -5,19 +5,22 @@
 
 mod effect;
 mod facts;
+mod news;
 
-use std::collections::VecDeque;
 use std::time::Duration;
 
 use raft_simulator::__private::Played;
 
 pub(crate) use self::effect::{comes_first, takes_time};
+pub use self::facts::instead_of;
+use crate::language::condition::{Condition, Watch, latest_leader};
 use crate::language::{Cluster, Naming, Order, OrderError, TimedOrder, WAIT_MAX, Wait};
-use crate::language::{commands_of, empty_link, spelling_of, time_of};
-use crate::lesson::{CommandKind, Condition, LectureNote, Watch, latest_leader};
+use crate::language::{commands_of, empty_link, spelling_of};
+use crate::lesson::{CommandKind, LectureNote};
 use crate::machine::{Inspect, KeyValue};
+use crate::player::{Agenda, Player, Simulation, Step, Stop};
 use crate::playground::{
-    Checkpoint, Command, CommandError, HostKind, ImageError, Record, Rewind, Snapshot, TimedCommand, World,
+    Checkpoint, Command, CommandError, HostKind, ImageError, Record, Snapshot, TimedCommand, World,
 };
 use crate::save::Save;
 use crate::save::board::Names;
@@ -43,17 +46,26 @@ pub struct Run {
 
 /// Why a rehearsal can't do what a file asks for.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum Mishap {
+pub enum Mishap {
+    /// The line means nothing in this cluster.
     #[error("{0}")]
     Unreadable(String),
+    /// The command needs a leader.
     #[error("No server leads at this moment. Give the command later, or name a server")]
     NoLeader,
+    /// The cluster has refused the command for another reason.
     #[error("{0}")]
     Refused(String),
+    /// A condition was not met in time.
     #[error("This does not happen within {} s. Instead, {instead}", WAIT_MAX.as_secs())]
-    Unmet { instead: String },
+    Unmet {
+        /// The state of the cluster in a few words.
+        instead: String,
+    },
+    /// Time must run, but only commands execute events.
     #[error("Time stands still in manual mode. `manual off` ends it")]
     Manual,
+    /// The budget of events is used up.
     #[error(
         "The run has more than {EVENTS_MAX} events here, which is the limit. Wait less, or slow the workload"
     )]
@@ -70,17 +82,18 @@ pub struct Rehearsal<M = KeyValue> {
     records: Vec<Record>,
     /// The number of events that may still be executed.
     budget: u64,
+    /// True if conditions are checked only after the events that can change them.
+    skips_messages: bool,
 }
 
 /// The state of a rehearsal besides its world.
 #[derive(Clone, Default)]
 struct Progress {
-    /// The commands that the save has scheduled. The screen counts them as events.
-    agenda: VecDeque<TimedCommand>,
-    /// The time of the last of them that was executed, and their number at that time.
-    scheduled: (VirtualTime, u32),
+    agenda: Agenda,
     /// All commands so far.
     given: Vec<TimedCommand>,
+    /// The number of commands that a claim such as `you crash` is not about.
+    skipped: usize,
     /// The leader of the highest term before any command so far.
     leader: Option<(Term, NodeId)>,
 }
@@ -104,11 +117,12 @@ impl<M: Inspect + Default> Rehearsal<M> {
             names: Names::default(),
             played: Played::key_value(),
             progress: Progress {
-                agenda: agenda.iter().cloned().collect(),
+                agenda: Agenda::new(agenda.iter().cloned()),
                 ..Progress::default()
             },
             records: Vec::new(),
             budget: EVENTS_MAX,
+            skips_messages: false,
         }
     }
 
@@ -116,6 +130,15 @@ impl<M: Inspect + Default> Rehearsal<M> {
     #[must_use]
     pub fn up_to(self, budget: u64) -> Self {
         Self { budget, ..self }
+    }
+
+    /// Checks a condition only after the events that can change it. That pays off in thousands of long runs.
+    #[must_use]
+    pub fn skipping_messages(self, skips_messages: bool) -> Self {
+        Self {
+            skips_messages,
+            ..self
+        }
     }
 
     /// Lets this state machine check typed proposals. It must be `M`, and the default is the key-value store.
@@ -197,21 +220,11 @@ impl<M: Inspect + Default> Rehearsal<M> {
 
     /// Executes a command now.
     pub(crate) fn give(&mut self, command: Command) -> Result<(), Mishap> {
-        self.progress.leader = latest_leader(&self.world.snapshot()).max(self.progress.leader);
-
-        self.world.go_on();
-        let timed = TimedCommand {
-            at: self.world.now(),
-            after: self.world.carried_out(),
-            command: command.clone(),
-        };
-        self.world.command(command).map_err(|error| match error {
+        self.go_on();
+        self.command(command).map_err(|error| match error {
             CommandError::NoLeader => Mishap::NoLeader,
             error => Mishap::Refused(self.shown_names().apply(&error.to_string())),
-        })?;
-        self.progress.given.push(timed);
-        self.collect_records();
-        Ok(())
+        })
     }
 
     /// Says why a server has refused the request that was just given, or returns `None` if none has.
@@ -225,19 +238,36 @@ impl<M: Inspect + Default> Rehearsal<M> {
         self.world.drain_records_into(&mut self.records);
     }
 
+    /// Lets claims such as `you crash` be about the commands from now on.
+    pub(crate) const fn begin_block(&mut self) {
+        self.progress.skipped = self.progress.given.len();
+    }
+
+    /// Returns a player for a line with `until` or `wait`.
+    pub fn player_for(&self, wait: &Wait) -> Player {
+        Player::waiting(wait, self.progress.leader, self.progress.skipped, self.now())
+    }
+
+    /// Returns a watch that knows the latest leader, even if a command has stopped it.
+    pub fn watch(&self, condition: Condition) -> Watch {
+        Watch::new(condition).led_by(self.progress.leader)
+    }
+
+    /// True if the last event can have changed a condition.
+    pub fn can_have_changed(&self, condition: &Condition) -> bool {
+        self.has_news() || condition.follows_messages()
+    }
+
     /// Lets time run.
     pub(crate) fn wait(&mut self, wait: &Wait) -> Result<(), Mishap> {
         if self.world.is_manual() && *wait != Wait::For(Duration::ZERO) {
             return Err(Mishap::Manual);
         }
 
+        let player = self.player_for(wait);
         match wait {
-            Wait::For(time) => self.run_into(self.world.now().after(*time), 0),
-            Wait::Events(count) => (0..*count).try_for_each(|_| self.step().map(drop)),
-            Wait::Until(goal) => {
-                let mut lookout = goal.lookout(&self.world.snapshot(), self.progress.leader);
-                self.run_to_goal(goal.condition(), self.world.now(), |now| lookout.is_met(now))
-            }
+            Wait::Until(condition) => self.reach(player, Some(condition)),
+            Wait::For(_) | Wait::Events(_) => self.play(player).map(drop),
         }
     }
 
@@ -247,44 +277,49 @@ impl<M: Inspect + Default> Rehearsal<M> {
         note: &LectureNote,
         commands: impl FnOnce(&mut Self) -> Result<(), E>,
     ) -> Result<Result<(), Mishap>, E> {
-        // The watch must see the leader before a command stops it.
-        let mut watch = note.until.clone().map(Watch::new);
-        if let Some(watch) = &mut watch {
-            watch.is_met(&self.world.snapshot(), &[]);
-        }
         let time = Duration::from_millis(note.for_ms.unwrap_or_default().into());
-        let earliest = self.world.now().after(time);
-
+        let player = Player::for_note(note.until.clone(), time, self);
         commands(self)?;
-        let is_met = |now: &Snapshot| watch.as_mut().is_none_or(|watch| watch.is_met(now, &[]));
-        Ok(self.run_to_goal(note.until.as_ref(), earliest, is_met))
+        Ok(self.reach(player, note.until.as_ref()))
     }
 
-    /// Runs up to the first event from the time `earliest` on at which a goal is met. `condition` is a part
-    /// of it.
-    fn run_to_goal(
+    /// Plays up to a goal with this condition, and says why if it is out of reach.
+    fn reach(&mut self, player: Player, condition: Option<&Condition>) -> Result<(), Mishap> {
+        let time = player.time();
+        if self.play(player)? == Stop::Goal {
+            return Ok(());
+        }
+        if self.world.is_manual() && Some(self.now()) < time {
+            return Err(Mishap::Manual);
+        }
+
+        let instead = instead_of(condition, &self.world.snapshot(), &self.shown_names());
+        Err(Mishap::Unmet { instead })
+    }
+
+    /// Plays within the budget of events.
+    pub fn play(&mut self, player: Player) -> Result<Stop, Mishap> {
+        self.play_while(player, |_, _| true)
+    }
+
+    /// Like [`Player::play_while`], within the budget of events.
+    pub fn play_while(
         &mut self,
-        condition: Option<&Condition>,
-        earliest: VirtualTime,
-        mut is_met: impl FnMut(&Snapshot) -> bool,
-    ) -> Result<(), Mishap> {
-        let earliest = earliest.max(condition.and_then(time_of).unwrap_or_default());
-        let latest = self.world.now().after(WAIT_MAX).max(earliest);
-
-        loop {
-            let is_early = self.world.now() < earliest;
-            if !is_early && is_met(&self.world.snapshot()) {
-                return Ok(());
+        mut player: Player,
+        mut goes_on: impl FnMut(&mut Self, Step<'_>) -> bool,
+    ) -> Result<Stop, Mishap> {
+        let mut is_exhausted = false;
+        let stop = player.play_while(self, |this, step| {
+            if step == Step::Event {
+                is_exhausted = this.budget == 0;
+                this.budget = this.budget.saturating_sub(1);
             }
-
-            if is_early && self.world.is_manual() {
-                return Err(Mishap::Manual);
-            } else if is_early && !self.is_due_by(earliest) {
-                self.run_into(earliest, 0)?;
-            } else if !self.is_due_by(latest) || !self.step()? {
-                let instead = facts::instead_of(condition, &self.world.snapshot(), &self.shown_names());
-                return Err(Mishap::Unmet { instead });
-            }
+            !is_exhausted && goes_on(this, step)
+        });
+        if is_exhausted {
+            Err(Mishap::TooLong)
+        } else {
+            Ok(stop)
         }
     }
 
@@ -295,62 +330,17 @@ impl<M: Inspect + Default> Rehearsal<M> {
 
     /// Executes all events before `time` and the first `events` at `time`, and moves time there.
     pub(crate) fn run_into(&mut self, time: VirtualTime, events: u32) -> Result<(), Mishap> {
-        while self.is_due_before(time, events) && self.step()? {}
-
-        self.world.go_on();
-        self.world.run_into(time, 0);
-        Ok(())
-    }
-
-    /// True if the next event is before `time`, or is one of the first `events` at `time`.
-    pub(crate) fn is_due_before(&self, time: VirtualTime, events: u32) -> bool {
-        let (now, done) = self.moment();
-        let done = if now == time { done } else { 0 };
-        self.next_at()
-            .is_some_and(|at| at < time || at == time && done < events)
-    }
-
-    fn is_due_by(&self, time: VirtualTime) -> bool {
-        self.next_at().is_some_and(|at| at <= time)
-    }
-
-    fn next_at(&self) -> Option<VirtualTime> {
-        let scheduled = self.next_scheduled().map(|next| next.at);
-        self.world.next_event_at().into_iter().chain(scheduled).min()
-    }
-
-    fn next_scheduled(&self) -> Option<&TimedCommand> {
-        let is_to_come = |next: &&TimedCommand| next.at <= self.world.now() || !self.world.is_manual();
-        self.progress.agenda.front().filter(is_to_come)
-    }
-
-    /// Executes the next event or scheduled command. Returns false if nothing is scheduled.
-    pub(crate) fn step(&mut self) -> Result<bool, Mishap> {
-        self.budget = self.budget.checked_sub(1).ok_or(Mishap::TooLong)?;
-        self.world.go_on();
-
-        let is_first = |next: &&TimedCommand| !Rewind::is_due_before(&self.world, next.at, next.after);
-        let Some(next) = self.next_scheduled().filter(is_first).cloned() else {
-            let has_stepped = self.world.step();
-            self.collect_records();
-            return Ok(has_stepped);
-        };
-
-        self.progress.agenda.pop_front();
-        self.world.run_into(next.at, next.after);
-        // As on the screen, a scheduled command that is no longer possible has no effect.
-        drop(self.give(next.command));
-
-        let (now, done) = self.moment();
-        self.progress.scheduled = (now, done - self.world.carried_out() + 1);
-        Ok(true)
+        self.play(Player::to(time, events)).map(drop)
     }
 
     /// Returns the time, and the number of events and scheduled commands that were executed at it.
     pub(crate) fn moment(&self) -> (VirtualTime, u32) {
-        let (at, count) = self.progress.scheduled;
-        let scheduled = if at == self.world.now() { count } else { 0 };
-        (self.world.now(), self.world.carried_out() + scheduled)
+        (self.now(), self.carried_out())
+    }
+
+    /// Returns the cluster. A change of it is not recorded.
+    pub const fn world_mut(&mut self) -> &mut World<M> {
+        &mut self.world
     }
 
     pub(crate) fn snapshot(&mut self) -> Snapshot {
@@ -395,5 +385,69 @@ impl<M: Inspect + Default> Rehearsal<M> {
         let returned = self.world.return_to(checkpoint);
         returned.expect("a world without programs and files can return to its checkpoint");
         self.progress = progress.clone();
+    }
+}
+
+impl<M: Inspect + Default> Simulation for Rehearsal<M> {
+    fn now(&self) -> VirtualTime {
+        self.world.now()
+    }
+
+    fn carried_out(&self) -> u32 {
+        self.progress.agenda.carried_out(&self.world)
+    }
+
+    fn next_event_at(&self) -> Option<VirtualTime> {
+        self.progress.agenda.next_event_at(&self.world)
+    }
+
+    fn step(&mut self) -> bool {
+        if let Some(scheduled) = self.progress.agenda.take_due(&mut self.world) {
+            // The commands before it may have made it impossible. `check` reports one that never works.
+            drop(self.command(scheduled.command));
+            return true;
+        }
+
+        let has_stepped = self.world.step();
+        self.collect_records();
+        has_stepped
+    }
+
+    fn move_to(&mut self, time: VirtualTime) {
+        Simulation::move_to(&mut self.world, time);
+    }
+
+    fn command(&mut self, command: Command) -> Result<(), CommandError> {
+        self.progress.leader = latest_leader(&self.world.snapshot()).max(self.progress.leader);
+
+        let timed = TimedCommand {
+            at: self.world.now(),
+            after: self.world.carried_out(),
+            command: command.clone(),
+        };
+        self.world.command(command)?;
+        self.progress.given.push(timed);
+        self.collect_records();
+        Ok(())
+    }
+
+    fn is_halted(&self) -> bool {
+        self.world.is_halted()
+    }
+
+    fn go_on(&mut self) {
+        self.world.go_on();
+    }
+
+    fn snapshot(&mut self) -> Snapshot {
+        self.world.snapshot()
+    }
+
+    fn commands(&self) -> &[TimedCommand] {
+        &self.progress.given
+    }
+
+    fn has_news(&self) -> bool {
+        !self.skips_messages || self.records.iter().any(news::can_change_a_fact)
     }
 }

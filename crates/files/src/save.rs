@@ -327,7 +327,14 @@ fn save_of(file: SaveFile, text: &str, name: &str, played: &Played) -> Result<Sa
         .check_name(file.machine.as_deref())
         .map_err(|error| refused(error.to_string()))?;
 
-    let written = typed::Written::of(&file);
+    let mut written = typed::Written::of(&file);
+    written
+        .name_servers()
+        .map_err(|(place, error)| SaveError::Scene {
+            name: name.to_owned(),
+            place: place_in(text, Some(Place::Element("notes", place))),
+            problem: error.to_string(),
+        })?;
     if played.is_own() && written.is_typed() {
         return Err(refused(
             "only raft-play itself reads typed commands in a save. Use a script".to_owned(),

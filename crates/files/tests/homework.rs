@@ -417,7 +417,7 @@ fn errors_say_where_and_what() {
         .join("\n"),
         @r"
     t.ron: line 1, column 12: the text ends here, but the `(` of line 1, column 1 is not closed; add `)`
-    t.ron: line 1, column 42: `fame` is not a condition. Examples: violation ElectionSafety, no leader for 2 s while 3 of 5 are up, S3 leads, entry x=4 committed, x is 4 at S3, S3 is down, you crash. Join them with and, or, not. `raft-play grade --words` lists all
+    t.ron: line 1, column 42: `fame` is not a condition. Examples: S2 leads, a new leader, S2 is down, S2 votes, logs match, entry x=1 committed, x is 1 at S2. Join them with and, or, not. `raft-play grade --words` lists all
     t.ron: line 1, column 51: a goal has one of reach, keep and end
     t.ron: line 1, column 75: a goal has one of reach, keep and end
     t.ron: line 3, column 10: a task needs at least one goal

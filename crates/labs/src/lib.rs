@@ -18,6 +18,7 @@ mod tools;
 
 use raft_consensus as consensus;
 use raft_consensus::types;
+use raft_play_files::__private::player;
 use raft_play_files::{digest, lesson, save};
 use raft_play_syntax as syntax;
 use raft_play_system as system;

@@ -27,6 +27,7 @@ use self::playback::NextTurn;
 use self::task::Solving;
 use crate::cluster::session::{Playable, Ticked};
 use crate::cluster::story::Step;
+use crate::lesson::Guide;
 use crate::state::opening::Opening;
 use crate::state::view::View;
 
@@ -177,12 +178,19 @@ impl Activity {
         }
     }
 
+    /// Returns the guide of the notes, if the user decides what happens in them.
+    pub(crate) fn guide(&mut self) -> Option<&mut Guide> {
+        match self {
+            Self::Free(free) => Some(&mut free.guide),
+            Self::Task(task) => Some(&mut task.guide),
+            Self::Lecture(_) | Self::Course(_) | Self::Quiz(_) | Self::Story(_) => None,
+        }
+    }
+
     /// Must be called whenever the cluster has changed.
     pub(crate) fn look(&mut self, snapshot: &crate::playground::Snapshot) {
-        match self {
-            Self::Free(free) => free.guide.look(snapshot),
-            Self::Task(task) => task.guide.look(snapshot),
-            Self::Lecture(_) | Self::Course(_) | Self::Quiz(_) | Self::Story(_) => {}
+        if let Some(guide) = self.guide() {
+            guide.look(snapshot);
         }
     }
 }

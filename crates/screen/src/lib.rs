@@ -39,7 +39,7 @@ use linearizability as linear;
 use raft_consensus as consensus;
 use raft_consensus::types;
 use raft_play_files::__private as teaching;
-use raft_play_files::__private::{language, lessons};
+use raft_play_files::__private::{language, lessons, player};
 #[cfg(feature = "terminal")]
 use raft_play_files::recording;
 use raft_play_files::{course, digest, homework, lecture, lesson, possible, quiz, save, without};

@@ -8,9 +8,11 @@ mod writing;
 use std::fs;
 use std::path::Path;
 
+use raft_consensus::Rule;
 use raft_play_files::__private::lessons::{INCLUDED_NAME, Lesson};
 use raft_play_files::__private::{all_stories, rule_of};
-use raft_play_files::save::Shelf;
+use raft_play_files::save::{Overwrite, SavedRun, Shelf};
+use raft_play_files::without::Story;
 use raft_play_screen::__private::lesson::{overflows, read_file};
 use raft_play_screen::app::{AppRequest, NextTurn};
 use raft_play_screen::state::opening::Opening;
@@ -291,6 +293,32 @@ fn a_scene_has_the_same_slides_in_a_lesson_and_in_a_lecture() {
             "{name}"
         );
     }
+}
+
+#[test]
+fn a_saved_counterexample_has_the_slides_of_its_rule_until_it_is_edited() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("vote.ron");
+    let save = |scene: &SavedRun| {
+        let shelf = Shelf::new(folder.path(), None);
+        shelf.write_run(&path, scene, Overwrite::Replace).unwrap();
+    };
+
+    let mut scene = Story::of(Rule::OneVotePerTerm).scene().unwrap();
+    save(&scene);
+    let of_rule = slides(
+        &mut presents(folder.path(), "```raft\nwithout one-vote-per-term\n```"),
+        false,
+    );
+    assert_eq!(slides(&mut presents_file(&path), false), of_rule);
+    assert_eq!(
+        slides(&mut presents(folder.path(), "```raft\nopen vote.ron\n```"), false),
+        of_rule
+    );
+
+    scene.save.then.pop();
+    save(&scene);
+    assert_eq!(seen(&presents_file(&path)).0, scene.save.notes[0].text);
 }
 
 #[test]

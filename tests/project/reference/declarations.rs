@@ -79,6 +79,7 @@ fn written(kind: &str) -> String {
             .replace("ConfigurationFile", "Members")
             .replace("LectureFile", "LectureNote")
             .replace("Orders", "[Command]")
+            .replace("WrittenCondition", "Condition")
             .replace("File", ""),
     }
 }

@@ -3,8 +3,8 @@
 use std::fmt;
 use std::time::Duration;
 
-use super::{Cluster, Goal};
-use crate::lesson::{Condition, Fact};
+use super::condition::Condition;
+use super::{Cluster, condition_with_names};
 use crate::save::scalar::brief;
 use crate::save::seconds;
 use crate::types::VirtualTime;
@@ -18,7 +18,7 @@ const TIME_MAX: Duration = Duration::from_secs(3600);
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Wait {
     /// Up to the event that makes this true.
-    Until(Goal),
+    Until(Condition),
     /// For this time. The events at its end are not executed yet.
     For(Duration),
     /// For this number of events. Only this can name every moment of a run.
@@ -31,9 +31,19 @@ impl Wait {
         if let Ok(wait) = Self::time(text) {
             return Err(format!("`{text}` is no condition. Write: {wait}"));
         }
-        Goal::parse(text, cluster)
+        Condition::typed(text, |word| cluster.node_called(word))
             .map(Self::Until)
             .map_err(|error| error.to_string())
+    }
+
+    /// Returns the line that a person would type, or `None` if own names would give it another meaning.
+    pub(crate) fn spelled(&self, cluster: &Cluster<'_>) -> Option<String> {
+        let Self::Until(condition) = self else {
+            return Some(self.to_string());
+        };
+        let text = condition_with_names(condition, &cluster.names.spelled());
+        let is_same = Self::until(&text, cluster).is_ok_and(|read| read == *self);
+        is_same.then(|| format!("until {text}"))
     }
 
     /// Parses the text after `wait`: `300ms`, `1.5s` or `3 events`.
@@ -74,14 +84,6 @@ impl fmt::Display for Wait {
             Self::Events(1) => formatter.write_str("wait 1 event"),
             Self::Events(count) => write!(formatter, "wait {count} events"),
         }
-    }
-}
-
-/// Returns the time of a condition that only waits for it. No event need happen at that time.
-pub fn time_of(condition: &Condition) -> Option<VirtualTime> {
-    match condition.facts().collect::<Vec<_>>()[..] {
-        [Fact::Time(time)] => Some(VirtualTime::default().after(*time)),
-        _ => None,
     }
 }
 

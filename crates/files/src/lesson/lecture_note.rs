@@ -2,9 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::condition::{Condition, Fact};
 use super::step::Step;
-use crate::language::{Order, Orders};
+use crate::language::condition::{Condition, Fact, WrittenCondition};
+use crate::language::{Naming, Order, Orders};
 use crate::playground::Command;
 
 /// Presentation of a note in a lecture: the text for the audience, points for the lecturer, and the
@@ -55,7 +55,7 @@ pub(super) struct LectureFile {
     commands: Orders,
     /// After the commands, time runs until this condition is met.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    until: Option<Condition>,
+    pub(super) until: Option<WrittenCondition>,
     /// After the commands, time runs for this number of virtual milliseconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     for_ms: Option<u32>,
@@ -73,7 +73,7 @@ impl LectureFile {
             say: self.say,
             again: self.again,
             commands: orders.iter().filter_map(Order::released).cloned().collect(),
-            until: self.until,
+            until: self.until.as_ref().and_then(WrittenCondition::usual),
             for_ms: self.for_ms,
             then: self.then,
         };
@@ -88,7 +88,7 @@ impl From<LectureNote> for LectureFile {
             say: note.say,
             again: note.again,
             commands: Orders(note.commands.into_iter().map(Order::from).collect()),
-            until: note.until,
+            until: note.until.map(WrittenCondition::Usual),
             for_ms: note.for_ms,
             then: note.then,
         }
@@ -96,13 +96,18 @@ impl From<LectureNote> for LectureFile {
 }
 
 impl TryFrom<LectureFile> for LectureNote {
-    type Error = &'static str;
+    type Error = String;
 
-    fn try_from(file: LectureFile) -> Result<Self, &'static str> {
+    fn try_from(file: LectureFile) -> Result<Self, String> {
+        if let Some(until) = &file.until {
+            until.named(Naming::usual()).map_err(|error| error.to_string())?;
+        }
+
         let (note, orders) = file.split();
-        (note.commands.len() == orders.len())
-            .then_some(note)
-            .ok_or(NEEDS_SCENE)
+        if note.commands.len() < orders.len() {
+            return Err(NEEDS_SCENE.to_owned());
+        }
+        Ok(note)
     }
 }
 

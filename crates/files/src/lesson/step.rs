@@ -4,10 +4,10 @@
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::command_kind::CommandKind;
-use super::condition::Condition;
 use super::lecture_note::{LectureFile, LectureNote, NEEDS_SCENE};
 use super::short_form::text_or_fields;
-use crate::language::Order;
+use crate::language::condition::{Condition, ConditionError, WrittenCondition};
+use crate::language::{Naming, Order};
 
 /// A step of guided notes. It can have an answer or wait for a condition, but not both.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -97,7 +97,7 @@ struct Named {
     answer: Option<String>,
     /// A condition for which the note waits.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    until: Option<Condition>,
+    until: Option<WrittenCondition>,
     /// How a lecture shows this note.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     lecture: Option<Box<LectureFile>>,
@@ -125,7 +125,7 @@ impl Serialize for Step {
         Named {
             text,
             answer,
-            until,
+            until: until.map(WrittenCondition::Usual),
             lecture: lecture.map(|note| Box::new(LectureFile::from(*note))),
             current,
             shows_commits,
@@ -136,7 +136,9 @@ impl Serialize for Step {
 
 impl<'de> Deserialize<'de> for Step {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let file = StepFile::deserialize(deserializer)?;
+        let mut file = StepFile::deserialize(deserializer)?;
+        file.name_servers(Naming::usual())
+            .map_err(serde::de::Error::custom)?;
         if file.is_typed() {
             return Err(serde::de::Error::custom(NEEDS_SCENE));
         }
@@ -152,9 +154,24 @@ pub(crate) struct StepFile {
     /// All commands of its lecture note.
     #[serde(skip)]
     pub(crate) orders: Vec<Order>,
+    /// Its `until`, and that of its lecture note. The step lacks one with own names until they are known.
+    #[serde(skip)]
+    conditions: [Option<WrittenCondition>; 2],
 }
 
 impl StepFile {
+    /// Gives the step its conditions, for servers with these names.
+    pub(crate) fn name_servers(&mut self, names: Naming<'_>) -> Result<(), ConditionError> {
+        let [on_screen, in_lecture] = &self.conditions;
+        if let Some(until) = on_screen {
+            self.step.until = Some(until.named(names)?);
+        }
+        if let (Some(until), Some(note)) = (in_lecture, &mut self.step.lecture) {
+            note.until = Some(until.named(names)?);
+        }
+        Ok(())
+    }
+
     pub(crate) fn is_typed(&self) -> bool {
         self.orders.iter().any(|order| order.released().is_none())
     }
@@ -162,8 +179,11 @@ impl StepFile {
 
 impl From<Step> for StepFile {
     fn from(step: Step) -> Self {
-        let orders = Vec::new();
-        Self { step, orders }
+        Self {
+            step,
+            orders: Vec::new(),
+            conditions: [None, None],
+        }
     }
 }
 
@@ -179,17 +199,21 @@ impl<'de> Deserialize<'de> for StepFile {
                     return Err("a note can have an answer or an `until`, not both");
                 }
 
+                let in_lecture = named.lecture.as_ref().and_then(|file| file.until.clone());
                 let (lecture, orders) = named.lecture.map(|file| file.split()).unzip();
                 let step = Step {
                     text: named.text,
                     answer: named.answer,
-                    until: named.until,
+                    until: named.until.as_ref().and_then(WrittenCondition::usual),
                     lecture: lecture.map(Box::new),
                     is_current: named.current,
                     shows_commits: named.shows_commits,
                 };
-                let orders = orders.unwrap_or_default();
-                Ok(Self { step, orders })
+                Ok(Self {
+                    step,
+                    orders: orders.unwrap_or_default(),
+                    conditions: [named.until, in_lecture],
+                })
             },
         )
     }

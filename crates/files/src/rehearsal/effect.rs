@@ -2,6 +2,7 @@
 
 use super::{Mishap, Rehearsal};
 use crate::lesson::CommandKind;
+use crate::player::{Player, Simulation};
 use crate::playground::{Command, Condition, NodeView, RoleView, Snapshot};
 use crate::types::{LogIndex, LogPosition, Term, VirtualTime};
 
@@ -105,7 +106,7 @@ impl Rehearsal {
         // Only the future tells which change is the last one. So look ahead, and then return.
         let mut seen = visible(&snapshot, self);
         let mut end = self.moment();
-        while let Some(next) = self.next_at().filter(|next| *next <= end.0.after(quiet)) {
+        while let Some(next) = self.next_event_at().filter(|next| *next <= end.0.after(quiet)) {
             if !awaits_elections && is_before_timeout(&snapshot, next) {
                 break;
             }
@@ -114,7 +115,7 @@ impl Rehearsal {
                 break;
             }
 
-            self.step()?;
+            self.play(Player::events(1))?;
             snapshot = self.world.snapshot();
             let now = visible(&snapshot, self);
             if now != seen {

@@ -1,6 +1,6 @@
 //! Tells an author the state of a cluster in a few words.
 
-use crate::lesson::{Condition, Fact, has_entry};
+use crate::language::condition::{Condition, Fact, has_entry};
 use crate::playground::{ClientAnswer, Condition as NodeCondition, NodeView, Record, Snapshot};
 use crate::playground::{RoleView, TraceEvent};
 use crate::save::board::Names;
@@ -46,7 +46,7 @@ pub(super) fn summary(snapshot: &Snapshot, names: &Names) -> String {
 }
 
 /// Describes the cluster, and the things that a condition is about.
-pub(super) fn instead_of(condition: Option<&Condition>, snapshot: &Snapshot, names: &Names) -> String {
+pub fn instead_of(condition: Option<&Condition>, snapshot: &Snapshot, names: &Names) -> String {
     let facts = condition.into_iter().flat_map(Condition::facts);
     let details = facts.filter_map(|fact| detail(fact, snapshot, names));
     let parts: Vec<String> = details.chain([summary(snapshot, names)]).collect();

@@ -6,8 +6,8 @@ use super::board::Names;
 use super::format::SaveFile;
 use super::scalar::neutralised;
 use super::{SaveError, from_ron};
-use crate::language::{OrderError, TimedOrder, command_in, locate_orders};
-use crate::lesson::{Step, StepFile};
+use crate::language::{Naming, OrderError, TimedOrder, command_in, locate_orders};
+use crate::lesson::{ConditionError, Step, StepFile};
 use crate::machine::KeyValue;
 use crate::playground::{HostKind, TimedCommand, World, WorldImage};
 use crate::rehearsal::Rehearsal;
@@ -40,6 +40,13 @@ impl Written {
             then,
             names: labels.unwrap_or_default().names,
         }
+    }
+
+    /// Reads the conditions that have own names. An error comes with the position of its note, from 0.
+    pub(super) fn name_servers(&mut self) -> Result<(), (usize, ConditionError)> {
+        let names = Naming::in_file(&self.names);
+        let mut notes = self.notes.iter_mut().enumerate();
+        notes.try_for_each(|(place, note)| note.name_servers(names).map_err(|error| (place, error)))
     }
 
     pub(super) fn is_typed(&self) -> bool {

@@ -17,10 +17,12 @@ use self::any::rule_of;
 use crate::consensus::__private::{AnyRule, Pitfall};
 use crate::consensus::Rule;
 use crate::included;
+use crate::language::Wait;
 pub use crate::language::rule_named;
-use crate::lesson::{Condition, Step, Watch};
-use crate::machine::KeyValue;
-use crate::playground::{Command, HostKind, MessageId, Moment, TimedCommand, World};
+use crate::lesson::{Condition, Step};
+use crate::player::Simulation as _;
+use crate::playground::{Command, MessageId, Moment, TimedCommand};
+use crate::rehearsal::Rehearsal;
 use crate::save::past::{Begun, PastBranch, Position};
 use crate::save::{self, Past, Save, SavedRun};
 use crate::types::{NodeId, VirtualTime};
@@ -31,8 +33,6 @@ const USUAL_MS: u64 = 30;
 const SETTLING: Duration = Duration::from_millis(200);
 /// Time between the end of a note and the next action, so that the screen can stop between them.
 const GAP: Duration = Duration::from_millis(1);
-/// Maximum time for which an action waits for its condition.
-const WAIT_MAX: Duration = Duration::from_secs(1);
 
 /// The harm at the end of a story.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -134,10 +134,10 @@ struct Action {
     saved: Option<String>,
 }
 
-/// A cluster, and the commands that it has got.
+/// Plays the actions of a story.
 struct Recorder {
-    world: World<KeyValue>,
-    commands: Vec<TimedCommand>,
+    rehearsal: Rehearsal,
+    /// The delayed message.
     held: Option<MessageId>,
 }
 
@@ -212,22 +212,22 @@ impl Story {
         let begin = start.image.now;
         let mut recorder = Recorder::new(&start)?;
         // The first two notes have no action.
-        let mut ends = vec![recorder.pass(GAP), recorder.pass(GAP)];
+        let mut ends = vec![recorder.pass(GAP)?, recorder.pass(GAP)?];
         let mut sound_until = begin;
         for action in &self.actions {
-            if recorder.world.violations().is_empty() {
-                sound_until = recorder.world.now();
+            if recorder.rehearsal.world_mut().violations().is_empty() {
+                sound_until = recorder.rehearsal.now();
             }
             recorder
                 .play(action)
                 .map_err(|error| format!("{}: {error}", action.text))?;
-            ends.push(recorder.world.now());
+            ends.push(recorder.rehearsal.now());
         }
 
         // The branch with the rule must not inherit a violation.
         let fork = ends[self.rescue().0].min(sound_until);
-        let end = recorder.pass(GAP);
-        ends.extend([end, recorder.pass(GAP)]);
+        let end = recorder.pass(GAP)?;
+        ends.extend([end, recorder.pass(GAP)?]);
         let note = |(text, end): (&String, &VirtualTime)| Step {
             until: format!("time {} ms", end.nanos() / 1_000_000).parse().ok(),
             ..Step::from(text)
@@ -235,7 +235,8 @@ impl Story {
         start.notes = self.notes().iter().zip(&ends).map(note).collect();
         let last = "`:compare b1` shows both runs side by side, from where they part. `:branch b1` opens the one with the rule.";
         start.notes.push(last.to_owned().into());
-        (start.title, start.then) = (Some(format!("Without {}", rule_of(self))), recorder.commands);
+        start.title = Some(format!("Without {}", rule_of(self)));
+        start.then = recorder.rehearsal.run_after(0).commands;
 
         let moment = |at, commands| Moment {
             at,
@@ -288,59 +289,50 @@ impl Story {
 
         let mut recorder = Recorder::new(&start)?;
         for command in self.setup.iter().chain(&breaking) {
-            recorder.pass(SETTLING);
+            recorder.pass(SETTLING)?;
             recorder.give(command.clone())?;
         }
         // The story begins between two heartbeats.
-        recorder.pass(SETTLING + Duration::from_millis(12));
-        start.image = recorder.world.image().map_err(|error| error.to_string())?;
+        recorder.pass(SETTLING + Duration::from_millis(12))?;
+        let image = recorder.rehearsal.world_mut().image();
+        start.image = image.map_err(|error| error.to_string())?;
         Ok(start)
     }
 }
 
 impl Recorder {
     fn new(start: &Save) -> Result<Self, String> {
-        let mut world =
-            World::restore(start.image.clone(), HostKind::Inline, None).map_err(|error| error.to_string())?;
-        world.keep_no_records();
+        let mut rehearsal = Rehearsal::of(start).map_err(|error| error.to_string())?;
+        rehearsal.world_mut().keep_no_records();
         Ok(Self {
-            world,
-            commands: Vec::new(),
+            rehearsal,
             held: None,
         })
     }
 
-    /// Lets time pass, also after violations. The events at its end are not executed yet.
-    fn pass(&mut self, time: Duration) -> VirtualTime {
-        let end = self.world.now().after(time);
-        while self.world.now() < end {
-            self.world.go_on();
-            self.world.run_into(end, 0);
-        }
-        end
+    /// Lets time pass, and returns its end. The events at that time are not executed yet.
+    fn pass(&mut self, time: Duration) -> Result<VirtualTime, String> {
+        self.wait(&Wait::For(time))?;
+        Ok(self.rehearsal.now())
+    }
+
+    fn wait(&mut self, wait: &Wait) -> Result<(), String> {
+        let waited = self.rehearsal.wait(wait);
+        waited.map_err(|mishap| format!("`{wait}`: {mishap}"))
     }
 
     fn give(&mut self, command: Command) -> Result<(), String> {
-        self.world.go_on();
-        self.world
-            .command(command.clone())
-            .map_err(|error| error.to_string())?;
-        self.commands.push(TimedCommand {
-            at: self.world.now(),
-            after: 0,
-            command,
-        });
-        Ok(())
+        self.rehearsal.give(command).map_err(|mishap| mishap.to_string())
     }
 
     fn play(&mut self, action: &Action) -> Result<(), String> {
-        self.pass(GAP);
+        self.pass(GAP)?;
         action
             .commands
             .iter()
             .try_for_each(|command| self.give(command.clone()))?;
         if let Some(link) = action.hold {
-            let messages = self.world.snapshot().messages;
+            let messages = self.rehearsal.snapshot().messages;
             let on_link = messages
                 .iter()
                 .filter(|message| (message.envelope.from, message.envelope.to) == link);
@@ -358,15 +350,18 @@ impl Recorder {
             self.give(Command::Deliver(id))?;
         }
         let Some(until) = action.until.clone() else {
-            self.pass(Duration::from_millis(action.for_ms.unwrap_or(USUAL_MS)));
-            return Ok(());
+            let time = Duration::from_millis(action.for_ms.unwrap_or(USUAL_MS));
+            return self.pass(time).map(drop);
         };
-        let (mut watch, limit) = (Watch::new(until), self.world.now().after(WAIT_MAX));
-        while !watch.is_met(&self.world.snapshot(), &[]) {
-            if self.pass(GAP) > limit {
-                return Err(format!("`{}` is never met", watch.condition()));
-            }
+
+        let before = self.rehearsal.moment();
+        self.wait(&Wait::Until(until))?;
+        if self.rehearsal.moment() == before {
+            return Ok(());
         }
-        Ok(())
+
+        // A note names its end in whole milliseconds.
+        let fraction = Duration::from_nanos(self.rehearsal.now().nanos() % 1_000_000);
+        self.pass(GAP.saturating_sub(fraction)).map(drop)
     }
 }

@@ -4,6 +4,7 @@ use super::stages::{Situation, stage_of};
 use crate::check::Property;
 use crate::lesson::{Condition, Watch};
 use crate::machine::KeyValue;
+use crate::player::{Player, Stop};
 use crate::playground::WorldError;
 use crate::playground::{
     Command, HostKind, ProgramSource, Settings, TimedCommand, World, WorldOptions, WrongStep,
@@ -162,20 +163,21 @@ impl Situation {
     ) -> Option<String> {
         for &(millis, fact) in self.facts {
             let at = VirtualTime::from_nanos(millis * 1_000_000);
-            while let Some(timed) = commands.get(*executed).filter(|timed| timed.at < at) {
-                world.run_into(timed.at, timed.after);
-                if world.violation().is_some() {
-                    break;
-                }
-                if let Err(error) = world.command(timed.command.clone())
-                    && is_staged
-                {
+            let due = commands[*executed..].iter().take_while(|timed| timed.at < at);
+            let mut player = Player::through(at)
+                .after(due.cloned())
+                .stopping_at_violations(true);
+
+            let planned = *executed + player.commands_left();
+            while let Stop::Refused(_, error) = player.play(world) {
+                if is_staged {
+                    *executed = planned - player.commands_left() - 1;
                     // For example, there is no leader.
                     return Some(format!("A step of this test is impossible: {error}"));
                 }
-                *executed += 1;
             }
-            world.run_until(at);
+            *executed = planned - player.commands_left();
+
             if let Some(violation) = world.violation() {
                 return Some(violation.detail.clone());
             }

@@ -3,12 +3,19 @@
 use super::context::Context;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
+use crate::language::time_of;
 use crate::lesson::{Guide, Step as Note};
+use crate::player::watches;
 use crate::state::view::{Notes, Pace};
 
 /// Shows the next note if the condition of the current one is met. `has_run` is true if time has passed
 /// since the last call.
 pub(super) fn follow<W: Playable>(guide: &mut Guide, cx: &mut Context<'_, W>, has_run: bool) {
+    // The guide has seen each event. A check between two of them would make a duration depend on the frames.
+    if has_run && watches(guide).is_some_and(|until| time_of(until).is_none()) {
+        return;
+    }
+
     let (snapshot, commands) = (cx.session.snapshot(), cx.session.commands());
     let notes = &mut cx.view.notes;
     if guide.follow(&notes.steps, notes.current, snapshot, commands) {

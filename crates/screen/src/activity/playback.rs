@@ -11,6 +11,7 @@ use serde::Serialize;
 use super::context::Context;
 use crate::cluster::session::{Playable, Ticked};
 use crate::cluster::story::Step;
+use crate::language::WAIT_MAX;
 use crate::lesson::LectureNote;
 use crate::lessons::{Part, Slide};
 use crate::state::view::{Notes, Pace, View};
@@ -18,9 +19,6 @@ use crate::store::lesson::change_view;
 use crate::store::open::Starts;
 use crate::store::open::lecture::open_part;
 use crate::types::VirtualTime;
-
-/// Maximum simulated time for which a note waits.
-const PLAY_MOST: Duration = Duration::from_secs(60);
 
 /// Scenes with their notes, and a position in them.
 #[derive(Clone, Debug)]
@@ -284,8 +282,7 @@ impl<S: Starts> Playback<S> {
         // A command itself can violate a guarantee. That is shown, and time goes on.
         self.show_violation(cx, self.played());
         cx.session.go_on();
-        let planned = self.slide().run.as_ref().map(|run| run.until);
-        self.until = Some(planned.unwrap_or(cx.session.snapshot().now).after(PLAY_MOST));
+        self.until = Some(cx.session.goal_limit());
         cx.view.pace = Pace::Running;
         Ok(())
     }
@@ -369,7 +366,7 @@ impl<S: Starts> Playback<S> {
             .map_or_else(String::new, ToString::to_string);
         self.end_note(cx);
         if !is_met {
-            let missed = format!("Did not happen within {} s: {until}.", PLAY_MOST.as_secs());
+            let missed = format!("Did not happen within {} s: {until}.", WAIT_MAX.as_secs());
             cx.complain(format!("{missed} PgDn goes on"));
             cx.reword_for_buttons(format!("{missed} “Next” goes on"));
         }
@@ -413,7 +410,7 @@ impl<S: Starts> Playback<S> {
         for slide in &before[before.iter().rposition(|slide| slide.note.again).unwrap_or(0)..] {
             // The user has already seen an error if a note can't be played.
             if perform(cx, slide).is_ok() {
-                cx.session.finish_goal(cx.session.snapshot().now.after(PLAY_MOST));
+                cx.session.finish_goal(cx.session.goal_limit());
             }
         }
         cx.session.forget_goal();

@@ -4,11 +4,11 @@ use std::time::Duration;
 
 use super::App;
 use crate::cluster::clock::Clock;
-use crate::cluster::session::{Playable, Ticked, Waited};
+use crate::cluster::session::{Playable, Session, Ticked, Waited};
 use crate::cluster::speed;
 use crate::cluster::speed::Speed;
 use crate::cluster::story::Step;
-use crate::language::{WAIT_MAX, Wait};
+use crate::language::Wait;
 use crate::playground::NodeView;
 use crate::state::servers::Servers;
 use crate::state::view::{Motion, Pace};
@@ -103,15 +103,12 @@ impl<W: Playable> App<W> {
         let wall = wall.min(TICK_MAX);
         let speed = self.speed_now();
         let notes = &self.view.notes;
-        let until = notes
-            .steps
-            .get(notes.current)
-            .and_then(|step| step.until.as_ref());
+        let until = notes.steps.get(notes.current).and_then(|step| step.until.clone());
         let ticked = match self.view.pace {
-            Pace::Running => self
-                .session
-                .tick_for_note(until, |session| session.tick(wall, speed)),
-            Pace::ToNextLine => self.session.tick_to_line(wall, speed),
+            Pace::Running => self.let_time_run(|session| {
+                session.tick_for_note(until.as_ref(), |session| session.tick(wall, speed))
+            }),
+            Pace::ToNextLine => self.let_time_run(|session| session.tick_to_line(wall, speed)),
             Pace::Paused => return,
         };
         self.follow_servers();
@@ -123,6 +120,22 @@ impl<W: Playable> App<W> {
             self.tell(END_OF_RECORDING);
         }
         self.read_disk();
+    }
+
+    /// Lets time run while the notes follow each event. Reports a scheduled command that is impossible.
+    fn let_time_run<T>(&mut self, run: impl FnOnce(&mut Session<W>) -> T) -> T {
+        // A lecture or a level expects refusals: with a rule, a step of its counterexample can be impossible.
+        let Some(guide) = self.activity.guide() else {
+            return run(&mut self.session);
+        };
+
+        // An earlier refusal comes from a jump in time, perhaps on another branch.
+        self.session.take_refusal();
+        let done = self.session.guided(guide, run);
+        if let Some(refusal) = self.session.take_refusal() {
+            self.complain(refusal);
+        }
+        done
     }
 
     /// Shows the latest problem outside of the run, such as one with the servers' files.
@@ -183,7 +196,8 @@ impl<W: Playable> App<W> {
 
         self.activity.interrupt();
         let before = self.session.extent();
-        let waited = self.session.wait(wait, self.view.last_leader);
+        let leader = self.view.last_leader;
+        let waited = self.let_time_run(|session| session.wait(wait, leader));
         self.pause();
         self.view.violation = self.session.violation();
 
@@ -191,7 +205,7 @@ impl<W: Playable> App<W> {
             Waited::Met if self.session.extent() == before => self.tell("This is true already"),
             Waited::Met | Waited::Violation => self.tell_of_branch(),
             Waited::Stopped => self.complain("This takes too long. Give the command again to go on"),
-            Waited::InVain => self.complain(format!("This does not happen within {} s", WAIT_MAX.as_secs())),
+            Waited::Unmet(mishap) => self.complain(mishap.to_string()),
         }
     }
 
@@ -237,7 +251,7 @@ impl<W: Playable> App<W> {
     /// If a search for the next line is running already, finishes it at once.
     pub(super) fn next_line(&mut self) {
         if self.view.pace == Pace::ToNextLine && self.session.is_searching() {
-            let ticked = self.session.finish_line();
+            let ticked = self.let_time_run(Session::finish_line);
             self.after(ticked);
         }
         if !self.next_known_line() {

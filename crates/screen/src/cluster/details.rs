@@ -21,6 +21,11 @@ pub trait Details {
         false
     }
 
+    /// Returns a sentence about a scheduled command that was refused since the last call.
+    fn take_refusal(&mut self) -> Option<String> {
+        None
+    }
+
     /// Returns the state machine.
     fn played(&self) -> &'static Played {
         Played::key_value()

@@ -3,6 +3,7 @@
 mod compare;
 mod goal;
 mod past;
+mod play;
 mod run;
 mod travel;
 mod wait;
@@ -16,7 +17,6 @@ use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use self::goal::Goal;
 use self::run::{Search, WorkLimit};
 use self::travel::Travels;
 use super::clock::Clock;
@@ -28,10 +28,12 @@ use super::progress::{Watcher, Work};
 use super::simulated::LostMessage;
 use super::story::Story;
 use crate::language::Disks;
+use crate::lesson::Guide;
 use crate::meaning::credit_to_script;
+use crate::player::{Player, Stop};
 use crate::playground::{
-    BranchId, ClientBar, ClientsView, Command, CommandError, DiskRecords, HostKind, Moment, PORTION, Rewind,
-    Snapshot, StoryLine, TimedCommand, Timeline,
+    BranchId, ClientBar, ClientsView, Command, CommandError, DiskRecords, Moment, PORTION, Rewind, Snapshot,
+    StoryLine, TimedCommand, Timeline,
 };
 use crate::possible;
 use crate::save::{Fingerprint, Past};
@@ -173,8 +175,12 @@ pub struct Session<W: Playable> {
     /// Limit of wall time for each tick. `None` for no limit.
     work_limit: Option<WorkLimit>,
     search: Option<Search>,
-    /// The condition at which time stops.
-    goal: Option<Goal>,
+    /// The commands that are planned, and the point at which time stops.
+    goal: Option<Player>,
+    /// See [`guided`](Self::guided).
+    guide: Option<Guide>,
+    /// True if an event has met the condition of that guide's note.
+    is_note_over: bool,
     /// Story lines that are not written to the journal yet. `None` if no journal is kept.
     journal: Option<Vec<StoryLine>>,
     /// Reports the progress of long work and can stop it.
@@ -237,6 +243,8 @@ impl<W: Playable> Session<W> {
             work_limit: None,
             search: None,
             goal: None,
+            guide: None,
+            is_note_over: false,
             journal: None,
             watcher: Watcher::default(),
             is_stopped: false,
@@ -576,14 +584,11 @@ impl<W: Playable> Session<W> {
         events: u32,
     ) -> Result<(), String> {
         let until = until.max(self.world.now());
-        // Servers on their own threads spend most of the time waiting for each other, which is
-        // slower.
-        let host = self.world.host();
-        self.world.run_on(HostKind::Inline);
-        let replayed = self.work("repeating the run", until, |session| {
-            session.replay_all(commands, until, events)
+        let replayed = self.at_once(|session| {
+            session.work("repeating the run", until, |session| {
+                session.replay_all(commands, until, events)
+            })
         });
-        self.world.run_on(host);
         self.harvest();
         self.look();
         replayed
@@ -632,21 +637,18 @@ impl<W: Playable> Session<W> {
 
     /// Executes up to [`PORTION`] events, also after violations. Returns true if the moment is reached.
     fn replay_portion(&mut self, at: VirtualTime, after: u32) -> bool {
-        let is_reached = (0..PORTION).any(|_| {
-            if !self.world.is_due_before(at, after) {
-                return true;
-            }
-            self.world.go_on();
-            !self.timeline.step(&mut self.world)
+        let mut left = PORTION;
+        let stop = self.play(&mut Player::to(at, after), |_| {
+            left -= 1;
+            left > 0
         });
-        if is_reached {
-            if self.world.now() < at {
-                self.world.go_on();
-            }
-            self.timeline.run_into(&mut self.world, at, after);
-        }
         self.harvest();
-        is_reached
+        stop != Stop::Interrupted
+    }
+
+    /// Returns a sentence about a scheduled command that the cluster has refused since the last call.
+    pub(crate) fn take_refusal(&mut self) -> Option<String> {
+        details(&mut self.world)?.take_refusal()
     }
 
     /// Returns the servers whose disks have their own settings.

@@ -1,6 +1,6 @@
 //! A simulated cluster with its story. The user interface works on this type.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use super::details::Details;
@@ -12,9 +12,10 @@ use crate::check::Property;
 use crate::language::Disks;
 use crate::machine::Inspect;
 use crate::meaning::{
-    Played, begin_world, credit_to_script, diagram_of, earlier_and_latest_violations, own_disks, played_in,
-    request_ids, restore_world, tell_with_meanings, with_names,
+    Played, begin_world, credit_to_script, diagram_of, earlier_and_latest_violations, error_with_names,
+    own_disks, played_in, request_ids, restore_world, tell_with_meanings, with_names,
 };
+use crate::player::Agenda;
 use crate::playground::{
     Calls, Checkpoint, ClientBar, ClientsView, Command, CommandError, DiskRecords, HostKind, ImageError,
     Loss, MessageId, Narrator, Record, Rewind, Settings, Snapshot, Spacetime, StoryLine, TimedCommand,
@@ -49,13 +50,12 @@ pub struct NarratedWorld<M> {
     /// Why the client history is not recorded, or `None` if it is.
     unkept: Option<String>,
     narrator: Narrator,
-    /// Scheduled commands from a save, in order of time.
-    agenda: VecDeque<TimedCommand>,
+    /// Scheduled commands from a save.
+    agenda: Agenda,
     /// Those of them that repeat commands of the user.
     users: Vec<TimedCommand>,
-    /// The time of the last executed command from `agenda`, and the number of such commands at that
-    /// time.
-    deeds: (VirtualTime, u32),
+    /// See [`Details::take_refusal`].
+    refusal: Option<String>,
     /// Lines of the story that were not returned yet.
     lines: Vec<Told>,
     /// The number of all lines so far.
@@ -97,8 +97,7 @@ impl<M: Inspect + Default> Folder<M> {
 pub struct NarratedCheckpoint {
     world: Checkpoint,
     narrator: Narrator,
-    agenda: VecDeque<TimedCommand>,
-    deeds: (VirtualTime, u32),
+    agenda: Agenda,
     told: u64,
     lost: Vec<LostMessage>,
 }
@@ -111,9 +110,9 @@ impl<M: Inspect + Default> NarratedWorld<M> {
             unkept,
             narrator: raft_simulator::__private::narrator_for(&world, narrator),
             world,
-            agenda: VecDeque::new(),
+            agenda: Agenda::default(),
             users: Vec::new(),
-            deeds: (VirtualTime::default(), 0),
+            refusal: None,
             lines: Vec::new(),
             told: 0,
             lost: Vec::new(),
@@ -197,7 +196,7 @@ impl<M: Inspect + Default> NarratedWorld<M> {
     /// Schedules commands, for example those from a save.
     #[must_use]
     pub fn followed_by(mut self, then: Vec<TimedCommand>) -> Self {
-        self.agenda = then.into();
+        self.agenda = Agenda::new(then);
         self
     }
 
@@ -205,58 +204,32 @@ impl<M: Inspect + Default> NarratedWorld<M> {
     #[must_use]
     pub(crate) fn repeating(mut self, commands: &[TimedCommand]) -> Self {
         self.users = commands.to_vec();
-        self.agenda.extend(commands.iter().cloned());
-        // The sort is stable, so commands of the same moment keep their order.
-        self.agenda
-            .make_contiguous()
-            .sort_by_key(|timed| (timed.at, timed.after));
+        self.agenda.add(commands);
         self
     }
 
     /// Returns the scheduled commands, in order of time.
     pub fn agenda(&self) -> impl Iterator<Item = &TimedCommand> {
-        self.agenda.iter()
+        self.agenda.commands()
     }
 
-    /// Returns the next scheduled command. In manual mode time doesn't advance, so only commands
-    /// for the current time count.
-    fn next_deed(&self) -> Option<&TimedCommand> {
-        let is_to_come = |next: &&TimedCommand| next.at <= self.world.now() || !self.world.is_manual();
-        self.agenda.front().filter(is_to_come)
-    }
-
-    /// Executes the next scheduled command, unless an event comes first. Ignores errors, because
-    /// the user may have changed the cluster so that the command is no longer valid.
-    fn do_next(&mut self) -> bool {
-        let is_next = |next: &TimedCommand| match self.world.next_event_at() {
-            Some(at) if at < next.at => false,
-            Some(at) if at == next.at => {
-                let carried_out = if self.world.now() == at {
-                    self.world.carried_out()
-                } else {
-                    0
-                };
-                carried_out >= next.after
-            }
-            Some(_) | None => true,
+    /// Executes the next scheduled command. Returns false if an event comes first.
+    fn give_scheduled(&mut self) -> bool {
+        let Some(next) = self.agenda.take_due(&mut self.world) else {
+            return false;
         };
-        if self.world.violation().is_some() {
-            return false;
-        }
-        if !self.next_deed().is_some_and(is_next) {
-            return false;
-        }
-        let next = self.agenda.pop_front().expect("it was there just now");
-        self.world.run_into(next.at, next.after);
         self.tell();
 
         let is_scripted = !self.users.contains(&next);
-        drop(self.world.command(next.command));
+        // The user may have changed the cluster, so the scene goes on without this command.
+        if let Err(error) = self.world.command(next.command) {
+            let reason = error_with_names(&error, &self.names());
+            self.refusal = Some(format!(
+                "The scene's command at {} s has no effect: {reason}",
+                next.at
+            ));
+        }
         self.tell_as(is_scripted);
-
-        let (at, before) = self.deeds;
-        let now = self.world.now();
-        self.deeds = (now, if at == now { before + 1 } else { 1 });
         true
     }
 
@@ -327,13 +300,11 @@ impl<M: Inspect + Default> Rewind for NarratedWorld<M> {
 
     /// Scheduled commands are counted like events.
     fn carried_out(&self) -> u32 {
-        let (at, deeds) = self.deeds;
-        self.world.carried_out() + if at == self.world.now() { deeds } else { 0 }
+        self.agenda.carried_out(&self.world)
     }
 
     fn next_event_at(&self) -> Option<VirtualTime> {
-        let first = self.next_deed().map(|first| first.at);
-        self.world.next_event_at().into_iter().chain(first).min()
+        self.agenda.next_event_at(&self.world)
     }
 
     fn is_halted(&self) -> bool {
@@ -354,22 +325,14 @@ impl<M: Inspect + Default> Rewind for NarratedWorld<M> {
     }
 
     fn step(&mut self) -> bool {
-        self.do_next() || self.world.step()
+        self.give_scheduled() || self.world.step()
     }
 
     fn run_until(&mut self, until: VirtualTime) {
-        while self.next_deed().is_some_and(|first| first.at <= until) {
-            if !self.do_next() && !self.world.step() {
-                return;
-            }
-        }
-        self.world.run_until(until);
+        self.run_into(until, u32::MAX);
     }
 
     fn run_into(&mut self, time: VirtualTime, events: u32) {
-        if self.agenda.is_empty() && self.deeds.0 != time {
-            return self.world.run_into(time, events);
-        }
         while self.is_due_before(time, events) {
             if !self.step() {
                 return;
@@ -395,7 +358,6 @@ impl<M: Inspect + Default> Rewind for NarratedWorld<M> {
             world: self.world.checkpoint().ok()?,
             narrator: self.narrator.clone(),
             agenda: self.agenda.clone(),
-            deeds: self.deeds,
             told: self.told,
             lost: self.lost.clone(),
         })
@@ -420,7 +382,6 @@ impl<M: Inspect + Default> Rewind for NarratedWorld<M> {
         }
         self.narrator = checkpoint.narrator.clone();
         self.agenda.clone_from(&checkpoint.agenda);
-        self.deeds = checkpoint.deeds;
         self.told = checkpoint.told;
         self.lost.clone_from(&checkpoint.lost);
         self.lines.clear();
@@ -451,6 +412,10 @@ impl<M: Inspect + Default> Details for NarratedWorld<M> {
         // A student's program that fails to answer has nothing to do with the rule.
         let is_of_program = latest.iter().any(|own| own.property == Property::ProgramAnswers);
         !is_of_program && harm::first(earlier, latest).is_none()
+    }
+
+    fn take_refusal(&mut self) -> Option<String> {
+        self.refusal.take()
     }
 
     fn played(&self) -> &'static Played {
@@ -548,7 +513,7 @@ impl<M: Inspect + Default> Playable for NarratedWorld<M> {
         self.world.happened() > 0
             && M::machine_name().is_none()
             && self.world.trace_hash() == other.world.trace_hash()
-            && (self.world.image().ok() != other.world.image().ok() || self.agenda != other.agenda)
+            && (self.world.image().ok() != other.world.image().ok() || self.agenda().ne(other.agenda()))
     }
 
     fn sync_files(&mut self) {

@@ -5,7 +5,7 @@ use ratatui::layout::Rect;
 
 use super::text::{Pen, fill, fit, longest, width, wrap, wrap_rows};
 use crate::draw::theme::{Theme, glyph};
-use crate::lesson::Fact;
+use crate::language::{condition_with_names, time_of};
 use crate::meaning::Names;
 use crate::state::view::{Notes, Scene};
 use crate::story::text_of;
@@ -193,18 +193,10 @@ fn awaited(notes: &Notes, names: &Names) -> Option<String> {
     match &step.until {
         _ if step.asks() => Some("PgDn answer".to_owned()),
         Some(_) if step.is_question() => Some("waits for the answer".to_owned()),
-        Some(until) if until.facts().all(|fact| matches!(fact, Fact::Time(_))) => {
-            Some("Space plays this".to_owned())
-        }
-        Some(until) if until.facts().any(quotes_author) => Some(format!("waits for: {until}")),
-        Some(until) => Some(names.apply(&format!("waits for: {until}"))),
+        Some(until) if time_of(until).is_some() => Some("Space plays this".to_owned()),
+        Some(until) => Some(format!("waits for: {}", condition_with_names(until, names))),
         None => None,
     }
-}
-
-/// True if the text of a fact contains a command or a value, which must stay as its author wrote it.
-fn quotes_author(fact: &Fact) -> bool {
-    matches!(fact, Fact::Entry(..) | Fact::Value { .. })
 }
 
 fn short_hint(notes: &Notes, names: &Names, has_next_scene: bool) -> String {

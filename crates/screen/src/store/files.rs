@@ -28,7 +28,7 @@ use crate::state::action::Size;
 use crate::state::assignment::Assignment;
 use crate::state::overlay::TaskProgress;
 use crate::state::view::{OpenRow, Scene};
-use crate::teaching::{Labels, labelled};
+use crate::teaching::{AnyRule, Labels, labelled};
 use crate::types::VirtualTime;
 
 /// All files of a screen that shows clusters of the type `W`.
@@ -124,6 +124,11 @@ pub(crate) trait Saves<W> {
     /// Rehearses the text of a lesson's file. By default, it can open only included scenes.
     fn read_lesson(&self, _name: &str, text: &str) -> Lesson {
         super::lesson::read_shared(text)
+    }
+
+    /// Returns the rule if the save with this name was written by `without --save`.
+    fn story_in(&self, _name: &str) -> Option<AnyRule> {
+        None
     }
 
     /// Reports the progress of long work to this watcher, which can stop the work.

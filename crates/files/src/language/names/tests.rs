@@ -100,12 +100,11 @@ fn errors_use_the_names() {
 #[test]
 fn a_condition_has_names_only_where_it_has_servers() {
     let watched = |names: Names, text: &str| {
-        let wait = cluster(names).with_cluster(|cluster| Wait::until(text, cluster));
-        let Ok(Wait::Until(goal)) = wait else {
-            panic!("{text}: {wait:?}")
-        };
-        assert_eq!(goal.to_string(), text);
-        (goal.condition().cloned(), goal.decider())
+        cluster(names).with_cluster(|cluster| {
+            let wait = Wait::until(text, cluster).expect(text);
+            assert!(wait.spelled(cluster).is_some(), "{text}");
+            wait
+        })
     };
 
     for (own, text, meaning) in [

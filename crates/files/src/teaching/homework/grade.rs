@@ -4,6 +4,7 @@ use super::plain_name;
 use super::task::{Aim, Task};
 use crate::lesson::Watch;
 use crate::machine::KeyValue;
+use crate::player::{Player, Step, Stop};
 use crate::playground::{Command, HostKind, ImageError, TimedCommand, World};
 use crate::save::Fingerprint;
 use crate::save::scalar::neutralised;
@@ -117,13 +118,12 @@ pub fn grade_while(
     script: &Script,
     goes_on: &mut dyn FnMut(VirtualTime) -> bool,
 ) -> Result<Grade, ImageError> {
-    let world = World::<KeyValue>::restore(task.start.image.clone(), HostKind::Inline, None)?;
+    let mut world = World::<KeyValue>::restore(task.start.image.clone(), HostKind::Inline, None)?;
     let start = world.now();
     let latest = start.after(task.time);
     let end = script.until.map_or(latest, |until| until.clamp(start, latest));
     let mut play = Play {
         task,
-        world,
         watches: task
             .goals
             .iter()
@@ -135,10 +135,12 @@ pub fn grade_while(
         goes_on,
         is_over: false,
     };
-    play.look();
-    play.execute(&script.commands, start, end);
-    play.run_into(end, script.after.unwrap_or(u32::MAX));
-    let reached = Fingerprint::of(&play.world.snapshot());
+
+    play.look(&mut world);
+    play.execute(&mut world, &script.commands, start, end);
+    play.follow(&mut world, Player::to(end, script.after.unwrap_or(u32::MAX)));
+    let reached = Fingerprint::of(&world.snapshot());
+
     // If the task has forbidden a part of the run, that explains any difference.
     let is_whole = !play.is_over
         && script.until.is_none_or(|until| until == end)
@@ -148,9 +150,10 @@ pub fn grade_while(
             .iter()
             .all(|timed| task.permits(&timed.command).is_ok());
     let unrepeatable = difference(task, script, reached).filter(|_| is_whole);
-    play.run_into(end, u32::MAX);
-    play.look();
-    Ok(play.judge(script, end, unrepeatable))
+
+    play.follow(&mut world, Player::through(end));
+    play.look(&mut world);
+    Ok(play.judge(script, end, unrepeatable, world.trace_hash()))
 }
 
 /// Says why a run that has reached this state may differ from the recorded one.
@@ -252,7 +255,6 @@ impl GoalProgress {
 /// State of a running script.
 struct Play<'a> {
     task: &'a Task,
-    world: World<KeyValue>,
     watches: Vec<GoalProgress>,
     done: Vec<TimedCommand>,
     faults: Vec<String>,
@@ -266,7 +268,13 @@ struct Play<'a> {
 const EVENTS_AT_ONCE: usize = 100;
 
 impl Play<'_> {
-    fn execute(&mut self, commands: &[TimedCommand], start: VirtualTime, end: VirtualTime) {
+    fn execute(
+        &mut self,
+        world: &mut World<KeyValue>,
+        commands: &[TimedCommand],
+        start: VirtualTime,
+        end: VirtualTime,
+    ) {
         for timed in commands.iter().take(self.task.most) {
             if self.is_over {
                 return;
@@ -279,65 +287,52 @@ impl Play<'_> {
             } else {
                 self.task.permits(&timed.command).err()
             };
-            let problem = problem.or_else(|| {
-                self.run_into(at, timed.after);
-                if self.is_over {
-                    return Some("the run was stopped before".to_owned());
-                }
-                let done = self.world.command(timed.command.clone());
-                done.err().map(|error| error.to_string())
+            let problem = problem.or_else(|| match self.follow(world, Player::giving([timed.clone()])) {
+                Stop::Refused(_, error) => Some(error.to_string()),
+                Stop::Interrupted => Some("the run was stopped before".to_owned()),
+                Stop::Goal | Stop::Limit | Stop::Violation => None,
             });
             if let Some(problem) = problem {
                 let fault = format!("the command at {at} was ignored: {problem}");
                 self.faults.push(fault);
-            } else {
-                self.done.push(timed.clone());
-                self.look();
             }
         }
     }
 
-    /// Runs to a moment event by event. Continues after violations.
-    fn run_into(&mut self, time: VirtualTime, events: u32) {
-        while !self.is_over && self.is_before(time, events) {
-            self.events += 1;
-            let now = self.world.now();
-            if self.events == EVENTS_MOST {
-                self.give_up(&format!("more than {EVENTS_MOST} events"));
-            } else if self.events.is_multiple_of(EVENTS_AT_ONCE) && !(self.goes_on)(now) {
-                self.give_up("it took too long");
-            }
-            if self.is_over {
-                return;
-            }
-            self.world.go_on();
-            self.world.step();
-            self.look();
+    /// Plays on, and checks the goals after each step.
+    fn follow(&mut self, world: &mut World<KeyValue>, mut player: Player) -> Stop {
+        if self.is_over {
+            return Stop::Interrupted;
         }
-        if !self.is_over {
-            self.world.go_on();
-            self.world.run_into(time, events);
-        }
+
+        player.play_while(world, |world, step| {
+            match step {
+                Step::Command(timed) => self.done.push(timed.clone()),
+                Step::Event => self.count_event(world.now()),
+            }
+            self.look(world);
+            !self.is_over
+        })
     }
 
-    fn give_up(&mut self, why: &str) {
+    /// Gives up if the next event would be too many.
+    fn count_event(&mut self, now: VirtualTime) {
+        self.events += 1;
+        let next = self.events + 1;
+        let why = if next == EVENTS_MOST {
+            format!("more than {EVENTS_MOST} events")
+        } else if next.is_multiple_of(EVENTS_AT_ONCE) && !(self.goes_on)(now) {
+            "it took too long".to_owned()
+        } else {
+            return;
+        };
         self.is_over = true;
-        let now = self.world.now();
         self.faults.push(format!("stopped at {now} s: {why}"));
     }
 
-    fn is_before(&self, time: VirtualTime, events: u32) -> bool {
-        match self.world.next_event_at() {
-            Some(at) if at == time && self.world.now() == time => self.world.carried_out() < events,
-            Some(at) if at == time => events > 0,
-            Some(at) => at < time,
-            None => false,
-        }
-    }
-
-    fn look(&mut self) {
-        self.world.drain_records();
-        let snapshot = self.world.snapshot();
+    fn look(&mut self, world: &mut World<KeyValue>) {
+        world.drain_records();
+        let snapshot = world.snapshot();
         for seen in &mut self.watches {
             seen.holds = seen.watch.is_met(&snapshot, &self.done);
             let first = if seen.holds {
@@ -349,7 +344,13 @@ impl Play<'_> {
         }
     }
 
-    fn judge(self, script: &Script, end: VirtualTime, unrepeatable: Option<String>) -> Grade {
+    fn judge(
+        self,
+        script: &Script,
+        end: VirtualTime,
+        unrepeatable: Option<String>,
+        trace_hash: u128,
+    ) -> Grade {
         let goals = self.task.goals.iter().zip(&self.watches);
         let goals = goals.map(|(goal, seen)| {
             let (is_met, at) = match goal.aim {
@@ -373,7 +374,7 @@ impl Play<'_> {
             unrepeatable,
             commands: self.done.len(),
             end,
-            trace_hash: self.world.trace_hash(),
+            trace_hash,
         }
     }
 }

@@ -2,12 +2,16 @@
 
 use std::fmt::Write as _;
 
-use crate::language::{SIGNS, Verb, verbs};
+use crate::language::{Verb, verbs};
 use crate::lesson::CommandKind;
 
 /// An example of each condition, and when it is met.
 pub const CONDITIONS: &[(&str, &str)] = &[
     ("a leader", "at least one server leads"),
+    (
+        "a new leader",
+        "a server leads a later term than when the waiting began",
+    ),
     ("no leader", "no server leads"),
     ("2 leaders", "exactly two servers lead"),
     ("no leader for 2 s", "during the whole time; also in ms"),
@@ -18,20 +22,41 @@ pub const CONDITIONS: &[(&str, &str)] = &[
     ("S3 leads", "S3 is a leader"),
     ("S3 leads term 4", "S3 is the leader of term 4"),
     ("a leader before term 4", "a server leads an earlier term"),
+    ("a candidate", "a server campaigns, and has sent its requests"),
     (
         "2 candidates",
         "at least two running servers are candidates in one term",
     ),
+    ("S2 is a follower", "also a candidate, the leader"),
+    ("S1 has 2 votes", "or more, with its own"),
+    ("S2 votes", "S2 grants its next vote; also: S2 votes for S1"),
+    ("S2 refuses", "S2 refuses its next vote or entries"),
+    ("S2 accepts", "S2 accepts its next entries or heartbeat"),
+    ("S1 sends to S2", "a message is on its way"),
     ("term 4", "some server has reached term 4"),
-    ("time 250 ms", "the clock of the simulation has reached this time"),
     ("term 4 at S3", "S3 has reached term 4"),
+    ("time 250 ms", "the clock of the simulation has reached this time"),
     (
         "entry x=4 committed",
         "a running server knows that this entry is committed",
     ),
     ("entry x=4 at S3", "the entry is in S3's log"),
+    (
+        "entry x=1 everywhere",
+        "the entry is in the log of each running server",
+    ),
     ("entry x=4 nowhere", "the entry is in no log"),
+    (
+        "index 3 committed",
+        "a running server knows that; also: entry 3 committed",
+    ),
+    (
+        "index 3 at S2",
+        "S2 has stored the leader's entry; also: entry 3 at S2",
+    ),
     ("commit 3 at S2", "the commit index of S2 is at least 3"),
+    ("logs match", "all running servers have the same log"),
+    ("S2 matches S1", "both have the same log; also: S2 catches up"),
     ("x is 4 at S3", "the state machine of S3 contains this value"),
     ("all are up", "every server runs"),
     ("S3 is up", "S3 runs; also down, frozen"),
@@ -46,7 +71,10 @@ pub const CONDITIONS: &[(&str, &str)] = &[
     ),
     ("violation LeaderCompleteness", "this guarantee was violated"),
     ("no violation", "no guarantee was violated"),
-    ("you crash", "the user did this since the step or the task began"),
+    (
+        "you crash",
+        "this was done since the note, the block or the task began",
+    ),
 ];
 
 /// How conditions are combined.
@@ -206,7 +234,7 @@ pub const COMMANDS: &[(&str, &str)] = &[
 /// Returns all conditions and commands as text. Commands are grouped by the word that permits them.
 pub fn words() -> String {
     let width = |rows: &[(&str, &str)]| rows.iter().map(|(example, _)| example.len()).max().unwrap_or(0);
-    let mut text = "Conditions, for `until` in notes and for the goals of tasks:\n\n".to_owned();
+    let mut text = "Conditions, for `until` and for the goals of tasks:\n\n".to_owned();
     let wide = width(CONDITIONS);
     for (example, meaning) in CONDITIONS {
         let _ = writeln!(text, "  {example:<wide$}  {meaning}");
@@ -214,11 +242,6 @@ pub fn words() -> String {
     text += "\nCombined:\n\n";
     let wide = width(COMBINED);
     for (example, meaning) in COMBINED {
-        let _ = writeln!(text, "  {example:<wide$}  {meaning}");
-    }
-    text += "\nOnly after `until`, in a lesson or on the screen:\n\n";
-    let wide = width(SIGNS);
-    for (example, meaning) in SIGNS {
         let _ = writeln!(text, "  {example:<wide$}  {meaning}");
     }
     text += "\nCommands, for lessons and for `do` in other files. Each heading is a word for `permit` in tasks, and for\n\
@@ -259,9 +282,6 @@ mod tests {
         for (example, _) in CONDITIONS.iter().chain(COMBINED) {
             let condition: Condition = example.parse().unwrap_or_else(|error| panic!("{error}"));
             assert_eq!(condition.to_string(), *example);
-        }
-        for (example, _) in SIGNS {
-            assert!(example.parse::<crate::language::Goal>().is_ok(), "{example}");
         }
         for (example, _) in COMMANDS {
             assert!(kind_of(example).is_some(), "{example}");

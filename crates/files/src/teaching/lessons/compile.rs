@@ -255,7 +255,16 @@ impl<'a> Compiler<'a> {
             self.open_slide(line);
         }
 
-        let Played { beginning, run, tale } = self.rehearse(lines, is_unseen);
+        let Played {
+            mut beginning,
+            run,
+            mut tale,
+        } = self.rehearse(lines, is_unseen);
+        if let Some(rule) = self.saved_story(&tale).filter(|_| ends_part) {
+            self.stage.is_story = true;
+            (beginning, tale) = (Some(self.stage.beginning()), Tale::Story(rule));
+        }
+
         if is_unseen {
             self.part.beginning = Some(self.stage.beginning());
         } else {

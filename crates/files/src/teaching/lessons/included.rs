@@ -8,7 +8,7 @@ use crate::course::CourseStep;
 use crate::lecture::notes_of;
 use crate::lesson::{LectureNote, Step};
 use crate::without::Harm;
-use crate::without::any::story_of;
+use crate::without::any::{story_in, story_of};
 use crate::without::steps::story_as_course;
 
 /// Returns the cluster of a story. Its actions are scheduled commands.
@@ -29,6 +29,15 @@ impl Compiler<'_> {
         if let Err(problem) = told {
             self.refuse(line, problem);
         }
+    }
+
+    /// Returns the rule if the scene that has just begun was written by `without --save`.
+    pub(super) fn saved_story(&self, tale: &Tale) -> Option<AnyRule> {
+        let recipe = &self.stage.recipe;
+        let (Tale::Scene(_), Origin::File(..)) = (tale, &recipe.origin) else {
+            return None;
+        };
+        story_in(&recipe.cluster().ok()?.save)
     }
 
     fn tell_scene(&mut self, steps: &[Step], line: usize) -> Result<(), String> {

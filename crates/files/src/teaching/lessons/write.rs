@@ -203,17 +203,14 @@ fn lines_up_to(
         let would_wait = previous
             .replace(&timed.command)
             .is_some_and(|last| comes_first(last, kind));
-        lines.extend(
-            wait.or(would_wait.then_some(AT_ONCE))
-                .map(|wait| wait.to_string()),
-        );
+        lines.extend(wait.or_else(|| would_wait.then(|| AT_ONCE.to_string())));
 
         lines.push(rehearsal.spell(&timed.command));
         rehearsal.give(timed.command.clone())?;
     }
 
     match outcome::wait_until(rehearsal, end.at, end.after)? {
-        Some(wait) => lines.push(wait.to_string()),
+        Some(line) => lines.push(line),
         // Otherwise the block would run on until its commands have had their effect.
         None if !commands.is_empty() => lines.push(AT_ONCE.to_string()),
         None => {}

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::future::{self, Goal};
 use super::log::Entry;
 use super::obstacle::committed_by;
-use super::play::{self, Player, Run};
+use super::play::{self, Recorder, Run};
 use super::present::{self, Present, Standing};
 use super::state::{Round, State};
 use super::{
@@ -182,12 +182,12 @@ impl Moment<'_> {
         goal: Goal,
     ) -> Option<Run> {
         let state = &self.present.state;
-        let mut player = Player::new(world_of(self.save).ok()?, state, failing, needed)?;
-        rounds.iter().try_for_each(|round| player.round(round))?;
+        let mut recorder = Recorder::new(world_of(self.save).ok()?, state, failing, needed)?;
+        rounds.iter().try_for_each(|round| recorder.round(round))?;
         if let Goal::Lost(entry) = goal {
-            player.reach_learners(entry)?;
+            recorder.reach_learners(entry)?;
         }
-        player.finish(|seen| match goal {
+        recorder.finish(|seen| match goal {
             Goal::Leads(place) => seen
                 .leaders()
                 .first()

@@ -1,7 +1,7 @@
 //! "Can this state occur?"
 
 use super::log::{Entry, Log};
-use super::play::Player;
+use super::play::Recorder;
 use super::repair::Syntax;
 use super::state::{Round, Server, State};
 use super::{
@@ -94,10 +94,10 @@ fn search(state: &State, syntax: Syntax, effort: &mut Effort<'_>) -> Answer {
 
     let mut commits = Vec::new();
     let run = start.and_then(|start| {
-        let mut player = Player::new(world_of(&start).ok()?, state, &[], &[])?;
-        player.commands = commands;
-        player.history(&rounds)?;
-        let run = player.finish(|seen| {
+        let mut recorder = Recorder::new(world_of(&start).ok()?, state, &[], &[])?;
+        recorder.commands = commands;
+        recorder.history(&rounds)?;
+        let run = recorder.finish(|seen| {
             commits = seen.nodes.iter().map(|node| node.commit.number()).collect();
             state
                 .servers

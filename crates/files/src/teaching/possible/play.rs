@@ -9,6 +9,7 @@ use super::state::{Round, State};
 use crate::consensus::__private::is_plain_figure_2;
 use crate::lesson::Step;
 use crate::machine::KeyValue;
+use crate::player::Player;
 use crate::playground::{
     Command, Condition, DiskFault, DiskSettings, LinkSettings, NodeView, RoleView, Settings, Snapshot, Span,
     Switch, TimedCommand, World, node_names,
@@ -44,7 +45,7 @@ impl Run {
 
 /// Gives commands to a world and records them. A method returns `None` if the world does something else
 /// than planned.
-pub(super) struct Player<'a> {
+pub(super) struct Recorder<'a> {
     world: World<KeyValue>,
     state: &'a State,
     /// The settings to restore at the end.
@@ -55,7 +56,7 @@ pub(super) struct Player<'a> {
     pub(super) commands: BTreeMap<Entry, String>,
 }
 
-impl<'a> Player<'a> {
+impl<'a> Recorder<'a> {
     /// Prepares a world in which nothing happens by itself, and describes that as the first step. The power
     /// of the servers at the positions `failing` fails, and the crashed ones in `needed` restart.
     pub(super) fn new(
@@ -72,7 +73,7 @@ impl<'a> Player<'a> {
             load,
             ..
         } = &seen.settings;
-        let mut player = Self {
+        let mut recorder = Self {
             world,
             state,
             settings: seen.settings.clone(),
@@ -121,43 +122,43 @@ impl<'a> Player<'a> {
         changes
             .into_iter()
             .filter(|(is_needed, _)| *is_needed)
-            .try_for_each(|(_, command)| player.give(command))?;
-        player.connect(&[])?;
-        player
+            .try_for_each(|(_, command)| recorder.give(command))?;
+        recorder.connect(&[])?;
+        recorder
             .world
             .snapshot()
             .messages
             .iter()
-            .try_for_each(|message| player.give(Command::Drop(message.id)))?;
-        player
+            .try_for_each(|message| recorder.give(Command::Drop(message.id)))?;
+        recorder
             .ids(failing)
             .into_iter()
-            .try_for_each(|id| player.give(Command::CutPower(id)))?;
-        for node in &player.world.snapshot().nodes {
+            .try_for_each(|id| recorder.give(Command::CutPower(id)))?;
+        for node in &recorder.world.snapshot().nodes {
             if node.disk.syncs_fail || node.disk.room.is_some() {
-                player.give(Command::DiskFault {
+                recorder.give(Command::DiskFault {
                     node: node.id,
                     fault: DiskFault::Mended,
                 })?;
             }
             match node.condition {
-                Condition::Frozen => player.give(Command::Thaw(node.id))?,
-                Condition::Down if seen.node(node.id)?.is_up() || player.ids(needed).contains(&node.id) => {
-                    player.give(Command::Restart(node.id))?;
+                Condition::Frozen => recorder.give(Command::Thaw(node.id))?,
+                Condition::Down if seen.node(node.id)?.is_up() || recorder.ids(needed).contains(&node.id) => {
+                    recorder.give(Command::Restart(node.id))?;
                 }
                 Condition::Up | Condition::Down => {}
             }
         }
         // This fails if no election timer runs, and then there is nothing to do.
-        let _ = player.give(Command::SpreadTimers);
-        player.rest();
-        player.until(|seen| seen.nodes.iter().all(|node| node.writes.is_empty()))?;
-        let mut changes = preparations(&seen, &player.ids(needed));
+        let _ = recorder.give(Command::SpreadTimers);
+        recorder.rest();
+        recorder.until(|seen| seen.nodes.iter().all(|node| node.writes.is_empty()))?;
+        let mut changes = preparations(&seen, &recorder.ids(needed));
         changes.extend((!failing.is_empty()).then(|| power_failure(state, failing)));
         if !changes.is_empty() {
-            player.note(changes.join(" "));
+            recorder.note(changes.join(" "));
         }
-        Some(player)
+        Some(recorder)
     }
 
     fn give(&mut self, command: Command) -> Option<()> {
@@ -173,11 +174,16 @@ impl<'a> Player<'a> {
 
     /// Executes events until a condition is met.
     fn until(&mut self, is_met: impl Fn(&Snapshot) -> bool) -> Option<()> {
-        while !is_met(&self.world.snapshot()) {
-            self.work += 1;
-            (self.work < WORK_MAX && self.world.step()).then_some(())?;
+        let mut is_over = is_met(&self.world.snapshot());
+        if !is_over {
+            let mut player = Player::endless().stopping_at_violations(true);
+            player.play_while(&mut self.world, |world, _| {
+                self.work += 1;
+                is_over = is_met(&world.snapshot());
+                !is_over && self.work + 1 < WORK_MAX
+            });
         }
-        Some(())
+        is_over.then_some(())
     }
 
     fn rest(&mut self) {

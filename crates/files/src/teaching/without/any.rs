@@ -2,6 +2,7 @@
 
 use super::Story;
 use crate::consensus::__private::AnyRule;
+use crate::save::Save;
 
 /// Returns the rule that a story breaks.
 pub fn rule_of(story: &Story) -> AnyRule {
@@ -26,4 +27,15 @@ pub fn all_stories() -> Vec<Story> {
         (story.has_lease(), !is_basic)
     });
     stories
+}
+
+/// Returns the rule whose story a save is. After any edit, a save is its author's own scene.
+pub fn story_in(save: &Save) -> Option<AnyRule> {
+    let is_scene_of = |story: &&Story| {
+        // The comparison of the notes spares playing the other stories.
+        let notes = story.notes();
+        let texts = save.notes.iter().map(|note| &note.text).take(notes.len());
+        texts.eq(&notes) && story.scene().is_ok_and(|scene| scene.save == *save)
+    };
+    Story::for_quiz().iter().find(is_scene_of).map(rule_of)
 }

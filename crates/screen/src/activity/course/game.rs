@@ -11,6 +11,7 @@ use super::harm::{self, Harm};
 use crate::course::Chapter;
 use crate::language::Run;
 use crate::machine::KeyValue;
+use crate::player::{Player, Stop};
 use crate::playground::{
     BarEnd, Checkpoint, ClientBar, ClientsView, Command, HostKind, Snapshot, World, WorldImage,
 };
@@ -265,17 +266,7 @@ impl<'s> Game<'s> {
 
     /// Lets time pass, also after a violation. Returns true if `stops` has ended it early, after an event.
     fn run(&mut self, until: VirtualTime, mut stops: impl FnMut(&mut World<KeyValue>) -> bool) -> bool {
-        while self.world.next_event_at().is_some_and(|at| at <= until) {
-            self.world.go_on();
-            self.world.step();
-            if stops(&mut self.world) {
-                return true;
-            }
-        }
-
-        self.world.go_on();
-        self.world.run_until(until.max(self.world.now()));
-        false
+        Player::through(until).play_while(&mut self.world, |world, _| !stops(world)) == Stop::Interrupted
     }
 
     fn run_for(&mut self, milliseconds: u32) {

@@ -6,6 +6,7 @@ use super::{Live, Playable, Session};
 use crate::cluster::clock::Clock;
 use crate::cluster::speed::Speed;
 use crate::cluster::speed::{self, Rate};
+use crate::player::{Player, Stop};
 use crate::playground::Timeline;
 use crate::types::VirtualTime;
 
@@ -164,30 +165,35 @@ impl<W: Playable> Session<W> {
         let target = self.end.map_or(target, |end| target.min(end));
         let has_time = WorkLimit::start(limit);
         let told = self.world.told();
+
+        let mut player = Player::endless().up_to(target).stopping_at_violations(true);
+        let mut has_line = false;
         let mut events: u32 = 0;
-        while self.is_due_by(target) && self.timeline.step(&mut self.world) {
-            if self.harvest() {
-                return self.stop_at_line(told);
-            }
+        let stop = self.play(&mut player, |session| {
+            has_line = session.harvest();
             events += 1;
-            if events.is_multiple_of(EVENTS_AT_ONCE) && !has_time() {
-                return Ticked::RunsOn;
-            }
-        }
-        if self.is_alive() {
+            let is_late = events.is_multiple_of(EVENTS_AT_ONCE) && !has_time();
+            !has_line && !is_late && !session.is_note_over
+        });
+
+        if stop == Stop::Limit && self.is_alive() {
             self.timeline.run_until(&mut self.world, target);
         }
-        if self.harvest() {
+        if has_line || self.harvest() {
             return self.stop_at_line(told);
         }
         Ticked::RunsOn
     }
 
+    /// Returns the time of the next event or recorded command.
+    pub(super) fn next_step_at(&self) -> Option<VirtualTime> {
+        let command = self.timeline.next_command().map(|next| next.at);
+        self.world.next_event_at().into_iter().chain(command).min()
+    }
+
     /// Returns true if an event or a recorded command is scheduled up to `target`.
     pub(super) fn is_due_by(&self, target: VirtualTime) -> bool {
-        let command = self.timeline.next_command().map(|next| next.at);
-        let event = self.world.next_event_at();
-        event.into_iter().chain(command).any(|at| at <= target)
+        self.next_step_at().is_some_and(|at| at <= target)
     }
 
     /// Ends a search that began after `told` lines.
@@ -209,6 +215,7 @@ impl<W: Playable> Session<W> {
         let mut left = self.unspent + wall;
         self.unspent = Duration::ZERO;
         while !self.has_reached_goal()
+            && !self.is_note_over
             && self.is_alive()
             && has_time()
             && end.is_none_or(|end| self.world.now() < end)
@@ -265,23 +272,26 @@ impl<W: Playable> Session<W> {
     /// Runs until `target`, or until the wall time is used up. A few virtual milliseconds can
     /// contain any number of events.
     pub(super) fn run_while(&mut self, target: VirtualTime, has_time: &impl Fn() -> bool) {
-        if self.follow_script(target, has_time) {
-            return;
-        }
+        let target = self.end.map_or(target, |end| end.min(target));
+        // In manual mode, time stands still, and a lecture gives its remaining commands at once.
+        let planned = self.goal_time().filter(|_| self.is_manual());
+        let limit = target.max(planned.unwrap_or_default());
 
-        let stop = self.goal_time();
-        let target = self.end.into_iter().chain(stop).fold(target, VirtualTime::min);
+        let goal = self.goal.take();
+        let has_goal = goal.is_some();
+        let player = goal.unwrap_or_else(Player::endless);
+        let mut player = player.up_to(limit).stopping_at_violations(true);
+
         let mut events: u32 = 0;
-        while self.is_due_by(target) && self.timeline.step(&mut self.world) {
+        let stop = self.play(&mut player, |session| {
             events += 1;
-            if self.reaches_goal() || events.is_multiple_of(EVENTS_AT_ONCE) && !has_time() {
-                return;
-            }
+            let is_late = events.is_multiple_of(EVENTS_AT_ONCE) && !has_time();
+            !is_late && !session.is_note_over
+        });
+        if stop == Stop::Limit {
+            self.timeline.run_until(&mut self.world, target);
         }
-        self.timeline.run_until(&mut self.world, target);
-        if stop == Some(self.world.now()) {
-            self.reaches_goal();
-        }
+        self.goal = has_goal.then_some(player);
     }
 }
 

@@ -3,22 +3,22 @@
 use std::time::Duration;
 
 use super::{Playable, Session};
-use crate::language::{WAIT_MAX, Wait, time_of};
-use crate::playground::HostKind;
-use crate::types::{NodeId, VirtualTime};
+use crate::language::{Mishap, Wait, decider_of};
+use crate::player::{Player, Stop, instead_of};
+use crate::types::NodeId;
 
 /// Maximum wall time of one wait.
 const WALL_MAX: Duration = Duration::from_secs(10);
 
 /// The end of a wait.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Waited {
     Met,
     Violation,
     /// The computer is too slow for the rest.
     Stopped,
     /// The session is back where it was.
-    InVain,
+    Unmet(Mishap),
 }
 
 impl<W: Playable> Session<W> {
@@ -29,68 +29,65 @@ impl<W: Playable> Session<W> {
         self.leave_cursor();
         let here = self.timeline.here(&self.world);
 
-        // Servers on their own threads spend most of the time waiting for each other.
-        let host = self.world.host();
-        self.world.run_on(HostKind::Inline);
-        let waited = match wait {
-            Wait::For(time) => self.step_until(here.at.after(*time), true, |_| false),
-            &Wait::Events(count) => {
-                let mut events = 0..count;
-                self.step_until(here.at.after(WAIT_MAX), false, |_| events.next().is_none())
-            }
-            Wait::Until(goal) => {
-                let leader = leader.and_then(|id| Some((self.snapshot.node(id)?.term, id)));
-                let mut lookout = goal.lookout(&self.snapshot, leader);
-                let time = goal.condition().and_then(time_of);
-                let limit = time.unwrap_or(here.at.after(WAIT_MAX));
-                self.step_until(limit, time.is_some(), |world| lookout.is_met(&world.snapshot()))
-            }
-        };
-        self.world.run_on(host);
+        let leader = leader.and_then(|id| Some((self.snapshot.node(id)?.term, id)));
+        let mut player = Player::waiting(wait, leader, 0, here.at).stopping_at_violations(true);
+        if let Some(limit) = self.end.into_iter().chain(player.limit()).min() {
+            player = player.up_to(limit);
+        }
+
+        let stop = self.at_once(|session| session.play_past_side_effects(&mut player));
+        // A time after the end of a task means its end.
+        let end = self
+            .end
+            .filter(|end| stop == Stop::Limit && player.time() > Some(*end));
+        if let Some(end) = end {
+            self.timeline.run_until(&mut self.world, end);
+        }
+        self.harvest();
         self.look();
 
-        match (waited, wait) {
-            // A minute of heartbeats is of no use to the user.
-            (Waited::InVain, _) => {
+        let condition = match wait {
+            Wait::Until(condition) => Some(condition),
+            Wait::For(_) | Wait::Events(_) => None,
+        };
+        match stop {
+            Stop::Violation => Waited::Violation,
+            Stop::Interrupted if !player.is_done() => Waited::Stopped,
+            Stop::Limit if end.is_none() => {
+                let names = self.story.names();
+                let servers = self.snapshot.nodes.len() as u64;
+                let missing = condition.and_then(|condition| condition.impossible_with(&(servers..=servers)));
+                let mishap = match missing {
+                    Some(problem) => {
+                        Mishap::Unreadable(format!("This can't happen: {}", names.apply(&problem)))
+                    }
+                    None => Mishap::Unmet {
+                        instead: instead_of(condition, &self.snapshot, names),
+                    },
+                };
+
+                // A minute of heartbeats is of no use to the user.
                 self.go_to(here);
+                Waited::Unmet(mishap)
             }
-            (Waited::Met, Wait::Until(goal)) => self.point_at_answer(goal.decider()),
-            _ => {}
+            Stop::Goal | Stop::Limit | Stop::Interrupted | Stop::Refused(..) => {
+                self.point_at_answer(condition.and_then(decider_of));
+                Waited::Met
+            }
         }
-        waited
     }
 
-    /// Executes the events before `limit` until `is_met`. With `ends_at_limit`, reaching it is a success.
-    fn step_until(
-        &mut self,
-        limit: VirtualTime,
-        ends_at_limit: bool,
-        mut is_met: impl FnMut(&mut W) -> bool,
-    ) -> Waited {
-        let limit = self.end.map_or(limit, |end| end.min(limit));
+    /// If a rule is off, goes on after each violation that is not its first harm.
+    fn play_past_side_effects(&mut self, player: &mut Player) -> Stop {
         let has_time = self.time_limit(WALL_MAX);
-
-        while !is_met(&mut self.world) {
-            if self.world.is_halted() && !self.pass_side_effect() {
-                return Waited::Violation;
-            }
-            if !has_time() {
-                return Waited::Stopped;
-            }
-
-            let has_stepped = self.is_due_by(limit) && self.timeline.step(&mut self.world);
-            if !has_stepped && ends_at_limit {
-                self.timeline.run_until(&mut self.world, limit);
-            }
-            self.harvest();
-            if !has_stepped {
-                return if ends_at_limit {
-                    Waited::Met
-                } else {
-                    Waited::InVain
-                };
+        loop {
+            let stop = self.play(player, |session| {
+                session.harvest();
+                has_time()
+            });
+            if stop != Stop::Violation || !self.pass_side_effect() {
+                return stop;
             }
         }
-        Waited::Met
     }
 }

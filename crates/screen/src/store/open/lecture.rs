@@ -65,20 +65,22 @@ impl<W: Playable> dyn Files<W> + '_ {
         let mut opened = opened.map_err(|reason| with_lectures(reason, lecture))?;
         let title = opened.title.unwrap_or_else(|| scene.name.clone());
 
+        // A counterexample has the same slides as in a lesson.
+        let waits = opened.notes.first().is_some_and(|note| note.until.is_some());
+        if let Some(rule) = waits.then(|| self.story_in(&scene.name)).flatten() {
+            let lesson = lesson::read_shared(&format!("```raft\nwithout {rule}\n```"));
+            return Ok(Part {
+                title,
+                ..only_part(lesson)
+            });
+        }
+
         // A run with bookmarks is a lesson of one part.
         if let Some(past) = opened.world.replace_past(None).filter(has_marks) {
-            let written = write_lesson(
-                &past,
-                labels_of(&mut opened.world).as_ref(),
-                &scene.name,
-                First::Start,
-            );
+            let labels = labels_of(&mut opened.world);
+            let written = write_lesson(&past, labels.as_ref(), &scene.name, First::Start);
             let lesson = lesson::read_written(&written?, &scene.name).map_err(FileError::Invalid)?;
-            return Ok(lesson
-                .parts
-                .into_iter()
-                .next()
-                .expect("a lesson without mistakes has a part"));
+            return Ok(only_part(lesson));
         }
 
         let mut notes = notes_of(&opened.notes);
@@ -154,6 +156,11 @@ impl<W: Playable> dyn Files<W> + '_ {
             ..Found::plain(opened, opening)
         })
     }
+}
+
+fn only_part(lesson: Lesson) -> Part {
+    let first = lesson.parts.into_iter().next();
+    first.expect("a lesson without mistakes has a part")
 }
 
 /// A name that is no scene can be a mistyped lecture.

@@ -27,6 +27,7 @@ use crate::store::files::{Opened, Saves, Source};
 use crate::store::host::Overwrite;
 use crate::store::lesson;
 use crate::store::preview::preview_of;
+use crate::teaching::{AnyRule, story_in};
 
 impl<M: Inspect + Default, S: Store> Saves<NarratedWorld<M>> for Desk<S> {
     fn played(&self) -> &'static Played {
@@ -191,6 +192,10 @@ impl<M: Inspect + Default, S: Store> Saves<NarratedWorld<M>> for Desk<S> {
 
     fn read_lesson(&self, name: &str, text: &str) -> Lesson {
         lesson::read_file(&self.store, name, text)
+    }
+
+    fn story_in(&self, name: &str) -> Option<AnyRule> {
+        story_in(&self.store.load_run(name, &self.watcher).ok()?.save)
     }
 
     fn watch(&mut self, watcher: &Watcher) {

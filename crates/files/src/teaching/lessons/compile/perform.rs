@@ -2,8 +2,8 @@
 
 use super::Compiler;
 use super::block::Meaning;
-use crate::language::{Cluster, Goal, Verb, Wait};
-use crate::lesson::CommandKind;
+use crate::language::{Cluster, Verb, Wait, decider_of};
+use crate::lesson::{CommandKind, Condition};
 use crate::machine::KeyValueCommand;
 use crate::playground::{Command, NODES_MAX};
 use crate::rehearsal::{Mishap, comes_first, takes_time};
@@ -30,6 +30,7 @@ struct Between {
 impl Compiler<'_> {
     /// Returns the server whose answer ends the block.
     pub(super) fn perform(&mut self, lines: Vec<(&Line, Meaning)>, is_unseen: bool) -> Option<NodeId> {
+        self.stage.rehearsal.begin_block();
         let mut between = Between::default();
         for (line, meaning) in lines {
             if self.gives_up() {
@@ -117,7 +118,7 @@ impl Compiler<'_> {
         if let Some((from, to)) = rehearsal.empty_link(arguments).filter(|_| is_for_message) {
             let names = rehearsal.shown_names();
             rehearsal
-                .wait(&Wait::Until(Goal::message(from, to)))
+                .wait(&Wait::Until(Condition::message(from, to)))
                 .map_err(|mishap| match mishap {
                     Mishap::TooLong => mishap,
                     _ => Mishap::Unreadable(format!(
@@ -181,7 +182,7 @@ impl Compiler<'_> {
     fn wait(&mut self, wait: &Wait, line: &Line, between: &mut Between) -> Result<(), Mishap> {
         let follows_command = between.pending.take().is_some();
         let rehearsal = &mut self.stage.rehearsal;
-        let Wait::Until(goal) = wait else {
+        let Wait::Until(condition) = wait else {
             between.decider = None;
             return rehearsal.wait(wait);
         };
@@ -193,13 +194,13 @@ impl Compiler<'_> {
         } else {
             servers
         };
-        if let Some(problem) = goal.impossible_with(servers, most) {
+        if let Some(problem) = condition.impossible_with(&(servers..=most)) {
             return Err(Mishap::Unreadable(rehearsal.shown_names().apply(&problem)));
         }
 
         let before = rehearsal.moment();
         rehearsal.wait(wait)?;
-        between.decider = goal.decider();
+        between.decider = decider_of(condition);
 
         // After a partition, the old leader still leads. Authors expect a new one.
         if follows_command && rehearsal.moment() == before {

@@ -1,7 +1,8 @@
 //! Finds the words for the moment at which a user has stopped.
 
-use crate::language::{Goal, Wait};
+use crate::language::Wait;
 use crate::lesson::{Condition, Watch};
+use crate::player::Player;
 use crate::playground::{NodeView, Snapshot};
 use crate::rehearsal::{Mishap, Rehearsal};
 use crate::types::VirtualTime;
@@ -16,28 +17,29 @@ pub(super) fn wait_until(
     rehearsal: &mut Rehearsal,
     at: VirtualTime,
     after: u32,
-) -> Result<Option<Wait>, Mishap> {
+) -> Result<Option<String>, Mishap> {
     let from = rehearsal.moment();
     let mark = rehearsal.mark();
     let before = rehearsal.snapshot();
 
     let mut events = 0;
-    while rehearsal.is_due_before(at, after) && rehearsal.step()? {
+    rehearsal.play_while(Player::to(at, after), |_, _| {
         events += 1;
-    }
-    rehearsal.run_into(at, after)?;
+        true
+    })?;
 
     let reached = rehearsal.moment();
     if reached == from {
         return Ok(None);
     }
     if reached.1 == 0 {
-        return Ok(Some(Wait::For(reached.0.since(from.0))));
+        return Ok(Some(Wait::For(reached.0.since(from.0)).to_string()));
     }
 
     // The user has stopped at an event. A condition that it makes true survives an edit of the lesson.
+    let counted = Wait::Events(events).to_string();
     let Some((mark, end)) = mark.zip(rehearsal.mark()) else {
-        return Ok(Some(Wait::Events(events)));
+        return Ok(Some(counted));
     };
     let now = rehearsal.snapshot();
     let is_new = |it: &Condition| holds(it, &now) && !holds(it, &before);
@@ -52,16 +54,18 @@ pub(super) fn wait_until(
     let last_but_one = rehearsal.snapshot();
     conditions.retain(|it| !holds(it, &last_but_one));
 
-    let goals: Vec<Goal> = rehearsal.with_cluster(|cluster| {
-        let tried = conditions.iter().take(TRIES);
-        tried.filter_map(|it| Goal::spelled(it, cluster)).collect()
+    let lines: Vec<(String, Wait)> = rehearsal.with_cluster(|cluster| {
+        let tried = conditions.into_iter().take(TRIES).map(Wait::Until);
+        tried
+            .filter_map(|wait| Some((wait.spelled(cluster)?, wait)))
+            .collect()
     });
-    let found = goals.into_iter().map(Wait::Until).find(|wait| {
+    let found = lines.into_iter().find(|(_, wait)| {
         rehearsal.return_to(&mark);
         rehearsal.wait(wait).is_ok() && rehearsal.moment() == reached
     });
     rehearsal.return_to(&end);
-    Ok(Some(found.unwrap_or(Wait::Events(events))))
+    Ok(Some(found.map_or(counted, |(line, _)| line)))
 }
 
 fn holds(condition: &Condition, snapshot: &Snapshot) -> bool {

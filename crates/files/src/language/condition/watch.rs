@@ -3,8 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::command_kind::CommandKind;
-use super::condition::{Claim, Condition, EntryPlace, Fact, Timing};
+use super::parse::index_in;
+use super::sign::Before;
+use super::{Claim, Condition, EntryPlace, Fact, SignClaim, Tense, Timing};
+use crate::lesson::CommandKind;
 use crate::machine::KeyValueCommand;
 use crate::playground::{NodeView, RoleView, Snapshot, TimedCommand};
 use crate::types::{LogIndex, NodeId, Term, VirtualTime};
@@ -13,11 +15,38 @@ use crate::types::{LogIndex, NodeId, Term, VirtualTime};
 #[derive(Clone, Debug)]
 pub struct Watch {
     condition: Condition,
-    /// For each fact: since when it is true without interruption, and whether it ever was.
-    since: Vec<(Option<VirtualTime>, bool)>,
+    /// One for each claim.
+    histories: Vec<History>,
+    /// The cluster at the first check.
+    before: Option<Before>,
     /// Leader of the highest term so far.
     leader: Option<(Term, NodeId)>,
     timed: Timed,
+}
+
+/// The past of a claim.
+#[derive(Clone, Copy, Debug, Default)]
+struct History {
+    /// Since when it holds without interruption.
+    since: Option<VirtualTime>,
+    was_true: bool,
+}
+
+impl History {
+    /// Notes whether a claim holds now. Returns whether it is true in its tense, if it must hold for the time
+    /// `lasting`.
+    fn note(&mut self, holds: bool, now: VirtualTime, lasting: Duration, tense: Tense) -> bool {
+        self.since = holds.then(|| self.since.unwrap_or(now));
+        let is_true = self.since.is_some_and(|since| now.since(since) >= lasting);
+        let was_true = self.was_true;
+        self.was_true |= is_true;
+
+        match tense {
+            Tense::Now => is_true,
+            Tense::FirstTime => is_true && !was_true,
+            Tense::Earlier => is_true || was_true,
+        }
+    }
 }
 
 /// What the [`Timing`] of a condition needs to remember.
@@ -34,10 +63,11 @@ struct Timed {
 impl Watch {
     /// Creates a watch without previous observations.
     pub fn new(condition: Condition) -> Self {
-        let since = vec![(None, false); condition.facts().count()];
+        let claims = condition.facts().count() + condition.signs().count();
         Self {
             condition,
-            since,
+            histories: vec![History::default(); claims],
+            before: None,
             leader: None,
             timed: Timed::default(),
         }
@@ -58,42 +88,25 @@ impl Watch {
     /// with a duration must be true at each call.
     pub fn is_met(&mut self, snapshot: &Snapshot, commands: &[TimedCommand]) -> bool {
         self.leader = latest_leader(snapshot).max(self.leader);
-        let leader = self.leader.map(|(_, id)| id);
-        let mut since = self.since.iter_mut();
-        let mut is_true = |claim: &Claim| {
-            let holds = match claim.fact.plain() {
-                Fact::LeaderIs(condition) => {
-                    leader.is_some_and(|id| holds(&Fact::Is(id, *condition), snapshot, commands))
-                }
-                fact => holds(fact, snapshot, commands),
-            };
-            let (since, was_true) = since.next().expect("there is a time for each fact");
-            let begun = if holds {
-                Some(*since.get_or_insert(snapshot.now))
-            } else {
-                *since = None;
-                None
-            };
-            let lasting = if let Fact::NoLeader { lasting, .. } = claim.fact.plain() {
-                *lasting
-            } else {
-                Duration::ZERO
-            };
-            let is_true = begun.is_some_and(|begun| snapshot.now.since(begun) >= lasting);
-            let is_first = is_true && !*was_true;
-            *was_true |= is_true;
-            let is_true = match claim.fact {
-                Fact::FirstTime(_) => is_first,
-                Fact::Earlier(_) => *was_true,
-                _ => is_true,
-            };
-            is_true != claim.is_negated
+        let moment = Moment {
+            snapshot,
+            commands,
+            before: self.before.get_or_insert_with(|| Before::of(snapshot)),
+            leader: self.leader.map(|(_, id)| id),
         };
-        // Every fact is checked each time, because some depend on how long they have been true.
+
+        // Every claim is checked each time, because some depend on how long they have been true.
+        let mut histories = self.histories.iter_mut();
         let mut is_met = false;
-        for alternative in self.condition.alternatives() {
-            let open = alternative.iter().filter(|claim| !is_true(claim)).count();
-            is_met |= open == 0;
+        for (facts, signs) in self.condition.alternatives.iter().zip(&self.condition.signs) {
+            let mut are_true = true;
+            for (claim, history) in facts.iter().zip(&mut histories) {
+                are_true &= moment.has_fact(claim, history);
+            }
+            for (claim, history) in signs.iter().zip(&mut histories) {
+                are_true &= moment.has_sign(claim, history);
+            }
+            is_met |= are_true;
         }
 
         self.timed.met_since = is_met.then(|| self.timed.met_since.unwrap_or(snapshot.now));
@@ -134,6 +147,53 @@ impl Watch {
     }
 }
 
+/// All that a claim can be about.
+struct Moment<'a> {
+    snapshot: &'a Snapshot,
+    commands: &'a [TimedCommand],
+    before: &'a Before,
+    /// Leader of the highest term so far.
+    leader: Option<NodeId>,
+}
+
+impl Moment<'_> {
+    fn has_fact(&self, claim: &Claim, history: &mut History) -> bool {
+        let fact = claim.fact.plain();
+        let by_index = index_in(fact).filter(|_| !has_numbers_as_commands(self.snapshot));
+        let is_true = |fact: &Fact| holds(fact, self.snapshot, self.commands);
+        let holds = match (fact, by_index) {
+            (_, Some(sign)) => sign.shows(self.snapshot, self.before),
+            (Fact::LeaderIs(condition), None) => {
+                self.leader.is_some_and(|id| is_true(&Fact::Is(id, *condition)))
+            }
+            (fact, None) => is_true(fact),
+        };
+
+        let lasting = match fact {
+            Fact::NoLeader { lasting, .. } => *lasting,
+            _ => Duration::ZERO,
+        };
+        let tense = match claim.fact {
+            Fact::FirstTime(_) => Tense::FirstTime,
+            Fact::Earlier(_) => Tense::Earlier,
+            _ => Tense::Now,
+        };
+        history.note(holds, self.snapshot.now, lasting, tense) != claim.is_negated
+    }
+
+    fn has_sign(&self, claim: &SignClaim, history: &mut History) -> bool {
+        let holds = claim.sign.shows(self.snapshot, self.before);
+        history.note(holds, self.snapshot.now, Duration::ZERO, claim.tense) != claim.is_negated
+    }
+}
+
+/// True if a client has proposed a bare number, as the clients of a counter do.
+fn has_numbers_as_commands(snapshot: &Snapshot) -> bool {
+    let entries = snapshot.nodes.iter().flat_map(|node| node.log.iter());
+    let mut commands = entries.filter_map(|(_, entry)| entry.payload.command());
+    commands.any(|command| !command.is_empty() && command.iter().all(u8::is_ascii_digit))
+}
+
 /// Returns the leader of the highest term.
 pub(crate) fn latest_leader(snapshot: &Snapshot) -> Option<(Term, NodeId)> {
     let leaders = snapshot.leaders();
@@ -172,7 +232,7 @@ fn holds(fact: &Fact, snapshot: &Snapshot, commands: &[TimedCommand]) -> bool {
         Fact::Time(time) => snapshot.now.since(VirtualTime::default()) >= *time,
         Fact::AllUp => snapshot.nodes.iter().all(NodeView::is_up),
         Fact::Is(id, condition) => of(snapshot, *id).is_some_and(|node| node.condition == *condition),
-        // These need the past, so `is_met` handles them.
+        // These need the past, so a `Moment` handles them.
         Fact::LeaderIs(_) | Fact::FirstTime(_) | Fact::Earlier(_) => false,
         Fact::ReachedAt(term, id) => of(snapshot, *id).is_some_and(|node| node.term >= *term),
         Fact::LeaderBefore(term) => leaders().iter().any(|leader| leader.term < *term),

@@ -1,34 +1,12 @@
-//! The facts that only `until` knows: roles, votes, answers, and entries by their index.
+//! Claims about roles, votes, answers, and entries by their index. Unlike a [`Fact`](super::Fact), they are
+//! private, so their list can grow.
 
-use crate::language::number_of_node;
-use crate::lesson::has_entry;
+use std::fmt;
+
+use super::fact::node;
+use super::has_entry;
 use crate::playground::{Condition, MessageId, NodeView, RoleView, Snapshot, Whereabouts};
 use crate::types::{LogIndex, Message, NodeId, Term};
-
-/// An example of each sign, and when it shows.
-pub const SIGNS: &[(&str, &str)] = &[
-    (
-        "a new leader",
-        "a server leads a later term than any that led before this line",
-    ),
-    ("a candidate", "a server campaigns, and has sent its requests"),
-    (
-        "S2 is a follower",
-        "also a candidate, the leader; or: S2 steps down, times out, wins",
-    ),
-    ("S1 has 2 votes", "or more, with its own"),
-    ("S2 votes", "S2 grants its next vote; also: S2 votes for S1"),
-    ("S2 refuses", "S2 refuses its next vote or entries; also: rejects"),
-    ("S2 accepts", "S2 accepts its next entries or heartbeat"),
-    ("logs match", "all running servers have the same log"),
-    ("S2 matches S1", "both have the same log; or: S2 catches up"),
-    (
-        "entry 3 at S2",
-        "S2 has stored the leader's entry with this index",
-    ),
-    ("entry 3 committed", "a running server knows that"),
-    ("entry x=1 everywhere", "it is in the log of each running server"),
-];
 
 /// A fact about a cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -77,7 +55,7 @@ impl Before {
 impl Sign {
     pub(super) fn parse(text: &str) -> Option<Self> {
         let is_filler = |word: &&str| ["a", "an", "the", "all", "its", "is"].contains(word);
-        let words: Vec<&str> = text.split(' ').filter(|word| !is_filler(word)).collect();
+        let words: Vec<&str> = text.split_whitespace().filter(|word| !is_filler(word)).collect();
         let index = |word: &str| word.parse().ok().map(LogIndex::new);
 
         Some(match words[..] {
@@ -86,11 +64,9 @@ impl Sign {
             ["candidate"] | ["1", "candidate"] if !text.contains(" is ") => Self::Campaigns(None),
             ["logs", "match" | "agree" | "converge"] => Self::LogsMatch,
             ["entry" | "index", number, "committed"] => Self::Committed(index(number)?),
-            ["entry" | "index", number, "at", id] => Self::Stores(number_of_node(id)?, index(number)?),
-            ["entry", command, "everywhere"] | [command, "everywhere"] => {
-                Self::Everywhere(command.to_owned())
-            }
-            [id, ref rest @ ..] => Self::of_server(number_of_node(id)?, rest)?,
+            ["entry" | "index", number, "at", id] => Self::Stores(node(id)?, index(number)?),
+            ["entry", _, .., "everywhere"] | [_, "everywhere"] => Self::Everywhere(command_in(text)?),
+            [id, ref rest @ ..] => Self::of_server(node(id)?, rest)?,
             [] => return None,
         })
     }
@@ -102,13 +78,14 @@ impl Sign {
             ["leader" | "wins" | "elected"] | ["becomes", "leader"] => Self::Leads(id),
             ["has", count, "vote" | "votes"] => Self::HasVotes(id, count.parse().ok()?),
             ["votes"] => Self::Answers(id, Answer::Vote(None)),
-            ["votes", "for", candidate] => Self::Answers(id, Answer::Vote(Some(number_of_node(candidate)?))),
+            ["votes", "for", candidate] => Self::Answers(id, Answer::Vote(Some(node(candidate)?))),
             ["refuses" | "rejects" | "denies"] | ["refuses" | "rejects" | "denies", "vote"] => {
                 Self::Answers(id, Answer::Refusal)
             }
+            ["sends", "to", other] => Self::Message(id, node(other)?),
             ["accepts"] => Self::Answers(id, Answer::Acceptance),
             ["matches", "leader"] | ["catches" | "caught", "up"] => Self::Matches(id, None),
-            ["matches", other] => Self::Matches(id, Some(number_of_node(other)?)),
+            ["matches", other] => Self::Matches(id, Some(node(other)?)),
             _ => return None,
         })
     }
@@ -184,6 +161,41 @@ impl Sign {
                 (message.envelope.from, message.envelope.to) == (from, to)
                     && message.whereabouts != Whereabouts::Arrived
             }),
+        }
+    }
+}
+
+/// Returns the command of `entry x=1 is everywhere`. It can consist of several words.
+fn command_in(text: &str) -> Option<String> {
+    let text = text.strip_suffix(" everywhere")?.trim_end();
+    let text = text.strip_suffix(" is").unwrap_or(text);
+    let command = text.split_once("entry ").map_or(text, |(_, command)| command);
+    Some(command.trim().to_owned())
+}
+
+impl fmt::Display for Sign {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::NewLeader => formatter.write_str("a new leader"),
+            Self::Campaigns(None) => formatter.write_str("a candidate"),
+            Self::Campaigns(Some(id)) => write!(formatter, "{id} is a candidate"),
+            Self::Follows(id) => write!(formatter, "{id} is a follower"),
+            Self::Leads(id) => write!(formatter, "{id} is the leader"),
+            Self::HasVotes(id, 1) => write!(formatter, "{id} has 1 vote"),
+            Self::HasVotes(id, count) => write!(formatter, "{id} has {count} votes"),
+            Self::Answers(id, Answer::Vote(None)) => write!(formatter, "{id} votes"),
+            Self::Answers(id, Answer::Vote(Some(candidate))) => {
+                write!(formatter, "{id} votes for {candidate}")
+            }
+            Self::Answers(id, Answer::Refusal) => write!(formatter, "{id} refuses"),
+            Self::Answers(id, Answer::Acceptance) => write!(formatter, "{id} accepts"),
+            Self::LogsMatch => formatter.write_str("logs match"),
+            Self::Matches(id, None) => write!(formatter, "{id} catches up"),
+            Self::Matches(id, Some(other)) => write!(formatter, "{id} matches {other}"),
+            Self::Stores(id, index) => write!(formatter, "index {index} at {id}"),
+            Self::Committed(index) => write!(formatter, "index {index} committed"),
+            Self::Everywhere(command) => write!(formatter, "entry {command} everywhere"),
+            Self::Message(from, to) => write!(formatter, "{from} sends to {to}"),
         }
     }
 }

@@ -1,8 +1,21 @@
 //! Finds the words of a condition that name servers. Its keys and values can look like names, too.
 
+use super::Condition;
+use crate::language::number_of_node;
+use crate::save::board::Names;
+
 /// The words that can follow a server at the beginning of a fact.
 const PREDICATES: &str = "accepts becomes candidate catches caught denies elected follower has is leader \
-                          leads matches refuses rejects steps times votes wins";
+                          leads matches refuses rejects sends steps times votes wins";
+
+/// Returns the text of a condition with these names for its servers.
+pub fn condition_with_names(condition: &Condition, names: &Names) -> String {
+    let own_name = |word: &str| {
+        let id = number_of_node(word).filter(|_| !names.is_empty())?;
+        Some(names.of(id).to_string())
+    };
+    renamed(&condition.to_string(), own_name)
+}
 
 /// Returns a condition in which `rename` has replaced each server for which it returns a word.
 pub(super) fn renamed(text: &str, rename: impl Fn(&str) -> Option<String>) -> String {
@@ -24,7 +37,7 @@ fn is_server(before: &[&str], word: &str, after: &[&str]) -> bool {
     let ends_fact = word.ends_with(',') || matches!(after, [] | ["and" | "or" | "earlier" | "for", ..]);
     match before {
         [] | [.., "and" | "or" | "not"] => is_subject(word, after),
-        [.., "at" | "matches" | "voters"] | [.., "votes", "for"] => ends_fact,
+        [.., "at" | "matches" | "voters"] | [.., "votes", "for"] | [.., "sends", "to"] => ends_fact,
         [.., "when"] => matches!(after, ["deposes", ..]),
         _ => false,
     }

@@ -1,0 +1,215 @@
+//! Conditions: the text after `until`, and the goals of tasks and experiments.
+//!
+//! A condition is a claim, or claims joined by `and`, `or` and `not`. `and` comes before `or`. All claims are
+//! about the same moment, unless they end with `earlier`. `homework::CONDITIONS` lists them.
+
+mod fact;
+mod parse;
+mod servers;
+mod sign;
+#[cfg(test)]
+mod tests;
+mod watch;
+
+use std::fmt;
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+pub use self::fact::{Claim, EntryPlace, Fact};
+pub use self::parse::ConditionError;
+pub(crate) use self::parse::WrittenCondition;
+use self::parse::index_in;
+pub use self::servers::condition_with_names;
+use self::sign::Sign;
+pub use self::watch::Watch;
+pub(crate) use self::watch::{has_entry, latest_leader};
+use crate::playground::Snapshot;
+use crate::types::{NodeId, VirtualTime};
+
+/// Facts joined by `and`, `or` and `not`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Condition {
+    /// The condition is met if all claims of an alternative are true.
+    alternatives: Vec<Vec<Claim>>,
+    /// The further claims of each alternative, which a [`Fact`] can't express.
+    signs: Vec<Vec<SignClaim>>,
+    timing: Option<Timing>,
+}
+
+/// A sign, or its opposite.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct SignClaim {
+    sign: Sign,
+    tense: Tense,
+    is_negated: bool,
+}
+
+/// The moments that a claim is about.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Tense {
+    Now,
+    /// Now, and never before.
+    FirstTime,
+    /// Now, or at some time before.
+    Earlier,
+}
+
+impl Tense {
+    /// Returns the words that follow the claim.
+    const fn ending(self) -> &'static str {
+        match self {
+            Self::Now => "",
+            Self::FirstTime => " for the first time",
+            Self::Earlier => " earlier",
+        }
+    }
+}
+
+/// When the claims of a condition must be true. It follows them after a comma.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Timing {
+    /// For this time, without a break.
+    Lasting(Duration),
+    /// At the moment when a leader steps down for a term in which only this server has campaigned.
+    DeposedBy(NodeId),
+}
+
+impl Condition {
+    /// Returns the alternatives. The condition is met if all claims of one of them are true.
+    ///
+    /// Claims that a [`Fact`] can't express, such as `logs match`, are left out. A [`Watch`] checks all.
+    pub fn alternatives(&self) -> &[Vec<Claim>] {
+        &self.alternatives
+    }
+
+    /// Returns all facts in the [alternatives](Self::alternatives).
+    pub fn facts(&self) -> impl Iterator<Item = &Fact> {
+        self.alternatives.iter().flatten().map(|claim| claim.fact.plain())
+    }
+
+    fn signs(&self) -> impl Iterator<Item = &Sign> {
+        self.signs.iter().flatten().map(|claim| &claim.sign)
+    }
+
+    /// Returns the condition that a message is on its way on this link.
+    pub(crate) fn message(from: NodeId, to: NodeId) -> Self {
+        let claim = SignClaim {
+            sign: Sign::Message(from, to),
+            tense: Tense::Now,
+            is_negated: false,
+        };
+        Self {
+            alternatives: vec![Vec::new()],
+            signs: vec![vec![claim]],
+            timing: None,
+        }
+    }
+
+    /// True if an event such as a vote or a heartbeat can make it true or false.
+    pub(crate) fn follows_messages(&self) -> bool {
+        // Such events also mark the moments at which a duration is checked.
+        let is_timed = |fact: &Fact| matches!(fact, Fact::NoLeader { .. } | Fact::Time(_));
+        let has_sign = self.signs().next().is_some() || self.facts().any(|fact| index_in(fact).is_some());
+        has_sign || self.timing.is_some() || self.facts().any(is_timed)
+    }
+
+    /// Describes a part that can't be true, because a server does not exist. `nodes` are the possible
+    /// sizes of the cluster.
+    pub fn impossible_with(&self, nodes: &RangeInclusive<u64>) -> Option<String> {
+        let deposer = match self.timing {
+            Some(Timing::DeposedBy(id)) => Some(id),
+            Some(Timing::Lasting(_)) | None => None,
+        };
+        let mut named = deposer
+            .into_iter()
+            .chain(self.facts().flat_map(Fact::servers))
+            .chain(self.signs().flat_map(Sign::servers));
+        if let Some(id) = named.find(|id| id.number() > *nodes.end()) {
+            return Some(match nodes.end() {
+                1 => format!("there is no {id}. The only server is S1"),
+                last => format!("there is no {id}. The servers are S1 to S{last}"),
+            });
+        }
+
+        let has_other_size = |fact: &&Fact| matches!(fact, Fact::NoLeader { up: Some((_, of)), .. } if !nodes.contains(&(*of as u64)));
+        let fact = self.facts().find(has_other_size)?;
+        Some(format!("`{fact}`, but the cluster has {} servers", nodes.start()))
+    }
+
+    /// Returns the virtual time that the condition needs to become true, if it contains a duration
+    /// or a term. Only an estimate.
+    pub fn expected_time(&self, snapshot: &Snapshot) -> Duration {
+        let time_of = |fact: &Fact| match fact {
+            Fact::NoLeader { lasting, .. } => *lasting,
+            Fact::Reached(term) => {
+                let terms = snapshot.nodes.iter().map(|node| node.term.number());
+                let missing = term.number().saturating_sub(terms.max().unwrap_or_default());
+                let timeout = snapshot.settings.election_timeout.max();
+                timeout.saturating_mul(u32::try_from(missing).unwrap_or(u32::MAX))
+            }
+            _ => Duration::ZERO,
+        };
+        let lasting = match self.timing {
+            Some(Timing::Lasting(time)) => time,
+            Some(Timing::DeposedBy(_)) | None => Duration::ZERO,
+        };
+        self.facts()
+            .map(time_of)
+            .max()
+            .unwrap_or_default()
+            .saturating_add(lasting)
+    }
+}
+
+/// Returns the time of a condition that only waits for it. No event need happen at that time.
+pub fn time_of(condition: &Condition) -> Option<VirtualTime> {
+    match condition.facts().collect::<Vec<_>>()[..] {
+        [Fact::Time(time)] if condition.signs().next().is_none() => Some(VirtualTime::default().after(*time)),
+        _ => None,
+    }
+}
+
+/// Returns the server for whose answer to a request a condition waits.
+pub fn decider_of(condition: &Condition) -> Option<NodeId> {
+    condition.signs().find_map(Sign::decider)
+}
+
+impl fmt::Display for Condition {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let not = |is_negated| if is_negated { "not " } else { "" };
+        let alternatives = self.alternatives.iter().zip(&self.signs).map(|(facts, signs)| {
+            let facts = facts
+                .iter()
+                .map(|claim| format!("{}{}", not(claim.is_negated), claim.fact));
+            let signs = signs
+                .iter()
+                .map(|claim| format!("{}{}{}", not(claim.is_negated), claim.sign, claim.tense.ending()));
+            facts.chain(signs).collect::<Vec<_>>().join(" and ")
+        });
+        formatter.write_str(&alternatives.collect::<Vec<_>>().join(" or "))?;
+
+        match self.timing {
+            None => Ok(()),
+            Some(Timing::Lasting(time)) if time.subsec_nanos() == 0 => {
+                write!(formatter, ", for {} s", time.as_secs())
+            }
+            Some(Timing::Lasting(time)) => write!(formatter, ", for {} ms", time.as_millis()),
+            Some(Timing::DeposedBy(id)) => write!(formatter, ", when {id} deposes the leader"),
+        }
+    }
+}
+
+impl Serialize for Condition {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(self)
+    }
+}
+
+impl<'de> Deserialize<'de> for Condition {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let text = String::deserialize(deserializer)?;
+        text.parse().map_err(serde::de::Error::custom)
+    }
+}
