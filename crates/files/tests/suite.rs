@@ -18,6 +18,7 @@ mod crash_points {
 
 mod broken_rules;
 mod every_scene;
+mod field_names;
 mod homework;
 mod named_servers;
 mod possible;

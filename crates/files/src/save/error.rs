@@ -2,6 +2,7 @@
 
 use std::io;
 use std::path::PathBuf;
+use std::sync::OnceLock;
 
 use ron::error::{Error, SpannedError};
 
@@ -34,9 +35,12 @@ impl SyntaxError {
             outer: Some(outer),
             ..
         } = &mut error.code
-            && outer == "Node"
         {
-            *expected = NodeFile::WRITTEN_BY_HAND;
+            match outer.as_str() {
+                "Node" => *expected = NodeFile::WRITTEN_BY_HAND,
+                "Save" => *expected = without_synonym(expected),
+                _ => {}
+            }
         }
         let Problem { line, column, what } = Problem::in_ron(&error, text, example);
         Self {
@@ -46,6 +50,18 @@ impl SyntaxError {
             problem: what,
         }
     }
+}
+
+/// Returns the fields of a save, each by one name.
+fn without_synonym(fields: &[&'static str]) -> &'static [&'static str] {
+    static FIELDS: OnceLock<Vec<&str>> = OnceLock::new();
+    FIELDS.get_or_init(|| {
+        fields
+            .iter()
+            .copied()
+            .filter(|field| *field != "servers")
+            .collect()
+    })
 }
 
 /// Reason why a save can't be read or written. No file was changed.

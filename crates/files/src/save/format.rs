@@ -49,6 +49,7 @@ pub(super) struct Head {
     pub(super) version: Option<u64>,
     pub(super) trace: Option<u64>,
     pub(super) title: Option<String>,
+    #[serde(alias = "servers")]
     pub(super) nodes: Option<IgnoredAny>,
 }
 
@@ -99,6 +100,7 @@ pub(super) struct SaveFile {
     /// The solution of a task, up to this moment.
     pub(super) solution: Option<Box<Script>>,
     /// The number of new nodes, a list of nodes, or their logs as a text.
+    #[serde(alias = "servers")]
     pub(super) nodes: NodesFile,
     /// The run that led to this state.
     pub(super) past: Option<PastFile>,

@@ -23,7 +23,10 @@ pub(crate) enum Place {
 /// Returns the line and column where a part begins, from 1.
 pub(crate) fn locate(text: &str, place: Place) -> Option<(usize, usize)> {
     let whole = inside(text, 0..text.len())?;
-    let field = |name: &str| field_of(text, whole.clone(), name);
+    let field = |name: &str| match field_of(text, whole.clone(), name) {
+        None if name == "nodes" => field_of(text, whole.clone(), "servers"),
+        found => found,
+    };
     let part = match place {
         Place::Field(name) => field(name)?,
         Place::Element(list, place) => elements(text, field(list)?)?.into_iter().nth(place)?,

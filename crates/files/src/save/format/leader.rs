@@ -14,10 +14,11 @@ pub(in crate::save) struct PeerFile {
     /// The follower.
     pub(in crate::save) node: NodeId,
     /// Match index.
-    #[serde(default)]
+    #[serde(default, alias = "matchIndex", alias = "match_index")]
     pub(in crate::save) matched: LogIndex,
     /// Next index. By default after the leader's last entry.
     #[serde(default, skip_serializing_if = "is_default")]
+    #[serde(alias = "nextIndex", alias = "next_index")]
     pub(in crate::save) next: Option<LogIndex>,
     /// Replication state. By default `Probe`.
     #[serde(default)]
@@ -38,6 +39,23 @@ pub(in crate::save) struct PeerFile {
     /// Current catch-up round of a learner. By default the first one, which begins now.
     #[serde(default, skip_serializing_if = "is_default")]
     pub(in crate::save) round: Option<CatchUp>,
+}
+
+impl PeerFile {
+    /// Returns a follower of which only the indices are known.
+    pub(in crate::save) fn at(node: NodeId, matched: LogIndex, next: Option<LogIndex>) -> Self {
+        Self {
+            node,
+            matched,
+            next,
+            flow: FlowFile::default(),
+            heard: None,
+            answered: Round::default(),
+            doubted: None,
+            lost: None,
+            round: None,
+        }
+    }
 }
 
 /// Replication state of a follower.

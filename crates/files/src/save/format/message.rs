@@ -6,8 +6,8 @@ use super::{ConfigurationFile, ENTRIES_MOST, EntryFile, MANY};
 use crate::save::from_file::{Problem, configuration_of, ensure, entries_of};
 use crate::save::scalar::{List, Seconds, Text, is_default, plain};
 use crate::types::{
-    AppendEntries, AppendEntriesResponse, ClusterId, ElectionOrigin, Forward, ForwardResponse, Gossip,
-    InstallSnapshot, InstallSnapshotResponse, LogIndex, LogPosition, Message, NodeId, RequestPreVote,
+    AppendEntries, AppendEntriesResponse, ClusterId, ElectionOrigin, Entries, Forward, ForwardResponse,
+    Gossip, InstallSnapshot, InstallSnapshotResponse, LogIndex, LogPosition, Message, NodeId, RequestPreVote,
     RequestPreVoteResponse, RequestVote, RequestVoteResponse, Round, RouteNews, Term, TimeoutNow,
 };
 
@@ -18,6 +18,7 @@ pub(in crate::save) struct MessageFile {
     #[serde(default, skip_serializing_if = "is_default")]
     pub(in crate::save) id: Option<u64>,
     /// The sender.
+    #[serde(alias = "candidateId", alias = "leaderId")]
     pub(in crate::save) from: NodeId,
     /// The receiver.
     pub(in crate::save) to: NodeId,
@@ -43,12 +44,18 @@ pub(in crate::save) struct MessageFile {
     pub(in crate::save) says: MessageContentFile,
 }
 
-/// Content of a message.
+/// Content of a message. People can also write the names of Figure 2, as in the drill.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename = "Words", deny_unknown_fields)]
 pub(in crate::save) enum MessageContentFile {
+    #[serde(alias = "RequestVote")]
     VoteRequest {
-        last: LogPosition,
+        #[serde(default, serialize_with = "plain")]
+        last: Option<LogPosition>,
+        #[serde(default, skip_serializing, rename = "lastLogIndex")]
+        last_index: Option<LogIndex>,
+        #[serde(default, skip_serializing, rename = "lastLogTerm")]
+        last_term: Option<Term>,
         /// True if the election is part of a leadership transfer.
         #[serde(default, skip_serializing_if = "is_default")]
         transfer: bool,
@@ -61,10 +68,22 @@ pub(in crate::save) enum MessageContentFile {
     TimeoutNow(TimeoutNow),
     VoteGranted,
     VoteRefused,
+    #[serde(skip_serializing, alias = "RequestVoteResponse")]
+    RequestVoteReply {
+        #[serde(rename = "voteGranted")]
+        is_granted: bool,
+    },
+    #[serde(alias = "AppendEntries")]
     Append {
-        previous: LogPosition,
+        #[serde(default, serialize_with = "plain")]
+        previous: Option<LogPosition>,
+        #[serde(default, skip_serializing, rename = "prevLogIndex")]
+        previous_index: Option<LogIndex>,
+        #[serde(default, skip_serializing, rename = "prevLogTerm")]
+        previous_term: Option<Term>,
         #[serde(default, skip_serializing_if = "is_default")]
         entries: List<EntryFile, ENTRIES_MOST>,
+        #[serde(default, alias = "leaderCommit")]
         commit: LogIndex,
         /// The leader's latest round of heartbeats.
         #[serde(default, skip_serializing_if = "is_default")]
@@ -80,6 +99,14 @@ pub(in crate::save) enum MessageContentFile {
         hint: LogPosition,
         #[serde(default, skip_serializing_if = "is_default")]
         round: Round,
+    },
+    /// `previous` and `sent` describe the request: its `prevLogIndex`, and the number of its entries.
+    #[serde(skip_serializing, alias = "AppendEntriesResponse")]
+    AppendEntriesReply {
+        success: bool,
+        #[serde(rename = "prevLogIndex")]
+        previous: u64,
+        sent: u64,
     },
     StaleTerm,
     Forward(Forward),
@@ -113,7 +140,9 @@ impl From<&Message> for MessageContentFile {
     fn from(message: &Message) -> Self {
         match message.clone() {
             Message::RequestVote(RequestVote { last, origin }) => Self::VoteRequest {
-                last,
+                last: Some(last),
+                last_index: None,
+                last_term: None,
                 transfer: origin == ElectionOrigin::Transfer,
             },
             Message::RequestVoteResponse(RequestVoteResponse::Granted) => Self::VoteGranted,
@@ -125,7 +154,9 @@ impl From<&Message> for MessageContentFile {
             Message::RequestPreVoteResponse(RequestPreVoteResponse::Refused) => Self::PreVoteRefused,
             Message::TimeoutNow(request) => Self::TimeoutNow(request),
             Message::AppendEntries(request) => Self::Append {
-                previous: request.previous,
+                previous: Some(request.previous),
+                previous_index: None,
+                previous_term: None,
                 entries: request.entries.as_slice().iter().map(EntryFile::from).collect(),
                 commit: request.commit,
                 round: request.round,
@@ -167,13 +198,28 @@ impl MessageContentFile {
     /// Returns the content of a message that was sent in `term`.
     pub(in crate::save) fn message(self, term: Term) -> Result<Message, Problem> {
         Ok(match self {
-            Self::VoteRequest { last, transfer } => {
+            Self::VoteRequest {
+                last,
+                last_index,
+                last_term,
+                transfer,
+            } => {
+                let last = position_of(
+                    last,
+                    last_index,
+                    last_term,
+                    "`last`, or lastLogIndex and lastLogTerm",
+                )?;
                 let origins = [ElectionOrigin::Timeout, ElectionOrigin::Transfer];
                 let origin = origins[usize::from(transfer)];
                 Message::RequestVote(RequestVote { last, origin })
             }
-            Self::VoteGranted => Message::RequestVoteResponse(RequestVoteResponse::Granted),
-            Self::VoteRefused => Message::RequestVoteResponse(RequestVoteResponse::Refused),
+            Self::VoteGranted | Self::RequestVoteReply { is_granted: true } => {
+                Message::RequestVoteResponse(RequestVoteResponse::Granted)
+            }
+            Self::VoteRefused | Self::RequestVoteReply { is_granted: false } => {
+                Message::RequestVoteResponse(RequestVoteResponse::Refused)
+            }
             Self::PreVoteRequest(request) => Message::RequestPreVote(request),
             Self::PreVoteGranted { asked } => {
                 Message::RequestPreVoteResponse(RequestPreVoteResponse::Granted { asked })
@@ -182,23 +228,26 @@ impl MessageContentFile {
             Self::TimeoutNow(request) => Message::TimeoutNow(request),
             Self::Append {
                 previous,
+                previous_index,
+                previous_term,
                 entries,
                 commit,
                 round,
             } => {
-                let entries = entries_of(entries, previous)?;
-                let last = entries.last_position().unwrap_or(previous).term;
-                ensure(
-                    last <= term,
-                    format!("it carries an entry of term {last}, later than its own"),
-                )?;
+                let forms = "`previous`, or prevLogIndex and prevLogTerm";
+                let previous = position_of(previous, previous_index, previous_term, forms)?;
                 Message::AppendEntries(AppendEntries {
                     previous,
-                    entries,
+                    entries: entries_up_to(term, entries, previous)?,
                     commit,
                     round,
                 })
             }
+            Self::AppendEntriesReply {
+                success,
+                previous,
+                sent,
+            } => append_reply(success, previous, sent),
             Self::Matched { through, round } => {
                 Message::AppendEntriesResponse(AppendEntriesResponse::Matched { through, round })
             }
@@ -237,4 +286,49 @@ impl MessageContentFile {
             Self::GossipReply(List(news)) => Message::Gossip(Gossip::Reply(news)),
         })
     }
+}
+
+/// Returns a position that is written either as one field or as two. `forms` names these.
+fn position_of(
+    whole: Option<LogPosition>,
+    index: Option<LogIndex>,
+    term: Option<Term>,
+    forms: &str,
+) -> Result<LogPosition, Problem> {
+    match (whole, index, term) {
+        (Some(position), None, None) => Ok(position),
+        (None, Some(index), Some(term)) => Ok(LogPosition { term, index }),
+        _ => Err(Problem(format!("it needs either {forms}"))),
+    }
+}
+
+/// Returns the entries of a message that was sent in `term`.
+fn entries_up_to(
+    term: Term,
+    entries: List<EntryFile, ENTRIES_MOST>,
+    previous: LogPosition,
+) -> Result<Entries, Problem> {
+    let entries = entries_of(entries, previous)?;
+    let last = entries.last_position().unwrap_or(previous).term;
+    ensure(
+        last <= term,
+        format!("it carries an entry of term {last}, later than its own"),
+    )?;
+    Ok(entries)
+}
+
+/// Returns the reply of Figure 2 to a request with `sent` entries after the index `previous`.
+fn append_reply(is_success: bool, previous: u64, sent: u64) -> Message {
+    let round = Round::default();
+    Message::AppendEntriesResponse(if is_success {
+        let through = LogIndex::new(previous.saturating_add(sent));
+        AppendEntriesResponse::Matched { through, round }
+    } else {
+        // Such a reply has no hint, and all logs agree before their first entry.
+        AppendEntriesResponse::Diverged {
+            rejected: LogIndex::new(previous),
+            hint: LogPosition::GENESIS,
+            round,
+        }
+    })
 }

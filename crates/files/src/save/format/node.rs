@@ -114,18 +114,22 @@ pub(in crate::save) struct NodeFile {
     pub(in crate::save) failure: Option<String>,
     /// By default the term of its last entry, or at least 1 for candidates and leaders.
     #[serde(skip_serializing_if = "is_default")]
+    #[serde(alias = "currentTerm", alias = "current_term")]
     pub(in crate::save) term: Option<Term>,
     /// By default none, or itself for candidates and leaders.
     #[serde(skip_serializing_if = "is_default")]
+    #[serde(alias = "votedFor", alias = "voted_for")]
     pub(in crate::save) vote: Option<NodeId>,
     /// `Follower`, `PreCandidate`, `Candidate` or `Leader`.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) role: RoleName,
     /// The leader, for a follower.
     #[serde(skip_serializing_if = "is_default")]
+    #[serde(alias = "leaderId", alias = "leader_id")]
     pub(in crate::save) leader: Option<NodeId>,
     /// Nodes that voted for the candidate. By default itself.
     #[serde(skip_serializing_if = "is_default")]
+    #[serde(alias = "votes")]
     pub(in crate::save) granted: Option<BTreeSet<NodeId>>,
     /// Nodes that refused their vote.
     #[serde(skip_serializing_if = "is_default")]
@@ -133,6 +137,12 @@ pub(in crate::save) struct NodeFile {
     /// A leader's replication progress. By default nothing is known of a follower.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) peers: List<PeerFile, NODES_MOST>,
+    /// Instead of `peers`: the next index of each other server, in their order.
+    #[serde(skip_serializing, alias = "nextIndex", alias = "next_index")]
+    pub(in crate::save) next: Option<List<LogIndex, NODES_MOST>>,
+    /// Instead of `peers`: the match index of each other server, in their order.
+    #[serde(skip_serializing, alias = "matchIndex", alias = "match_index")]
+    pub(in crate::save) matched: Option<List<LogIndex, NODES_MOST>>,
     /// A leader's current transfer.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) transfer: Option<Transfer>,
@@ -185,9 +195,11 @@ pub(in crate::save) struct NodeFile {
     pub(in crate::save) log: List<EntryFile, ENTRIES_MOST>,
     /// Commit index.
     #[serde(skip_serializing_if = "is_default")]
+    #[serde(alias = "commitIndex", alias = "commit_index")]
     pub(in crate::save) commit: LogIndex,
     /// By default the commit index. It is at least the last index of the snapshot.
     #[serde(skip_serializing_if = "is_default")]
+    #[serde(alias = "lastApplied", alias = "last_applied")]
     pub(in crate::save) applied: Option<LogIndex>,
     /// Last entry that would survive a power failure. By default the last entry.
     #[serde(skip_serializing_if = "is_default")]

@@ -201,6 +201,10 @@ fn check_role(file: &NodeFile) -> Result<(), Problem> {
             "only a leader has `peers` and a `transfer`",
         ),
         (
+            is(RoleName::Leader) || (file.next.is_none() && file.matched.is_none()),
+            "only a leader has nextIndex and matchIndex",
+        ),
+        (
             file.state == Condition::Frozen || file.backlog.is_empty(),
             "only a frozen node has a `backlog`",
         ),

@@ -88,7 +88,7 @@ impl ProcessBuilder<'_> {
                 refused: file.refused.clone(),
             }),
             RoleName::Leader => Role::Leader(Leader {
-                peers: self.peers(&file.peers)?,
+                peers: self.peers(&self.peer_files(file)?)?,
                 transfer: self.transfer(file.transfer)?,
                 catching_up: self.catching_up(&file.peers)?,
                 uncommitted: self.uncommitted(file.commit),
@@ -182,6 +182,34 @@ impl ProcessBuilder<'_> {
             rounds.insert(peer, round);
         }
         Ok(rounds)
+    }
+
+    /// Returns a leader's `peers`, also if they are written as two lists of indices.
+    fn peer_files(&self, file: &NodeFile) -> Result<Vec<PeerFile>, Problem> {
+        if file.next.is_none() && file.matched.is_none() {
+            return Ok(file.peers.to_vec());
+        }
+        ensure(
+            file.peers.is_empty(),
+            "it has `peers`, so nextIndex and matchIndex belong in there",
+        )?;
+
+        let others: Vec<NodeId> = self.persistent.log.configuration().peers_of(self.id).collect();
+        let mut lists = file.next.iter().chain(&file.matched);
+        ensure(
+            lists.all(|list| list.len() == others.len()),
+            format!(
+                "nextIndex and matchIndex need one number for each of the {} other servers",
+                others.len()
+            ),
+        )?;
+
+        let peer = |(place, node)| {
+            let matched = file.matched.as_ref().map(|list| list[place]);
+            let next = file.next.as_ref().map(|list| list[place]);
+            PeerFile::at(node, matched.unwrap_or_default(), next)
+        };
+        Ok(others.into_iter().enumerate().map(peer).collect())
     }
 
     fn peers(&self, files: &[PeerFile]) -> Result<NodeMap<Progress>, Problem> {

@@ -37,10 +37,23 @@ pub enum CaseError {
     Impossible(&'static str),
 }
 
+/// The names that a scene has for the fields of a server, each with that of Figure 2.
+const SERVER_SYNONYMS: &[(&str, &str)] = &[
+    ("term", "currentterm"),
+    ("vote", "votedfor"),
+    ("commit", "commitindex"),
+    ("granted", "votes"),
+    ("next", "nextindex"),
+    ("matched", "matchindex"),
+    ("nodes", "servers"),
+];
+/// The same for a message.
+const MESSAGE_SYNONYMS: &[(&str, &str)] = &[("commit", "leadercommit")];
+
 /// The words before the first field, and the text of each field that has not been read yet.
 struct Fields<'a> {
     head: Vec<&'a str>,
-    /// The names are in lower case.
+    /// The names are those of Figure 2, in lower case.
     rest: BTreeMap<String, &'a str>,
 }
 
@@ -53,7 +66,7 @@ fn words(text: &str) -> Vec<&str> {
 }
 
 impl<'a> Fields<'a> {
-    fn of(text: &'a str) -> Result<Self, CaseError> {
+    fn of(text: &'a str, synonyms: &[(&str, &str)]) -> Result<Self, CaseError> {
         // The last word before each `=` is the name of the text after it. An entry's command can have
         // that sign, too, as in `(1, x=3)`.
         let (mut end, mut rest) = (text.len(), BTreeMap::new());
@@ -64,7 +77,10 @@ impl<'a> Fields<'a> {
                 continue;
             }
 
-            let earlier = rest.insert(name.to_lowercase(), &text[at + 1..end]);
+            let typed = name.to_lowercase().replace('_', "");
+            let synonym = synonyms.iter().find(|(other, _)| *other == typed);
+            let key = synonym.map_or(typed, |(_, own)| (*own).to_owned());
+            let earlier = rest.insert(key, &text[at + 1..end]);
             if earlier.is_some() {
                 return Err(CaseError::Field(brief(&name.to_lowercase())));
             }
@@ -122,6 +138,24 @@ impl<'a> Fields<'a> {
         self.optional(name)?.ok_or(CaseError::Missing(name))
     }
 
+    /// Reads the index and the term of an entry. A scene has them in the one field `whole`.
+    fn position(
+        &mut self,
+        whole: &'static str,
+        [index, term]: [&'static str; 2],
+    ) -> Result<(u64, u64), CaseError> {
+        let Some(text) = self.rest.remove(whole) else {
+            return Ok((self.number(index)?, self.number(term)?));
+        };
+        let position = match words(&text.replace(':', " "))[..] {
+            ["index", index, "term", term] | ["term", term, "index", index] => {
+                number(index).zip(number(term))
+            }
+            _ => None,
+        };
+        position.ok_or(CaseError::Value(whole, "a position, such as (index: 3, term: 2)"))
+    }
+
     fn flag(&mut self, name: &'static str) -> Result<bool, CaseError> {
         self.one(name, "true or false", |word| word.to_lowercase().parse().ok())?
             .ok_or(CaseError::Missing(name))
@@ -157,8 +191,13 @@ fn is_nothing(word: &str) -> bool {
     ["none", "null", "nil", "-"].contains(&&*word.to_lowercase())
 }
 
-/// True if a name before `=` is that of a variable in an entry. The fields have longer names.
+/// True if a name before `=` is that of a variable in an entry. The fields have longer names, except `to`.
 fn is_command(before: &str, name: &str) -> bool {
+    let is_in_brackets = before.matches('(').count() > before.matches(')').count();
+    if name == "to" && !is_in_brackets {
+        return false;
+    }
+
     let key = name.rsplit(':').next().unwrap_or(name);
     let term = before[..before.len() - key.len()].trim_end_matches([' ', ',', ':', '(']);
     key.chars().count() <= 2 && term.ends_with(|last: char| last.is_ascii_digit())
@@ -174,7 +213,11 @@ impl Case {
     ///
     /// If a field is wrong, or if Raft can't get into this situation.
     pub fn parse(own: &str, message: &str) -> Result<(Self, Names), CaseError> {
-        let (mut fields, message) = (Fields::of(own)?, Fields::of(message)?);
+        let mut fields = Fields::of(own, SERVER_SYNONYMS)?;
+        let mut message = Fields::of(message, MESSAGE_SYNONYMS)?;
+        fields
+            .head
+            .extend(fields.rest.remove("role").map(words).unwrap_or_default());
         let [name, role] = fields.head[..] else {
             return Err(CaseError::Server);
         };
@@ -202,6 +245,10 @@ impl Case {
             commit: fields.optional("commitIndex")?.unwrap_or(0),
             ..State::default()
         };
+        let receiver = message.one("to", A_SERVER, server)?;
+        if receiver.is_some_and(|receiver| receiver != id) {
+            return Err(CaseError::Value("to", "the server of this case"));
+        }
         let message = message_of(message, &names)?;
 
         // Only a count of votes or copies depends on the number of servers.
@@ -381,16 +428,34 @@ fn first<const N: usize>(reasons: [(bool, &'static str); N]) -> Option<&'static 
 fn message_of(mut fields: Fields<'_>, names: &Names) -> Result<Option<Message>, CaseError> {
     let body = match &*fields.head.concat().to_lowercase().replace("response", "reply") {
         "timeout" | "electiontimeout" => return fields.finish().map(|()| None),
-        "requestvote" => Body::RequestVote {
-            last_index: fields.number("lastLogIndex")?,
-            last_term: fields.number("lastLogTerm")?,
+        "requestvote" | "voterequest" => {
+            let (last_index, last_term) = fields.position("last", ["lastLogIndex", "lastLogTerm"])?;
+            Body::RequestVote {
+                last_index,
+                last_term,
+            }
+        }
+        "appendentries" | "append" => {
+            let (previous, previous_term) = fields.position("previous", ["prevLogIndex", "prevLogTerm"])?;
+            Body::AppendEntries(Append {
+                previous,
+                previous_term,
+                entries: fields.terms("entries")?,
+                commit: fields.optional("leaderCommit")?.unwrap_or(0),
+            })
+        }
+        "votegranted" => Body::VoteReply { is_granted: true },
+        "voterefused" => Body::VoteReply { is_granted: false },
+        "matched" => Body::AppendReply {
+            is_success: true,
+            previous: fields.number("through")?,
+            count: 0,
         },
-        "appendentries" => Body::AppendEntries(Append {
-            previous: fields.number("prevLogIndex")?,
-            previous_term: fields.number("prevLogTerm")?,
-            entries: fields.terms("entries")?,
-            commit: fields.optional("leaderCommit")?.unwrap_or(0),
-        }),
+        "diverged" => Body::AppendReply {
+            is_success: false,
+            previous: fields.number("rejected")?,
+            count: 0,
+        },
         "requestvotereply" => Body::VoteReply {
             is_granted: fields.flag("voteGranted")?,
         },
