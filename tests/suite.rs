@@ -37,7 +37,11 @@ mod cli {
     mod gradebook;
     mod logs;
     mod names;
+    #[cfg(feature = "tui")]
+    mod own_saves;
     mod possible;
+    #[cfg(feature = "tui")]
+    mod refusals;
     mod replay;
     mod run;
     #[cfg(feature = "tui")]

@@ -25,6 +25,8 @@ const ACTIONS: &[&str] = &[
     "restart 2",
     "cut-power 3",
     "restart 3",
+    "crash 4,5",
+    "heal all",
     "freeze 1",
     "thaw 1",
     "partition 1,2|3,4,5",
@@ -115,7 +117,8 @@ fn random_sessions_come_back_whole() {
         let (folder, mut random) = (tempfile::tempdir().unwrap(), Random(seed));
         let mut original = Screen::new(folder.path(), seed);
         let start = random.one_of(&["500", "500", "open figure-8", "open task lost-value"]);
-        let lines: Vec<&str> = [start]
+        // Without any command, undo would return to the cluster before.
+        let lines: Vec<&str> = [start, "heal"]
             .into_iter()
             .chain((0..25).map(|_| random.one_of(ACTIONS)))
             .collect();
@@ -384,4 +387,53 @@ fn damaged_past_never_panics() {
         let mut screen = Screen::load(folder.path(), "damaged");
         assert!(!screen.does("undo; end; branch main; go a").code().is_empty());
     }
+}
+
+#[test]
+fn one_undo_takes_back_one_line_after_reopening() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut original = Screen::new(folder.path(), 3);
+    // Time stands still between the lines, so only the save can tell where they end.
+    original.does("600; crash 1,2; freeze 3,4; undo; crash 3; crash 4; loss 10%; heal all; save mine");
+    let code = original.code();
+    original.0.leave().unwrap();
+
+    let down = |screen: &mut Screen, lines: &str| {
+        let nodes = screen.does(lines).0.scene().snapshot.nodes.iter();
+        nodes.filter(|node| !node.is_up()).count()
+    };
+    for mut copy in [
+        Screen::load(folder.path(), "last"),
+        Screen::load(folder.path(), "mine"),
+        Screen::shared(folder.path(), &code),
+    ] {
+        let lines = [
+            "pause; undo",
+            "undo",
+            "undo",
+            "undo",
+            "undo",
+            "redo",
+            "branch main",
+            "undo",
+            "undo",
+        ];
+        assert_eq!(
+            lines.map(|line| down(&mut copy, line)),
+            [4, 4, 3, 2, 0, 2, 4, 2, 0]
+        );
+    }
+
+    // The last release reads such a save.
+    let text = edit(
+        &folder.path().join("mine.ron"),
+        "// joined: 0:1",
+        "// joined: 0:9",
+    );
+    assert!(text.contains("version: 3,"));
+    assert!(
+        Screen::load(folder.path(), "mine")
+            .error()
+            .contains("Delete that line")
+    );
 }

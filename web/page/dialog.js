@@ -123,7 +123,7 @@ export class Dialog {
      * Shows what is open; `dialog` has a text field, and `help` is only read. Nothing hides it. `refusal`
      * says what is wrong with the last input, if anything is.
      */
-    draw({ open, showsKeys }, refusal) {
+    draw({ open, showsKeys, offersName }, refusal) {
         const dialog = open?.dialog ?? open?.help;
         const isNew = this.#element.hidden || this.#find("input").hidden === Boolean(open?.dialog);
         this.#element.hidden = !dialog;
@@ -171,6 +171,9 @@ export class Dialog {
         if (isNew || (needsKeys && [document.body, list].includes(document.activeElement) && document.hasFocus())) {
             // A button would take the next space that the user types.
             (needsKeys ? field : this.#element).focus();
+            if (offersName) {
+                field.select();
+            }
         }
     }
 

@@ -170,6 +170,7 @@ export interface Stage {
     hasTypedLogs: boolean;
     mayAsk: boolean;
     showsKeys: boolean;
+    offersName: boolean;
     verdict: { headline: string; reason: string; isBad: boolean } | null;
     picture: Picture;
     outcomes: { rows: Row[]; filter: string | null; wins: [at: number, term: number][]; compared: Row[][] | null };

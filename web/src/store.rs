@@ -5,7 +5,9 @@ use std::collections::{BTreeMap, VecDeque};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
+use raft_play_files::__private::description_of;
 use raft_play_files::__private::lessons::is_lesson;
+use raft_play_files::digest::digest;
 use raft_play_files::homework::{self, TaskText};
 use raft_play_files::lecture::{Lecture, SpeakerNotes};
 use raft_play_files::save::{self, DocumentError, Save, SaveError, SavedRun, Shelf, UNFINISHED};
@@ -21,9 +23,11 @@ use crate::browser;
 /// The browser's storage belongs to all pages of a site. Our names begin with this.
 const SAVES: &str = "raft-play/saves/";
 const PROGRESS: &str = "raft-play/course";
+/// The date and the name of each save that the user has named, one on a line, the latest first.
+const DATES: &str = "raft-play/dates";
 const LAST: &str = "last";
-/// The saves of clusters that the user left by opening another one. The latest is the first.
-const PREVIOUS: [&str; 3] = ["previous", "previous-2", "previous-3"];
+/// The save of the cluster that the user left by opening another one.
+const PREVIOUS: &str = "previous";
 /// The row of the list that shows the browser's file dialog.
 const CHOOSE: &str = "file";
 const EXTENSION: &str = "ron";
@@ -58,16 +62,32 @@ impl Store for BrowserStore {
             .iter()
             .filter_map(|name| name.strip_prefix(SAVES).map(str::to_owned))
             .collect();
-        names.sort();
+        // Saves of earlier releases have no date, and follow the others.
+        let dates = dates();
+        let place_of = |name: &str| dates.iter().position(|(_, own)| own == name);
+        names.sort_by_cached_key(|name| {
+            (
+                is_automatic(name),
+                place_of(name).unwrap_or(usize::MAX),
+                name.clone(),
+            )
+        });
+
         let own = names.iter().map(|name| {
-            let origin = match name.as_str() {
-                LAST => "when you left",
-                name if PREVIOUS.contains(&name) => "opened before",
-                name if name.starts_with(UNFINISHED) => "unfinished task",
+            let origin = match (name.as_str(), place_of(name)) {
+                (_, Some(place)) => dates[place].0.as_str(),
+                (LAST, _) => "when you left",
+                (name, _) if name.starts_with(UNFINISHED) => "unfinished task",
+                (name, _) if is_automatic(name) => "opened before",
                 _ => "this browser",
             };
-            let title = self.load(name).map(|save| save.title.unwrap_or_default());
-            row(name, title.unwrap_or_else(|error| error), origin)
+            let text = browser::saved(&place(name)).unwrap_or_default();
+            let description = description_of(&text, name, self.__private_played());
+            row(
+                name,
+                description.unwrap_or_else(|error| error.to_string()),
+                origin,
+            )
         });
         let choose = row(CHOOSE, "Choose a file on this computer".to_owned(), "upload");
         let shipped = shipped().list().into_iter().map(|listed| {
@@ -129,6 +149,13 @@ impl Store for BrowserStore {
         self.uploaded(name).filter(|text| is_lesson(name, text)).map(Ok)
     }
 
+    fn __private_stamp(&self, name: &str) -> Option<(String, u128)> {
+        // An upload hides the save with its name.
+        let is_own = !is_automatic(name) && self.uploaded(name).is_none();
+        let text = browser::saved(&place(name)).filter(|_| is_own)?;
+        Some((name.to_owned(), digest(&text)))
+    }
+
     fn inform_speaker(&mut self, notes: &SpeakerNotes) -> Result<(), String> {
         let notes = Box::new(notes.clone());
         self.requests.borrow_mut().push_back(Request::Speak { notes });
@@ -168,6 +195,7 @@ impl Store for BrowserStore {
             )));
         }
         keep(&place(name), &text).map_err(Refusal::Failed)?;
+        note_date(name);
         Ok(PathBuf::from(name))
     }
 
@@ -176,7 +204,7 @@ impl Store for BrowserStore {
     }
 
     fn save_previous(&mut self, save: &Save) -> Result<(), String> {
-        self.save_automatic(PREVIOUS[0], &save.clone().into()).map(drop)
+        self.save_automatic(PREVIOUS, &save.clone().into()).map(drop)
     }
 
     fn load_automatic(&self, name: &str) -> Option<Result<SavedRun, String>> {
@@ -271,6 +299,30 @@ pub fn shipped() -> Shelf {
     Shelf::new("", None)
 }
 
+/// True for the names that only the program saves under.
+fn is_automatic(name: &str) -> bool {
+    matches!(shipped().target(name), Err(SaveError::Reserved))
+}
+
+/// Returns the date and the name of the user's saves, the latest first.
+fn dates() -> Vec<(String, String)> {
+    let text = browser::saved(DATES).unwrap_or_default();
+    let lines = text.lines().filter_map(|line| line.split_once('\t'));
+    lines
+        .map(|(date, name)| (date.to_owned(), name.to_owned()))
+        .collect()
+}
+
+/// Makes a save the latest one.
+fn note_date(name: &str) {
+    let others = dates().into_iter().filter(|(_, other)| other != name);
+    let all = [(browser::date(), name.to_owned())].into_iter().chain(others);
+    let lines: Vec<String> = all.map(|(date, name)| format!("{date}\t{name}")).collect();
+
+    // If there is no room, the save only lacks its date.
+    browser::store(DATES, &lines.join("\n"));
+}
+
 fn place(name: &str) -> String {
     format!("{SAVES}{name}")
 }
@@ -320,6 +372,31 @@ mod tests {
         let lecture = store.lecture("thursday.ron").unwrap().unwrap();
         let scenes: Vec<&str> = lecture.scenes.iter().map(|scene| scene.name.as_str()).collect();
         assert_eq!(scenes, ["other.ron", "election"]);
+    }
+
+    #[test]
+    fn own_saves_are_listed_newest_first_with_a_date() {
+        let mut store = BrowserStore::default();
+        let save = store.load("figure-8").unwrap();
+        store.save_last(&save).unwrap();
+        browser::store(&place("ancient"), "(nodes: 3)");
+        for name in ["b", "a", "c", "b"] {
+            store.save(name, &save, Overwrite::Yes).unwrap();
+        }
+
+        let rows = store.list();
+        let names: Vec<&str> = rows.iter().map(|row| row.name.as_str()).collect();
+        assert_eq!(names[..5], ["b", "c", "a", "ancient", "last"]);
+        assert_eq!(
+            (rows[0].origin.clone(), Some(rows[0].title.clone())),
+            (browser::date(), save.title)
+        );
+        assert_eq!((&*rows[3].title, &*rows[3].origin), ("3 servers", "this browser"));
+
+        let stamp = store.__private_stamp("ancient");
+        browser::store(&place("ancient"), "(nodes: 4)");
+        assert_ne!(store.__private_stamp("ancient"), stamp);
+        assert_eq!(store.__private_stamp(LAST), None);
     }
 
     #[test]

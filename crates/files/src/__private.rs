@@ -3,6 +3,7 @@
 pub use crate::consensus::__private::{AnyRule, with_plain_figure_2};
 pub use crate::course::level::{Level, Pause, Promise, marks_decision};
 pub use crate::homework::answer::is_exact;
+pub use crate::homework::permit::Attempt;
 pub use crate::homework::question::asks_for_number;
 pub use crate::homework::score::{Scale, Score, ScoreError};
 pub use crate::language::any_rule_named;
@@ -10,6 +11,8 @@ pub use crate::quiz::plan::{drill_plan, latest_plan, usual_count};
 pub use crate::save::board::{Labels, Names};
 pub use crate::save::edit::{EditedServer, edited};
 pub use crate::save::export::{Export, OtherFormat};
+pub use crate::save::joined::{Joined, joined_in, with_joined};
+pub use crate::save::overview::description_of;
 pub use crate::save::run::{labelled, labels_in, machine_of, parse_run, played_by, playing, with_machine};
 pub use crate::save::start::start_after;
 pub use crate::without::any::{all_stories, rule_of, story_of};

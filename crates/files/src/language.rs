@@ -29,6 +29,8 @@ pub use self::message::{message_kind, message_label};
 pub use self::names::Naming;
 pub use self::order::{Order, OrderError, Orders, TimedOrder, locate_orders};
 pub use self::rule::{any_rule_named, rule_named};
+pub(crate) use self::spelling::recap::Recap;
+pub use self::spelling::recap::verb_of;
 pub(crate) use self::spelling::spelling_of;
 pub(crate) use self::verbs::verb_called;
 pub use self::verbs::{Verb, find_verb, plain, verb_for, verbs};

@@ -35,7 +35,8 @@
 //! exactly like the original. The term, vote and log of each node are readable. The bytes of its
 //! disk follow at the end, and must contain the same.
 //!
-//! A [`SavedRun`] also has the [`Past`] that led to this state.
+//! A [`SavedRun`] also has the [`Past`] that led to this state. A comment after the title describes both for
+//! people.
 //!
 //! A save is written to a temporary file and then renamed, so there is always a complete file. A
 //! save can come from anyone. So the reader limits its size, lists, numbers and texts, and creates
@@ -55,14 +56,16 @@ pub(crate) mod export;
 mod fingerprint;
 mod format;
 mod from_file;
+pub(crate) mod joined;
 pub(crate) mod locate;
 mod migration;
 mod outline;
+pub(crate) mod overview;
 #[doc(hidden)]
 pub mod past;
 pub mod place;
 mod recent;
-pub(crate) mod render;
+mod render;
 #[doc(hidden)]
 pub mod revision;
 pub(crate) mod run;
@@ -99,6 +102,7 @@ pub use self::fingerprint::Fingerprint;
 use self::format::{Head, PastFile, SaveFile};
 use self::from_file::Located;
 use self::locate::{Place, locate};
+use self::overview::Overview;
 pub use self::past::{Past, SavedRun};
 use self::run::parse_run;
 use self::scalar::neutralised;
@@ -165,12 +169,7 @@ impl SavedRun {
     /// Like [`parse_run`], without a limit for the length.
     fn parse_any(text: &str, name: &str, played: &'static Played) -> Result<Self, SaveError> {
         let mut file = file_of(text, name)?;
-        let past = file.past.take().map(|past| past.into_past(played)).transpose();
-        let past = past.map_err(|problem| SaveError::Scene {
-            name: name.to_owned(),
-            place: place_of(text, "past"),
-            problem: format!("{problem}. Delete `past` to open only the cluster"),
-        })?;
+        let past = take_past(&mut file, text, name, played)?;
         let labels = file.labels.clone().or_else(|| file.nodes.labels());
         // In released saves, `S1` and `1` mean the first server, whatever the field `labels` calls the others.
         file.labels.take_if(|labels| labels.hide_usual_names());
@@ -192,13 +191,20 @@ impl SavedRun {
     ///
     /// Those of [`text_of`].
     pub fn text(&self, most: u64) -> Result<String, SaveError> {
-        checked_text(&self.file()?, most)
+        let file = self.file()?;
+        let past = self.past.as_ref().map(|past| (past, &self.pose.joined));
+        let overview = Overview::new(&file, past).comment(&self.save);
+        checked_text(&file, Some(&overview), &self.last_comment(), most)
+    }
+
+    fn last_comment(&self) -> String {
+        joined::comment(&self.pose.joined, self.past.as_ref())
     }
 
     fn file(&self) -> Result<SaveFile, SaveError> {
         let mut file = to_file::file_of(&self.save, self.played);
         if let Some(past) = &self.past {
-            let is_plain = self.pose == past::Pose::default();
+            let is_plain = !self.pose.is_running && self.pose.redo.is_empty();
             let version = if is_plain { PAST_VERSION } else { POSE_VERSION };
             file.version = file.version.max(Some(version));
             file.past = Some(PastFile::of(past, &self.pose, self.played)?);
@@ -208,6 +214,31 @@ impl SavedRun {
         }
         Ok(file)
     }
+}
+
+/// Takes the past out of the structure of a save.
+fn take_past(
+    file: &mut SaveFile,
+    text: &str,
+    name: &str,
+    played: &Played,
+) -> Result<Option<(Past, past::Pose)>, SaveError> {
+    let Some(past) = file.past.take() else {
+        return Ok(None);
+    };
+    let refused = |problem: String| SaveError::Scene {
+        name: name.to_owned(),
+        place: place_of(text, "past"),
+        problem,
+    };
+
+    let (past, pose) = past
+        .into_past(played)
+        .map_err(|problem| refused(format!("{problem}. Delete `past` to open only the cluster")))?;
+    let joined = joined::read(text, &past).ok_or_else(|| {
+        refused("the line `// joined:` at the end does not fit these commands. Delete that line".to_owned())
+    })?;
+    Ok(Some((past, past::Pose { joined, ..pose })))
 }
 
 /// Reads the structure of a save.
@@ -296,7 +327,7 @@ fn check_numbers(text: &str) -> Result<(), (usize, String)> {
         if ["then", "do"].contains(&word) {
             commands = commands.or(Some(depth));
         }
-        let is_free = commands.is_some() || ["seed", "nodes"].contains(&field);
+        let is_free = commands.is_some() || ["seed", "nodes", "servers"].contains(&field);
         if !is_free && number_of(word).is_some_and(|number| number > COUNT_MAX) {
             let problem = format!("{word} is too large. The maximum is {COUNT_MAX}");
             return Err((text.len() - rest.len(), problem));
@@ -530,12 +561,20 @@ pub fn text_of(save: &Save, most: u64) -> Result<String, SaveError> {
 
 /// Like [`text_of`], for a save of this state machine.
 fn text_for(save: &Save, most: u64, played: &Played) -> Result<String, SaveError> {
-    checked_text(&to_file::file_of(save, played), most)
+    let file = to_file::file_of(save, played);
+    let overview = Overview::new(&file, None).comment(save);
+    checked_text(&file, Some(&overview), "", most)
 }
 
-fn checked_text(file: &SaveFile, most: u64) -> Result<String, SaveError> {
+/// Like [`text_for`], without comments. Hashes in released solutions depend on this text.
+pub(crate) fn bare_text(save: &Save, most: u64, played: &Played) -> Result<String, SaveError> {
+    checked_text(&to_file::file_of(save, played), None, "", most)
+}
+
+/// Returns a text that a reader with a limit of `most` bytes can read. `end` follows the data.
+fn checked_text(file: &SaveFile, overview: Option<&str>, end: &str, most: u64) -> Result<String, SaveError> {
     from_file::check_size(file).map_err(SaveError::Unsavable)?;
-    let text = render::text_of(file).map_err(SaveError::Unsavable)?;
+    let text = render::text_of(file, overview).map_err(SaveError::Unsavable)? + end;
     check_numbers(&text).map_err(|(_, problem)| SaveError::Unsavable(problem))?;
     let name = file.title.as_deref().unwrap_or("the cluster");
     check_length(text.len() as u64, name, most)?;

@@ -239,7 +239,7 @@ fn what_is_not_permitted_is_left_out_and_told() {
         ),
         (
             "(at: 1, do: Via(node: 1, command: Remove(2)))",
-            "does not allow `reconfigure`",
+            "does not allow `remove`",
         ),
         (
             "(at: 4.5, do: Propose(command: \"x=1\"))",

@@ -58,7 +58,6 @@ use crate::input::palette::Scope;
 use crate::language::remedies;
 use crate::lesson::Step as Note;
 use crate::meaning::Played;
-use crate::playground::Command;
 use crate::state::action::{Action, Exit, Size};
 use crate::state::course::Learn;
 use crate::state::explanation::Arrival;
@@ -98,6 +97,10 @@ pub struct App<W: Playable> {
     exported: Option<String>,
     /// The input history of each prompt.
     typed: BTreeMap<Mode, History>,
+    /// The name of the typed command that is being executed.
+    typed_verb: Option<&'static str>,
+    /// True while the prompt for a save shows the earlier name, and the user has not touched it.
+    is_name_offered: bool,
     /// A recorded run that must be repeated before the user can act.
     to_repeat: Option<Repeat>,
     /// The script of that run, which knows what the run must reach.
@@ -205,6 +208,8 @@ impl<W: Playable> App<W> {
             shared: None,
             exported: None,
             typed: BTreeMap::new(),
+            typed_verb: None,
+            is_name_offered: false,
             to_repeat: None,
             repeated: None,
             recovery: None,
@@ -267,6 +272,7 @@ impl<W: Playable> App<W> {
             search: self.search(),
             arrival: self.arrival.as_ref().filter(|_| explains_message),
             is_unsaved: self.unsaved().is_some(),
+            offers_name: self.offers_name(),
             ..Frame::of(&self.session, &self.view)
         }
     }
@@ -478,7 +484,7 @@ impl<W: Playable> App<W> {
             Action::Propose { to, command } => {
                 self.propose(to, &command);
             }
-            Action::Words(line) => self.run_words(&line),
+            Action::Words(line) => self.as_typed(&line, |app| app.run_words(&line)),
             Action::Ask(question) => self.ask(question),
             Action::Why => self.why(),
             Action::WhyLine(line) => self.why_line(line),
@@ -637,20 +643,6 @@ impl<W: Playable> App<W> {
             Ok(Intent::Note(text)) => self.note(text.as_deref()),
             Ok(Intent::Possible(text)) => self.ask_in_words(&text),
             Err(sentence) => self.complain(sentence),
-        }
-    }
-
-    /// Executes commands at the same moment, and stops at the first one that is refused. One `u` undoes
-    /// them all.
-    fn do_each(&mut self, commands: Vec<Command>) {
-        for (place, command) in commands.into_iter().enumerate() {
-            self.carry_out(Action::Do(command));
-            if self.view.toast.as_ref().is_some_and(|toast| toast.is_error) {
-                break;
-            }
-            if place > 0 {
-                self.session.join_last_command();
-            }
         }
     }
 

@@ -4,6 +4,8 @@
 pub mod disk;
 #[cfg(feature = "terminal")]
 pub mod event_loop;
+#[cfg(feature = "terminal")]
+mod listing;
 pub mod page;
 #[cfg(feature = "terminal")]
 mod slots;

@@ -98,6 +98,14 @@ impl Order {
         }
     }
 
+    /// Returns the name of its verb, if it is a typed line.
+    pub(crate) fn verb(&self) -> Option<&'static str> {
+        match &self.spelling {
+            Spelling::Typed(line) => Some(find_verb(command_in(line).0).ok()?.name),
+            Spelling::Released(_) | Spelling::Wrong(_) => None,
+        }
+    }
+
     /// Returns the order as a person has written it.
     pub(crate) fn text(&self) -> String {
         match &self.spelling {

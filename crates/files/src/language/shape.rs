@@ -43,22 +43,13 @@ pub(super) fn shape(text: &str, cluster: &Cluster<'_>) -> Result<Command, String
         }
         "star" => {
             needs(3)?;
-            let centre = node()?;
-            cut(&ids, |from, to| from != centre && to != centre)
+            star(&ids, node()?)
         }
         "bridge" => {
             needs(3)?;
-            let bridge = node()?;
-            let shore: BTreeSet<NodeId> = ids.iter().copied().filter(|id| *id != bridge).collect();
-            let left: BTreeSet<NodeId> = shore.iter().copied().take(shore.len() / 2).collect();
-            cut(&ids, |from, to| {
-                from != bridge && to != bridge && left.contains(&from) != left.contains(&to)
-            })
+            bridge(&ids, node()?)
         }
-        "one-way" => {
-            let mute = node()?;
-            cut(&ids, |from, _| from == mute)
-        }
+        "one-way" => one_way(&ids, node()?),
         "minority" => {
             needs(3)?;
             minority(&ids, node()?)
@@ -81,6 +72,36 @@ pub(super) fn shape(text: &str, cluster: &Cluster<'_>) -> Result<Command, String
         }
     };
     Ok(command)
+}
+
+/// Returns the arguments of `shape` that mean this command among these servers.
+pub(super) fn form_of(command: &Command, ids: &[NodeId]) -> Option<String> {
+    let around = ids.iter().flat_map(|&id| {
+        [
+            ("star", star(ids, id)),
+            ("bridge", bridge(ids, id)),
+            ("one-way", one_way(ids, id)),
+        ]
+        .map(|(form, meant)| (format!("{form} {id}"), meant))
+    });
+    let mut forms = around.chain([("ring".to_owned(), Command::CutOnly(ring(ids)))]);
+    forms.find(|(_, meant)| meant == command).map(|(form, _)| form)
+}
+
+fn star(ids: &[NodeId], centre: NodeId) -> Command {
+    cut(ids, |from, to| from != centre && to != centre)
+}
+
+fn bridge(ids: &[NodeId], bridge: NodeId) -> Command {
+    let shore: BTreeSet<NodeId> = ids.iter().copied().filter(|id| *id != bridge).collect();
+    let left: BTreeSet<NodeId> = shore.iter().copied().take(shore.len() / 2).collect();
+    cut(ids, |from, to| {
+        from != bridge && to != bridge && left.contains(&from) != left.contains(&to)
+    })
+}
+
+fn one_way(ids: &[NodeId], mute: NodeId) -> Command {
+    cut(ids, |from, _| from == mute)
 }
 
 /// Returns a command that cuts the links for which `is_cut` returns true, and restores all others.

@@ -1,10 +1,13 @@
 //! From a command back to the line that a person would type.
 
+pub(super) mod recap;
+
 use std::time::Duration;
 
 use ron::Options;
 use ron::extensions::Extensions;
 
+use super::shape::form_of;
 use super::{Cluster, commands_of};
 use crate::consensus::ReadWay;
 use crate::playground::{Command, DiskFault, LinkSettings, Load, MessageId, Span, Switch};
@@ -55,10 +58,8 @@ fn with_usual_names(command: &Command, cluster: &Cluster<'_>, names: &Names) -> 
             alone.chain([format!("partition {}", groups.join("|"))]).collect()
         }
         Command::CutOnly(_) => {
-            let ids = cluster.snapshot.nodes.iter().map(|node| node.id);
-            let shapes =
-                ids.flat_map(|id| ["star", "bridge", "one-way"].map(|form| format!("shape {form} {id}")));
-            shapes.chain(["shape ring".to_owned()]).collect()
+            let ids: Vec<NodeId> = cluster.snapshot.nodes.iter().map(|node| node.id).collect();
+            Vec::from_iter(form_of(command, &ids).map(|form| format!("shape {form}")))
         }
         Command::Link { from, to, settings } => of_link(from.zip(*to), settings),
         Command::Drop(id) => of_message("drop", *id, cluster),

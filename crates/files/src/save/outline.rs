@@ -12,12 +12,21 @@ use crate::syntax::past;
 impl SavedRun {
     /// Returns the shortest text with the same past and the same visible state.
     pub(super) fn short_text(&self, most: u64) -> Result<String, SaveError> {
+        let (data, comment) = (self.short_data(most)?, self.last_comment());
+        Ok(if comment.is_empty() {
+            data
+        } else {
+            format!("{data}\n{comment}")
+        })
+    }
+
+    fn short_data(&self, most: u64) -> Result<String, SaveError> {
         // Only the key-value store can be rebuilt from an outline.
         if self.played.is_own() {
             return Ok(without_blanks(&self.text(most)?));
         }
 
-        let text = render::text_of(&outline(self.file()?)).map_err(SaveError::Unsavable)?;
+        let text = render::text_of(&outline(self.file()?), None).map_err(SaveError::Unsavable)?;
         // With broken rules, servers reach states that a scene can't describe.
         let is_same = Self::parse(&text, "").is_ok_and(|short| short.fingerprint() == self.fingerprint());
         Ok(without_blanks(&if is_same && self.past.is_some() {

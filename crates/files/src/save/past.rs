@@ -6,6 +6,7 @@
 use raft_simulator::__private::Played;
 
 use super::board::Labels;
+use super::joined::Joined;
 use super::script::Script;
 use super::{Fingerprint, Save, shipped};
 use crate::playground::{Moment, TimedCommand};
@@ -34,6 +35,8 @@ pub struct Pose {
     pub is_running: bool,
     /// The positions that redo returns to, newest last.
     pub redo: Vec<Position>,
+    /// The commands that undo takes back together with the one before.
+    pub(crate) joined: Joined,
 }
 
 /// Starting point of a run.
@@ -120,6 +123,7 @@ impl SavedRun {
         let pose = Pose {
             is_running: false,
             redo: Vec::new(),
+            joined: Joined::new(),
         };
         Self {
             save,

@@ -9,16 +9,16 @@ use super::ron_options;
 use super::scalar::is_default;
 use super::script::line_of;
 
-pub(crate) const HEADER: &str = "\
-// A save of raft-play: open it with `raft-play --load` and this file's name.
-// Times are in seconds, or without a point in nanoseconds. An entry of a log is its term, or
-// (term, \"command\"). The `disk` of a node is there to go on exactly: after a change to term, vote or
-// log, delete it, with `writes` and `held`.
-";
+const HEADER: &str = "// A save of raft-play: open it with `raft-play --load` and this file's name.\n";
+const ADVICE: &str = "\
+This comment only describes the save, so changing it has no effect. The data follow.
+Times are in seconds, or without a point in nanoseconds. An entry of a log is its term, or
+(term, \"command\"). If you change a node's term, vote or log, delete its `disk`, `writes` and `held`.";
 const INDENT: &str = "    ";
 
-/// Returns the text of a save. Fails if a part exceeds the limits that the reader checks.
-pub(super) fn text_of(file: &SaveFile) -> Result<String, String> {
+/// Returns the text of a save. Without an overview, it has no comments. Fails if a part exceeds the limits that
+/// the reader checks.
+pub(super) fn text_of(file: &SaveFile, overview: Option<&str>) -> Result<String, String> {
     let SaveFile {
         version,
         trace,
@@ -44,11 +44,16 @@ pub(super) fn text_of(file: &SaveFile) -> Result<String, String> {
         nodes,
         past,
     } = file;
-    let mut text = format!("{HEADER}(\n");
+    let mut text = format!("{}(\n", overview.map_or("", |_| HEADER));
+    push(&mut text, "title", title, 0)?;
+    if let Some(overview) = overview {
+        for line in overview.lines().chain([""]).chain(ADVICE.lines()) {
+            text.extend([INDENT, format!("// {line}").trim_end(), "\n"]);
+        }
+    }
     push(&mut text, "version", version, 0)?;
     push(&mut text, "trace", trace, 0)?;
     push(&mut text, "machine", machine, 0)?;
-    push(&mut text, "title", title, 0)?;
     push(&mut text, "notes", notes, 1)?;
     push(&mut text, "labels", labels, 0)?;
     push(&mut text, "seed", seed, 0)?;

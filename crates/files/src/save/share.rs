@@ -11,10 +11,11 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use miniz_oxide::deflate::compress_to_vec_zlib;
 use miniz_oxide::inflate::decompress_to_vec_zlib_with_limit;
+use raft_simulator::__private::Played;
 
 pub use super::past::Begun;
 use super::script::{FormatError, SCRIPT_BYTES_MAX, Script};
-use super::{SCENES, SaveError, SavedRun, parse, revision, shipped_text, text_of};
+use super::{SCENES, SaveError, SavedRun, bare_text, parse, revision, shipped_text};
 use crate::playground::NODES_MAX;
 
 /// Beginning of every code. It contains the version of the format.
@@ -119,7 +120,7 @@ impl Shared {
             Begun::Fresh { nodes, seed } => format!("fresh {nodes} {seed}\n"),
             Begun::Shipped(name) => format!("scene {}\n", SCENES.pinned(name)),
             Begun::Save(save) => {
-                let text = text_of(save, SHARE_TEXT_MAX as u64)?;
+                let text = bare_text(save, SHARE_TEXT_MAX as u64, Played::key_value())?;
                 format!("save {}\n{text}", text.len())
             }
         };

@@ -44,6 +44,7 @@ pub(crate) mod answer;
 mod grade;
 mod handout;
 mod own_start;
+pub(crate) mod permit;
 pub(crate) mod question;
 pub(crate) mod score;
 mod shipped;

@@ -130,6 +130,7 @@ impl<W: Playable> Context<'_, W> {
         self.session.sync_files();
         self.session.end_at(self.files.ends_at());
         (*self.proposed, *self.recovery) = (0, None);
+        self.keeping.own_save = None;
         let view = &mut *self.view;
         (view.title, view.notes, view.permitted) = (title, with_steps(notes), self.files.permitted());
         (view.selection, view.last_leader, view.welcomes) = (Selection::Leader, None, false);

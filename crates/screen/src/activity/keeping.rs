@@ -8,8 +8,10 @@ use crate::playground::{NodeView, Snapshot};
 use crate::save::past::Pose;
 use crate::save::{Past, SavedRun};
 use crate::state::view::{Host, Pace};
+use crate::store::files::OwnSave;
 use crate::store::history::{Piece, Version};
 use crate::store::keeper::{Keeper, Mark};
+use crate::teaching::{joined_in, with_joined};
 
 /// The automatic saves, and the question before work is dropped.
 #[derive(Default)]
@@ -19,6 +21,8 @@ pub(crate) struct Keeping {
     pub(crate) asked: Option<Leaving>,
     /// The note to save, while the screen shows the notes of another run.
     pub(crate) own_note: Option<(usize, bool)>,
+    /// The save that the user has last written or opened for the current cluster.
+    pub(crate) own_save: Option<OwnSave>,
 }
 
 /// A way in which work leaves the screen.
@@ -58,20 +62,24 @@ impl<W: Playable> Context<'_, W> {
             is_running,
             ..
         } = self.mark();
-        let (past, redo) = if let Some(recovery) = &self.recovery {
-            (recovery.past().clone(), recovery.redo_positions())
+        let (past, mut pose) = if let Some(recovery) = &self.recovery {
+            (recovery.past().clone(), recovery.pose())
         } else {
             self.files.update_progress(self.session.whole_run(), note);
-            (self.session.past(), self.session.redo_positions())
+            (self.session.past(), self.session.pose())
         };
         self.session.world_mut().replace_past(Some(Past {
             note,
             is_answered,
             ..past
         }));
-        let mut pose = Pose::default();
-        (pose.is_running, pose.redo) = (is_running, redo);
+        pose.is_running = is_running;
         pose
+    }
+
+    /// Like [`prepare_save`](Self::prepare_save), for a run that opens paused and without redo.
+    pub(crate) fn prepare_plain_save(&mut self) -> Pose {
+        with_joined(Pose::default(), joined_in(&self.prepare_save()).clone())
     }
 
     /// Returns the run, or `None` if it can't be saved.
@@ -102,8 +110,8 @@ impl<W: Playable> Context<'_, W> {
         self.keeping.keeper.saved = Some(self.mark());
         self.session.sync_files();
         let Some(slots) = self.keeping.keeper.slots.clone() else {
-            self.prepare_save();
-            let saved = self.files.save_last(self.session.world_mut());
+            let pose = self.prepare_plain_save();
+            let saved = self.files.save_last(self.session.world_mut(), pose);
             return self
                 .keeping
                 .keeper
@@ -234,11 +242,12 @@ pub(crate) enum LeftWork {
 /// Describes a run in a few words: `5 servers, 12 actions, partitioned`.
 fn summary(run: &SavedRun, snapshot: &Snapshot) -> String {
     let past = run.past.iter();
-    let actions = past
+    let commands: usize = past
         .clone()
         .flat_map(|past| &past.branches)
         .map(|branch| branch.commands.len())
         .sum();
+    let actions = commands.saturating_sub(joined_in(&run.pose).len());
     let answers = run.save.solution.iter().flat_map(|solution| &solution.answers);
     let counted = [
         (snapshot.nodes.len(), "server"),

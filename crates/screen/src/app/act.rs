@@ -1,11 +1,16 @@
 //! Actions on the cluster.
 
+use std::slice;
+
 use super::App;
 use crate::cluster::session::Playable;
 use crate::describe::situation::can_elect;
+use crate::input::palette;
+use crate::language::{command_in, verb_of};
 use crate::meaning::error_with_names;
 use crate::playground::{Command, CommandError, Condition, Load, NodeView};
-use crate::state::action::Verb;
+use crate::state::action::{Action, Verb};
+use crate::teaching::Attempt;
 use crate::types::NodeId;
 
 impl<W: Playable> App<W> {
@@ -16,7 +21,7 @@ impl<W: Playable> App<W> {
 
     /// Like [`command`](Self::command), but returns false if the command was refused.
     pub(super) fn try_command(&mut self, command: Command) -> bool {
-        if !self.is_permitted(&command) {
+        if !self.is_permitted(slice::from_ref(&command)) {
             return false;
         }
         let done = self.session.command(command);
@@ -30,10 +35,43 @@ impl<W: Playable> App<W> {
         is_done
     }
 
-    /// Returns true if the current task permits a command. Otherwise shows the reason.
-    fn is_permitted(&mut self, command: &Command) -> bool {
+    /// Executes the commands of one line at the same moment, unless the task refuses one. One `u` undoes them all.
+    pub(super) fn do_each(&mut self, commands: Vec<Command>) {
+        // A recovered past counts towards the task's limit.
+        if !self.recover_before(&Action::Run) || !self.is_permitted(&commands) {
+            return;
+        }
+
+        let before = self.session.commands().len();
+        for (place, command) in commands.into_iter().enumerate() {
+            self.carry_out(Action::Do(command));
+            if self.session.commands().len() <= before + place {
+                break;
+            }
+            if place > 0 {
+                self.session.join_last_command();
+            }
+        }
+    }
+
+    /// Does what a typed line asks for. If a task refuses that, it names the command of the line.
+    pub(super) fn as_typed(&mut self, line: &str, work: impl FnOnce(&mut Self)) {
+        self.typed_verb = palette::main_name(command_in(line).0, "").ok();
+        work(self);
+        self.typed_verb = None;
+    }
+
+    /// Returns true if the current task permits all these commands. Otherwise shows the reason.
+    fn is_permitted(&mut self, commands: &[Command]) -> bool {
+        let Some(first) = commands.first() else {
+            return true;
+        };
+        let verb = self
+            .typed_verb
+            .or_else(|| Some(verb_of(first, self.session.snapshot())));
+
         let given = self.session.commands().len();
-        let permitted = self.files.get().permits(command, given);
+        let permitted = self.files.get().permits(Attempt { verb, commands }, given);
         permitted.map_err(|sentence| self.complain(sentence)).is_ok()
     }
 
@@ -129,7 +167,7 @@ impl<W: Playable> App<W> {
             to: goal,
             command: command.to_owned(),
         };
-        if !self.is_permitted(&command) {
+        if !self.is_permitted(slice::from_ref(&command)) {
             return false;
         }
         match self.session.command(command) {

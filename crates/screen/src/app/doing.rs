@@ -10,6 +10,7 @@ use crate::state::overlay::Mode;
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(crate) struct Doing {
     /// `free`, `task`, `lecture`, `course`, `quiz` or `story`.
     activity: &'static str,
@@ -21,6 +22,8 @@ pub(crate) struct Doing {
     verdict: Option<Verdict>,
     /// True if the open dialog is the list of all keys.
     shows_keys: bool,
+    /// True if the open dialog shows the earlier name of a save, which typing replaces.
+    offers_name: bool,
 }
 
 impl<W: Playable> App<W> {
@@ -35,6 +38,7 @@ impl<W: Playable> App<W> {
                 .clone()
                 .filter(|_| self.view.toast.is_some()),
             shows_keys: self.mode() == Mode::Help && self.search().is_none(),
+            offers_name: self.offers_name(),
         }
     }
 

@@ -46,13 +46,13 @@ impl<W: Playable> App<W> {
     /// Creates a share code, in the clipboard or in a file. If the run is too long, the code
     /// contains only the current state.
     pub(super) fn share(&mut self, file: Option<&str>) {
-        self.cx().prepare_save();
+        let pose = self.cx().prepare_plain_save();
         let whole = if let Some(code) = self.lesson_code() {
             match code {
                 Ok(code) => Ok(code),
                 Err(sentence) => return self.complain(sentence),
             }
-        } else if let Some(code) = self.files.get_mut().share_run(self.session.world_mut()) {
+        } else if let Some(code) = self.files.get_mut().share_run(self.session.world_mut(), pose) {
             Ok(code)
         } else if self.session.is_repeatable() {
             self.files

@@ -88,14 +88,17 @@ impl<W: Playable> App<W> {
 
     /// Switches manual mode on or off. Manual mode opens the list of events.
     pub(super) fn toggle_manual(&mut self) {
-        if self.session.is_manual() {
-            self.command(Command::Manual(Switch::Off));
+        let was_manual = self.session.is_manual();
+        if !self.try_command(Command::Manual(Switch::from(!was_manual))) {
+            return;
+        }
+
+        if was_manual {
             if matches!(self.view.overlay, Some(Overlay::Messages(_))) {
                 self.view.overlay = None;
             }
             self.tell("Events happen by themselves again. M returns to manual mode");
         } else {
-            self.command(Command::Manual(Switch::On));
             self.view.overlay = Some(self.message_list());
             self.tell("Manual mode: you choose the next event. M ends it");
         }

@@ -14,7 +14,7 @@ use crate::state::action::Exit;
 use crate::state::opening::Opening;
 use crate::state::view::OpenRow;
 
-/// Number of automatic saves at the top of the list. Older ones follow the scenes.
+/// Number of automatic saves that follow the user's own in the list. Older ones follow the scenes.
 const LISTED_FIRST: usize = 6;
 
 impl<W: Playable> App<W> {
@@ -28,8 +28,8 @@ impl<W: Playable> App<W> {
     pub fn save_last(&mut self) -> Result<PathBuf, String> {
         self.keeping.keeper.wait();
         self.session.sync_files();
-        self.cx().prepare_save();
-        Ok(self.files.get_mut().save_last(self.session.world_mut())?)
+        let pose = self.cx().prepare_plain_save();
+        Ok(self.files.get_mut().save_last(self.session.world_mut(), pose)?)
     }
 
     /// Asks to end the program, unless work would be lost without a warning.
@@ -169,6 +169,7 @@ impl<W: Playable> App<W> {
             }
         }
         let older = rows.split_off(rows.len().min(LISTED_FIRST));
-        [rows, others, older].concat()
+        let (own, included) = others.into_iter().partition(OpenRow::is_own);
+        [own, rows, included, older].concat()
     }
 }

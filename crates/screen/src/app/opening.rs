@@ -19,7 +19,7 @@ use crate::state::opening::{Address, Opening};
 use crate::state::overlay::Mode;
 use crate::state::view::{Host, Notes, Pace};
 use crate::store::error::FileError;
-use crate::store::files::Files;
+use crate::store::files::{Files, OwnSave};
 use crate::store::history::{Slots, Version};
 use crate::store::open::{Found, Purpose};
 use crate::teaching::latest_plan;
@@ -67,6 +67,7 @@ struct Left {
     presents: bool,
     has_work: bool,
     version: Option<Version>,
+    own_save: Option<OwnSave>,
     mirrored: Mirrored,
     is_in_data_folder: bool,
 }
@@ -207,6 +208,7 @@ impl<W: Playable> App<W> {
             notes: (self.view.notes.clone(), self.keeping.own_note),
             presents: self.view.presents,
             version: self.keeping.keeper.continues,
+            own_save: self.keeping.own_save.clone(),
             mirrored: self.session.mirrored_again(),
             is_in_data_folder: self.trail.is_in_data_folder,
         });
@@ -227,6 +229,10 @@ impl<W: Playable> App<W> {
     pub(super) fn begin(&mut self, opening: Opening, pose: Option<Pose>, purpose: Purpose) {
         if !matches!(opening, Opening::Student(_)) {
             self.trail.address = opening.address();
+        }
+        // A file without a past can be a scene that a person wrote, and saving would drop its comments.
+        if let (Opening::Name(name), Purpose::Play, Some(_)) = (&opening, &purpose, &pose) {
+            self.keeping.own_save = self.files.get().own_save(name);
         }
         match purpose {
             Purpose::Play => self.begin_play(pose),
@@ -441,6 +447,7 @@ impl<W: Playable> App<W> {
         };
         self.cx().begin_keeping(version);
         self.keeping.own_note = left.notes.1;
+        self.keeping.own_save = left.own_save;
         if left.has_work {
             self.session.note_work();
         }

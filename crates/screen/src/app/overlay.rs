@@ -15,8 +15,7 @@ use crate::state::explanation::{self, Arrival, AskedIn, Because, Explainable};
 use crate::state::opening::Opening;
 use crate::state::prompt;
 use crate::state::sliders::Slider;
-use crate::state::view::{OpenDialog, Overlay, SaveDialog};
-use crate::store::host::Overwrite;
+use crate::state::view::{OpenDialog, Overlay};
 use crate::types::NodeId;
 
 /// Input for an overlay.
@@ -94,7 +93,7 @@ impl<W: Playable> App<W> {
             Question::Links => self.link_table(),
             Question::Sliders => Some(Overlay::Sliders(Slider::default())),
             Question::Point => self.finger(),
-            Question::Save => Some(Overlay::Save(SaveDialog::default())),
+            Question::Save => Some(Overlay::Save(self.save_dialog())),
             Question::Open => Some(Overlay::Open(self.open_dialog())),
         };
 
@@ -295,10 +294,15 @@ impl<W: Playable> App<W> {
             }
 
             (Overlay::Save(dialog), Touch::Choose(step)) => {
-                typed_before.walk(step, &mut dialog.name);
+                self.is_name_offered &= !typed_before.walk(step, &mut dialog.name);
                 dialog.overwrite = None;
             }
             (Overlay::Save(dialog), Touch::Type(typed)) => {
+                // The offered name is like selected text.
+                let is_text = matches!(typed, Typed::Text(_) | Typed::Key(InputRequest::InsertChar(_)));
+                if std::mem::take(&mut self.is_name_offered) && is_text {
+                    dialog.name.reset();
+                }
                 typed.into_line(&mut dialog.name);
                 dialog.overwrite = None;
             }
@@ -396,7 +400,14 @@ impl<W: Playable> App<W> {
         if matches!(action, Action::Export(_)) {
             self.view.overlay.clone_from(&self.covered);
         }
-        self.carry_out(action);
+        let line = match &palette {
+            Some(Overlay::Palette(palette)) => {
+                let selected = palette.selected.and_then(|row| palette.candidates.get(row));
+                selected.map_or(palette.input.value(), |row| &row.words)
+            }
+            Some(_) | None => "",
+        };
+        self.as_typed(line, |app| app.carry_out(action));
 
         // If a command was refused, the palette stays open and shows the reason, so that the user
         // can correct the command. Logs that Raft can't reach are not refused: they open with a verdict.
@@ -417,17 +428,6 @@ impl<W: Playable> App<W> {
             // If no row matches, the typed text can be a path.
             None if !typed.is_empty() => self.try_open(Opening::Name(typed.to_owned())),
             None => self.complain("No saves found. Type the path of one."),
-        }
-    }
-
-    fn save_as(&mut self, dialog: &SaveDialog) {
-        let name = dialog.name.value().trim();
-        if name.is_empty() {
-            self.complain("Type a name for the save.");
-        } else if dialog.overwrite.is_some() {
-            self.save(name, Overwrite::Yes);
-        } else {
-            self.save(name, Overwrite::No);
         }
     }
 

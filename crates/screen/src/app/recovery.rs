@@ -100,6 +100,9 @@ impl<W: Playable> App<W> {
         if past.is_err() {
             // This run lacks what its save has, so it must not replace that.
             self.keeping.keeper.continues = None;
+            if let Some(own) = &mut self.keeping.own_save {
+                own.stamp = None;
+            }
             if matches!(self.activity, Activity::Task(_)) {
                 (self.activity, self.view.assignment) = (Activity::default(), None);
             }

@@ -9,6 +9,7 @@ use crate::cluster::session::Playable;
 use crate::lessons::is_lesson_name;
 use crate::state::view::{Overlay, SaveDialog};
 use crate::store::error::FileError;
+use crate::store::files::OwnSave;
 use crate::store::host::{Overwrite, Refusal};
 use crate::store::keeper::POLL;
 
@@ -31,6 +32,35 @@ impl Drop for Saving {
 }
 
 impl<W: Playable> App<W> {
+    /// Returns the prompt for a name. It offers that of the cluster's own save.
+    pub(super) fn save_dialog(&mut self) -> SaveDialog {
+        let name = self.keeping.own_save.as_ref().map(|own| own.name.clone());
+        self.is_name_offered = name.is_some();
+        SaveDialog {
+            name: name.unwrap_or_default().into(),
+            overwrite: None,
+        }
+    }
+
+    /// True if the prompt for a save is open, and typing replaces its name.
+    pub(super) fn offers_name(&self) -> bool {
+        self.is_name_offered && matches!(self.view.overlay, Some(Overlay::Save(_)))
+    }
+
+    /// Saves under the name in the prompt.
+    pub(super) fn save_as(&mut self, dialog: &SaveDialog) {
+        let name = dialog.name.value().trim();
+        if name.is_empty() {
+            return self.complain("Type a name for the save.");
+        }
+
+        // Another window or an editor can have changed the save since.
+        let stored = self.files.get().own_save(name);
+        let is_own = self.is_name_offered && stored.is_some() && stored == self.keeping.own_save;
+        let is_agreed = is_own || dialog.overwrite.is_some();
+        self.save(name, if is_agreed { Overwrite::Yes } else { Overwrite::No });
+    }
+
     /// Saves the cluster. If the file exists and must not be overwritten, asks the user first.
     pub(super) fn save(&mut self, name: &str, overwrite: Overwrite) {
         self.await_save(Duration::MAX);
@@ -101,11 +131,17 @@ impl<W: Playable> App<W> {
         match saved {
             Ok(path) => {
                 self.keeping.keeper.settled = work.or(self.keeping.keeper.settled);
+                if work.is_some() {
+                    let name = name.to_owned();
+                    let stored = self.files.get().own_save(&name);
+                    self.keeping.own_save = stored.or(Some(OwnSave { name, stamp: None }));
+                }
                 let is_its_dialog = |overlay: &mut Overlay| matches!(overlay, Overlay::Save(_));
                 self.view.overlay.take_if(is_its_dialog);
                 self.tell(format!("Saved as {}", path.display()));
             }
             Err(FileError::Exists(path)) => {
+                self.is_name_offered = false;
                 self.view.overlay = Some(Overlay::Save(SaveDialog {
                     name: name.to_owned().into(),
                     overwrite: Some(path.display().to_string()),

@@ -1,5 +1,7 @@
 //! The dialog that opens a save.
 
+use std::path::Path;
+
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 
@@ -56,13 +58,18 @@ pub fn draw(dialog: &OpenDialog, theme: &Theme, screen: Rect, buffer: &mut Buffe
     if dialog.rows.is_empty() {
         Pen::new(buffer, list, 0).write("No scene has these words", theme.faint);
     }
-    let names = dialog.rows.iter().map(|row| width(&row.name)).max().unwrap_or(0);
-    let names = names.min(list.width / 2);
-    let mut cut = None;
+    let names = dialog
+        .rows
+        .iter()
+        .map(|row| width(&short_name(&row.name)))
+        .max()
+        .unwrap_or(0);
+    let names = names.min(list.width / 3);
+    let (mut cut, mut path) = (None, None);
     for (at, place) in (0..list.height).zip(shown) {
         let row = &dialog.rows[place];
         let mut pen = Pen::new(buffer, list, at);
-        let name = fit(&row.name, names);
+        let name = fit(&short_name(&row.name), names).into_owned();
         pen.write(&name, theme.strong).skip(names + 2 - width(&name));
         let (text, group) = match row.about() {
             Some(about) => (about.shows, about.topic),
@@ -74,15 +81,30 @@ pub fn draw(dialog: &OpenDialog, theme: &Theme, screen: Rect, buffer: &mut Buffe
         if place == dialog.chosen {
             palette::highlight(list, at, theme, buffer);
             cut = (width(text) > room).then_some(text);
+            path = (name != row.name).then_some(row.name.as_str());
         }
     }
-    let texts = cut.into_iter().chain(dialog.preview.iter().map(String::as_str));
+    let texts = cut
+        .into_iter()
+        .chain(dialog.preview.iter().map(String::as_str))
+        .chain(path);
     tell(texts, theme, preview, buffer);
     cursor
 }
 
-/// Draws the preview of the selected save: its description if the list cuts it, the facts, and the
-/// first note.
+/// Returns the name of a save. Of a path, that is only the last folder and the file.
+fn short_name(name: &str) -> String {
+    let path = Path::new(name);
+    match (path.parent().and_then(Path::file_name), path.file_stem()) {
+        (Some(folder), Some(file)) if path.is_absolute() => {
+            Path::new(folder).join(file).display().to_string()
+        }
+        _ => name.to_owned(),
+    }
+}
+
+/// Draws the preview of the selected save: its description if the list cuts it, the facts, the
+/// first note, and its name if the list shortens it.
 fn tell<'t>(texts: impl Iterator<Item = &'t str>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     if area.height == 0 {
         return;

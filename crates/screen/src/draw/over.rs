@@ -34,6 +34,9 @@ pub fn draw(
         Overlay::Open(dialog) => return open::draw(dialog, theme, screen, buffer),
         Overlay::Propose(input) => return prompt::propose(scene, input, theme, bottom, buffer),
         Overlay::Filter(input) => return prompt::filter(input, names, theme, bottom, buffer),
+        Overlay::Save(dialog) if frame.offers_name => {
+            return prompt::save_again(dialog, theme, bottom, buffer);
+        }
         Overlay::Save(dialog) => return prompt::save(dialog, theme, bottom, buffer),
         Overlay::Partition(draft) => prompt::partition(draft, names, theme, bottom, buffer),
         Overlay::Messages(hand) => messages::draw(scene, hand, theme, layout, buffer),

@@ -113,6 +113,8 @@ pub fn filter(
     input(" Show only: ", typed, theme, area, buffer)
 }
 
+const SAVE_AS: &str = " Save as: ";
+
 /// Draws the prompt for the name of a save.
 pub fn save(dialog: &SaveDialog, theme: &Theme, area: Rect, buffer: &mut Buffer) -> Option<Position> {
     strip(theme, area, buffer);
@@ -128,7 +130,32 @@ pub fn save(dialog: &SaveDialog, theme: &Theme, area: Rect, buffer: &mut Buffer)
         }
         None => hint("a name, or a path", "Enter · Esc", theme, area, buffer),
     }
-    input(" Save as: ", &dialog.name, theme, area, buffer)
+    input(SAVE_AS, &dialog.name, theme, area, buffer)
+}
+
+/// Like [`save`], while it offers the earlier name. That looks selected, because typing replaces it.
+pub(super) fn save_again(
+    dialog: &SaveDialog,
+    theme: &Theme,
+    area: Rect,
+    buffer: &mut Buffer,
+) -> Option<Position> {
+    strip(theme, area, buffer);
+    hint(
+        "save again under this name, or type another",
+        "Enter · Esc",
+        theme,
+        area,
+        buffer,
+    );
+    let cursor = input(SAVE_AS, &dialog.name, theme, area, buffer)?;
+
+    let left = area.x + width(SAVE_AS);
+    buffer.set_style(
+        Rect::new(left, cursor.y, cursor.x.saturating_sub(left), 1),
+        theme.chosen,
+    );
+    Some(cursor)
 }
 
 /// Draws the dialog for a partition.

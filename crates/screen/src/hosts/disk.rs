@@ -9,13 +9,14 @@ use std::time::Duration;
 use crossbeam_channel::RecvTimeoutError;
 
 use crate::cluster::progress::{Watcher, Work};
+use crate::digest::digest;
 use crate::homework::{self, SUBMISSION_BYTES_MAX, TaskText};
 use crate::lecture::{Lecture, SpeakerNotes};
 use crate::lessons::{LESSON_BYTES_MAX, is_lesson, is_lesson_name};
 use crate::meaning::Played;
 use crate::save::script::Script;
 use crate::save::text::{STDIN, read_text};
-use crate::save::{self, DocumentError, Listed, Origin, Save, SaveError, SavedRun, Shelf};
+use crate::save::{self, DocumentError, Save, SaveError, SavedRun, Shelf};
 use crate::state::view::OpenRow;
 use crate::store::host::{Overwrite, Refusal, Store};
 use crate::system::shell::SHELL;
@@ -35,7 +36,7 @@ const FRAME: Duration = Duration::from_millis(50);
 
 impl Store for Shelf {
     fn list(&self) -> Vec<OpenRow> {
-        self.list().into_iter().map(row).collect()
+        super::listing::rows(self)
     }
 
     fn load(&self, name: &str) -> Result<Save, String> {
@@ -185,6 +186,22 @@ impl Store for Shelf {
         played_by(self)
     }
 
+    fn __private_stamp(&self, name: &str) -> Option<(String, u128)> {
+        let written = |name: &str| self.target(&typed_path(name)).ok().filter(|path| path.is_file());
+        let path = self.file_of(&typed_path(name)).or_else(|| written(name))?;
+
+        // A save can be in another folder than the one that its plain name is written to.
+        let forms = [path.file_stem()?.to_str()?, name, path.to_str()?];
+        let name = forms
+            .into_iter()
+            .find(|name| written(name).as_ref() == Some(&path))?;
+
+        // Reading a large save would stop the screen.
+        let file = std::fs::metadata(&path).ok()?;
+        let stamp = digest(&format!("{} {:?}", file.len(), file.modified().ok()?));
+        Some((name.to_owned(), stamp))
+    }
+
     fn inform_speaker(&mut self, notes: &SpeakerNotes) -> Result<(), String> {
         super::speaker::publish(notes)
     }
@@ -225,32 +242,6 @@ fn typed_path(name: &str) -> String {
         (Some(rest), Ok(home)) => format!("{}{rest}", home.display()),
         (Some(_), Err(_)) | (None, _) => name,
     }
-}
-
-fn row(listed: Listed) -> OpenRow {
-    OpenRow {
-        name: listed.name,
-        title: match listed.title {
-            Ok(title) => title.unwrap_or_default(),
-            Err(error) => error.to_string(),
-        },
-        origin: match listed.origin {
-            Origin::Shipped => "included".to_owned(),
-            Origin::Last(_) => "when you left".to_owned(),
-            Origin::Previous(_) => "opened before".to_owned(),
-            Origin::Unfinished(_) => "unfinished task".to_owned(),
-            Origin::File(path) => folder_of(&path),
-            Origin::Recent(_) => "recent".to_owned(),
-        },
-    }
-}
-
-fn folder_of(path: &Path) -> String {
-    let folder = path.parent().and_then(Path::file_name);
-    folder.map_or_else(
-        || "here".to_owned(),
-        |folder| folder.to_string_lossy().into_owned(),
-    )
 }
 
 fn refusal(error: SaveError) -> Refusal {

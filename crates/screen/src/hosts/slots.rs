@@ -5,10 +5,9 @@ use std::fs::{self, File, TryLockError};
 use std::io::Read as _;
 use std::path::PathBuf;
 use std::thread;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
-use time::OffsetDateTime;
-
+use super::listing::date_of;
 use crate::save::{self, Overwrite, SaveError, Shelf};
 use crate::store::history::Slots;
 use crate::store::simulated::Store;
@@ -68,11 +67,7 @@ impl Slots for Shelf {
     }
 
     fn date(&self) -> String {
-        let (now, zone) = match OffsetDateTime::now_local() {
-            Ok(now) => (now, ""),
-            Err(_) => (OffsetDateTime::now_utc(), " UTC"),
-        };
-        format!("{} {:02}:{:02}{zone}", now.date(), now.hour(), now.minute())
+        date_of(SystemTime::now())
     }
 
     fn lock(&self) -> Option<Box<dyn Any>> {

@@ -9,7 +9,6 @@ use crate::cluster::session::{Playable, Recording};
 use crate::export::animation::Shot;
 use crate::lecture::{Lecture, SpeakerNotes};
 use crate::lesson::{CommandKind, Step};
-use crate::playground::Command;
 use crate::save::past::Pose;
 use crate::save::{Fingerprint, Past, SavedRun};
 use crate::state::assignment::Assignment;
@@ -18,6 +17,7 @@ use crate::state::view::OpenRow;
 use crate::store::error::{FileError, Unsupported};
 use crate::store::files::{Exports, Opened, Repeat, Rerun, Saves, Screenshot, Source, Tasks};
 use crate::store::host::Overwrite;
+use crate::teaching::Attempt;
 use crate::teaching::labels_in;
 use crate::types::VirtualTime;
 
@@ -99,7 +99,7 @@ impl<W: Playable> Saves<W> for Adapter<W> {
         self.0.has_last()
     }
 
-    fn save_last(&mut self, world: &mut W) -> Result<PathBuf, FileError> {
+    fn save_last(&mut self, world: &mut W, _: Pose) -> Result<PathBuf, FileError> {
         self.0.save_last(world).map_err(FileError::Host)
     }
 
@@ -133,8 +133,9 @@ impl<W> Tasks for Adapter<W> {
         self.0.permitted()
     }
 
-    fn permits(&self, command: &Command, given: usize) -> Result<(), FileError> {
-        self.0.permits(command, given).map_err(FileError::Host)
+    fn permits(&self, attempt: Attempt<'_>, given: usize) -> Result<(), FileError> {
+        let mut commands = attempt.commands.iter().zip(given..);
+        commands.try_for_each(|(command, given)| self.0.permits(command, given).map_err(FileError::Host))
     }
 
     fn assignment(&mut self, recording: Recording<'_>) -> Option<Assignment> {
@@ -159,7 +160,7 @@ impl<W> Tasks for Adapter<W> {
 }
 
 impl<W> Exports<W> for Adapter<W> {
-    fn share_run(&mut self, world: &mut W) -> Option<String> {
+    fn share_run(&mut self, world: &mut W, _: Pose) -> Option<String> {
         self.0.share_run(world)
     }
 

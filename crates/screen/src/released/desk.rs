@@ -26,6 +26,7 @@ use crate::store::error::FileError;
 use crate::store::files::{self, Exports, Repeat, Rerun, Saves, Source, Tasks};
 use crate::store::host::{Overwrite, Refusal, Store};
 use crate::store::simulated::{Desk, Homework};
+use crate::teaching::Attempt;
 use crate::types::VirtualTime;
 
 type Cluster = NarratedWorld<KeyValue>;
@@ -123,7 +124,7 @@ impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
     }
 
     fn save_last(&mut self, world: &mut Cluster) -> Result<PathBuf, String> {
-        Ok(Saves::save_last(self, world)?)
+        Ok(Saves::save_last(self, world, Pose::default())?)
     }
 
     fn farewell(&self) -> String {
@@ -187,7 +188,7 @@ impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
     }
 
     fn permits(&self, command: &Command, given: usize) -> Result<(), String> {
-        Ok(Tasks::permits(self, command, given)?)
+        Ok(Tasks::permits(self, Attempt::of(command), given)?)
     }
 
     fn grade(&mut self, recording: Recording<'_>) -> Result<TaskProgress, String> {
@@ -211,7 +212,7 @@ impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
     }
 
     fn share_run(&mut self, world: &mut Cluster) -> Option<String> {
-        Exports::share_run(self, world)
+        Exports::share_run(self, world, Pose::default())
     }
 
     fn share(&mut self, recording: Recording<'_>) -> Result<String, String> {

@@ -36,7 +36,7 @@ impl<S: Store> Library<ObservedWorld> for ObservedDesk<S> {
     }
 
     fn save_last(&mut self, world: &mut ObservedWorld) -> Result<PathBuf, String> {
-        Ok(Saves::save_last(self, world)?)
+        Ok(Saves::save_last(self, world, Pose::default())?)
     }
 
     fn farewell(&self) -> String {

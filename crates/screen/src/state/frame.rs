@@ -8,6 +8,7 @@ use crate::describe::faults::{Disks, Fault, faults};
 
 /// The content of one picture. A new fact that a pane shows is a field here.
 #[derive(Clone, Copy)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(crate) struct Frame<'a> {
     /// The cluster, its story and the view. Most panes need nothing else. This is no scene from `saves`.
     pub(crate) scene: Scene<'a>,
@@ -27,6 +28,8 @@ pub(crate) struct Frame<'a> {
     pub(crate) arrival: Option<&'a Arrival>,
     /// True if the user's work is in no save, because saving fails.
     pub(crate) is_unsaved: bool,
+    /// True if the prompt for a save shows the earlier name, which typing replaces.
+    pub(crate) offers_name: bool,
 }
 
 impl<'a> Frame<'a> {
@@ -62,6 +65,7 @@ impl<'a> Frame<'a> {
             search: None,
             arrival: None,
             is_unsaved: false,
+            offers_name: false,
         }
     }
 

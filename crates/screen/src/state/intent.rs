@@ -13,7 +13,7 @@ use crate::playground::Command;
 pub(crate) enum Intent {
     /// A released action.
     Released(Action),
-    /// Executes commands at the same moment, and stops at the first one that is refused.
+    /// Executes commands at the same moment. A task allows all of them, or none.
     Each(Vec<Command>),
     /// Ends all faults, restores all links, and starts all servers.
     EndFaults,

@@ -279,11 +279,16 @@ pub struct OpenRow {
     pub name: String,
     /// The title of the save, or an error if it is unreadable.
     pub title: String,
-    /// The origin of the save: `included`, or its folder.
+    /// The origin of the save: `included`, or its date.
     pub origin: String,
 }
 
 impl OpenRow {
+    /// True if it is the user's work, and no part of the program.
+    pub(crate) fn is_own(&self) -> bool {
+        !["included", "exercise", "upload"].contains(&self.origin.as_str())
+    }
+
     /// Returns the description of an included scene.
     pub(crate) fn about(&self) -> Option<About> {
         topic::about(&self.name).filter(|_| self.origin == "included")

@@ -18,7 +18,7 @@ use crate::lecture::{Lecture, SpeakerNotes};
 use crate::lesson::{CommandKind, Step};
 use crate::lessons::{Lesson, Written};
 use crate::meaning::Played;
-use crate::playground::{Command, TimedCommand};
+use crate::playground::TimedCommand;
 /// Owns the files of a screen, and lends them as `dyn Files`.
 pub(crate) use crate::released::owner::Owner;
 use crate::save::past::Pose;
@@ -28,7 +28,7 @@ use crate::state::action::Size;
 use crate::state::assignment::Assignment;
 use crate::state::overlay::TaskProgress;
 use crate::state::view::{OpenRow, Scene};
-use crate::teaching::{Labels, labelled};
+use crate::teaching::{Attempt, Labels, labelled};
 use crate::types::VirtualTime;
 
 /// All files of a screen that shows clusters of the type `W`.
@@ -90,6 +90,11 @@ pub(crate) trait Saves<W> {
         overwrite: Overwrite,
     ) -> Result<PathBuf, FileError>;
 
+    /// Returns the user's save that this name opens, as it is now.
+    fn own_save(&self, _name: &str) -> Option<OwnSave> {
+        None
+    }
+
     /// True if the current cluster can be saved as `last`.
     fn saves_last(&self) -> bool {
         false
@@ -101,7 +106,7 @@ pub(crate) trait Saves<W> {
     }
 
     /// Replaces the save named `last`. Only a screen without [`Slots`](super::history::Slots) needs this.
-    fn save_last(&mut self, world: &mut W) -> Result<PathBuf, FileError>;
+    fn save_last(&mut self, world: &mut W, pose: Pose) -> Result<PathBuf, FileError>;
 
     /// Writes the save named `previous`. Only a screen without [`Slots`](super::history::Slots) needs this.
     fn save_previous(&mut self, _run: &SavedRun) -> Result<(), FileError> {
@@ -147,8 +152,8 @@ pub(crate) trait Tasks {
         None
     }
 
-    /// Checks if the current task permits another command after `given` ones.
-    fn permits(&self, _command: &Command, _given: usize) -> Result<(), FileError> {
+    /// Checks if the current task permits a line after `given` commands.
+    fn permits(&self, _attempt: Attempt<'_>, _given: usize) -> Result<(), FileError> {
         Ok(())
     }
 
@@ -181,7 +186,7 @@ pub(crate) trait Tasks {
 /// Gives a run to others, as a code or as a file. A method that writes a file returns its path.
 pub(crate) trait Exports<W> {
     /// Returns a share code for the cluster and its attached past, or `None` if they are too large.
-    fn share_run(&mut self, _world: &mut W) -> Option<String> {
+    fn share_run(&mut self, _world: &mut W, _pose: Pose) -> Option<String> {
         None
     }
 
@@ -236,6 +241,15 @@ pub(crate) trait Exports<W> {
     fn inform_speaker(&mut self, _notes: &SpeakerNotes) -> Result<(), FileError> {
         Ok(())
     }
+}
+
+/// A save that the user has named.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct OwnSave {
+    /// Saving under this name replaces it.
+    pub(crate) name: String,
+    /// A hash that changes with the save. `None` if replacing it needs a question in any case.
+    pub(crate) stamp: Option<u128>,
 }
 
 /// The origin of a cluster.

@@ -50,7 +50,7 @@ impl<S: Store> Saves<ObservedWorld> for ObservedDesk<S> {
     }
 
     /// The cluster runs on by itself.
-    fn save_last(&mut self, _: &mut ObservedWorld) -> Result<PathBuf, FileError> {
+    fn save_last(&mut self, _: &mut ObservedWorld, _: Pose) -> Result<PathBuf, FileError> {
         Ok(PathBuf::new())
     }
 

@@ -69,6 +69,12 @@ impl Store for MemoryStore {
         self.text(name).filter(|_| is_lesson_name(name)).map(Ok)
     }
 
+    fn __private_stamp(&self, name: &str) -> Option<(String, u128)> {
+        let is_automatic = name == "last" || name.starts_with("previous");
+        let text = self.text(name).filter(|_| !is_automatic)?;
+        Some((name.to_owned(), crate::digest::digest(&text)))
+    }
+
     fn save(&mut self, name: &str, save: &Save, overwrite: Overwrite) -> Result<PathBuf, Refusal> {
         self.save_run(name, &save.clone().into(), overwrite)
     }

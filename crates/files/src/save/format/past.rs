@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::super::past::{Begun, Past, PastBranch, Pose, Position};
 use super::super::scalar::{List, Seconds, is_default, neutralised};
 use super::super::script::LineFile;
-use super::super::{Fingerprint, SCENES, SaveError, file_of, save_of, text_for};
+use super::super::{Fingerprint, SCENES, SaveError, bare_text, file_of, save_of};
 use super::MANY;
 use crate::playground::{Moment, TimedCommand};
 
@@ -129,7 +129,7 @@ impl PastFile {
                 }
             }
             Some(Begun::Save(save)) => {
-                let state = RawValue::from_boxed_ron(text_for(save, u64::MAX, played)?.into());
+                let state = RawValue::from_boxed_ron(bare_text(save, u64::MAX, played)?.into());
                 StartFile::Save {
                     state: state
                         .map_err(|error| SaveError::Unsavable(error.to_string()))?
@@ -195,6 +195,7 @@ impl PastFile {
         let pose = Pose {
             is_running: self.running,
             redo: redo.collect::<Result<_, _>>()?,
+            ..Pose::default()
         };
         let past = Past {
             start,

@@ -13,9 +13,11 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use super::permit::Attempt;
 use super::{Grade, Question, SUBMISSION_BYTES_MAX, Task, TaskText, grade_while};
-use crate::language::TimedOrder;
+use crate::language::{OrderError, TimedOrder};
 use crate::machine::KeyValue;
+use crate::playground::TimedCommand;
 use crate::playground::{HostKind, ImageError, World};
 use crate::rehearsal::Rehearsal;
 use crate::save::scalar::brief;
@@ -243,21 +245,22 @@ impl Solution {
         orders: &[TimedOrder],
         goes_on: &mut dyn FnMut(VirtualTime) -> bool,
     ) -> Result<Grade, ImageError> {
-        let resolved = Rehearsal::of(&task.start)?.resolve(orders);
+        let resolved = allowed_commands(task, Rehearsal::of(&task.start)?, orders);
+        let (commands, faults) = resolved.unwrap_or_else(|error| (Vec::new(), vec![error.to_string()]));
         let mut solution = Self {
             typed: None,
             ..self.clone()
         };
-        solution.script.commands = resolved.clone().unwrap_or_default();
+        solution.script.commands = commands;
 
         let mut grade = solution.grade(task, goes_on)?;
-        grade.faults.extend(resolved.err().map(|error| error.to_string()));
+        grade.faults.extend(faults);
         Ok(grade)
     }
 
     /// Says what a teacher's task asks for that it did not ask of the student.
     fn other_demands(&self, task: &Task, basis: &Basis) -> Option<String> {
-        let is_forbidden = |timed: &crate::playground::TimedCommand| task.permits(&timed.command).is_err();
+        let is_forbidden = |timed: &TimedCommand| task.permits(&timed.command).is_err();
         let (had, has) = (basis.questions.len(), task.questions.len());
         if task.revision.is_some() {
             None
@@ -272,6 +275,44 @@ impl Solution {
                 .then(|| "it permits other commands".to_owned())
         }
     }
+}
+
+/// Returns the commands that orders mean, and a fault for each line that the task refuses. Such a line has no
+/// effect, as on the screen.
+fn allowed_commands(
+    task: &Task,
+    mut rehearsal: Rehearsal,
+    orders: &[TimedOrder],
+) -> Result<(Vec<TimedCommand>, Vec<String>), OrderError> {
+    let last_typed = orders.iter().rposition(|timed| timed.released().is_none());
+    let (played, rest) = orders.split_at(last_typed.map_or(0, |last| last + 1));
+
+    let (mut allowed, mut faults) = (Vec::new(), Vec::new());
+    for &TimedOrder { at, after, ref order } in played {
+        rehearsal
+            .run_into(at, after)
+            .map_err(|mishap| order.error(mishap))?;
+        let commands = rehearsal.meaning(order)?;
+
+        let attempt = Attempt {
+            verb: order.verb(),
+            commands: &commands,
+        };
+        if let Some(refusal) = attempt
+            .refusal(task)
+            .or_else(|| attempt.excess(task, allowed.len()))
+        {
+            faults.push(format!("the command at {at} was ignored: {refusal}"));
+            continue;
+        }
+        for command in commands {
+            // Grading reports what the cluster refuses.
+            drop(rehearsal.give(command.clone()));
+            allowed.push(TimedCommand { at, after, command });
+        }
+    }
+    allowed.extend(rest.iter().filter_map(TimedOrder::released));
+    Ok((allowed, faults))
 }
 
 /// Says why an answer may no longer stand at its question or its choice.

@@ -5,10 +5,12 @@ use std::fmt;
 use std::path::Path;
 use std::time::Duration;
 
+use raft_simulator::__private::Played;
 use ron::value::RawValue;
 use serde::de::{Error as _, IgnoredAny};
 use serde::{Deserialize, Deserializer};
 
+use super::permit::every_action;
 use super::question::Question;
 use super::score::Score;
 use super::shipped::KIND;
@@ -17,7 +19,7 @@ use super::variant::{Spelling, Variant, placeholder_in};
 use crate::consensus::Rule;
 use crate::digest::digest;
 use crate::lesson::{CommandKind, Condition, Step, text_or_fields};
-use crate::playground::{Command, NODES_MAX, TRACE_VERSION};
+use crate::playground::{NODES_MAX, TRACE_VERSION};
 use crate::save::scalar::{List, Seconds, neutralised};
 use crate::save::script::Script;
 use crate::save::{self, DocumentError, SCENES, Save, SyntaxError, Template, revision};
@@ -235,46 +237,6 @@ impl Task {
             .map_err(|(field, problem)| problem_in(text, name, field, problem))
     }
 
-    /// Checks if the task permits a command.
-    ///
-    /// # Errors
-    ///
-    /// A sentence that says what is permitted.
-    pub fn permits(&self, command: &Command) -> Result<(), String> {
-        match rule_of(command) {
-            Some(rule) if self.rules.contains(&rule) => Ok(()),
-            Some(rule) => Err(match self.rules.as_slice() {
-                [] => format!("This task does not allow you to break rules or to restore {rule}"),
-                rules => format!(
-                    "This task does not allow you to change {rule}, only {}",
-                    list(rules)
-                ),
-            }),
-            None if self.permit.contains(&CommandKind::of(command)) => Ok(()),
-            None => Err(format!(
-                "This task does not allow `{}`. It allows {}",
-                CommandKind::of(command).verb(),
-                self.permitted()
-            )),
-        }
-    }
-
-    /// Lists the permitted actions as text.
-    pub fn permitted(&self) -> String {
-        let is_all = self.permit.len() == every_action().count();
-        let deeds = self.permit.iter().map(|kind| kind.verb().to_owned());
-        let deeds = deeds
-            .filter(|_| !is_all)
-            .chain(is_all.then(|| "all actions".to_owned()));
-        let rules = self.rules.iter().map(|rule| format!("break {rule}"));
-        let all: Vec<String> = deeds.chain(rules).collect();
-        if all.is_empty() {
-            "only waiting".to_owned()
-        } else {
-            all.join(", ")
-        }
-    }
-
     /// Returns a hash of the starting state, to detect solutions that began from another one.
     pub fn start_hash(&self) -> u128 {
         let bare = Save {
@@ -283,10 +245,12 @@ impl Task {
             ..self.start.clone()
         };
         // The starting state was read from a text, so writing it can't fail.
-        let text = save::text_of(&bare, u64::MAX).unwrap_or_default();
+        let text = save::bare_text(&bare, u64::MAX, Played::key_value());
         // Released solutions contain this hash, so it must follow neither the comment nor the version of
         // the trace.
-        let text = text.replacen(save::render::HEADER, HASHED_HEADER, 1);
+        let text = text
+            .map(|text| format!("{HASHED_HEADER}{text}"))
+            .unwrap_or_default();
         digest(&text.replacen(&format!("trace: {TRACE_VERSION},"), "trace: 18,", 1))
     }
 
@@ -391,12 +355,6 @@ pub fn file_name(parts: &[&str]) -> String {
     };
     let name: String = parts.join("-").chars().map(plain).take(NAME_MAX).collect();
     name.trim_matches('-').to_owned()
-}
-
-/// All actions that `permit` can list. Breaking a rule is not among them, because `rules` permits it.
-fn every_action() -> impl Iterator<Item = CommandKind> {
-    let all = CommandKind::ALL.iter().copied();
-    all.filter(|kind| !matches!(kind, CommandKind::Break | CommandKind::Keep))
 }
 
 /// Returns an error about a field.
@@ -518,22 +476,6 @@ impl TaskFile<'_> {
             scene: scene.filter(|name| save::shipped_text(name).is_some()),
         })
     }
-}
-
-/// Returns the rule that a command breaks or restores.
-fn rule_of(command: &Command) -> Option<Rule> {
-    if let Command::Break(rule) | Command::Keep(rule) = command {
-        Some(*rule)
-    } else if let Command::Via { command, .. } = command {
-        rule_of(command)
-    } else {
-        None
-    }
-}
-
-fn list(rules: &[Rule]) -> String {
-    let words: Vec<&str> = rules.iter().map(|rule| rule.word()).collect();
-    words.join(", ")
 }
 
 impl Aim {

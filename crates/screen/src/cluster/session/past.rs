@@ -7,6 +7,7 @@ use super::{Mirrored, Playable, Session};
 use crate::playground::{Branch, BranchId, HostKind, Moment};
 use crate::save::past::{PastBranch, Pose, Position};
 use crate::save::{Fingerprint, Past};
+use crate::teaching::{joined_in, with_joined};
 use crate::types::VirtualTime;
 
 /// Maximum number of events in a branch of a save. Repeating them takes some minutes.
@@ -53,13 +54,17 @@ impl<W: Playable> Session<W> {
         Some(Position { branch, moment })
     }
 
-    /// Returns the positions that redo returns to, newest last.
-    pub(crate) fn redo_positions(&self) -> Vec<Position> {
-        self.travels
-            .undone
-            .iter()
-            .filter_map(|place| self.position_of(*place))
-            .collect()
+    /// Returns what undo and redo need besides the past. Whether time runs is left to the caller.
+    pub(crate) fn pose(&self) -> Pose {
+        let branches = self.timeline.branches();
+        let joined = self.travels.joined.iter().filter_map(|&(id, command)| {
+            Some((branches.iter().position(|branch| branch.id() == id)?, command))
+        });
+        let undone = self.travels.undone.iter();
+
+        let mut pose = with_joined(Pose::default(), joined.collect());
+        pose.redo = undone.filter_map(|place| self.position_of(*place)).collect();
+        pose
     }
 
     /// Returns the shown moment, and the end of its branch.
@@ -99,7 +104,7 @@ impl<W: Playable> Session<W> {
 pub(crate) struct Recovery<W: Playable> {
     session: Session<W>,
     past: Past,
-    redo: Vec<Position>,
+    pose: Pose,
     /// The branch that is being repeated, and the number of its own commands that are done.
     branch: usize,
     done: usize,
@@ -112,7 +117,7 @@ impl<W: Playable> Recovery<W> {
         Self {
             session: Session::new(start),
             past,
-            redo: pose.redo,
+            pose,
             branch: 0,
             done: 0,
         }
@@ -122,8 +127,8 @@ impl<W: Playable> Recovery<W> {
         &self.past
     }
 
-    pub(crate) fn redo_positions(&self) -> Vec<Position> {
-        self.redo.clone()
+    pub(crate) fn pose(&self) -> Pose {
+        self.pose.clone()
     }
 
     /// Returns the time that the current branch has reached, and its end.
@@ -177,7 +182,7 @@ impl<W: Playable> Recovery<W> {
         let Self {
             mut session,
             past,
-            redo,
+            pose,
             ..
         } = self;
         for (name, position) in &past.bookmarks {
@@ -206,7 +211,11 @@ impl<W: Playable> Recovery<W> {
         session.travels.undoing = past.is_undone.then_some(past.shown.moment);
         let branches = session.timeline.branches();
         let place = |Position { branch, moment }| Some((branches.get(branch)?.id(), moment));
-        session.travels.undone = redo.into_iter().filter_map(place).collect();
+        session.travels.undone = pose.redo.iter().copied().filter_map(place).collect();
+        let joined = joined_in(&pose).iter();
+        session.travels.joined = joined
+            .filter_map(|&(branch, command)| Some((branches.get(branch)?.id(), command)))
+            .collect();
         session.take_left();
         session.work = stored.work;
         let mirrored = match stored.mirrored {

@@ -45,7 +45,7 @@ pub(super) struct Travels {
     /// The branch that the last command has left.
     left: Option<BranchId>,
     /// The commands that were typed in one line with the one before: their branch, and their index.
-    joined: BTreeSet<(BranchId, usize)>,
+    pub(super) joined: BTreeSet<(BranchId, usize)>,
 }
 
 /// The position and the redo history, saved while the session shows something else.

@@ -69,10 +69,10 @@ impl Dialog {
     }
 
     pub(super) fn open(open: &OpenDialog) -> Self {
-        let row = |row: &OpenRow| match (row.title.as_str(), group(row)) {
-            ("", _) => (row.name.clone(), row.origin.clone()),
-            (title, "Your clusters") => (title.to_owned(), format!("{} · {}", row.name, row.origin)),
-            (title, _) => (
+        let row = |row: &OpenRow| match row.title.as_str() {
+            "" => (row.name.clone(), row.origin.clone()),
+            title if row.is_own() => (row.name.clone(), format!("{title} · {}", row.origin)),
+            title => (
                 title.to_owned(),
                 row.about().map_or("", |about| about.shows).to_owned(),
             ),

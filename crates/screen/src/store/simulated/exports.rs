@@ -14,6 +14,7 @@ use crate::lecture::SpeakerNotes;
 use crate::lessons::Written;
 use crate::machine::Inspect;
 use crate::playground::HostKind;
+use crate::save::past::Pose;
 use crate::save::script::{SCRIPT_BYTES_MAX, Script};
 use crate::save::share::{Begun, Shared};
 use crate::save::{BYTES_MAX, Fingerprint, SCENES, Save, revision};
@@ -23,11 +24,12 @@ use crate::store::host::{Overwrite, write_new};
 use crate::types::VirtualTime;
 
 impl<M: Inspect + Default, S: Store> Exports<NarratedWorld<M>> for Desk<S> {
-    fn share_run(&mut self, world: &mut NarratedWorld<M>) -> Option<String> {
+    fn share_run(&mut self, world: &mut NarratedWorld<M>, pose: Pose) -> Option<String> {
         if self.program_options().is_some() {
             return None;
         }
-        let run = self.run_of(world).ok()?;
+        let mut run = self.run_of(world).ok()?;
+        run.pose = pose;
         if let Ok(code) = run.code() {
             return Some(code);
         }

@@ -23,7 +23,7 @@ use crate::state::opening::TASK;
 use crate::state::view::OpenRow;
 use crate::store::begin::{begin_with, headless_of};
 use crate::store::error::{FileError, TaskError, Unsupported};
-use crate::store::files::{Opened, Saves, Source};
+use crate::store::files::{Opened, OwnSave, Saves, Source};
 use crate::store::host::Overwrite;
 use crate::store::lesson;
 use crate::store::preview::preview_of;
@@ -142,6 +142,14 @@ impl<M: Inspect + Default, S: Store> Saves<NarratedWorld<M>> for Desk<S> {
         Ok(self.store.save_run(name, &run, overwrite)?)
     }
 
+    fn own_save(&self, name: &str) -> Option<OwnSave> {
+        let (name, stamp) = self.store.__private_stamp(name)?;
+        Some(OwnSave {
+            name,
+            stamp: Some(stamp),
+        })
+    }
+
     fn saves_last(&self) -> bool {
         self.program_options().is_none()
     }
@@ -150,7 +158,7 @@ impl<M: Inspect + Default, S: Store> Saves<NarratedWorld<M>> for Desk<S> {
         self.store.load_automatic(LAST).is_some()
     }
 
-    fn save_last(&mut self, world: &mut NarratedWorld<M>) -> Result<PathBuf, FileError> {
+    fn save_last(&mut self, world: &mut NarratedWorld<M>, pose: Pose) -> Result<PathBuf, FileError> {
         if self.shows_log() {
             return Err(Unsupported::SavingLog.into());
         }
@@ -159,7 +167,8 @@ impl<M: Inspect + Default, S: Store> Saves<NarratedWorld<M>> for Desk<S> {
             return Err(Unsupported::SavingPrograms { again }.into());
         }
 
-        let run = self.run_of(world)?;
+        let mut run = self.run_of(world)?;
+        run.pose = pose;
         self.store_last(&run)
     }
 

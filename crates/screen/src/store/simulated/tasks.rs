@@ -3,12 +3,12 @@
 use super::{Desk, Homework, Store};
 use crate::cluster::session::Recording;
 use crate::lesson::CommandKind;
-use crate::playground::Command;
 use crate::save::script::Script;
 use crate::state::assignment::Assignment;
 use crate::state::overlay::TaskProgress;
 use crate::store::error::{FileError, TaskError};
 use crate::store::files::{Repeat, Tasks};
+use crate::teaching::Attempt;
 use crate::types::VirtualTime;
 
 impl<S: Store> Tasks for Desk<S> {
@@ -29,14 +29,15 @@ impl<S: Store> Tasks for Desk<S> {
         Some(self.task.as_ref()?.task.permit.clone())
     }
 
-    fn permits(&self, command: &Command, given: usize) -> Result<(), FileError> {
+    fn permits(&self, attempt: Attempt<'_>, given: usize) -> Result<(), FileError> {
         let Some(Homework { task, .. }) = &self.task else {
             return Ok(());
         };
         if given >= task.most {
             return Err(TaskError::NoCommandsLeft { most: task.most }.into());
         }
-        task.permits(command).map_err(FileError::Invalid)
+        let refusal = attempt.refusal(task).or_else(|| attempt.excess(task, given));
+        refusal.map_or(Ok(()), |sentence| Err(FileError::Invalid(sentence)))
     }
 
     fn assignment(&mut self, recording: Recording<'_>) -> Option<Assignment> {

@@ -1,0 +1,185 @@
+//! What a user sees of their own saves: in the list, in the prompt for a name, and in an editor.
+
+use std::fs::{self, File};
+use std::path::Path;
+use std::time::{Duration, SystemTime};
+
+use raft_play::save::{BYTES_MAX, SavedRun, shipped_text};
+use raft_play::ui::action::{Action, Question};
+use raft_play::ui::view::Overlay;
+
+use crate::common::screen::Screen;
+
+fn text(folder: &Path, name: &str) -> String {
+    fs::read_to_string(folder.join(format!("{name}.ron"))).unwrap()
+}
+
+/// Returns the beginning of the save after some lines, up to its data.
+fn top_after(lines: &str) -> String {
+    let folder = tempfile::tempdir().unwrap();
+    assert_eq!(
+        Screen::new(folder.path(), 3)
+            .does(lines)
+            .does("save mine")
+            .error(),
+        ""
+    );
+
+    let text = text(folder.path(), "mine");
+    assert_eq!(SavedRun::parse(&text, "").unwrap().text(BYTES_MAX).unwrap(), text);
+    text[..text.find("\n    version:").unwrap()].to_owned()
+}
+
+/// Presses `s`, and returns the name in the prompt.
+fn offered(screen: &mut Screen) -> String {
+    screen.0.update(Action::Ask(Question::Save));
+    match &screen.0.scene().view.overlay {
+        Some(Overlay::Save(dialog)) => dialog.name.value().to_owned(),
+        other => panic!("{other:?}"),
+    }
+}
+
+/// Presses Enter, and returns true if the screen asks before it replaces a file.
+fn asks(screen: &mut Screen) -> bool {
+    screen.0.update(Action::Confirm);
+    screen.0.scene().view.overlay.is_some()
+}
+
+#[test]
+fn own_saves_come_first_newest_first() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut screen = Screen::new(folder.path(), 3);
+    screen.does("600; save a; crash 4,5; write x=1; save election; open figure-8; fire-timer 5; save z");
+    fs::write(
+        folder.path().join("split-vote.ron"),
+        shipped_text("split-vote").unwrap(),
+    )
+    .unwrap();
+    for (name, days) in [("a", 1), ("election", 3), ("z", 2)] {
+        let file = File::options()
+            .write(true)
+            .open(folder.path().join(format!("{name}.ron")));
+        // The middle of a month is in that month in every time zone.
+        let time = SystemTime::UNIX_EPOCH + Duration::from_secs((10 + days) * 86_400);
+        file.unwrap().set_modified(time).unwrap();
+    }
+
+    let rows = screen.0.saves();
+    let names: Vec<&str> = rows.iter().map(|row| row.name.as_str()).collect();
+    assert_eq!(names[..4], ["election", "z", "a", "last"]);
+    assert_eq!(rows[0].title, "5 servers: crash 4,5; write x=1");
+    assert!(rows[1].title.starts_with("Figure 8") && rows[1].title.ends_with(": fire-timer 5"));
+    assert!(rows[2].title.starts_with("5 servers, S") && rows[2].title.ends_with(" leads"));
+    assert!(
+        rows[..3].iter().all(|row| row.origin.starts_with("1970-01-1")),
+        "{rows:?}"
+    );
+    assert!(
+        rows.iter()
+            .any(|row| row.name == "split-vote" && row.origin == "included")
+    );
+}
+
+#[test]
+fn saving_again_replaces_only_the_same_save() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut screen = Screen::new(folder.path(), 3);
+    assert_eq!(offered(screen.does("600; save mine; crash 2")), "mine");
+    assert!(!asks(&mut screen));
+    assert!(text(folder.path(), "mine").contains("crash 2"));
+
+    let mut other = Screen::load(folder.path(), "mine");
+    assert_eq!(offered(other.does("crash 3")), "mine");
+    assert!(!asks(&mut other));
+
+    offered(&mut screen);
+    assert!(asks(&mut screen), "another window has saved under this name");
+    assert!(text(folder.path(), "mine").contains("crash 3"));
+
+    offered(&mut other);
+    other.0.update(Action::Paste("second".to_owned()));
+    assert!(!asks(&mut other));
+    assert_eq!(offered(&mut other), "second", "typing replaces the name");
+
+    other.0.update(Action::Back);
+    assert_eq!(offered(other.does("nodes 3")), "", "this is another cluster");
+    other.0.update(Action::Back);
+    assert_eq!(offered(other.does("undo")), "second");
+}
+
+#[test]
+fn a_save_with_more_than_the_screen_has_is_not_replaced_at_once() {
+    let folder = tempfile::tempdir().unwrap();
+    fs::write(folder.path().join("scene.ron"), "// My notes\n(nodes: 3)").unwrap();
+    assert_eq!(offered(&mut Screen::load(folder.path(), "scene")), "");
+
+    Screen::new(folder.path(), 3).does("600; crash 2; save mine");
+    let edited = text(folder.path(), "mine").replace("Crash(2)", "Crash(1)");
+    fs::write(folder.path().join("mine.ron"), edited).unwrap();
+    let mut screen = Screen::load(folder.path(), "mine");
+    assert_eq!(offered(&mut screen), "mine");
+    assert!(asks(&mut screen), "its past was not recovered");
+}
+
+#[test]
+fn a_save_begins_with_the_lines_that_were_typed() {
+    let lines = [
+        "write x=1",
+        "crash 1,2",
+        "restart 1",
+        "loss 10%",
+        "latency 1>2 20..30",
+        "loss 1>2 0%",
+        "shape star 3",
+        "heal all",
+        "isolate 4",
+        "partition 1,2|3,4,5",
+        "disk 2 fails",
+        "break one-vote-per-term",
+    ];
+    let top = top_after(&format!("600; {}", lines.join("; ")));
+    let told = top.lines().filter_map(|line| line.split_once("0.600 s  "));
+    let told: Vec<&str> = told.map(|(_, line)| line.split("  #").next().unwrap()).collect();
+    assert_eq!(told, lines, "{top}");
+    assert!(
+        top.contains("5 servers at 0.600 s, partitioned into S1 S2 | S3 S4 S5"),
+        "{top}"
+    );
+}
+
+#[test]
+fn a_save_begins_with_its_title_and_the_shown_branch() {
+    let top = top_after("open figure-8; crash 2; undo; crash 3; freeze 4; undo");
+    assert!(
+        top.lines().nth(2).unwrap().starts_with("    title: \"Figure 8"),
+        "{top}"
+    );
+
+    let (done, undone) = top.split_once("Undone:").unwrap();
+    assert!(
+        done.contains("from the scene figure-8") && done.contains("crash 3"),
+        "{top}"
+    );
+    assert!(
+        undone.contains("freeze 4") && undone.contains("1 other branch"),
+        "{top}"
+    );
+    assert!(!top.contains("crash 2"), "{top}");
+}
+
+#[test]
+fn own_names_are_used_and_texts_stay_texts() {
+    let top = top_after("logs Ada: 1 leader / Bob: 1 / Cy: 1; write owner=S2 */ \"), nodes: 1; crash Bob,Cy");
+    assert!(
+        top.contains("write owner=S2 */ \"), nodes: 1  # at server Ada"),
+        "{top}"
+    );
+    assert!(top.contains("crash Bob,Cy") && top.contains("Bob  down"), "{top}");
+}
+
+#[test]
+fn a_long_past_is_told_by_its_end() {
+    let top = top_after(&format!("600{}; crash 2", "; heal".repeat(250)));
+    assert!(top.contains("51 earlier") && top.contains("crash 2"), "{top}");
+    assert_eq!(top.matches("heal").count(), 199);
+}
