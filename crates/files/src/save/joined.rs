@@ -10,8 +10,8 @@ use super::past::{Past, Pose};
 
 const MARK: &str = "// joined:";
 
-/// The commands that continue the line of the one before. Each is named by the branch in which it was given, and
-/// by the number of commands before it since the start of the run.
+/// The commands that continue the line of the one before. Each is named by the branch in which it was given,
+/// and by the number of commands before it since the start of the run.
 pub type Joined = BTreeSet<(usize, usize)>;
 
 /// Returns the commands that continue a line.

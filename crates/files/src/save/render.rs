@@ -16,8 +16,8 @@ Times are in seconds, or without a point in nanoseconds. An entry of a log is it
 (term, \"command\"). If you change a node's term, vote or log, delete its `disk`, `writes` and `held`.";
 const INDENT: &str = "    ";
 
-/// Returns the text of a save. Without an overview, it has no comments. Fails if a part exceeds the limits that
-/// the reader checks.
+/// Returns the text of a save. Without an overview, it has no comments. Fails if a part exceeds the limits
+/// that the reader checks.
 pub(super) fn text_of(file: &SaveFile, overview: Option<&str>) -> Result<String, String> {
     let SaveFile {
         version,

@@ -35,7 +35,8 @@ impl<W: Playable> App<W> {
         is_done
     }
 
-    /// Executes the commands of one line at the same moment, unless the task refuses one. One `u` undoes them all.
+    /// Executes the commands of one line at the same moment, unless the task refuses one.
+    /// One `u` undoes them all.
     pub(super) fn do_each(&mut self, commands: Vec<Command>) {
         // A recovered past counts towards the task's limit.
         if !self.recover_before(&Action::Run) || !self.is_permitted(&commands) {

@@ -1,4 +1,4 @@
-//! The rows for the saves on a disk: the user's own first, newest first, each with its date and a description.
+//! The list of the saves on a disk: the user's own come first, newest first, with their dates.
 
 use std::cmp::Reverse;
 use std::fs;

@@ -113,8 +113,8 @@ pub trait Store {
         Played::key_value()
     }
 
-    /// If a name opens a save of the user, returns the name that replaces it, and a hash that changes with it.
-    /// This is no API.
+    /// If a name opens a save of the user, returns the name that replaces it, and a hash that changes with
+    /// it. This is no API.
     #[doc(hidden)]
     fn __private_stamp(&self, _name: &str) -> Option<(String, u128)> {
         None
