@@ -424,16 +424,32 @@ fn one_undo_takes_back_one_line_after_reopening() {
         );
     }
 
-    // The last release reads such a save.
-    let text = edit(
-        &folder.path().join("mine.ron"),
-        "// joined: 0:1",
-        "// joined: 0:9",
-    );
-    assert!(text.contains("version: 3,"));
-    assert!(
-        Screen::load(folder.path(), "mine")
-            .error()
-            .contains("Delete that line")
-    );
+    let text = edit(&folder.path().join("mine.ron"), "(0, 1),", "(0, 9),");
+    assert!(text.contains("version: 6,"));
+    let error = Screen::load(folder.path(), "mine").error().to_owned();
+    assert!(error.contains("`joined` has (0, 9)"), "{error}");
+}
+
+#[test]
+fn a_save_gets_the_lowest_version_that_can_express_it() {
+    let folder = tempfile::tempdir().unwrap();
+    for (until, line, version) in [
+        ("a leader", "crash 1", 3),
+        ("a leader", "crash 1,2", 6),
+        ("logs match and term 9", "crash 1", 6),
+    ] {
+        let scene = format!("(nodes: 3, notes: [(text: \"A\", until: {until:?})])");
+        std::fs::write(folder.path().join("scene.ron"), scene).unwrap();
+        let copy = folder.path().join("copy.ron");
+        Screen::load(folder.path(), "scene").does(&format!("{line}; save {}", copy.display()));
+
+        let text = std::fs::read_to_string(&copy).unwrap();
+        let first = text.lines().find(|line| line.contains("version:"));
+        assert_eq!(
+            first.unwrap().trim(),
+            format!("version: {version},"),
+            "{until}, {line}"
+        );
+        std::fs::remove_file(copy).unwrap();
+    }
 }

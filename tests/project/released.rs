@@ -476,6 +476,7 @@ fn store(release: &Path) {
             "board",
             "logs figure-2 / 10 11 12 / S0: 3 / S1: 3 3 4 / S2: 3 3 5:x=1 leader t6; propose x=2; 30",
         ),
+        ("lines", "600; crash 1,2; 100; restart all; 30"),
         ("scene", "open figure-8; fire-timer 5; 15"),
         ("own-start", "open own; 600; join; 300; propose x=1; 12"),
         (

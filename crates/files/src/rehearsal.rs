@@ -155,14 +155,29 @@ impl<M: Inspect + Default> Rehearsal<M> {
 
     /// Returns the commands that these orders mean at their moments. Commands that the cluster refuses are
     /// among them, so that the real run says so.
-    pub fn resolve(mut self, orders: &[TimedOrder]) -> Result<Vec<TimedCommand>, OrderError> {
+    pub fn resolve(self, orders: &[TimedOrder]) -> Result<Vec<TimedCommand>, OrderError> {
+        self.resolve_where(orders, |_, _, _| true)
+    }
+
+    /// Like [`resolve`](Self::resolve), but skips the orders up to the last typed one that `allows` rejects. It
+    /// gets an order, its commands, and the number of commands before.
+    pub(crate) fn resolve_where(
+        mut self,
+        orders: &[TimedOrder],
+        mut allows: impl FnMut(&TimedOrder, &[Command], usize) -> bool,
+    ) -> Result<Vec<TimedCommand>, OrderError> {
         let last_typed = orders.iter().rposition(|timed| timed.released().is_none());
         let (played, rest) = orders.split_at(last_typed.map_or(0, |last| last + 1));
 
         let mut resolved = Vec::new();
-        for &TimedOrder { at, after, ref order } in played {
+        for timed @ &TimedOrder { at, after, ref order } in played {
             self.run_into(at, after).map_err(|mishap| order.error(mishap))?;
-            for command in self.meaning(order)? {
+            let commands = self.meaning(order)?;
+            if !allows(timed, &commands, resolved.len()) {
+                continue;
+            }
+
+            for command in commands {
                 drop(self.give(command.clone()));
                 resolved.push(TimedCommand { at, after, command });
             }

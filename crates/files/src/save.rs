@@ -119,8 +119,13 @@ use crate::playground::{COUNT_MAX, Command, CommandError, NODES_MAX, TimedComman
 use crate::syntax::{past, position};
 
 /// The latest version of the format. This build also reads all earlier ones.
-pub const SAVE_VERSION: u64 = 5;
-/// Version of a save with a past, unless it has labels or its own state machine, or follows plain Figure 2.
+///
+/// A save gets the lowest version that can express it, so that earlier programs read as many as possible. It
+/// needs this one for a line with several commands, or for a note that waits for a condition such as `logs match`.
+pub const SAVE_VERSION: u64 = 6;
+/// Version of a save that has labels or its own state machine, or that follows plain Figure 2.
+const LABELS_VERSION: u64 = 5;
+/// Version of a save with a past that is running, or that has a redo.
 const POSE_VERSION: u64 = 4;
 /// Version of a save with a past that is paused and has no redo.
 const PAST_VERSION: u64 = 3;
@@ -194,23 +199,19 @@ impl SavedRun {
         let file = self.file()?;
         let past = self.past.as_ref().map(|past| (past, &self.pose.joined));
         let overview = Overview::new(&file, past).comment(&self.save);
-        checked_text(&file, Some(&overview), &self.last_comment(), most)
-    }
-
-    fn last_comment(&self) -> String {
-        joined::comment(&self.pose.joined, self.past.as_ref())
+        checked_text(&file, Some(&overview), most)
     }
 
     fn file(&self) -> Result<SaveFile, SaveError> {
         let mut file = to_file::file_of(&self.save, self.played);
         if let Some(past) = &self.past {
-            let is_plain = !self.pose.is_running && self.pose.redo.is_empty();
-            let version = if is_plain { PAST_VERSION } else { POSE_VERSION };
-            file.version = file.version.max(Some(version));
-            file.past = Some(PastFile::of(past, &self.pose, self.played)?);
+            let written = PastFile::of(past, &self.pose, self.played)?;
+            file.version = file.version.max(Some(written.version(past)));
+            file.past = Some(written);
         }
         if let Some(labels) = &self.labels {
-            (file.version, file.labels) = (Some(SAVE_VERSION), Some(labels.clone()));
+            file.version = file.version.max(Some(LABELS_VERSION));
+            file.labels = Some(labels.clone());
         }
         Ok(file)
     }
@@ -226,19 +227,13 @@ fn take_past(
     let Some(past) = file.past.take() else {
         return Ok(None);
     };
-    let refused = |problem: String| SaveError::Scene {
-        name: name.to_owned(),
-        place: place_of(text, "past"),
-        problem,
-    };
-
-    let (past, pose) = past
-        .into_past(played)
-        .map_err(|problem| refused(format!("{problem}. Delete `past` to open only the cluster")))?;
-    let joined = joined::read(text, &past).ok_or_else(|| {
-        refused("the line `// joined:` at the end does not fit these commands. Delete that line".to_owned())
-    })?;
-    Ok(Some((past, past::Pose { joined, ..pose })))
+    past.into_past(played)
+        .map(Some)
+        .map_err(|problem| SaveError::Scene {
+            name: name.to_owned(),
+            place: place_of(text, "past"),
+            problem: format!("{problem}. Delete `past` to open only the cluster"),
+        })
 }
 
 /// Reads the structure of a save.
@@ -570,18 +565,18 @@ pub fn text_of(save: &Save, most: u64) -> Result<String, SaveError> {
 fn text_for(save: &Save, most: u64, played: &Played) -> Result<String, SaveError> {
     let file = to_file::file_of(save, played);
     let overview = Overview::new(&file, None).comment(save);
-    checked_text(&file, Some(&overview), "", most)
+    checked_text(&file, Some(&overview), most)
 }
 
 /// Like [`text_for`], without comments. Hashes in released solutions depend on this text.
 pub(crate) fn bare_text(save: &Save, most: u64, played: &Played) -> Result<String, SaveError> {
-    checked_text(&to_file::file_of(save, played), None, "", most)
+    checked_text(&to_file::file_of(save, played), None, most)
 }
 
-/// Returns a text that a reader with a limit of `most` bytes can read. `end` follows the data.
-fn checked_text(file: &SaveFile, overview: Option<&str>, end: &str, most: u64) -> Result<String, SaveError> {
+/// Returns a text that a reader with a limit of `most` bytes can read.
+fn checked_text(file: &SaveFile, overview: Option<&str>, most: u64) -> Result<String, SaveError> {
     from_file::check_size(file).map_err(SaveError::Unsavable)?;
-    let text = render::text_of(file, overview).map_err(SaveError::Unsavable)? + end;
+    let text = render::text_of(file, overview).map_err(SaveError::Unsavable)?;
     check_numbers(&text).map_err(|(_, problem)| SaveError::Unsavable(problem))?;
     let name = file.title.as_deref().unwrap_or("the cluster");
     check_length(text.len() as u64, name, most)?;

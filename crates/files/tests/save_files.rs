@@ -88,8 +88,8 @@ fn a_mistake_in_the_form_is_told_with_its_place() {
             "line 1, column 12: there is no field `colour` here; the fields are `version`,",
         ),
         (
-            "(version: 6, nodes: what(ever), more: 3)",
-            "save version 6, but this program reads up to 5",
+            "(version: 7, nodes: what(ever), more: 3)",
+            "save version 7, but this program reads up to 6",
         ),
         (
             "(version: 1, trace: 17, nodes: [(writes: [(number: 1, through: 0)])])",

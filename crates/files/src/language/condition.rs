@@ -93,6 +93,11 @@ impl Condition {
         self.signs.iter().flatten().map(|claim| &claim.sign)
     }
 
+    /// True if it has a claim that a [`Fact`] can't express.
+    pub(crate) fn has_signs(&self) -> bool {
+        self.signs().next().is_some()
+    }
+
     /// Returns the condition that a message is on its way on this link.
     pub(crate) fn message(from: NodeId, to: NodeId) -> Self {
         let claim = SignClaim {
@@ -111,7 +116,7 @@ impl Condition {
     pub(crate) fn follows_messages(&self) -> bool {
         // Such events also mark the moments at which a duration is checked.
         let is_timed = |fact: &Fact| matches!(fact, Fact::NoLeader { .. } | Fact::Time(_));
-        let has_sign = self.signs().next().is_some() || self.facts().any(|fact| index_in(fact).is_some());
+        let has_sign = self.has_signs() || self.facts().any(|fact| index_in(fact).is_some());
         has_sign || self.timing.is_some() || self.facts().any(is_timed)
     }
 
@@ -166,7 +171,7 @@ impl Condition {
 /// Returns the time of a condition that only waits for it. No event need happen at that time.
 pub fn time_of(condition: &Condition) -> Option<VirtualTime> {
     match condition.facts().collect::<Vec<_>>()[..] {
-        [Fact::Time(time)] if condition.signs().next().is_none() => Some(VirtualTime::default().after(*time)),
+        [Fact::Time(time)] if !condition.has_signs() => Some(VirtualTime::default().after(*time)),
         _ => None,
     }
 }

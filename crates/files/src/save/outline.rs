@@ -12,15 +12,6 @@ use crate::syntax::past;
 impl SavedRun {
     /// Returns the shortest text with the same past and the same visible state.
     pub(super) fn short_text(&self, most: u64) -> Result<String, SaveError> {
-        let (data, comment) = (self.short_data(most)?, self.last_comment());
-        Ok(if comment.is_empty() {
-            data
-        } else {
-            format!("{data}\n{comment}")
-        })
-    }
-
-    fn short_data(&self, most: u64) -> Result<String, SaveError> {
         // Only the key-value store can be rebuilt from an outline.
         if self.played.is_own() {
             return Ok(without_blanks(&self.text(most)?));

@@ -1,7 +1,7 @@
 //! Describes a save for people: its servers, and what was done, in the words of `:`.
 //!
 //! A typed line means something only in a cluster, and its spelling can change. So the data keep the exact
-//! commands, and the description is a comment, which no program reads. Earlier releases can open such a save.
+//! commands, and the description is a comment, which no program reads.
 
 use raft_simulator::__private::Played;
 

@@ -16,6 +16,7 @@ use crate::consensus::__private::{AnyRule, is_plain_figure_2};
 use crate::consensus::{
     Incoming, Leader, Limits, Persistent, Probe, Progress, ReplicationState, Role, State,
 };
+use crate::lesson;
 use crate::node;
 use crate::playground::{
     AskingImage, CLUSTER, Clients, Condition, DiskSettings, LinkImage, LinkSettings, MessageImage, NodeImage,
@@ -37,11 +38,7 @@ pub(super) fn file_of(save: &Save, played: &Played) -> SaveFile {
     let groups = image.partition.iter();
     let joining = image.joining.iter();
     SaveFile {
-        version: Some(if is_plain_figure_2(image.settings.rules) || played.is_own() {
-            super::SAVE_VERSION
-        } else {
-            super::STATE_VERSION
-        }),
+        version: Some(version_of(save, played)),
         trace: Some(u64::from(TRACE_VERSION)),
         machine: played.name.map(str::to_owned),
         title: save.title.clone(),
@@ -374,5 +371,21 @@ fn peer_of((id, progress): (&NodeId, &Progress), leader: &Leader) -> PeerFile {
         doubted: progress.doubted,
         lost: progress.lost.map(|lost| (lost.acknowledged, lost.since)),
         round: leader.catching_up.get(id).copied(),
+    }
+}
+
+/// Returns the lowest version of the format that can express a save without its past.
+pub(super) fn version_of(save: &Save, played: &Played) -> u64 {
+    if save
+        .notes
+        .iter()
+        .flat_map(lesson::Step::conditions)
+        .any(lesson::Condition::has_signs)
+    {
+        super::SAVE_VERSION
+    } else if is_plain_figure_2(save.image.settings.rules) || played.is_own() {
+        super::LABELS_VERSION
+    } else {
+        super::STATE_VERSION
     }
 }

@@ -4,10 +4,13 @@ use raft_simulator::__private::Played;
 use ron::value::RawValue;
 use serde::{Deserialize, Serialize};
 
+use super::super::joined::fits;
 use super::super::past::{Begun, Past, PastBranch, Pose, Position};
 use super::super::scalar::{List, Seconds, is_default, neutralised};
 use super::super::script::LineFile;
+use super::super::to_file::version_of;
 use super::super::{Fingerprint, SCENES, SaveError, bare_text, file_of, save_of};
+use super::super::{PAST_VERSION, POSE_VERSION, SAVE_VERSION};
 use super::MANY;
 use crate::playground::{Moment, TimedCommand};
 
@@ -33,6 +36,9 @@ pub(in crate::save) struct PastFile {
     running: bool,
     #[serde(default, skip_serializing_if = "is_default")]
     redo: List<PositionFile, MANY>,
+    /// The commands that continue a line: their branch, and the number of commands before them.
+    #[serde(default, skip_serializing_if = "is_default")]
+    joined: List<(usize, usize), MANY>,
     start: StartFile,
 }
 
@@ -150,8 +156,31 @@ impl PastFile {
             answered: past.is_answered,
             running: pose.is_running,
             redo: pose.redo.iter().copied().map(PositionFile::from).collect(),
+            // A program can replace the past of a run, and keep its pose.
+            joined: pose
+                .joined
+                .iter()
+                .copied()
+                .filter(|place| fits(*place, past))
+                .collect(),
             start,
         })
+    }
+
+    /// Returns the lowest version of the format that can express it. It must have been written from `past`.
+    pub(in crate::save) fn version(&self, past: &Past) -> u64 {
+        let own = if !self.joined.is_empty() {
+            SAVE_VERSION
+        } else if self.running || !self.redo.is_empty() {
+            POSE_VERSION
+        } else {
+            PAST_VERSION
+        };
+
+        match &past.start {
+            Some(Begun::Save(start)) => own.max(version_of(start, Played::key_value())),
+            Some(Begun::Fresh { .. } | Begun::Shipped(_)) | None => own,
+        }
     }
 
     /// Checks the invariant of [`Past`].
@@ -195,6 +224,7 @@ impl PastFile {
         let pose = Pose {
             is_running: self.running,
             redo: redo.collect::<Result<_, _>>()?,
+            joined: self.joined.iter().copied().collect(),
             ..Pose::default()
         };
         let past = Past {
@@ -212,6 +242,12 @@ impl PastFile {
             is_answered: self.answered,
             branches,
         };
-        Ok((past, pose))
+
+        match pose.joined.iter().find(|place| !fits(**place, &past)) {
+            Some(place) => Err(format!(
+                "`joined` has {place:?}, which is no command that continues a line"
+            )),
+            None => Ok((past, pose)),
+        }
     }
 }

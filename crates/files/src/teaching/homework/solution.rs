@@ -281,37 +281,21 @@ impl Solution {
 /// effect, as on the screen.
 fn allowed_commands(
     task: &Task,
-    mut rehearsal: Rehearsal,
+    rehearsal: Rehearsal,
     orders: &[TimedOrder],
 ) -> Result<(Vec<TimedCommand>, Vec<String>), OrderError> {
-    let last_typed = orders.iter().rposition(|timed| timed.released().is_none());
-    let (played, rest) = orders.split_at(last_typed.map_or(0, |last| last + 1));
-
-    let (mut allowed, mut faults) = (Vec::new(), Vec::new());
-    for &TimedOrder { at, after, ref order } in played {
-        rehearsal
-            .run_into(at, after)
-            .map_err(|mishap| order.error(mishap))?;
-        let commands = rehearsal.meaning(order)?;
-
+    let mut faults = Vec::new();
+    let allowed = rehearsal.resolve_where(orders, |TimedOrder { at, order, .. }, commands, before| {
         let attempt = Attempt {
             verb: order.verb(),
-            commands: &commands,
+            commands,
         };
-        if let Some(refusal) = attempt
-            .refusal(task)
-            .or_else(|| attempt.excess(task, allowed.len()))
-        {
-            faults.push(format!("the command at {at} was ignored: {refusal}"));
-            continue;
-        }
-        for command in commands {
-            // Grading reports what the cluster refuses.
-            drop(rehearsal.give(command.clone()));
-            allowed.push(TimedCommand { at, after, command });
-        }
-    }
-    allowed.extend(rest.iter().filter_map(TimedOrder::released));
+        let Some(refusal) = attempt.refusal(task).or_else(|| attempt.excess(task, before)) else {
+            return true;
+        };
+        faults.push(format!("the command at {at} was ignored: {refusal}"));
+        false
+    })?;
     Ok((allowed, faults))
 }
 
