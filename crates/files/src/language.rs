@@ -16,11 +16,14 @@ mod order;
 mod rule;
 mod shape;
 mod spelling;
+mod synonyms;
 mod verbs;
+mod vocabulary;
 mod wait;
+mod wording;
 
 pub(crate) use self::arguments::number_of_node;
-pub use self::arguments::{Cluster, LEADER, bare, count, optional, required};
+pub use self::arguments::{Cluster, LEADER, bare, count, optional, required, server_number};
 pub use self::cluster::switch;
 pub use self::faults::{Disks, is_delayed, remedies};
 pub use self::goal::{Goal, GoalError, Lookout, SIGNS};
@@ -30,12 +33,15 @@ pub use self::names::Naming;
 pub use self::order::{Order, OrderError, Orders, TimedOrder, locate_orders};
 pub use self::rule::{any_rule_named, rule_named};
 pub(crate) use self::spelling::spelling_of;
+pub use self::synonyms::{Synonym, means, unclear};
 pub(crate) use self::verbs::verb_called;
-pub use self::verbs::{Verb, find_verb, plain, verb_for, verbs};
+pub use self::verbs::{Parsed, Verb, find_verb, plain, verb_in, verbs};
+pub use self::vocabulary::{Headword, Line, LookupError, Vocabulary};
 pub use self::wait::{WAIT_MAX, Wait, seed, time_of};
 use crate::playground::Command;
 
-/// Splits a line into the name of its command and the arguments. `x=5` alone is a proposal.
+/// Splits a line into its first word and the rest. `x=5` alone is a proposal. [`Vocabulary::read`] also knows
+/// synonyms.
 pub fn command_in(line: &str) -> (&str, &str) {
     let line = line.trim();
     let (first, rest) = line.split_once(char::is_whitespace).unwrap_or((line, ""));
@@ -48,13 +54,12 @@ pub fn command_in(line: &str) -> (&str, &str) {
 
 /// Returns the commands that a line means in a cluster.
 pub(crate) fn commands_of(line: &str, cluster: &Cluster<'_>) -> Result<Vec<Command>, String> {
-    let (name, arguments) = command_in(line);
-    let verb = find_verb(name)?;
-    verb.parse(arguments.trim(), cluster).map_err(|error| {
+    let (verb, arguments) = verb_in(line, cluster.played).map_err(|error| error.to_string())?;
+    verb.parse(&arguments, cluster).map_err(|error| {
         if arguments.is_empty() && verb.usage != verb.name {
             format!(
-                "`{name}` needs an argument. Usage: {} ({})",
-                verb.usage, verb.what
+                "`{}` needs an argument. Usage: {} ({})",
+                verb.name, verb.usage, verb.what
             )
         } else {
             error

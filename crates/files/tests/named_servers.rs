@@ -1,20 +1,27 @@
 //! A lecturer's names for the servers in lessons and saves.
 
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::language::find_verb;
+use raft_play_files::__private::language::{Headword, Line, Vocabulary};
 use raft_play_files::__private::lessons::{Beginning, First, Lesson, Surroundings, write_lesson};
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::{self, Past, SavedRun};
+use raft_simulator::__private::Played;
 use raft_simulator::playground::{Command, Snapshot};
 
 /// Has no files and no commands for the view.
 struct NoScreen;
 
 impl Surroundings for NoScreen {
-    fn name_of(&self, typed: &str) -> Result<&'static str, String> {
-        let mut others = ["logs", "seed", "until", "wait"].into_iter();
-        let other = others.find(|name| *name == typed);
-        other.map_or_else(|| find_verb(typed).map(|verb| verb.name), Ok)
+    fn line_of(&self, typed: &str) -> Result<Line, String> {
+        let mut vocabulary = Vocabulary::of_verbs(Played::key_value());
+        let others = ["logs", "seed", "until", "wait"].map(|name| Headword {
+            name,
+            aliases: &[],
+            takes_text: true,
+            has_prefixes: false,
+        });
+        vocabulary.headwords.extend(others);
+        vocabulary.read(typed).map_err(|error| error.to_string())
     }
 
     fn check_view(&self, line: &str, _: &Snapshot) -> Result<(), String> {

@@ -103,3 +103,15 @@ fn each_state_machine_checks_its_own_typed_proposals() {
     let usual = Rehearsal::of(&new_run().save).unwrap();
     script("write x=1").resolve(usual).unwrap();
 }
+
+#[test]
+fn another_state_machine_gets_no_synonym_of_the_key_value_store() {
+    use raft_play_files::__private::language::{LookupError, verb_in};
+
+    let name = |line| verb_in(line, *SUM).map(|(verb, _)| verb.name);
+    for line in ["set x 1", "put x 1", "get x", "del x", "add 6", "x = 5", "incr x"] {
+        assert_eq!(name(line), Err(LookupError::OtherMachine(line.to_owned())));
+    }
+    assert_eq!(name("add a server"), Ok("join"));
+    assert_eq!(name("set loss 10"), Ok("loss"));
+}

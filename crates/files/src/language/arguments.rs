@@ -100,7 +100,7 @@ impl Cluster<'_> {
     }
 
     /// Lists the ways to name a server.
-    fn examples(&self) -> String {
+    pub(super) fn examples(&self) -> String {
         let names = self.names.spelled();
         if names.is_empty() {
             return "3, S3 or leader".to_owned();
@@ -195,20 +195,19 @@ impl Cluster<'_> {
         Ok(Ends { from, to, ways })
     }
 
-    /// Splits a link setting into the link and the setting. `1>4 30%` applies to one link, `30%` to
-    /// all. `1-4 30%` is an error, because settings apply to one direction.
+    /// Splits a link setting into the link and the setting. `1>4 30%` applies to one direction, `1-4 30%` to
+    /// both, and `30%` to all links.
     pub(super) fn link_and_rest<'t>(&self, text: &'t str) -> Result<(Option<Ends>, &'t str), String> {
         match text.rsplit_once(char::is_whitespace) {
             None => Ok((None, text)),
-            Some((link, rest)) => match self.link(link.trim())? {
-                ends @ Ends { ways: Ways::One, .. } => Ok((Some(ends), rest)),
-                Ends { from, to, .. } => Err(format!(
-                    "Name a direction, as in {}>{}",
-                    self.argument(from),
-                    self.argument(to)
-                )),
-            },
+            Some((link, rest)) => Ok((Some(self.link(link.trim())?), rest)),
         }
+    }
+
+    /// Like [`node`](Self::node), also for `node 2`, `n2`, `the leader` and `a follower`.
+    pub fn server(&self, text: &str) -> Result<NodeId, String> {
+        self.node(text)
+            .or_else(|_| self.node(&super::wording::servers_in(text, self)?))
     }
 }
 
@@ -232,6 +231,20 @@ pub(crate) fn number_of_node(text: &str) -> Option<NodeId> {
     let digits = text.strip_prefix(['S', 's']).unwrap_or(text);
     let is_number = !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
     is_number.then(|| digits.parse().ok()).flatten().map(NodeId::new)
+}
+
+/// Parses one word for a server: `2`, `S2`, `n2`, `node2`, `server-2` or `#2`. It knows no own names, so
+/// [`Cluster::server`] is better if there is a cluster.
+pub fn server_number(word: &str) -> Option<NodeId> {
+    const NOUNS: [&str; 9] = ["", "#", "s", "n", "node", "server", "member", "peer", "replica"];
+
+    let (noun, digits) = word.split_at(word.find(|it: char| it.is_ascii_digit())?);
+    let noun = noun
+        .strip_suffix(['-', '_', '#'])
+        .filter(|noun| !noun.is_empty())
+        .unwrap_or(noun);
+    let is_noun = NOUNS.iter().any(|own| own.eq_ignore_ascii_case(noun));
+    number_of_node(digits).filter(|_| is_noun)
 }
 
 /// Parses a range of milliseconds: `20..30`, `0.5..2`, or `20` for a fixed value.

@@ -75,7 +75,9 @@ fn is_label_of(message: &MessageView, label: &str, cluster: &Cluster<'_>) -> boo
 
 /// Returns the link that the arguments of a command name, if no message is on it.
 pub(crate) fn empty_link(text: &str, cluster: &Cluster<'_>) -> Option<(NodeId, NodeId)> {
-    let Ends { from, to, ways } = cluster.link(text).ok()?;
+    let reworded = || cluster.link(&super::wording::link_in(text, cluster).ok()?).ok();
+    let one_way = cluster.link(text).ok().filter(|ends| ends.ways == Ways::One);
+    let Ends { from, to, ways } = one_way.or_else(reworded)?;
     let mut links = cluster
         .snapshot
         .messages

@@ -1,6 +1,8 @@
 //! Network commands: cutting and restoring links, latency and loss.
 
-use super::arguments::{Cluster, Ends, Ways, bare, required};
+use std::collections::BTreeSet;
+
+use super::arguments::{Cluster, Ends, Ways, required};
 use super::faults::remedies;
 use crate::playground::{Command, LinkSettings};
 use crate::types::NodeId;
@@ -32,12 +34,47 @@ pub(super) fn isolate(text: &str, cluster: &Cluster<'_>) -> Result<Command, Stri
     Ok(Command::Partition(vec![vec![id], others]))
 }
 
-/// Restores all links. `all` ends every fault.
+/// Restores all links, or those of one server. `all` ends every fault.
 pub(super) fn heal(text: &str, cluster: &Cluster<'_>) -> Result<Vec<Command>, String> {
     match text {
+        "" => Ok(vec![Command::Heal]),
         "all" => Ok(remedies(cluster.snapshot, cluster.disks)),
-        _ => bare(text, vec![Command::Heal]),
+        server => reconnect(cluster.node(server)?, cluster),
     }
+}
+
+/// Restores the links of one server. In a partition, the server moves to the largest group.
+fn reconnect(id: NodeId, cluster: &Cluster<'_>) -> Result<Vec<Command>, String> {
+    let snapshot = cluster.snapshot;
+    let links = snapshot.cut.iter().copied();
+    let (own, others): (Vec<_>, Vec<_>) = links.partition(|(from, to)| *from == id || *to == id);
+    if own.is_empty() {
+        return Err(format!("No link of {} is cut", cluster.name(id)));
+    }
+    if others.is_empty() {
+        return Ok(vec![Command::Heal]);
+    }
+
+    let without_it = |group: &BTreeSet<NodeId>| group.iter().copied().filter(|other| *other != id).collect();
+    let mut groups: Vec<Vec<NodeId>> = snapshot.partition.iter().map(without_it).collect();
+    groups.retain(|group| !group.is_empty());
+    if groups.len() < 2 {
+        return Ok(vec![Command::CutOnly(others.into_iter().collect())]);
+    }
+
+    let home = snapshot.partition.iter().find(|group| group.contains(&id));
+    let is_home = |group: &[NodeId]| home.is_some_and(|home| home.contains(&group[0]));
+    let size = |group: &Vec<NodeId>| group.len() + usize::from(is_home(group));
+    let largest = groups.iter_mut().max_by_key(|group| size(group));
+    let largest = largest.expect("there are at least two groups");
+    if is_home(largest) {
+        return Err(format!(
+            "{} is in the largest group already. `heal` ends the partition",
+            cluster.name(id)
+        ));
+    }
+    largest.push(id);
+    Ok(vec![Command::Partition(groups)])
 }
 
 /// Changes one setting of a link, or of all links. The other settings stay the same.
@@ -45,11 +82,28 @@ pub(super) fn link_setting(
     text: &str,
     cluster: &Cluster<'_>,
     change: fn(&mut LinkSettings, &str) -> Result<(), String>,
-) -> Result<Command, String> {
+) -> Result<Vec<Command>, String> {
     let (ends, rest) = required(text).and_then(|text| cluster.link_and_rest(text))?;
-    let (from, to): (Option<NodeId>, Option<NodeId>) = (ends.map(|ends| ends.from), ends.map(|ends| ends.to));
-    let (snapshot, common) = (cluster.snapshot, cluster.snapshot.settings.link);
-    let mut settings = ends.map_or(common, |ends| snapshot.link(ends.from, ends.to));
-    change(&mut settings, rest)?;
-    Ok(Command::Link { from, to, settings })
+    let links = match ends {
+        None => vec![None],
+        Some(Ends {
+            from,
+            to,
+            ways: Ways::One,
+        }) => vec![Some((from, to))],
+        Some(Ends {
+            from,
+            to,
+            ways: Ways::Both,
+        }) => vec![Some((from, to)), Some((to, from))],
+    };
+
+    let command = |link: Option<(NodeId, NodeId)>| {
+        let common = cluster.snapshot.settings.link;
+        let mut settings = link.map_or(common, |(from, to)| cluster.snapshot.link(from, to));
+        change(&mut settings, rest)?;
+        let (from, to) = link.unzip();
+        Ok(Command::Link { from, to, settings })
+    };
+    links.into_iter().map(command).collect()
 }

@@ -43,6 +43,18 @@ pub(super) fn is_alive(condition: Condition) -> bool {
     condition != Condition::Down
 }
 
+pub(super) fn is_frozen(condition: Condition) -> bool {
+    condition == Condition::Frozen
+}
+
+/// Takes a snapshot at the named servers, or else at the selected one.
+pub(super) fn snapshot(text: &str, cluster: &Cluster<'_>) -> Result<Vec<Command>, String> {
+    if text.is_empty() {
+        return Ok(vec![Command::Snapshot(cluster.node_or_selected(text)?)]);
+    }
+    on_nodes(text, cluster, is_up, |node| Command::Snapshot(node.id))
+}
+
 /// Starts stopped servers, and thaws frozen ones.
 pub(super) fn restart(text: &str, cluster: &Cluster<'_>) -> Result<Vec<Command>, String> {
     let command = |node: &NodeView| match node.condition {

@@ -1,11 +1,12 @@
 //! A command in a RON file: a typed line in quotation marks, or a released spelling such as `Crash(3)`.
 
+use raft_simulator::__private::Played;
 use ron::error::{Position, Span, SpannedError};
 use ron::value::RawValue;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::{command_in, find_verb};
+use super::verb_in;
 use crate::lesson::CommandKind;
 use crate::playground::{Command, TimedCommand};
 use crate::save::scalar::{brief, is_unsafe};
@@ -93,7 +94,7 @@ impl Order {
     pub fn kind(&self) -> Option<CommandKind> {
         match &self.spelling {
             Spelling::Released(command) => Some(CommandKind::of(command)),
-            Spelling::Typed(line) => Some(find_verb(command_in(line).0).ok()?.kind),
+            Spelling::Typed(line) => Some(verb_in(line, Played::key_value()).ok()?.0.kind),
             Spelling::Wrong(_) => None,
         }
     }
@@ -126,9 +127,9 @@ impl Order {
             Spelling::Typed(line) if line.contains(is_unsafe) || line.contains('\n') => {
                 "a command is one line without control characters".to_owned()
             }
-            Spelling::Typed(line) => match find_verb(command_in(line).0) {
+            Spelling::Typed(line) => match verb_in(line, Played::key_value()) {
                 Ok(_) => return Ok(()),
-                Err(problem) => problem,
+                Err(problem) => problem.to_string(),
             },
         };
 

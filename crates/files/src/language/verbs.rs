@@ -6,11 +6,13 @@ mod message;
 mod network;
 mod node;
 
+use raft_simulator::__private::Played;
+
 use super::arguments::Cluster;
+use super::vocabulary::{Headword, LookupError, Vocabulary};
+use super::wording::{Form, reworded};
 use crate::lesson::CommandKind;
-use crate::nearest::nearest;
 use crate::playground::Command;
-use crate::save::scalar::brief;
 
 type Parse<T> = fn(&str, &Cluster<'_>) -> Result<T, String>;
 
@@ -34,7 +36,20 @@ pub struct Verb {
     pub what: &'static str,
     /// The kind that a task must permit.
     pub kind: CommandKind,
+    /// A whole line for five servers with a leader other than S2. Some need an earlier command or a message on
+    /// its way, as `restart 2` and `drop leader>2` do.
+    pub example: &'static str,
+    pub(super) form: Form,
     parser: Parser,
+}
+
+/// The meaning of a verb's arguments.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Parsed {
+    /// The commands.
+    pub commands: Vec<Command>,
+    /// The whole line in our own words, if the arguments were in others.
+    pub reworded: Option<String>,
 }
 
 const fn verb(
@@ -66,12 +81,32 @@ impl Verb {
             usage,
             what,
             kind,
+            example: name,
+            form: Form::Words,
             parser,
         }
     }
 
     const fn or(self, aliases: &'static [&'static str]) -> Self {
         Self { aliases, ..self }
+    }
+
+    const fn like(self, form: Form, example: &'static str) -> Self {
+        Self {
+            example,
+            form,
+            ..self
+        }
+    }
+
+    /// Returns what the lookup must know about it.
+    pub fn headword(&self) -> Headword {
+        Headword {
+            name: self.name,
+            aliases: self.aliases,
+            takes_text: self.form == Form::Text,
+            has_prefixes: true,
+        }
     }
 
     /// Returns the name, followed by the aliases.
@@ -81,6 +116,33 @@ impl Verb {
 
     /// Returns the commands that these arguments mean in a cluster.
     pub fn parse(&self, text: &str, cluster: &Cluster<'_>) -> Result<Vec<Command>, String> {
+        self.read(text, cluster).map(|parsed| parsed.commands)
+    }
+
+    /// Like [`parse`](Self::parse), and also tells our own words.
+    pub fn read(&self, text: &str, cluster: &Cluster<'_>) -> Result<Parsed, String> {
+        let error = match self.parse_exactly(text, cluster) {
+            Ok(commands) => {
+                let reworded = None;
+                return Ok(Parsed { commands, reworded });
+            }
+            Err(error) => error,
+        };
+
+        let (name, arguments) = reworded(self, text, cluster)?;
+        let verb = verb_called(name).expect("arguments are reworded only for verbs that exist");
+        match verb.parse_exactly(&arguments, cluster) {
+            Ok(commands) => Ok(Parsed {
+                commands,
+                reworded: Some(format!("{name} {arguments}").trim_end().to_owned()),
+            }),
+            // The first error quotes the user's own text.
+            Err(_) if arguments.is_empty() || arguments.eq_ignore_ascii_case(text) => Err(error),
+            Err(error) => Err(error),
+        }
+    }
+
+    fn parse_exactly(&self, text: &str, cluster: &Cluster<'_>) -> Result<Vec<Command>, String> {
         match self.parser {
             Parser::One(parse) => parse(text, cluster).map(|command| vec![command]),
             Parser::Several(parse) => parse(text, cluster),
@@ -108,42 +170,16 @@ pub(crate) fn verb_called(name: &str) -> Option<&'static Verb> {
 
 /// Returns the verb with this name, alias or unique prefix.
 pub fn find_verb(name: &str) -> Result<&'static Verb, String> {
-    /// On the screen, this opens a save. It must not mean `open-session` in a file.
-    const NO_PREFIX: &str = "open";
-
-    if let Some(verb) = verb_called(name) {
-        return Ok(verb);
-    }
-
-    let prefix = plain(name);
-    let mut begun = verbs().filter(|verb| verb.names().any(|own| plain(own).starts_with(&prefix)));
-    if let (Some(only), None) = (begun.next(), begun.next())
-        && prefix != NO_PREFIX
-    {
-        return Ok(only);
-    }
-
-    let advice = match verb_for(&prefix).or_else(|| nearest(&prefix, verbs().flat_map(Verb::names))) {
-        Some(near) => format!("Did you mean `{near}`?"),
-        None => "`raft-play grade --words` lists them".to_owned(),
-    };
-    Err(format!("`{}` is no command for a cluster. {advice}", brief(name)))
+    let vocabulary = Vocabulary::of_verbs(Played::key_value());
+    let headword = vocabulary.find(name).map_err(|error| error.to_string())?;
+    Ok(verb_called(headword.name).expect("this vocabulary has only verbs"))
 }
 
-/// Returns the verb to suggest for a word that people use for it. As aliases, they would make prefixes
-/// ambiguous.
-pub fn verb_for(word: &str) -> Option<&'static str> {
-    Some(match word {
-        "add" => "join",
-        "delay" => "hold",
-        "disconnect" => "isolate",
-        "reconnect" | "connect" => "heal",
-        "recover" | "reboot" | "revive" => "restart",
-        "put" | "set" | "append" | "client" => "write",
-        "get" => "read",
-        "split" => "partition",
-        _ => return None,
-    })
+/// Returns the verb and the arguments of a line, which can be a synonym.
+pub fn verb_in(line: &str, played: &'static Played) -> Result<(&'static Verb, String), LookupError> {
+    let line = Vocabulary::of_verbs(played).read(line)?;
+    let verb = verb_called(line.name).expect("this vocabulary has only verbs");
+    Ok((verb, line.arguments))
 }
 
 /// Normalizes a name: lower case, without hyphens. So `CutPower` is `cut-power`.

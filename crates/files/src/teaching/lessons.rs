@@ -76,8 +76,8 @@ pub struct Finding {
 
 /// The screen's part in reading a lesson.
 pub trait Surroundings {
-    /// Returns the main name of the palette's command with this name, alias or prefix.
-    fn name_of(&self, typed: &str) -> Result<&'static str, String>;
+    /// Returns a line with the main name of the palette's command.
+    fn line_of(&self, typed: &str) -> Result<crate::language::Line, String>;
 
     /// Checks a line that is neither about the cluster nor about time. Only the view may change.
     fn check_view(&self, line: &str, snapshot: &Snapshot) -> Result<(), String>;

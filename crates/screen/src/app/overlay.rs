@@ -393,10 +393,17 @@ impl<W: Playable> App<W> {
             return;
         };
         let palette = self.view.overlay.take();
+        let answer = match &palette {
+            Some(Overlay::Palette(palette)) if palette.selected.is_none() => {
+                palette::answer_to(palette.input.value(), &self.scope())
+            }
+            _ => palette::Answer::default(),
+        };
         if matches!(action, Action::Export(_)) {
             self.view.overlay.clone_from(&self.covered);
         }
         self.carry_out(action);
+        self.add_answer(answer);
 
         // If a command was refused, the palette stays open and shows the reason, so that the user
         // can correct the command. Logs that Raft can't reach are not refused: they open with a verdict.
@@ -407,6 +414,29 @@ impl<W: Playable> App<W> {
         {
             palette.error = Some(refusal.text);
             self.view.overlay = Some(Overlay::Palette(palette));
+        }
+    }
+
+    /// Adds our own words for a typed line to the message that it has caused.
+    fn add_answer(&mut self, answer: palette::Answer) {
+        let toast = self.view.toast.as_ref();
+        let is_refused = toast.is_some_and(|toast| toast.is_error);
+        let Some(sentence) = (if is_refused { answer.refused } else { answer.done }) else {
+            return;
+        };
+
+        match &mut self.view.toast {
+            Some(toast) => {
+                for text in [Some(&mut toast.text), toast.for_buttons.as_mut()]
+                    .into_iter()
+                    .flatten()
+                {
+                    let gap = if text.is_empty() { "" } else { ". " };
+                    *text = format!("{}{gap}{sentence}", text.trim_end_matches('.'));
+                }
+            }
+            None if self.view.overlay.is_none() => self.tell(sentence),
+            None => {}
         }
     }
 

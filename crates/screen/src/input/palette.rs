@@ -1,24 +1,27 @@
 //! The palette: every command by name, with completion. Commands for the selected server come
 //! first.
 //!
-//! Enter runs exactly what was typed: a name, an alias or a unique prefix, with all of its
-//! arguments. A fuzzy match runs only after the user has selected it. Each row shows the key that
+//! Enter runs exactly what was typed: a name, an alias, a unique prefix or a synonym, with all
+//! of its arguments. A fuzzy match runs only after the user has selected it. Each row shows the key that
 //! does the same.
 
 use nucleo_matcher::pattern::{CaseMatching, Normalization, Pattern};
 use nucleo_matcher::{Config, Matcher, Utf32Str};
 use tui_input::Input;
 
+mod answer;
+mod lookup;
 mod scope;
 mod words;
 
+pub(crate) use answer::{Answer, answer_to};
+pub(crate) use lookup::line_in;
 pub(crate) use scope::Scope;
 
 use super::keymap;
 use crate::cluster::story::Step;
-use crate::language::{command_in, plain, verb_for};
+use crate::language::{Line, command_in};
 use crate::meaning::Played;
-use crate::nearest::nearest;
 #[expect(deprecated, reason = "released paths stay")]
 pub use crate::released::palette::{Context, complete, enter, open, parse, refresh};
 use crate::state::action::{Action, Question};
@@ -26,6 +29,7 @@ use crate::state::intent::Intent;
 use crate::state::prompt::{LINE_END, SEVERAL_LINES};
 use crate::state::servers::Servers;
 use crate::state::view::{Host, Palette, PaletteRow};
+use lookup::{find, understand, vocabulary, word};
 use scope::words_for;
 use words::{NOTE, Word, words};
 
@@ -41,9 +45,8 @@ pub(crate) fn action_in(line: &str, scope: &Scope<'_>) -> Result<Action, String>
 
 /// Like [`action_in`], for the application that executes the command.
 pub(crate) fn intent(line: &str, scope: &Scope<'_>) -> Result<Intent, String> {
-    let (first, rest) = command_in(line);
-    match find(first, scope.played) {
-        Ok(word) => read(word, rest.trim(), scope),
+    match understand(line, scope) {
+        Ok((word, ours)) => read(word, &ours.arguments, scope),
         // Some names belong to a key only.
         Err(error) => keymap::action_for(line.trim()).map(Intent::Released).ok_or(error),
     }
@@ -66,9 +69,14 @@ fn read(word: &Word, rest: &str, scope: &Scope<'_>) -> Result<Intent, String> {
     })
 }
 
-/// True if a line begins with the name or an alias of a command.
+/// True if a line begins with the name, an alias or a synonym of a command.
 pub fn knows(line: &str) -> bool {
-    word(command_in(line).0, Played::key_value()).is_some()
+    let is_synonym = || {
+        vocabulary(Played::key_value())
+            .read(line)
+            .is_ok_and(|line| line.is_translated)
+    };
+    word(command_in(line).0, Played::key_value()).is_some() || is_synonym()
 }
 
 /// Returns a line with the main name of its command in place of an alias.
@@ -192,12 +200,11 @@ enum Typed {
 }
 
 fn resolve(line: &str, scope: &Scope<'_>) -> Typed {
-    let (first, rest) = command_in(line);
-    let rest = rest.trim();
-    let word = match find(first, scope.played) {
-        Ok(word) => word,
+    let (word, Line { arguments, .. }) = match understand(line, scope) {
+        Ok(understood) => understood,
         Err(error) => return Typed::Wrong(error),
     };
+    let rest = arguments.as_str();
     if rest.is_empty() {
         let mut for_selected = words::for_selected(scope).into_iter();
         let row = for_selected.find(|row| split(&row.words).0 == word.name);
@@ -210,9 +217,12 @@ fn resolve(line: &str, scope: &Scope<'_>) -> Typed {
         };
     }
     let runs = |rest: &str, intent: Intent| {
-        let words = joined(word.name, rest);
+        let words = word
+            .reworded(rest, scope)
+            .unwrap_or_else(|| joined(word.name, rest));
         let action = intent.into_action(&words);
-        Typed::Runs(row(words, word.what.to_owned()), action)
+        let what = find(split(&words).0, scope.played).map_or(word.what, |ours| ours.what);
+        Typed::Runs(row(words, what.to_owned()), action)
     };
     let error = match read(word, rest, scope) {
         Ok(intent) => return runs(rest, intent),
@@ -249,7 +259,16 @@ fn candidates(line: &str, scope: &Scope<'_>) -> Vec<PaletteRow> {
             ranked(&needle, completions(word, scope))
         }
         Err(_) if first.is_empty() && scope.servers == Servers::Simulated => words::common(scope),
-        Ok(_) | Err(_) => ranked(line.trim(), everything(scope)),
+        Ok(_) => ranked(line.trim(), everything(scope)),
+        Err(_) => {
+            // A synonym leads to our word, which the list then completes.
+            let meant = vocabulary(scope.played).meant_by(first);
+            let all = everything(scope);
+            let row_of = |name: &&str| all.iter().find(|row| split(&row.words).0 == *name).cloned();
+            let mut rows: Vec<PaletteRow> = meant.iter().filter_map(row_of).collect();
+            rows.extend(ranked(line.trim(), all));
+            rows
+        }
     }
 }
 
@@ -349,57 +368,6 @@ fn joined(name: &str, rest: &str) -> String {
         name.to_owned()
     } else {
         format!("{name} {rest}")
-    }
-}
-
-/// Returns the command with this name or alias. Scripts write `CutPower` for `cut-power`, which is
-/// accepted too.
-fn word(name: &str, played: &Played) -> Option<&'static Word> {
-    let name = plain(name);
-    words_for(played).find(|word| word.names().any(|own| plain(own) == name))
-}
-
-/// Returns the command with this name, alias or unique prefix.
-fn find(name: &str, played: &Played) -> Result<&'static Word, String> {
-    find_or(name, played, "↓ selects one from the list.")
-}
-
-/// Returns the main name of the command with this name, alias or unique prefix. `advice` ends the error.
-pub(crate) fn main_name(name: &str, advice: &str) -> Result<&'static str, String> {
-    find_or(name, Played::key_value(), advice).map(|word| word.name)
-}
-
-fn find_or(name: &str, played: &Played, advice: &str) -> Result<&'static Word, String> {
-    if name.is_empty() {
-        return Err("Type a command, or select one with ↓.".to_owned());
-    }
-    if let Some(word) = word(name, played) {
-        return Ok(word);
-    }
-    let prefix = plain(name);
-    let begins = |word: &&Word| word.name != NOTE && word.names().any(|own| plain(own).starts_with(&prefix));
-    let found: Vec<&'static Word> = words_for(played).filter(begins).collect();
-    match found[..] {
-        [only] => Ok(only),
-        [] => Err(unknown(name, played, advice)),
-        [..] => {
-            let names: Vec<&str> = found.iter().map(|word| word.name).collect();
-            Err(format!(
-                "`{name}` can mean {}. Type more of the name.",
-                names.join(", ")
-            ))
-        }
-    }
-}
-
-fn unknown(name: &str, played: &Played, advice: &str) -> String {
-    let names = words_for(played).flat_map(Word::names);
-    match verb_for(name)
-        .or_else(|| nearest(name, names))
-        .and_then(|near| word(near, played))
-    {
-        Some(near) => format!("Unknown command `{name}`. Did you mean `{}`?", near.name),
-        None => format!("Unknown command `{name}`. {advice}"),
     }
 }
 

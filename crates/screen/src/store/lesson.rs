@@ -8,6 +8,7 @@ use crate::cluster::position::PRESENT;
 use crate::cluster::progress::Watcher;
 use crate::draw::notes;
 use crate::input::palette::{self, Scope};
+use crate::language::Line;
 use crate::lessons::{Finding, INCLUDED_NAME, INCLUDED_TEXT, Lesson, Surroundings, Written};
 use crate::meaning::Played;
 use crate::playground::Snapshot;
@@ -45,8 +46,8 @@ type Load<'a> = &'a dyn Fn(&str) -> Result<SavedRun, String>;
 struct Screen<'a>(Load<'a>);
 
 impl Surroundings for Screen<'_> {
-    fn name_of(&self, typed: &str) -> Result<&'static str, String> {
-        palette::main_name(typed, "`raft-play grade --words` lists the commands")
+    fn line_of(&self, typed: &str) -> Result<Line, String> {
+        palette::line_in(typed, "`raft-play grade --words` lists the commands")
     }
 
     fn check_view(&self, line: &str, snapshot: &Snapshot) -> Result<(), String> {

@@ -170,3 +170,10 @@ fn a_slide_directly_above_a_rule_is_no_silent_heading() {
         "{found:?}"
     );
 }
+
+#[test]
+fn a_lesson_takes_the_synonyms_of_the_screen() {
+    let block = "new cluster of 5\ncheckOneLeader()\nSET x 1;\ndrop message from leader to 2\nsleep 100ms\n\
+                 crash a follower\nrevive all\nselect node 2";
+    assert_eq!(findings(&format!("A\n```raft\nseed 42\n{block}\n```")), [""; 0]);
+}

@@ -91,7 +91,7 @@ fn errors_use_the_names() {
             "There is no server 0. Counted from 1, the servers are Tom, Bob, Olivia",
         ),
         ("cut 2-Bob", "Bob has no link to itself"),
-        ("loss 1-2 5%", "Name a direction, as in Tom>Bob"),
+        ("heal 2", "No link of Bob is cut"),
     ] {
         assert_eq!(typed_on_screen(PEOPLE, line), Err(error.to_owned()));
     }

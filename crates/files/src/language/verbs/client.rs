@@ -2,6 +2,7 @@
 
 use super::super::arguments::optional;
 use super::super::client::{close_session, propose, propose_in, read, session, workload};
+use super::super::wording::Form;
 use super::{Verb, verb};
 use crate::lesson::CommandKind as Kind;
 use crate::playground::Command;
@@ -14,14 +15,16 @@ pub(super) static VERBS: &[Verb] = &[
         Kind::Propose,
         propose,
     )
-    .or(&["write"]),
+    .or(&["write"])
+    .like(Form::Text, "propose x=7"),
     verb(
         "workload",
         "workload RATE",
         "requests per second: 5 keys 3 skew 80",
         Kind::Propose,
         workload,
-    ),
+    )
+    .like(Form::Words, "workload 5"),
     verb(
         "open-session",
         "open-session",
@@ -37,7 +40,8 @@ pub(super) static VERBS: &[Verb] = &[
         Kind::Propose,
         propose_in,
     )
-    .or(&["in"]),
+    .or(&["in"])
+    .like(Form::Text, "propose-in 4 x=1"),
     verb(
         "close-session",
         "close-session SESSION",
@@ -45,7 +49,8 @@ pub(super) static VERBS: &[Verb] = &[
         Kind::Session,
         close_session,
     )
-    .or(&["close"]),
+    .or(&["close"])
+    .like(Form::Words, "close-session 4"),
     verb(
         "retry",
         "retry",
@@ -55,12 +60,14 @@ pub(super) static VERBS: &[Verb] = &[
             let to = optional(text).map(|text| cluster.node(text)).transpose()?;
             Ok(Command::Retry { to })
         },
-    ),
+    )
+    .like(Form::Servers, "retry"),
     verb(
         "read",
         "read KEY",
         "read x; at server 3: 3 x; x by log, index or lease",
         Kind::Read,
         read,
-    ),
+    )
+    .like(Form::Text, "read x"),
 ];

@@ -2,7 +2,9 @@
 
 use super::super::arguments::{count, required, whole_span};
 use super::super::cluster::{about_node, break_rule, compact, keep_rule, promote, switch, voters};
-use super::{Verb, verb};
+use super::super::node::snapshot;
+use super::super::wording::Form;
+use super::{Verb, several, verb};
 use crate::lesson::CommandKind as Kind;
 use crate::playground::Command;
 
@@ -17,7 +19,8 @@ pub(super) static VERBS: &[Verb] = &[
             Ok(Command::ElectionTimeout { min_ms, max_ms })
         },
     )
-    .or(&["timeout"]),
+    .or(&["timeout"])
+    .like(Form::Amount, "election-timeout 200..400"),
     verb(
         "heartbeat",
         "heartbeat TIME",
@@ -27,7 +30,8 @@ pub(super) static VERBS: &[Verb] = &[
             let every_ms = u64::from(count(text.trim_end_matches("ms"), 3_600_000)?);
             Ok(Command::Heartbeat { every_ms })
         },
-    ),
+    )
+    .like(Form::Amount, "heartbeat 40"),
     verb(
         "batch",
         "batch COUNT",
@@ -37,21 +41,24 @@ pub(super) static VERBS: &[Verb] = &[
             let entries = count(text, 1_000_000)?;
             Ok(Command::Batch { entries })
         },
-    ),
+    )
+    .like(Form::Words, "batch 1"),
     verb(
         "transfer",
         "transfer NODE",
         "make server 4 the leader: 4; ask server 2: 4 via 2",
         Kind::Transfer,
         |text, cluster| about_node(text, cluster, Command::Transfer),
-    ),
+    )
+    .like(Form::Servers, "transfer 2"),
     verb(
         "lease",
         "lease SWITCH",
         "leaders answer reads by lease",
         Kind::Protect,
         |text, _| Ok(Command::Lease(switch(text)?)),
-    ),
+    )
+    .like(Form::Switch, "lease on"),
     verb(
         "uncommitted-limit",
         "uncommitted-limit BYTES",
@@ -62,25 +69,24 @@ pub(super) static VERBS: &[Verb] = &[
             Ok(Command::UncommittedLimit { bytes })
         },
     )
-    .or(&["limit"]),
-    verb(
+    .or(&["limit"])
+    .like(Form::Words, "uncommitted-limit 4096"),
+    several(
         "snapshot",
         "snapshot NODE",
         "take a snapshot at a server",
         Kind::Compact,
-        |text, cluster| {
-            required(text)
-                .and_then(|text| cluster.node(text))
-                .map(Command::Snapshot)
-        },
-    ),
+        snapshot,
+    )
+    .like(Form::Servers, "snapshot 2"),
     verb(
         "compact",
         "compact ENTRIES",
         "snapshot every 8 entries; 8 keep 3; 4096 bytes; off",
         Kind::Compact,
         compact,
-    ),
+    )
+    .like(Form::Words, "compact 8"),
     verb(
         "chunk",
         "chunk BYTES",
@@ -91,7 +97,8 @@ pub(super) static VERBS: &[Verb] = &[
             Ok(Command::Chunk { bytes })
         },
     )
-    .or(&["piece"]),
+    .or(&["piece"])
+    .like(Form::Words, "chunk 32"),
     verb(
         "join",
         "join",
@@ -104,28 +111,32 @@ pub(super) static VERBS: &[Verb] = &[
                 Ok(Command::JoinVia(cluster.node(seed.trim())?))
             }
         },
-    ),
+    )
+    .like(Form::Newcomer, "join"),
     verb(
         "promote",
         "promote NODE",
         "make a learner a voter: 6; even if down: 6 force",
         Kind::Reconfigure,
         promote,
-    ),
+    )
+    .like(Form::Servers, "promote 2"),
     verb(
         "demote",
         "demote NODE",
         "make a voter a learner: 3; ask server 2: 3 via 2",
         Kind::Reconfigure,
         |text, cluster| about_node(text, cluster, Command::Demote),
-    ),
+    )
+    .like(Form::Servers, "demote 2"),
     verb(
         "remove",
         "remove NODE",
         "remove a server: 2; ask server 3: 2 via 3",
         Kind::Reconfigure,
         |text, cluster| about_node(text, cluster, Command::Remove),
-    ),
+    )
+    .like(Form::Servers, "remove 2"),
     verb(
         "reconfigure",
         "reconfigure NODES",
@@ -133,28 +144,32 @@ pub(super) static VERBS: &[Verb] = &[
         Kind::Reconfigure,
         voters,
     )
-    .or(&["voters"]),
+    .or(&["voters"])
+    .like(Form::Servers, "reconfigure 1,2,3"),
     verb(
         "autopromote",
         "autopromote SWITCH",
         "promote learners that have caught up: on or off",
         Kind::Set,
         |text, _| Ok(Command::AutoPromote(switch(text)?)),
-    ),
+    )
+    .like(Form::Switch, "autopromote on"),
     verb(
         "reroute",
         "reroute SWITCH",
         "followers forward requests to the leader: on or off",
         Kind::Set,
         |text, _| Ok(Command::Reroute(switch(text)?)),
-    ),
+    )
+    .like(Form::Switch, "reroute on"),
     verb(
         "gossip",
         "gossip SWITCH",
         "servers exchange addresses: on or off",
         Kind::Set,
         |text, _| Ok(Command::Gossip(switch(text)?)),
-    ),
+    )
+    .like(Form::Switch, "gossip on"),
     verb(
         "lose-route",
         "lose-route NODE of NODE",
@@ -168,7 +183,8 @@ pub(super) static VERBS: &[Verb] = &[
             Ok(Command::LoseRoute { at, of })
         },
     )
-    .or(&["forget"]),
+    .or(&["forget"])
+    .like(Form::Words, "lose-route 2 of 5"),
     verb(
         "readdress",
         "readdress NODE",
@@ -180,33 +196,38 @@ pub(super) static VERBS: &[Verb] = &[
                 .map(Command::Readdress)
         },
     )
-    .or(&["move"]),
+    .or(&["move"])
+    .like(Form::Servers, "readdress 2"),
     verb(
         "prevote",
         "prevote SWITCH",
         "PreVote: on or off",
         Kind::Protect,
         |text, _| Ok(Command::PreVote(switch(text)?)),
-    ),
+    )
+    .like(Form::Switch, "prevote on"),
     verb(
         "checkquorum",
         "checkquorum SWITCH",
         "CheckQuorum: on or off",
         Kind::Protect,
         |text, _| Ok(Command::CheckQuorum(switch(text)?)),
-    ),
+    )
+    .like(Form::Switch, "checkquorum on"),
     verb(
         "break",
         "break RULE",
         "break a rule of Raft at every server",
         Kind::Break,
         break_rule,
-    ),
+    )
+    .like(Form::Rule, "break one-vote-per-term"),
     verb(
         "keep",
         "keep RULE",
         "keep a broken rule again",
         Kind::Keep,
         keep_rule,
-    ),
+    )
+    .like(Form::Rule, "keep one-vote-per-term"),
 ];

@@ -3,6 +3,7 @@
 use super::super::cluster::switch;
 use super::super::message::on_message;
 use super::super::node::node_command;
+use super::super::wording::Form;
 use super::{Verb, verb};
 use crate::lesson::CommandKind as Kind;
 use crate::playground::Command;
@@ -14,42 +15,48 @@ pub(super) static VERBS: &[Verb] = &[
         "lose a message: 17, or the oldest on a link: 1>3",
         Kind::Drop,
         |text, cluster| on_message(text, cluster, Command::Drop),
-    ),
+    )
+    .like(Form::Link, "drop leader>2"),
     verb(
         "hold",
         "hold ID",
         "hold a message until it is released",
         Kind::Hold,
         |text, cluster| on_message(text, cluster, Command::Hold),
-    ),
+    )
+    .like(Form::Link, "hold leader>2"),
     verb(
         "release",
         "release ID",
         "release a held message",
         Kind::Deliver,
         |text, cluster| on_message(text, cluster, Command::Release),
-    ),
+    )
+    .like(Form::Link, "release leader>2"),
     verb(
         "deliver",
         "deliver ID",
         "deliver a message now",
         Kind::Deliver,
         |text, cluster| on_message(text, cluster, Command::Deliver),
-    ),
+    )
+    .like(Form::Link, "deliver leader>2"),
     verb(
         "duplicate",
         "duplicate ID",
         "duplicate a message",
         Kind::Duplicate,
         |text, cluster| on_message(text, cluster, Command::Duplicate),
-    ),
+    )
+    .like(Form::Link, "duplicate leader>2"),
     verb(
         "manual",
         "manual SWITCH",
         "choose each event yourself: on or off",
         Kind::Set,
         |text, _| Ok(Command::Manual(switch(text)?)),
-    ),
+    )
+    .like(Form::Switch, "manual on"),
     verb(
         "finish-write",
         "finish-write N",
@@ -57,7 +64,8 @@ pub(super) static VERBS: &[Verb] = &[
         Kind::Time,
         |text, cluster| node_command(text, cluster, Command::FinishWrite),
     )
-    .or(&["write-done"]),
+    .or(&["write-done"])
+    .like(Form::Servers, "finish-write 2"),
     verb(
         "finish-snapshot",
         "finish-snapshot N",
@@ -65,12 +73,14 @@ pub(super) static VERBS: &[Verb] = &[
         Kind::Time,
         |text, cluster| node_command(text, cluster, Command::FinishSnapshot),
     )
-    .or(&["snapshot-done"]),
+    .or(&["snapshot-done"])
+    .like(Form::Servers, "finish-snapshot 2"),
     verb(
         "gossip-now",
         "gossip-now N",
         "exchange addresses now",
         Kind::Time,
         |text, cluster| node_command(text, cluster, Command::GossipNow),
-    ),
+    )
+    .like(Form::Servers, "gossip-now 2"),
 ];

@@ -3,6 +3,7 @@
 use super::super::arguments::{required, share, span};
 use super::super::network::{cut, heal, isolate, link_setting, mend};
 use super::super::shape::shape;
+use super::super::wording::Form;
 use super::{Verb, several, verb};
 use crate::lesson::CommandKind as Kind;
 use crate::playground::Command;
@@ -18,15 +19,17 @@ pub(super) static VERBS: &[Verb] = &[
             Ok(Command::Partition(groups))
         },
     )
-    .or(&["part"]),
+    .or(&["part"])
+    .like(Form::Groups, "partition 1,2|3,4,5"),
     verb(
         "isolate",
         "isolate N",
         "cut one server off from all others",
         Kind::Partition,
         isolate,
-    ),
-    verb("cut", "cut LINK", "cut a link: 1-4, one way 1>4", Kind::Cut, cut),
+    )
+    .like(Form::Isolated, "isolate leader"),
+    verb("cut", "cut LINK", "cut a link: 1-4, one way 1>4", Kind::Cut, cut).like(Form::Link, "cut 1-2"),
     verb(
         "restore",
         "restore LINK",
@@ -34,22 +37,25 @@ pub(super) static VERBS: &[Verb] = &[
         Kind::Heal,
         mend,
     )
-    .or(&["mend"]),
+    .or(&["mend"])
+    .like(Form::Link, "restore 1-2"),
     verb(
         "shape",
         "shape FORM",
         "shape of the network: ring, star 3, one-way 3, flaky",
         Kind::Cut,
         shape,
-    ),
+    )
+    .like(Form::Words, "shape ring"),
     several(
         "heal",
         "heal",
         "restore all links; heal all ends every fault",
         Kind::Heal,
         heal,
-    ),
-    verb(
+    )
+    .like(Form::Healed, "heal"),
+    several(
         "loss",
         "loss SHARE",
         "links lose messages: 30%, one link: 1>4 30%",
@@ -60,8 +66,9 @@ pub(super) static VERBS: &[Verb] = &[
                 Ok(())
             })
         },
-    ),
-    verb(
+    )
+    .like(Form::Amount, "loss 30%"),
+    several(
         "duplication",
         "duplication SHARE",
         "duplicated messages: 5%, 1>4 5%",
@@ -72,8 +79,9 @@ pub(super) static VERBS: &[Verb] = &[
                 Ok(())
             })
         },
-    ),
-    verb(
+    )
+    .like(Form::Amount, "duplication 5%"),
+    several(
         "reordering",
         "reordering SHARE",
         "reordered messages: 10%, 1>4 10%",
@@ -84,8 +92,9 @@ pub(super) static VERBS: &[Verb] = &[
                 Ok(())
             })
         },
-    ),
-    verb(
+    )
+    .like(Form::Amount, "reordering 10%"),
+    several(
         "straggling",
         "straggling SHARE",
         "messages delayed for seconds: 2%, 1>4 2%",
@@ -96,8 +105,9 @@ pub(super) static VERBS: &[Verb] = &[
                 Ok(())
             })
         },
-    ),
-    verb(
+    )
+    .like(Form::Amount, "straggling 2%"),
+    several(
         "latency",
         "latency SPAN",
         "latency in ms: 20..30, 1>4 20..30",
@@ -108,5 +118,6 @@ pub(super) static VERBS: &[Verb] = &[
                 Ok(())
             })
         },
-    ),
+    )
+    .like(Form::Amount, "latency 20..30"),
 ];

@@ -36,9 +36,9 @@ impl<'a> Scope<'a> {
         }
     }
 
-    /// Parses an existing server: `3`, `S3`, `leader` or its own name.
+    /// Parses an existing server: `3`, `S3`, `node 3`, `leader` or its own name.
     pub(super) fn node(&self, text: &str) -> Result<NodeId, String> {
-        self.cluster().node(text)
+        self.cluster().server(text)
     }
 
     /// Returns a server as the argument of a command: its own name, or its number.

@@ -1,3 +1,6 @@
+mod guesses;
+mod prefixes;
+
 use proptest::prelude::*;
 
 use super::*;
@@ -238,7 +241,6 @@ fn what_makes_no_sense_gets_a_sentence() {
             "loss much",
             "`much` is not a percentage. Write it as 30% (from 0% to 100%)",
         ),
-        ("loss 1-4 30%", "Name a direction, as in 1>4"),
         (
             "latency 30..20",
             "30..20: the first time must not be longer than the second",
@@ -264,7 +266,8 @@ fn what_makes_no_sense_gets_a_sentence() {
             "theme pink",
             "`pink` is not one of dark, light, high-contrast, mono",
         ),
-        ("heal 3", "This command takes no argument. Delete `3`."),
+        ("heal 3", "No link of S3 is cut"),
+        ("undo 3", "This command takes no argument. Delete `3`."),
         ("crsh 3", "Unknown command `crsh`. Did you mean `crash`?"),
         ("§", "Unknown command `§`. ↓ selects one from the list."),
     ];
@@ -440,7 +443,7 @@ fn no_guess_is_ever_run() {
         "break foo",
         "crash 9",
         "heal 3",
-        "pause 1",
+        "run 1",
         "stop 3 x",
         "nodes 0",
         "crash leader",

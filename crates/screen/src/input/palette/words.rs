@@ -12,7 +12,7 @@ pub(super) use self::complete::STORY;
 use self::complete::nothing;
 pub(super) use self::table::{TOPICS, words};
 use super::Scope;
-use crate::language::{self, Verb};
+use crate::language::{self, Headword, Verb};
 use crate::meaning::Played;
 use crate::playground::{Command, Condition};
 use crate::state::action::Action;
@@ -22,6 +22,10 @@ use crate::state::view::PaletteRow;
 
 /// The command for a slide. Its beginnings mean `notes`, as they did before it existed.
 pub(super) const NOTE: &str = "note";
+
+/// The commands for the screen whose argument is the user's own text.
+const WITH_TEXT: &str = "answer bookmark branch compare export filter go help lamport learn lecture \
+                                    logs note open possible quiz record save script share student until";
 
 type Parse<T> = fn(&str, &Scope<'_>) -> Result<T, String>;
 type Exception = fn(&str) -> Option<Result<Intent, String>>;
@@ -96,16 +100,47 @@ impl Word {
             return intent;
         }
 
-        match self.parser {
-            Parser::Verb(verb) => verb.parse(text, &scope.cluster()).map(intent_of),
+        let parse = |text: &str| match self.parser {
+            Parser::Verb(verb) => {
+                let parsed = verb.read(text, &scope.cluster())?;
+                // `heal everything` is `heal all`.
+                let ours = parsed
+                    .reworded
+                    .as_deref()
+                    .and_then(|line| line.strip_prefix(self.name));
+                let exception = ours.and_then(|text| (self.exception)(text.trim()));
+                exception.unwrap_or_else(|| Ok(intent_of(parsed.commands)))
+            }
             Parser::Action(parse) => parse(text, scope).map(Intent::Released),
             Parser::Intent(parse) => parse(text, scope),
+        };
+        parse(text).or_else(|error| match self.parser {
+            Parser::Action(_) | Parser::Intent(_) if !self.headword().takes_text => {
+                parse(&text.to_lowercase()).map_err(|_| error)
+            }
+            Parser::Action(_) | Parser::Intent(_) | Parser::Verb(_) => Err(error),
+        })
+    }
+
+    /// Returns the whole line in our own words, if these arguments are in others.
+    pub(super) fn reworded(&self, text: &str, scope: &Scope<'_>) -> Option<String> {
+        match self.parser {
+            Parser::Verb(verb) => verb.read(text, &scope.cluster()).ok()?.reworded,
+            Parser::Action(_) | Parser::Intent(_) => None,
         }
     }
 
-    /// Returns the name, followed by the aliases.
-    pub(super) fn names(&self) -> impl Iterator<Item = &'static str> + use<> {
-        [self.name].into_iter().chain(self.aliases.iter().copied())
+    /// Returns what the lookup must know about it.
+    pub(super) fn headword(&self) -> Headword {
+        match self.parser {
+            Parser::Verb(verb) => verb.headword(),
+            Parser::Action(_) | Parser::Intent(_) => Headword {
+                name: self.name,
+                aliases: self.aliases,
+                takes_text: WITH_TEXT.split(' ').any(|name| name == self.name),
+                has_prefixes: self.name != NOTE,
+            },
+        }
     }
 
     const fn or(self, aliases: &'static [&'static str]) -> Self {

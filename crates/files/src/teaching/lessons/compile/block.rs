@@ -101,7 +101,7 @@ impl Compiler<'_> {
             return Ok(Meaning::Released(command));
         }
 
-        let (typed, text) = command_in(&line.text);
+        let (typed, _) = command_in(&line.text);
         if ["term", "commit", "index"].contains(&typed.trim_end_matches(':')) {
             return Err(
                 "This belongs in the line of `logs`, as in: logs index: 4 5 / 1 2 term 3 commit 4 / 1"
@@ -109,7 +109,8 @@ impl Compiler<'_> {
             );
         }
 
-        let (name, text) = (self.surroundings.name_of(typed)?, text.trim());
+        let ours = self.surroundings.line_of(&line.text)?;
+        let (name, text) = (ours.name, ours.arguments.as_str());
         Ok(match name {
             "nodes" => {
                 let most = u32::try_from(NODES_MAX).unwrap_or(u32::MAX);

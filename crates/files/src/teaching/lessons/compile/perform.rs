@@ -217,7 +217,8 @@ impl Compiler<'_> {
 fn with_usual_server(line: String, cluster: &Cluster<'_>) -> String {
     let server = line
         .strip_prefix("node ")
-        .and_then(|word| cluster.node_called(word));
+        .filter(|word| cluster.node_called(word).is_some() || cluster.node(word).is_err())
+        .and_then(|word| cluster.server(word).ok());
     server.map_or(line, |id| format!("node {id}"))
 }
 

@@ -1,6 +1,7 @@
 //! Parsers for times and branches.
 
 use super::form::required;
+use crate::cluster::speed::parse_speed;
 use crate::input::palette::Scope;
 use crate::state::action::Action;
 use crate::types::VirtualTime;
@@ -8,8 +9,9 @@ use crate::types::VirtualTime;
 /// The latest time that can be entered, in seconds.
 const LONGEST: f64 = 1e9;
 
-pub(super) fn go(text: &str, _: &Scope<'_>) -> Result<Action, String> {
-    let text = required(text)?;
+pub(super) fn go(text: &str, scope: &Scope<'_>) -> Result<Action, String> {
+    let is_bookmark = scope.journey.bookmarks.iter().any(|(name, _)| name == text);
+    let text = required(text.strip_prefix("to ").filter(|_| !is_bookmark).unwrap_or(text))?;
     match text.trim_end_matches('s').trim_end().parse::<f64>() {
         Ok(seconds) if (0.0..=LONGEST).contains(&seconds) => {
             let since = std::time::Duration::from_secs_f64(seconds);
@@ -18,6 +20,13 @@ pub(super) fn go(text: &str, _: &Scope<'_>) -> Result<Action, String> {
         Ok(_) => Err(format!("`{text}` is not a time")),
         Err(_) => Ok(Action::GoToBookmark(text.to_owned())),
     }
+}
+
+/// Parses a speed. `2x` is `2`.
+pub(super) fn speed(text: &str) -> Result<Action, String> {
+    let factor = || parse_speed(text.trim_matches(['x', '×', ' ']));
+    let speed = parse_speed(text).or_else(|error| factor().map_err(|_| error));
+    speed.map(Action::SetSpeed)
 }
 
 pub(super) fn bookmark(text: &str, _: &Scope<'_>) -> Result<Action, String> {

@@ -2,9 +2,8 @@
 
 use super::super::complete::speeds;
 use super::super::form::{bare, required};
-use super::super::time::{bookmark, bookmarks, branch, branches, compare, go, other_branches};
+use super::super::time::{bookmark, bookmarks, branch, branches, compare, go, other_branches, speed};
 use super::super::{Word, intent, word};
-use crate::cluster::speed::parse_speed;
 use crate::cluster::story::Step;
 use crate::language::Wait;
 use crate::state::action::{Action, Question};
@@ -78,7 +77,7 @@ pub(super) fn words() -> Vec<Word> {
             "speed",
             "speed SPEED",
             "speed of the simulated time: auto, 1/50, 1, max",
-            |text, _| parse_speed(text).map(Action::SetSpeed),
+            |text, _| speed(text),
         )
         .with(speeds),
         word("slower", "slower", "the next slower speed", |text, _| {

@@ -1,0 +1,215 @@
+//! Splits arguments into words, finds the servers among them, and drops the words that say nothing.
+
+use crate::language::arguments::{Cluster, LEADER, number_of_node, server_number};
+use crate::lesson::CommandKind;
+use crate::playground::{NodeView, Place, RoleView};
+use crate::types::NodeId;
+
+/// Signs that are words of their own, the longest first.
+const SIGNS: [&str; 19] = [
+    "<->", "<>", "->", "=>", "--", "↔", "→", ">", ",", "|", "/", ";", "&", "{", "}", "[", "]", "(", ")",
+];
+/// Words that can stand before a server.
+const NOUNS: &str =
+    "node nodes server servers member members peer peers replica replicas follower learner number";
+/// Words that never change a meaning.
+const FILLERS: &str = "the link links between current message messages leadership now please";
+
+/// A word of the arguments.
+#[derive(Clone, Debug)]
+pub(super) struct Word {
+    /// A server as our parser reads it, or any other word in small letters.
+    pub(super) text: String,
+    pub(super) is_server: bool,
+}
+
+impl Word {
+    fn other(text: &str) -> Self {
+        Self {
+            text: text.to_owned(),
+            is_server: false,
+        }
+    }
+
+    fn server(text: String) -> Self {
+        Self {
+            text,
+            is_server: true,
+        }
+    }
+
+    /// Returns the word with this text among `words`, or else one that is no server.
+    pub(super) fn of(text: &str, words: &[Self]) -> Self {
+        let found = words.iter().find(|word| word.text == text);
+        found.cloned().unwrap_or_else(|| Self::other(text))
+    }
+
+    /// True if it is in a list of words with spaces between them. A server's own name never is.
+    pub(super) fn is(&self, list: &str) -> bool {
+        !self.is_server && list.split(' ').any(|own| own == self.text)
+    }
+}
+
+/// Returns the words of a text. All brackets become round ones, and all arrows `>` or `-`.
+pub(super) fn words_of(text: &str, kind: CommandKind, cluster: &Cluster<'_>) -> Result<Vec<Word>, String> {
+    let pieces = text
+        .split_whitespace()
+        .flat_map(|chunk| pieces_of(chunk, cluster));
+    let mut all = Vec::new();
+    for piece in pieces {
+        all.push(word_for(piece, cluster)?);
+    }
+    all.retain(|word| !word.is(FILLERS));
+
+    // A stopped server has no role.
+    let may_name_followers = !matches!(kind, CommandKind::Restart | CommandKind::Thaw);
+    let mut words: Vec<Word> = Vec::new();
+    let mut rest = &all[..];
+    while let [word, later @ ..] = rest {
+        rest = later;
+        match later.first() {
+            Some(next) if word.is(NOUNS) && next.is_server => {
+                words.push(numbered(next, cluster)?);
+                rest = &later[1..];
+            }
+            Some(next) if word.is(NOUNS) && (next.is("(") || next.text.contains('-')) => {}
+            _ if word.is("follower followers") && may_name_followers => {
+                add_followers(&mut words, word, cluster)?;
+            }
+            // In `2 nodes`, the number is a count.
+            _ if word.is(NOUNS)
+                && words
+                    .last()
+                    .is_some_and(|last| last.is("all") || last.text == LEADER) => {}
+            _ => words.push(word.clone()),
+        }
+    }
+    Ok(words)
+}
+
+/// Splits a text without spaces at its signs.
+fn pieces_of<'t>(mut chunk: &'t str, cluster: &Cluster<'_>) -> Vec<&'t str> {
+    let mut pieces = Vec::new();
+    while !chunk.is_empty() {
+        let sign_at = |place: usize| SIGNS.into_iter().find(|sign| chunk[place..].starts_with(sign));
+        let next_sign = chunk
+            .char_indices()
+            .map(|(place, _)| place)
+            .find(|place| sign_at(*place).is_some());
+        // The brackets of a name such as `(a)` belong to it.
+        let name = chunk.find(')').map(|end| &chunk[..=end]);
+        let name = name.filter(|name| name.starts_with('(') && cluster.node_called(name).is_some());
+
+        let length = name.or_else(|| sign_at(0)).map(str::len).or(next_sign);
+        let (piece, rest) = chunk.split_at(length.unwrap_or(chunk.len()));
+        pieces.push(piece);
+        chunk = rest;
+    }
+    pieces
+}
+
+fn word_for(piece: &str, cluster: &Cluster<'_>) -> Result<Word, String> {
+    let piece = piece.trim_matches(['"', '\'']);
+    if cluster.names_node(piece) {
+        return Ok(Word::server(piece.to_owned()));
+    }
+    if let Some(id) = server_number(piece) {
+        return with_number(id.number(), cluster);
+    }
+
+    // `n1-n2` is a link or a range.
+    let ends = piece.split_once('-');
+    if let Some((Some(from), Some(to))) = ends.map(|(from, to)| (server_number(from), server_number(to)))
+        && !piece.starts_with(|first: char| first.is_ascii_digit() || "Ss".contains(first))
+    {
+        let (from, to) = (
+            with_number(from.number(), cluster)?,
+            with_number(to.number(), cluster)?,
+        );
+        return Ok(Word::other(&format!("{}-{}", from.text, to.text)));
+    }
+
+    Ok(match piece.to_lowercase().as_str() {
+        LEADER | "primary" | "master" => Word::server(LEADER.to_owned()),
+        "everyone" | "everybody" | "everything" | "*" => Word::other("all"),
+        "{" | "[" => Word::other("("),
+        "}" | "]" => Word::other(")"),
+        "->" | "=>" | "→" => Word::other(">"),
+        "<->" | "<>" | "↔" | "--" => Word::other("-"),
+        // It can contain own names.
+        _ if piece.contains('-') && !cluster.names.shown().is_empty() => Word::other(piece),
+        other => Word::other(other),
+    })
+}
+
+/// Returns the server after a noun, as in `node 2`.
+fn numbered(word: &Word, cluster: &Cluster<'_>) -> Result<Word, String> {
+    match word.text.parse() {
+        Ok(number) => with_number(number, cluster),
+        Err(_) => Ok(word.clone()),
+    }
+}
+
+/// Returns the server that a user sees with this number. Among `S0` to `S4`, `node 2` is the third one.
+fn with_number(number: u64, cluster: &Cluster<'_>) -> Result<Word, String> {
+    let names = cluster.names.shown();
+    let number_in = |name: &str| number_of_node(name.trim_start_matches(|it: char| !it.is_ascii_digit()));
+    let has_numbers = names.own().any(|(_, name)| number_in(name).is_some());
+    if !has_numbers {
+        return Ok(Word::server(number.to_string()));
+    }
+
+    let ids = cluster.snapshot.nodes.iter().map(|node| node.id);
+    let shown_so: Vec<NodeId> = ids
+        .filter(|id| number_in(&cluster.name(*id)) == Some(NodeId::new(number)))
+        .collect();
+    match shown_so[..] {
+        [only] => Ok(Word::server(cluster.argument(only))),
+        _ => Err(format!("Name server {number} as {}", cluster.examples())),
+    }
+}
+
+/// Replaces `a follower`, `two followers` and `all followers`. The followers with the lowest numbers are meant.
+fn add_followers(words: &mut Vec<Word>, noun: &Word, cluster: &Cluster<'_>) -> Result<(), String> {
+    let follows = |node: &&NodeView| {
+        let is_voter = cluster.snapshot.place(node.id) == Place::Voter;
+        node.is_up() && is_voter && matches!(node.role, RoleView::Follower { .. })
+    };
+    let is_named = |id| {
+        words
+            .iter()
+            .any(|word| word.is_server && cluster.node(&word.text) == Ok(id))
+    };
+    let is_count = |word: &Word| noun.is("followers") && word.text.parse::<usize>().is_ok();
+
+    // `a` is an article here, even if a server has this name.
+    let quantity = words.last().and_then(|word| match word.text.as_str() {
+        "a" | "any" | "one" | "some" | "another" | "random" if noun.is("follower") => Some(Some(1)),
+        "two" | "both" => Some(Some(2)),
+        "three" => Some(Some(3)),
+        "all" | "every" | "each" => Some(None),
+        count if is_count(word) => Some(count.parse().ok()),
+        _ => None,
+    });
+    let wanted = quantity.unwrap_or_else(|| noun.is("follower").then_some(1));
+
+    let followers = cluster.snapshot.nodes.iter().filter(follows).map(|node| node.id);
+    let mut followers: Vec<NodeId> = followers.collect();
+    if quantity.is_none() || words.last().is_some_and(|word| !word.is_server) {
+        followers.retain(|id| !is_named(*id));
+    }
+    if followers.len() < wanted.unwrap_or(1).max(1) {
+        return Err(format!(
+            "Too few followers are running. Name a server: {}",
+            cluster.examples()
+        ));
+    }
+
+    if quantity.is_some() {
+        words.pop();
+        words.pop_if(|word| word.is("a"));
+    }
+    followers.truncate(wanted.unwrap_or(usize::MAX));
+    words.extend(followers.into_iter().map(|id| Word::server(cluster.argument(id))));
+    Ok(())
+}

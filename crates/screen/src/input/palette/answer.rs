@@ -1,0 +1,88 @@
+//! What the screen says about a typed line: our own words for it, or what a newcomer may have meant instead.
+
+use super::lookup::understand;
+use super::{Scope, Typed, resolve};
+use crate::language::{Line, command_in, plain};
+use crate::machine::KeyValueCommand;
+use crate::playground::NodeView;
+
+/// The sentences for both outcomes of a line.
+#[derive(Debug, Default)]
+pub(crate) struct Answer {
+    pub(crate) done: Option<String>,
+    pub(crate) refused: Option<String>,
+}
+
+/// Returns the answer to a line that is about to run.
+pub(crate) fn answer_to(typed: &str, scope: &Scope<'_>) -> Answer {
+    let (Ok((word, line)), Typed::Runs(row, _)) = (understand(typed, scope), resolve(typed, scope)) else {
+        return Answer::default();
+    };
+
+    let is_foreign = line.is_translated || word.reworded(&line.arguments, scope).is_some();
+    let done = if is_foreign {
+        // Without arguments, the row can be a usage text.
+        let ours = if row.words == word.usage {
+            word.name
+        } else {
+            &row.words
+        };
+        Some(format!("That was :{ours}"))
+    } else {
+        surprise(&plain(command_in(typed).0), &line, scope)
+    };
+
+    // Elsewhere, a restart first stops a running server.
+    let running = scope.node(&line.arguments).ok();
+    let running = running.filter(|id| scope.snapshot.node(*id).is_some_and(NodeView::is_up));
+    let refused = running
+        .filter(|_| line.name == "restart")
+        .map(|id| format!(":crash {} stops it first", scope.argument(id)));
+    Answer { done, refused }
+}
+
+/// Says what a line has done, if it means something else in other programs. `first` is its first word.
+fn surprise(first: &str, line: &Line, scope: &Scope<'_>) -> Option<String> {
+    let text = line.arguments.as_str();
+    let server = scope.cluster().node(text).ok();
+    let server = server.map(|id| (scope.names.of(id).to_string(), scope.argument(id)));
+
+    Some(match (line.name, server) {
+        ("election-timeout", Some((name, server))) => format!(
+            "That set all election timeouts to {text} ms. To let {name} time out, type :undo and :elect {server}"
+        ),
+        ("nodes", Some((name, server))) if first == "server" => {
+            format!("That began a new cluster. To select {name}, type :undo and :node {server}")
+        }
+        ("join", Some((name, server))) if !text.is_empty() => {
+            format!("That added a new server through {name}. To reconnect {name}, type :heal {server}")
+        }
+        ("readdress", Some((name, _))) if first == "move" => {
+            format!("That gave {name} a new address. :transfer moves the leadership")
+        }
+        ("crash", _) if first == "stop" && text.is_empty() => {
+            "That crashed the selected server. :pause stops time".to_owned()
+        }
+        ("home", _) if first == "reset" => {
+            "That went back to the beginning. :nodes 5 begins a new cluster".to_owned()
+        }
+        ("loss", _) if text.starts_with("0.") && !text.ends_with('%') => {
+            format!("That set the loss to {text}%. For a tenth of all messages, type :loss 10%")
+        }
+        ("propose", _) if !scope.played.is_own() => return not_an_assignment(text, scope),
+        _ => return None,
+    })
+}
+
+/// The log takes any text, but `x 5` sets no key.
+fn not_an_assignment(text: &str, scope: &Scope<'_>) -> Option<String> {
+    let words: Vec<&str> = text.split([' ', '=']).filter(|word| !word.is_empty()).collect();
+    let [key, value] = words[..] else {
+        return None;
+    };
+
+    let is_understood = KeyValueCommand::parse(text.as_bytes()).is_ok() || scope.cluster().node(key).is_ok();
+    (!is_understood).then(|| {
+        format!("That wrote the text `{text}`, which sets no key. To set {key}, type :{key}={value}")
+    })
+}

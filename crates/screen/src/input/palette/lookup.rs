@@ -1,0 +1,140 @@
+//! The vocabulary of the screen: its commands, and the synonyms that only it has.
+
+use super::scope::{Scope, words_for};
+use super::words::Word;
+use crate::language::{Line, LookupError, Synonym, Vocabulary, means, plain, unclear};
+use crate::meaning::Played;
+use crate::playground::NodeView;
+use crate::save::scalar::brief;
+use crate::save::shipped_names;
+
+/// The end of the error for an unknown command.
+const ADVICE: &str = "↓ selects one from the list.";
+
+/// The synonyms of commands for the screen. Those for the cluster are in the language.
+static SYNONYMS: &[Synonym] = &[
+    means("play|resume|continue|unpause|start-time|start-simulation", "run"),
+    means("run|play|resume|continue [the] time|simulation", "run"),
+    means("pause|stop|freeze [the] time|simulation", "pause"),
+    means("step|tick|forward|next-event|next-step|step-forward", "next"),
+    means("step|tick NUMBER", "wait NUMBER events"),
+    means("step-back|previous-event|prev", "previous"),
+    means("next mark", "next-mark"),
+    means("previous mark", "previous-mark"),
+    means("rewind|start-over|beginning", "home"),
+    means("goto|jump|seek|rewind [to] X", "go X"),
+    means("speed-up|fast-forward", "faster"),
+    means("speed fast|faster", "faster"),
+    means("slow-down", "slower"),
+    means("speed slow|slower", "slower"),
+    means("revert", "undo"),
+    means(
+        "status|state|info|members|member-list|endpoint-status|endpoint-health|health",
+        "zoom logs",
+    ),
+    means("cluster|show status|state|info", "zoom logs"),
+    means("list|show [the|all] nodes|servers|members|log|logs", "zoom logs"),
+    means("list|show [the|all] messages", "messages"),
+    means("list|show [the|all] links|network", "links"),
+    means("list|show [the|all] saves|scenes", "open"),
+    means("scenes|saves|scenarios", "open"),
+    means("scene|scenario X", "open X"),
+    means("rules", "break"),
+    means(
+        "show|get|find|who [is] [the] leader|leader?|leads|leads?",
+        "leader",
+    ),
+    means("show|inspect|status|info|focus SERVER", "node SERVER"),
+    means("ID", "node ID"),
+    means("follow [the] leader", "follow"),
+    means("next node|server", "next-node"),
+    means("previous node|server", "previous-node"),
+    means("explain|why? …", "why …"),
+    means(
+        "new|create [a] [new] cluster [of|with] NUMBER [nodes|servers]",
+        "nodes NUMBER",
+    ),
+    means("cluster [size] NUMBER", "nodes NUMBER"),
+    means("NUMBER nodes|servers", "nodes NUMBER"),
+    means("new cluster", "nodes"),
+    means("screenshot …", "export …"),
+    means("dark|dark-mode", "theme dark"),
+    means("light|light-mode", "theme light"),
+    means("hand in", "hand-in"),
+    means("figure 2 …", "figure-2 …"),
+    means("?|keys …", "help …"),
+    means("commands", "help commands"),
+    means("bye|wq|logout", "quit"),
+    unclear(
+        "clear",
+        "`heal all` ends all faults, and `nodes 5` begins a new cluster",
+    ),
+];
+
+pub(super) fn vocabulary(played: &'static Played) -> Vocabulary {
+    Vocabulary {
+        headwords: words_for(played).map(Word::headword).collect(),
+        synonyms: SYNONYMS,
+        reserved: &[],
+        played,
+    }
+}
+
+/// Returns the command with this name or alias. Scripts write `CutPower` for `cut-power`, which is
+/// accepted too.
+pub(super) fn word(name: &str, played: &'static Played) -> Option<&'static Word> {
+    let name = vocabulary(played).called(name)?.name;
+    words_for(played).find(|word| word.name == name)
+}
+
+/// Returns the command with this name, alias or unique prefix.
+pub(super) fn find(name: &str, played: &'static Played) -> Result<&'static Word, String> {
+    let found = vocabulary(played).find(name).map(|headword| headword.name);
+    let name = found.map_err(|error| sentence(error, ADVICE))?;
+    Ok(word(name, played).expect("the vocabulary consists of these words"))
+}
+
+/// Returns the command of a line, and the line in our own words.
+pub(super) fn understand(typed: &str, scope: &Scope<'_>) -> Result<(&'static Word, Line), String> {
+    let ours = |name, arguments: &str| Line {
+        name,
+        arguments: arguments.to_owned(),
+        is_translated: true,
+    };
+
+    let line = match vocabulary(scope.played).read(typed) {
+        // There is no server to start, so only time can be meant.
+        Ok(_) if plain(typed.trim()) == "start" && scope.snapshot.nodes.iter().all(NodeView::is_up) => {
+            ours("run", "")
+        }
+        Ok(line) => line,
+        Err(_) if shipped_names().any(|name| name == typed.trim()) => ours("open", typed.trim()),
+        Err(error) => return Err(sentence(error, ADVICE)),
+    };
+    let word = word(line.name, scope.played).expect("the vocabulary consists of these words");
+    Ok((word, line))
+}
+
+/// Returns a line of a lesson in our own words. `advice` ends the error.
+pub(crate) fn line_in(typed: &str, advice: &str) -> Result<Line, String> {
+    let line = vocabulary(Played::key_value()).read(typed);
+    line.map_err(|error| sentence(error, advice))
+}
+
+fn sentence(error: LookupError, advice: &str) -> String {
+    match error {
+        LookupError::Unknown { word, .. } if word.is_empty() => {
+            "Type a command, or select one with ↓.".to_owned()
+        }
+        LookupError::Unknown { word, near: None } => format!("Unknown command `{}`. {advice}", brief(&word)),
+        LookupError::Unknown {
+            word,
+            near: Some(near),
+        } => {
+            format!("Unknown command `{}`. Did you mean `{near}`?", brief(&word))
+        }
+        LookupError::Ambiguous { .. } | LookupError::Unclear(_) | LookupError::OtherMachine(_) => {
+            error.to_string()
+        }
+    }
+}
