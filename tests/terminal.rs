@@ -170,8 +170,8 @@ fn a_load_in_a_lecture_hall() {
     person.types(":tab clients\r:zoom inspector\r").sees("; 20/s)");
     person.sees("linearizable so far");
     person.types("w").types("z");
-    person.types("\x1b[15~").sees("F5 desk");
-    person.types("\x1b[15~").sees_not("F5 desk");
+    person.types("\x1b[15~").sees("F5 exit");
+    person.types("\x1b[15~").sees_not("F5 exit");
     person.types("q");
     person.leaves(0);
 }

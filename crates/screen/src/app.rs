@@ -484,7 +484,7 @@ impl<W: Playable> App<W> {
             Action::WhyLine(line) => self.why_line(line),
             Action::WhyOf(thing) => self.why_of(thing, None),
             Action::WhyChosen => self.why_chosen(),
-            Action::Help => (self.view.overlay, self.keys.search) = (Some(Overlay::Help(0)), None),
+            Action::Help => self.open_help(None),
             Action::TurnNotes(step) => {
                 let (activity, mut cx) = self.parts();
                 activity.turn(&mut cx, step);
@@ -610,6 +610,7 @@ impl<W: Playable> App<W> {
     fn run_words(&mut self, line: &str) {
         match crate::input::palette::intent(line, &self.scope()) {
             Ok(Intent::Released(action)) => self.carry_out(action),
+            Ok(Intent::Help(search)) => self.open_help(Some(search)),
             Ok(Intent::Each(commands)) => self.do_each(commands),
             Ok(Intent::EndFaults) => {
                 let commands = remedies(self.session.snapshot(), self.session.own_disks());

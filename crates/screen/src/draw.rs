@@ -215,7 +215,12 @@ fn draw_main(frame: &Frame<'_>, theme: &Theme, layout: &Layout, bar: &[KeyHint],
 
 /// Returns the number of pages that the help needs on a screen of this size.
 pub fn help_pages(keys: &[KeyHint], area: Rect) -> usize {
-    help::pages(keys, area)
+    found_pages((keys, None), area)
+}
+
+/// Like [`help_pages`], also for the results of a search.
+pub(crate) fn found_pages(help: Help<'_>, area: Rect) -> usize {
+    help::pages(help, area)
 }
 
 /// Returns the newest log indices that are visible without a fold, on a screen of this size.

@@ -208,7 +208,7 @@ fn a_wrong_answer_in_the_quiz_leads_to_the_run_that_refutes_it() {
 fn the_list_of_rules_opens_a_story_and_all_answers_fit_on_the_screen() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
-    learner.press("b").press("Down").press("Down").press("Enter");
+    learner.press("b").press("Down").press("?");
     learner.sees(&["This rule is off: A leader counts copies only"]);
     learner
         .command("logs A: 1 2 4 / B: 1 2 / C: 1 2 / D: 1 / E: 1 3")

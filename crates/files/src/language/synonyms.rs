@@ -43,6 +43,7 @@ pub(super) static SYNONYMS: &[Synonym] = &[
         "`transfer 3` hands the leadership to a server, and `crash leader` stops the leader",
     ),
     means("time out …", "elect …"),
+    means("timeout NAMED", "elect NAMED"),
     means("SERVER times-out|time-out|campaigns", "elect SERVER"),
     means(
         "start|force|trigger|call|new [a|an] [new] election",
@@ -130,6 +131,7 @@ pub(super) static SYNONYMS: &[Synonym] = &[
     means("bring back …", "restart …"),
     means("bring X back|up", "restart X"),
     means("SERVER restart|restarts|recovers|up", "restart SERVER"),
+    means("pause [for] TIME", "wait TIME"),
     means("pause|suspend|hang|stall|sigstop X", "freeze X"),
     means("unfreeze|unpause|wake-up|wake|sigcont|continue X", "thaw X"),
     means(
@@ -161,6 +163,7 @@ pub(super) static SYNONYMS: &[Synonym] = &[
     means("make X [a] learner", "demote X"),
     means("snapshot save [WORD]", "snapshot leader"),
     means("take|make|create [a] snapshot …", "snapshot …"),
+    means("compact NAMED", "snapshot NAMED"),
     means("snap …", "snapshot …"),
     means("compaction X", "compact X"),
     // Clients.

@@ -41,6 +41,9 @@ pub(super) fn reworded(
     cluster: &Cluster<'_>,
 ) -> Result<(&'static str, String), String> {
     let words = || words_of(text, verb.kind, cluster);
+    // In these forms, a plain number can be something other than a server.
+    let among_numbers = || words().map(|words| words.into_iter().map(Word::unmistakable).collect::<Vec<_>>());
+
     let arguments = match verb.form {
         Form::Text => text.to_owned(),
         Form::Servers => servers(&words()?),
@@ -48,8 +51,8 @@ pub(super) fn reworded(
         Form::Healed => return network::healed(&words()?, cluster),
         Form::Newcomer => newcomer(&words()?, cluster)?,
         Form::Groups => network::groups(&words()?, cluster)?,
-        Form::Link => network::link(&words()?),
-        Form::Amount => amount(&words()?),
+        Form::Link => network::link(&among_numbers()?),
+        Form::Amount => amount(&among_numbers()?),
         Form::Rule => text
             .to_lowercase()
             .split([' ', '_'])
@@ -60,7 +63,7 @@ pub(super) fn reworded(
             "off" | "false" | "no" | "disable" | "disabled" | "0" => "off".to_owned(),
             _ => text.to_owned(),
         },
-        Form::Words => joined(&words()?, " "),
+        Form::Words => joined(&among_numbers()?, " "),
     };
     Ok((verb.name, arguments))
 }

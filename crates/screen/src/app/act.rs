@@ -116,14 +116,19 @@ impl<W: Playable> App<W> {
         let told = told.map(|node| format!("{command} is sent to {}, term {}", names.of(node.id), node.term));
         // The user may not know that there is another leader by now.
         let newest = snapshot.leaders().first().map(|leader| leader.id);
-        let told = match (goal, newest) {
-            (Some(old), Some(new)) if to.is_none() && old != new => {
-                let (old, new) = (names.of(old), names.of(new));
-                Some(format!(
-                    "{old} gets {command}, but {new} leads now. Select {new} to write there"
-                ))
+        let (told, for_buttons) = match (goal, newest) {
+            (Some(old), Some(id)) if to.is_none() && old != id => {
+                let (old, new) = (names.of(old), names.of(id));
+                let news = format!("{old} gets {command}, but {new} leads now.");
+                (
+                    Some(format!(
+                        "{news} Press {} to select {new}, and write there",
+                        id.number()
+                    )),
+                    Some(format!("{news} Click {new} to write there")),
+                )
             }
-            _ => told,
+            _ => (told, None),
         };
         let command = Command::Propose {
             to: goal,
@@ -136,6 +141,9 @@ impl<W: Playable> App<W> {
             Ok(()) => {
                 if let Some(told) = told {
                     self.tell(told);
+                }
+                if let Some(text) = for_buttons {
+                    self.cx().reword_for_buttons(text);
                 }
                 self.tell_of_branch();
                 true

@@ -8,6 +8,7 @@ use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::input::key::{KeyCode, KeyPress, Modifiers};
 use crate::input::keymap::{self, KeyHint};
+use crate::input::palette;
 use crate::state::action::Action;
 use crate::state::view::{Overlay, PartitionDraft};
 use crate::types::NodeId;
@@ -22,7 +23,9 @@ pub(super) struct Keys {
     /// The first digit of a link's other end. A cut cannot be corrected like a selection, so it waits.
     far_end: Option<u64>,
     /// The text to find in the help.
-    pub(super) search: Option<String>,
+    search: Option<String>,
+    /// True if `:help` has begun the search. Its end then closes the help.
+    is_asked: bool,
 }
 
 /// A digit that a second one can follow.
@@ -71,7 +74,7 @@ impl<W: Playable> App<W> {
             self.view.overlay = None;
         }
         let first = self.keys.digit.take();
-        if self.searches(key) || self.is_clicked(key) || self.names_far_end(key) {
+        if self.searches(key) || self.asks_for_harm(key) || self.is_clicked(key) || self.names_far_end(key) {
             return;
         }
 
@@ -134,6 +137,7 @@ impl<W: Playable> App<W> {
         };
         match (&mut self.keys.search, key.code, key.modifiers) {
             (search @ None, KeyCode::Char('/'), _) => *search = Some(String::new()),
+            (Some(_), KeyCode::Esc | KeyCode::Enter, _) if self.keys.is_asked => return false,
             (search @ Some(_), KeyCode::Esc, _) => *search = None,
             (Some(text), KeyCode::Char(letter), Modifiers::NONE | Modifiers::ALT_GR) => text.push(letter),
             (Some(text), KeyCode::Backspace, _) => drop(text.pop()),
@@ -146,8 +150,28 @@ impl<W: Playable> App<W> {
 
     /// Returns the rows of the help that the search leaves.
     pub(crate) fn found_keys(&self, all: &[KeyHint]) -> Vec<KeyHint> {
-        let search = self.keys.search.as_deref().unwrap_or_default();
-        all.iter().filter(|hint| hint.matches(search)).cloned().collect()
+        match (&self.view.overlay, self.search()) {
+            (Some(Overlay::Help(_)), Some(search)) => palette::found(search, all, &self.scope()),
+            _ => all.to_vec(),
+        }
+    }
+
+    pub(super) fn open_help(&mut self, search: Option<String>) {
+        self.keys.is_asked = search.is_some();
+        self.keys.search = search;
+        self.view.overlay = Some(Overlay::Help(0));
+    }
+
+    /// Handles `?` on a selected rule, which shows the harm of breaking it. Returns false for other keys.
+    fn asks_for_harm(&mut self, key: KeyPress) -> bool {
+        let Some(Overlay::Palette(rules)) = &mut self.view.overlay else {
+            return false;
+        };
+        let is_asked = key.code == KeyCode::Char('?') && palette::ask_for_harm(rules);
+        if is_asked {
+            self.update(Action::Confirm);
+        }
+        is_asked
     }
 
     /// Returns the text that the user searches for in the help.

@@ -239,6 +239,7 @@ impl<W: Playable> App<W> {
 
     fn pass_to_overlay(&mut self, touch: Touch<'_>) {
         let keys = self.found_keys(&self.keys());
+        let search = self.search().map(str::to_owned);
         let typed_before = self.typed.entry(self.mode()).or_default();
         let snapshot = self.session.snapshot();
         let Some(overlay) = &mut self.view.overlay else {
@@ -252,7 +253,7 @@ impl<W: Playable> App<W> {
         match (overlay, touch) {
             (Overlay::Help(page), Touch::Choose(step)) => {
                 let area = Rect::new(0, 0, self.size.width, self.size.height);
-                prompt::choose(page, draw::help_pages(&keys, area), step);
+                prompt::choose(page, draw::found_pages((&keys, search.as_deref()), area), step);
             }
 
             (Overlay::Palette(palette), Touch::Choose(step)) => {

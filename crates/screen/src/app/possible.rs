@@ -198,7 +198,10 @@ impl<W: Playable> App<W> {
             (Outcome::Leads, _) => self.ask_possible(Question::LeadsNext(node.id)),
             (Outcome::Lost, Some(entry)) => self.ask_possible(Question::Lost(entry)),
             (Outcome::Committed, Some(entry)) => self.ask_possible(Question::Committed(entry)),
-            (Outcome::Lost | Outcome::Committed, None) => self.complain("Select an entry first"),
+            (Outcome::Lost | Outcome::Committed, None) => {
+                self.complain("Select an entry with ← and → first");
+                self.cx().reword_for_buttons("Click an entry first".to_owned());
+            }
         }
     }
 

@@ -7,6 +7,7 @@ mod faults;
 mod files;
 mod filter;
 mod hand;
+mod help;
 mod keys;
 mod links;
 mod names;

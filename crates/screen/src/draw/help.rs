@@ -1,10 +1,10 @@
-//! The help. Its first page has the most important keys and the signs, and the others have all keys.
+//! The help. Its first page has the keys and signs that a first lab needs. The others have all of them.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
 use super::text::fill;
-use super::text::{Pen, width};
+use super::text::{Pen, width, wrap};
 use super::{Help, pane};
 use crate::draw::theme::Theme;
 use crate::input::keymap::{KeyGroup, KeyHint, is_basic};
@@ -47,6 +47,20 @@ const LEGEND: [(&str, &[&str]); 3] = [
         ],
     ),
 ];
+/// The signs of the first page.
+const BASIC_SIGNS: [&str; 6] = [
+    "★ leader",
+    "◆ candidate",
+    "● follower",
+    "✗ down",
+    "━ election timer",
+    "filled or ┃: committed",
+];
+/// The last line of the first page.
+const WAYS_ON: [&str; 2] = ["↓ shows all keys and signs.", "/ searches keys and commands."];
+const NOTHING_FOUND: &str = "Nothing matches. The word `commands` lists all commands.";
+/// Maximum width of the commands in the results of a search. A longer one gets a row of its own.
+const FOUND_WIDTH: u16 = 22;
 /// Maximum size of the help.
 const WIDTH: u16 = 88;
 const HEIGHT: u16 = 24;
@@ -54,10 +68,16 @@ const HEIGHT: u16 = 24;
 const TWO_COLUMNS: u16 = 72;
 
 /// A row of the list of keys.
-#[derive(Clone, Copy)]
+#[derive(Clone)]
 enum Row<'a> {
-    Heading(&'static str),
-    Key(&'a KeyHint),
+    Heading(&'a str),
+    Key(&'a str, String),
+}
+
+impl<'a> Row<'a> {
+    fn of(hint: &'a KeyHint) -> Self {
+        Self::Key(&hint.keys, hint.what.clone())
+    }
 }
 
 /// A page: keys in columns, and lines of the legend below them.
@@ -70,45 +90,87 @@ struct Page<'a> {
 /// The layout of the help.
 struct Sheet<'a> {
     pages: Vec<Page<'a>>,
-    area: Rect,
     columns: usize,
+    /// The largest area for a page.
+    room: Rect,
 }
 
 impl<'a> Sheet<'a> {
-    fn of(keys: &'a [KeyHint], is_search: bool, screen: Rect) -> Self {
+    fn of((keys, search): Help<'a>, screen: Rect) -> Self {
         let room = pane::box_inner(pane::centered(screen, WIDTH, screen.height.min(HEIGHT), 0));
-        let columns: usize = if room.width < TWO_COLUMNS { 1 } else { 2 };
-        let height = usize::from(room.height).max(1);
-        let pages_of = |rows: Vec<Row<'a>>| -> Vec<Page<'a>> {
-            let page = |rows: &[Row<'a>]| Page {
-                rows: rows.to_vec(),
-                legend: Vec::new(),
-            };
-            rows.chunks(columns * height).map(page).collect()
+        let search = search.map(str::trim).filter(|search| !search.is_empty());
+        let mut sheet = Self {
+            pages: Vec::new(),
+            columns: if room.width < TWO_COLUMNS || search.is_some() {
+                1
+            } else {
+                2
+            },
+            room,
         };
 
-        let mut pages = Vec::new();
-        if !is_search {
-            pages = pages_of(keys.iter().filter(|hint| is_basic(hint)).map(Row::Key).collect());
-            for line in LEGEND
-                .iter()
-                .flat_map(|(gap, signs)| fill(signs, gap, room.width))
-            {
-                match pages.last_mut().filter(|page| page.height(columns) < height) {
-                    Some(page) => page.legend.push(line),
-                    None => pages.push(Page {
-                        rows: Vec::new(),
-                        legend: vec![line],
-                    }),
-                }
+        if let Some(search) = search {
+            let signs = LEGEND.iter().flat_map(|(_, signs)| *signs);
+            let signs: Vec<_> = signs
+                .filter(|sign| sign.split(' ').any(|word| word == search))
+                .collect();
+            sheet.add_rows(&found_rows(keys, room.width));
+            sheet.add_legend(fill(&signs, "  ", room.width));
+            if sheet.pages.is_empty() {
+                sheet.add_legend(wrap(NOTHING_FOUND, room.width));
+            }
+        } else {
+            let basic: Vec<_> = keys.iter().filter(|hint| is_basic(hint)).map(Row::of).collect();
+            sheet.add_rows(&basic);
+            sheet.add_legend(fill(&BASIC_SIGNS, "  ", room.width));
+            sheet.add_legend([vec![String::new()], fill(&WAYS_ON, " ", room.width)].concat());
+            sheet.add_rows(&rows(keys));
+            sheet.add_legend(
+                LEGEND
+                    .iter()
+                    .flat_map(|(gap, signs)| fill(signs, gap, room.width))
+                    .collect(),
+            );
+        }
+        sheet.pages.resize_with(sheet.pages.len().max(1), Page::default);
+        sheet
+    }
+
+    fn height(&self) -> usize {
+        usize::from(self.room.height).max(1)
+    }
+
+    /// Adds rows, from a new page on.
+    fn add_rows(&mut self, rows: &[Row<'a>]) {
+        let page = |rows: &[Row<'a>]| Page {
+            rows: rows.to_vec(),
+            legend: Vec::new(),
+        };
+        let pages = rows.chunks(self.columns * self.height()).map(page);
+        self.pages.extend(pages);
+    }
+
+    /// Adds lines below the last rows.
+    fn add_legend(&mut self, lines: Vec<String>) {
+        let (columns, height) = (self.columns, self.height());
+        for line in lines {
+            match self.pages.last_mut().filter(|page| page.height(columns) < height) {
+                Some(page) => page.legend.push(line),
+                None => self.pages.push(Page {
+                    rows: Vec::new(),
+                    legend: vec![line],
+                }),
             }
         }
-        pages.extend(pages_of(rows(keys)));
-        pages.resize_with(pages.len().max(1), Page::default);
+    }
 
-        let wanted = room.height + 2;
-        let area = pane::centered(screen, WIDTH, wanted, screen.height.saturating_sub(wanted) / 2);
-        Self { pages, area, columns }
+    /// Returns the box for a page. Its upper edge stays in place while the user turns pages or types.
+    fn area(&self, page: &Page<'_>, screen: Rect) -> Rect {
+        let has_gap = page.legend.is_empty() && !page.rows.is_empty();
+        let height = page.height(self.columns) - usize::from(has_gap);
+        let height = u16::try_from(height).unwrap_or(u16::MAX);
+        let above = screen.height.saturating_sub(self.room.height + 2) / 2;
+        pane::centered(screen, WIDTH, height.min(self.room.height) + 2, above)
     }
 }
 
@@ -124,33 +186,51 @@ impl Page<'_> {
 }
 
 /// Returns the number of pages that the help needs on a screen of this size.
-pub fn pages(keys: &[KeyHint], screen: Rect) -> usize {
-    Sheet::of(keys, false, screen).pages.len()
+pub fn pages(help: Help<'_>, screen: Rect) -> usize {
+    Sheet::of(help, screen).pages.len()
 }
 
-pub fn draw(theme: &Theme, (keys, search): Help<'_>, page: usize, screen: Rect, buffer: &mut Buffer) {
-    let sheet = Sheet::of(keys, search.is_some(), screen);
+pub fn draw(theme: &Theme, help: Help<'_>, page: usize, screen: Rect, buffer: &mut Buffer) {
+    let sheet = Sheet::of(help, screen);
     let pages = sheet.pages.len();
     let page = page.min(pages - 1);
     let turn = (pages > 1).then(|| format!("{} of {pages} · ↑↓ turn · ", page + 1));
-    let (name, keys) = match search {
-        Some(text) => (format!("Keys with: {text}▏"), "Esc ends the search"),
+    let (name, keys) = match help.1 {
+        Some(text) => (format!("Help: {text}▏"), "type to search · Esc"),
         None => ("Keys".to_owned(), "/ searches · Esc closes"),
     };
-    let inner = pane::draw_box(
-        &name,
-        &(turn.unwrap_or_default() + keys),
-        theme,
-        sheet.area,
-        buffer,
-    );
 
     let page = &sheet.pages[page];
+    let hint = turn.unwrap_or_default() + keys;
+    let inner = pane::draw_box(&name, &hint, theme, sheet.area(page, screen), buffer);
     draw_columns(&page.rows, sheet.columns, theme, inner, buffer);
     for (row, line) in (page.legend_row(sheet.columns)..).zip(&page.legend) {
         let row = u16::try_from(row).unwrap_or(u16::MAX);
         Pen::new(buffer, inner, row).write(line, theme.base);
     }
+}
+
+/// Returns the results of a search in their order. A hint without an explanation is a heading.
+fn found_rows(found: &[KeyHint], columns: u16) -> Vec<Row<'_>> {
+    let widths = found.iter().map(|hint| width(&hint.keys));
+    let indent = widths.filter(|width| *width <= FOUND_WIDTH).max().unwrap_or(0);
+
+    let mut rows = Vec::new();
+    for hint in found {
+        if hint.what.is_empty() {
+            rows.push(Row::Heading(&hint.keys));
+            continue;
+        }
+
+        let mut keys = hint.keys.as_str();
+        if width(keys) > FOUND_WIDTH {
+            rows.push(Row::Key(std::mem::take(&mut keys), String::new()));
+        }
+        for line in wrap(&hint.what, columns.saturating_sub(indent + 3)) {
+            rows.push(Row::Key(std::mem::take(&mut keys), line));
+        }
+    }
+    rows
 }
 
 fn rows(keys: &[KeyHint]) -> Vec<Row<'_>> {
@@ -167,7 +247,7 @@ fn rows(keys: &[KeyHint]) -> Vec<Row<'_>> {
         let mut members = keys.iter().filter(|hint| hint.group == group).peekable();
         if members.peek().is_some() {
             rows.push(Row::Heading(group.title()));
-            rows.extend(members.map(Row::Key));
+            rows.extend(members.map(Row::of));
         }
     }
     rows
@@ -176,29 +256,29 @@ fn rows(keys: &[KeyHint]) -> Vec<Row<'_>> {
 fn draw_columns(shown: &[Row<'_>], columns: usize, theme: &Theme, inner: Rect, buffer: &mut Buffer) {
     let split = shown.len().div_ceil(columns).max(1);
     let share = inner.width / u16::try_from(columns).unwrap_or(1);
-    let keys = shown.iter().map(key_width).max().unwrap_or(0);
+    let keys = shown.iter().map(key_width).max().unwrap_or(0) + u16::from(columns == 1);
     for (place, row) in shown.iter().enumerate() {
         let column = u16::try_from(place / split).unwrap_or(u16::MAX);
         let area = Rect {
             x: inner.x + column * share,
-            width: share.saturating_sub(1),
+            width: share.saturating_sub(u16::from(columns > 1)),
             ..inner
         };
         let mut pen = Pen::new(buffer, area, u16::try_from(place % split).unwrap_or(0));
         match row {
             Row::Heading(title) => pen.write(title, theme.strong),
-            Row::Key(hint) => pen
+            Row::Key(own, what) => pen
                 .skip(1)
-                .write(&hint.keys, theme.accent)
-                .skip(keys - width(&hint.keys) + 1)
-                .write(&hint.what, theme.base),
+                .write(own, theme.accent)
+                .skip(keys.saturating_sub(width(own)) + 1)
+                .write(what, theme.base),
         };
     }
 }
 
 fn key_width(row: &Row<'_>) -> u16 {
     match row {
-        Row::Heading(_) => 0,
-        Row::Key(hint) => width(&hint.keys),
+        Row::Key(keys, what) if !what.is_empty() => width(keys),
+        Row::Key(..) | Row::Heading(_) => 0,
     }
 }

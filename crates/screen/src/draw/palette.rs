@@ -6,6 +6,7 @@ use ratatui::layout::{Position, Rect};
 use super::text::{Pen, fit, width, wrap};
 use super::{Hit, pane, prompt};
 use crate::draw::theme::Theme;
+use crate::input::palette::lists_rules;
 use crate::state::view::{Palette, PaletteRow};
 
 /// Maximum number of visible commands.
@@ -91,9 +92,17 @@ pub fn draw(palette: &Palette, theme: &Theme, screen: Rect, buffer: &mut Buffer)
     let list = form.list;
     let highlighted = palette.highlighted();
     let shown = pane::window(palette.candidates.len(), highlighted.unwrap_or(0), list.height);
+    let (name, keys) = if lists_rules(palette) {
+        ("Rules", "↓ select · Enter break it · ? see the harm · Esc")
+    } else {
+        (
+            "Commands",
+            "↓ select · ↑ earlier · Tab complete · Enter run · Esc",
+        )
+    };
     let inner = pane::draw_box(
-        &pane::list_name("Commands", &shown, palette.candidates.len()),
-        "↓ select · ↑ earlier · Tab complete · Enter run · Esc",
+        &pane::list_name(name, &shown, palette.candidates.len()),
+        keys,
         theme,
         form.area,
         buffer,
@@ -120,6 +129,10 @@ pub fn draw(palette: &Palette, theme: &Theme, screen: Rect, buffer: &mut Buffer)
         }
     }
     let chosen = highlighted.and_then(|row| palette.candidates.get(row));
+    if chosen.is_none() && form.in_full.height > 1 {
+        let hint = theme.spelled("↓ selects a row, and shows its whole text here");
+        Pen::new(buffer, form.in_full, 1).write(&hint, theme.faint);
+    }
     let in_full = chosen.map_or_else(Vec::new, |row| wrap(&row.explanation, list.width));
     for (row, line) in (0..form.in_full.height).zip(&in_full) {
         Pen::new(buffer, form.in_full, row).prose(line, theme.accent, theme);

@@ -295,7 +295,7 @@ impl<W: Playable> App<W> {
         {
             let found = self.found_keys(&keymap::help()).into_iter();
             dialog.choices = found.map(|hint| (hint.keys, hint.what)).collect();
-            dialog.title = format!("Keys with: {search}");
+            dialog.title = format!("Help: {search}");
         }
         course::simplify(&mut stage, &frame.scene);
         stage

@@ -400,15 +400,6 @@ pub enum KeyGroup {
     Rest,
 }
 
-impl KeyHint {
-    /// True if the hint has this key, or if its description contains this text.
-    pub(crate) fn matches(&self, search: &str) -> bool {
-        let search = search.trim();
-        let has_key = self.keys.split(' ').any(|key| key == search);
-        has_key || self.what.to_lowercase().contains(&search.to_lowercase())
-    }
-}
-
 impl KeyGroup {
     /// All groups, in the order of the help.
     pub const ALL: [Self; 6] = [

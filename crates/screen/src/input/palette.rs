@@ -12,11 +12,13 @@ use tui_input::Input;
 mod answer;
 mod lookup;
 mod scope;
+mod search;
 mod words;
 
 pub(crate) use answer::{Answer, answer_to};
 pub(crate) use lookup::line_in;
 pub(crate) use scope::Scope;
+pub(crate) use search::found;
 
 use super::keymap;
 use crate::cluster::story::Step;
@@ -287,8 +289,30 @@ fn completions(word: &Word, scope: &Scope<'_>) -> Vec<PaletteRow> {
         .into_iter()
         .map(|(argument, what)| row(format!("{} {argument}", word.name), what))
         .collect();
-    rows.push(usage(word, scope.played));
+    // The list of rules is long enough.
+    if word.name != "break" {
+        rows.push(usage(word, scope.played));
+    }
     rows
+}
+
+/// True if the palette lists the rules to break.
+pub(crate) fn lists_rules(palette: &Palette) -> bool {
+    palette.input.value().starts_with("break ") && !palette.candidates.is_empty()
+}
+
+/// Replaces the line by one that shows the harm of the selected rule. Returns false if no rule is selected.
+pub(crate) fn ask_for_harm(palette: &mut Palette) -> bool {
+    let selected = palette.selected.and_then(|row| palette.candidates.get(row));
+    let Some(rule) = selected
+        .filter(|_| lists_rules(palette))
+        .and_then(|row| row.words.split(' ').nth(1))
+    else {
+        return false;
+    };
+    palette.input = Input::new(format!("break {rule}{}", words::STORY));
+    palette.selected = None;
+    true
 }
 
 fn usage(word: &Word, played: &Played) -> PaletteRow {

@@ -143,7 +143,9 @@ impl Tool {
     pub(crate) fn refusal(self, id: NodeId, snapshot: &Snapshot) -> Option<String> {
         let obstacle = self.obstacle(id, snapshot)?;
         Some(match self {
-            Self::Crash | Self::CutPower | Self::Timer => format!("{obstacle} Select another server."),
+            Self::Crash | Self::CutPower | Self::Timer => {
+                format!("{obstacle} Select another server with its digit, or click it.")
+            }
             _ => obstacle,
         })
     }

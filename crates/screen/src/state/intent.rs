@@ -23,6 +23,8 @@ pub(crate) enum Intent {
     Figure2(bool),
     /// Asks a question that can use a lecturer's names, or that is not understood.
     Possible(String),
+    /// Opens the help with the results of this search.
+    Help(String),
     /// Lets time run.
     Wait(Wait),
     /// Begins the run again with this seed.
@@ -41,6 +43,7 @@ impl Intent {
             | Self::Open(_)
             | Self::Figure2(_)
             | Self::Possible(_)
+            | Self::Help(_)
             | Self::Wait(_)
             | Self::Seed(_)
             | Self::Note(_) => Action::Words(line.to_owned()),

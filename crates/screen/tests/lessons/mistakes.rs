@@ -94,7 +94,9 @@ fn a_lesson_has_only_commands_for_the_cluster_and_the_view() {
     for [usage, ..] in palette::reference().flat_map(|(_, rows)| rows) {
         let name = usage.split(' ').next().unwrap();
         let is_allowed = OTHERS.contains(&name) || verbs().any(|verb| verb.name == name);
-        let is_refused = findings(&format!("A\n```raft\n{name} x\n```"))
+        // `pause x` would freeze a server.
+        let argument = if name == "pause" { "" } else { "x" };
+        let is_refused = findings(&format!("A\n```raft\n{name} {argument}\n```"))
             .concat()
             .contains("A lesson can't do this");
         assert_eq!(is_refused, !is_allowed, "{name}");

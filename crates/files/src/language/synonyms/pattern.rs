@@ -166,6 +166,7 @@ fn fits(part: &str, words: &[&str]) -> bool {
             let ends = word.split_once('-');
             word.contains(['>', '→']) || ends.is_some_and(|(from, _)| server_number(from).is_some())
         }
+        ("NAMED", _) => fits("SERVER", words) && !fits("NUMBER", words),
         ("ID", [word]) => server_number(word).is_some(),
         ("NUMBER", [word]) => word.parse::<u64>().is_ok(),
         ("SHARE", [word]) => is_number(word) && word.ends_with('%'),

@@ -21,6 +21,8 @@ pub(super) struct Word {
     /// A server as our parser reads it, or any other word in small letters.
     pub(super) text: String,
     pub(super) is_server: bool,
+    /// True for the number of `node 3` or `n3`, which must not become a time or a count.
+    had_noun: bool,
 }
 
 impl Word {
@@ -28,6 +30,7 @@ impl Word {
         Self {
             text: text.to_owned(),
             is_server: false,
+            had_noun: false,
         }
     }
 
@@ -35,7 +38,16 @@ impl Word {
         Self {
             text,
             is_server: true,
+            had_noun: false,
         }
+    }
+
+    /// Returns a word that can't be taken for a number, if the user has called it a server.
+    pub(super) fn unmistakable(mut self) -> Self {
+        if self.had_noun {
+            self.text.insert(0, 'S');
+        }
+        self
     }
 
     /// Returns the word with this text among `words`, or else one that is no server.
@@ -114,7 +126,10 @@ fn word_for(piece: &str, cluster: &Cluster<'_>) -> Result<Word, String> {
         return Ok(Word::server(piece.to_owned()));
     }
     if let Some(id) = server_number(piece) {
-        return with_number(id.number(), cluster);
+        // `#17` can also be a message.
+        let word = with_number(id.number(), cluster)?;
+        let had_noun = word.had_noun && !piece.starts_with('#');
+        return Ok(Word { had_noun, ..word });
     }
 
     // `n1-n2` is a link or a range.
@@ -156,7 +171,10 @@ fn with_number(number: u64, cluster: &Cluster<'_>) -> Result<Word, String> {
     let number_in = |name: &str| number_of_node(name.trim_start_matches(|it: char| !it.is_ascii_digit()));
     let has_numbers = names.own().any(|(_, name)| number_in(name).is_some());
     if !has_numbers {
-        return Ok(Word::server(number.to_string()));
+        return Ok(Word {
+            had_noun: true,
+            ..Word::server(number.to_string())
+        });
     }
 
     let ids = cluster.snapshot.nodes.iter().map(|node| node.id);

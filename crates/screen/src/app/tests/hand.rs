@@ -173,7 +173,8 @@ fn the_list_is_seen_at_every_size() {
     keyboard.press("Esc");
     let bar = keymap::bar(&keyboard.app.scene(), 80);
     assert!(
-        bar.iter().any(|hint| hint.keys == "m" && hint.what == "choose"),
+        bar.iter()
+            .any(|hint| hint.keys == "m" && hint.what == "choose event"),
         "{bar:?}"
     );
 }

@@ -41,11 +41,11 @@ fn it_shows_all_that_lies_over_a_screen() {
     assert!(screen(&mut keyboard, 80, 24).contains("run or pause"));
     keyboard.press("Esc z");
     assert!(
-        screen(&mut keyboard, 80, 24).contains("F5 desk"),
+        screen(&mut keyboard, 80, 24).contains("F5 exit"),
         "zoomed it is still there"
     );
     keyboard.press_key(KeyPress::plain(KeyCode::F(5)));
-    assert!(!screen(&mut keyboard, 80, 24).contains("F5 desk"));
+    assert!(!screen(&mut keyboard, 80, 24).contains("F5 exit"));
 }
 
 /// Dragging along the timeline moves through time, even if the pointer leaves its row.

@@ -87,10 +87,10 @@ fn refusal(tool: Tool, kind: CommandKind, scene: &Scene<'_>) -> Option<String> {
         Tool::Write if snapshot.leaders().is_empty() => {
             "Only a leader takes writes, and there is none now.".to_owned()
         }
-        Tool::Crash | Tool::Timer if is_stopped => format!("{name} is down. Select another server."),
+        Tool::Crash | Tool::Timer if is_stopped => format!("{name} is down. Click another server."),
         Tool::Restart if view.stopped_last.is_none() => "All servers are running.".to_owned(),
         Tool::Timer if matches!(node.role, RoleView::Leader { .. }) => {
-            format!("{name} leads, so it has no election timer. Select another server.")
+            format!("{name} leads, so it has no election timer. Click another server.")
         }
         Tool::CutOff if snapshot.nodes.len() < 2 => "There is no other server.".to_owned(),
         Tool::Repair if snapshot.cut.is_empty() => "No link is cut.".to_owned(),

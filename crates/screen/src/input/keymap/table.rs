@@ -219,7 +219,7 @@ fn node() -> Vec<Row> {
             on(Verb::FireTimer),
             "fire-timer",
         )
-        .bar(4, "g", "timer", may_time_out),
+        .bar(4, "g", "fire timer", may_time_out),
     ]
 }
 
@@ -246,12 +246,12 @@ fn timers_and_network() -> Vec<Row> {
         ),
         key(
             "p",
-            "cut off, or partition",
+            "choose a partition",
             &[Key::Char('p')],
             Action::Ask(Question::Partition),
             "partition",
         )
-        .bar(1, "p", "cut off", may_part),
+        .bar(1, "p", "partition", may_part),
         key(
             "h",
             "heal the network",
@@ -295,7 +295,7 @@ fn timers_and_network() -> Vec<Row> {
             Action::Ask(Question::Messages),
             "messages",
         )
-        .bar(0, "m", "choose", is_manual),
+        .bar(0, "m", "choose event", is_manual),
         key(
             "M",
             "choose each event by hand",
@@ -384,7 +384,7 @@ fn look() -> Vec<Row> {
             Action::TogglePresenter,
             "presenter",
         )
-        .bar(0, "F5", "desk", presents),
+        .bar(0, "F5", "exit", presents),
     ]
 }
 
@@ -441,7 +441,7 @@ fn rest() -> Vec<Row> {
         .bar(4, "q", "quit", always),
         key(
             ":",
-            "all commands",
+            "type a command",
             &[Key::Char(':')],
             Action::Ask(Question::Palette("")),
             "palette",
@@ -479,7 +479,7 @@ fn overlays() -> Vec<Row> {
         over(Mode::Links, "x X", "cut, both ways")
             .key(&[Key::Char('x')], Action::OnLink(LinkVerb::Cut), "")
             .key(&[Key::Char('X')], Action::OnLink(LinkVerb::CutBothWays), ""),
-        over(Mode::Links, "-+", "speed")
+        over(Mode::Links, "-+", "slow, fast")
             .key(&[Key::Char('-')], Action::OnLink(LinkVerb::Slower), "")
             .key(
                 &[Key::Char('+'), Key::Char('=')],
@@ -514,7 +514,7 @@ fn overlays() -> Vec<Row> {
         over(Mode::Point, "←→", "entry")
             .key(&[LEFT], Action::MoveFinger(Reach::Cell(Direction::Left)), "")
             .key(&[RIGHT], Action::MoveFinger(Reach::Cell(Direction::Right)), ""),
-        over(Mode::Point, "↑↓", "node")
+        over(Mode::Point, "↑↓", "server")
             .key(
                 &[UP, Key::Char('k')],
                 Action::MoveFinger(Reach::Cell(Direction::Up)),
@@ -526,7 +526,7 @@ fn overlays() -> Vec<Row> {
                 "",
             )
             .node(Action::Pick),
-        rare(over(Mode::Point, "Home", "server")).key(&[HOME], Action::MoveFinger(Reach::Node), ""),
+        rare(over(Mode::Point, "Home", "its name")).key(&[HOME], Action::MoveFinger(Reach::Node), ""),
         rare(over(Mode::Point, "End", "newest")).key(&[END], Action::MoveFinger(Reach::Last), ""),
         over(Mode::Point, "Enter", "why").key(&[ENTER], Action::WhyChosen, ""),
         over(Mode::Point, "Esc", "back").key(

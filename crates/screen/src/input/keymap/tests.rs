@@ -132,7 +132,7 @@ fn the_bar_keeps_its_keys_and_dims_those_that_can_do_nothing() {
     let mut keyboard = Keyboard::new(5, 1);
     let first = words(&bar(&keyboard.app.scene(), 120));
     let expected =
-        "Space run, n write, c crash, r restart, g timer, p cut off, h heal, u undo, s save, o open";
+        "Space run, n write, c crash, r restart, g fire timer, p partition, h heal, u undo, s save, o open";
     assert!(first.join(", ").starts_with(expected), "{first:?}");
     assert_eq!(idle_keys(&keyboard.app.scene()), ["n", "r", "h"]);
     keyboard = Keyboard::with_leader(5, 1);

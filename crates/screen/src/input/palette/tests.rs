@@ -338,7 +338,7 @@ fn the_selected_node_comes_first_and_keys_are_shown() {
                 ("read KEY", None)
             ]
         );
-        assert_eq!(palette.candidates.len(), 12);
+        assert_eq!(palette.candidates.len(), 10);
         assert_eq!(begun_with("freez", scope).candidates[0].words, "freeze 3");
     });
 }
@@ -366,10 +366,7 @@ fn what_can_be_run_as_typed_comes_first() {
 fn rules_are_listed_with_their_sentences() {
     with_scope(|scope| {
         let palette = begun_with("break ", scope);
-        assert_eq!(
-            palette.candidates.len(),
-            Rule::ALL.len() + crate::teaching::AnyRule::all().count() + 1
-        );
+        assert_eq!(palette.candidates.len(), crate::teaching::AnyRule::all().count());
         let row = &palette.candidates[0];
         assert_eq!(row.words, "break commit-own-term-only");
         assert!(row.explanation.ends_with("(§5.4.2)"), "{}", row.explanation);

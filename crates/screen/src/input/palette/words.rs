@@ -130,6 +130,14 @@ impl Word {
         }
     }
 
+    /// Returns a whole line, if it is a command for the cluster.
+    pub(super) const fn example(&self) -> Option<&'static str> {
+        match self.parser {
+            Parser::Verb(verb) => Some(verb.example),
+            Parser::Action(_) | Parser::Intent(_) => None,
+        }
+    }
+
     /// Returns what the lookup must know about it.
     pub(super) fn headword(&self) -> Headword {
         match self.parser {
@@ -156,31 +164,38 @@ impl Word {
     }
 }
 
-/// The commands that the empty palette offers, after the first one for the selected server.
-const COMMON: [&str; 11] = [
+/// The commands that a first lab needs.
+const COMMON: [&str; 9] = [
     "propose",
     "read",
+    "crash",
+    "restart",
+    "elect",
     "partition",
     "heal",
-    "cut",
-    "loss",
-    "join",
-    "snapshot",
-    "break",
     "save",
     "open",
 ];
 
-/// Returns the commands that most users need. Typing finds all others.
+/// Returns the rows of the empty palette. The last one leads to all other commands.
 pub(super) fn common(scope: &Scope<'_>) -> Vec<PaletteRow> {
-    let rows = COMMON
-        .iter()
-        .filter_map(|name| words().find(|word| word.name == *name));
-    for_selected(scope)
-        .into_iter()
-        .take(1)
-        .chain(rows.map(|word| super::usage(word, scope.played)))
-        .collect()
+    let first = for_selected(scope).into_iter().next();
+    let is_first = |name: &str| {
+        first
+            .as_ref()
+            .is_some_and(|row| super::split(&row.words).0 == name)
+    };
+    let others = COMMON.iter().filter(|name| !is_first(name));
+    let others = others.filter_map(|name| words().find(|word| word.name == *name));
+
+    let mut rows = Vec::from_iter(first.clone());
+    rows.extend(others.map(|word| super::usage(word, scope.played)));
+    rows.push(PaletteRow {
+        words: format!("help {}", super::search::ALL_COMMANDS),
+        explanation: "list all commands, or type any word to find one".to_owned(),
+        key: None,
+    });
+    rows
 }
 
 /// The commands that change a real cluster.

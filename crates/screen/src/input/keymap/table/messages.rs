@@ -17,7 +17,12 @@ pub(super) fn rows() -> Vec<Row> {
     };
     vec![
         walked(Mode::Messages, "choose"),
-        verb(&[Key::Char('g')], MessageVerb::Deliver, "g", "now").bar(0, "g", "now", something_is_chosen),
+        verb(&[Key::Char('g')], MessageVerb::Deliver, "g", "do now").bar(
+            0,
+            "g",
+            "do now",
+            something_is_chosen,
+        ),
         verb(&[Key::Char('x')], MessageVerb::Drop, "x", "drop").bar(0, "x", "drop", a_message_is_chosen),
         verb(&[Key::Char('f')], MessageVerb::Hold, "f", "hold").bar(0, "f", "hold", a_flying_one_is_chosen),
         verb(&[Key::Char('r')], MessageVerb::Release, "r", "release").bar(

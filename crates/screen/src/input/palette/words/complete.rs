@@ -140,22 +140,26 @@ pub(super) fn compactions(_: &Scope<'_>) -> Vec<(String, String)> {
 /// After a rule in the list of `break`, it opens the story of that rule.
 pub(in crate::input::palette) const STORY: &str = " ?";
 
+/// Returns each rule once. One that can't be broken now comes last, and leads to its story.
 pub(super) fn kept_rules(scope: &Scope<'_>) -> Vec<(String, String)> {
-    let rows = |story: Story| {
+    let row = |story: Story| {
         let rule = rule_of(&story);
-        let is_kept = matches!(rule, AnyRule::Whole(rule) if scope.snapshot.settings.rules.keeps(rule));
-        let breaks = is_kept.then(|| {
+        if matches!(rule, AnyRule::Whole(rule) if scope.snapshot.settings.rules.keeps(rule)) {
             (
                 rule.to_string(),
                 format!("{} ({})", rule.sentence(), rule.section()),
             )
-        });
-        breaks.into_iter().chain([(
-            format!("{rule}{STORY}"),
-            format!("see the harm: {}", story.harm.words()),
-        )])
+        } else {
+            (
+                format!("{rule}{STORY}"),
+                format!("see the harm: {}", story.harm.words()),
+            )
+        }
     };
-    all_stories().into_iter().flat_map(rows).collect()
+
+    let mut rows: Vec<_> = all_stories().into_iter().map(row).collect();
+    rows.sort_by_key(|(rule, _)| rule.ends_with(STORY));
+    rows
 }
 
 pub(super) fn stories(_: &Scope<'_>) -> Vec<(String, String)> {

@@ -161,7 +161,16 @@ fn of_teaching() -> Vec<Word> {
             "save the screen as a picture: picture.svg",
             |text, _| required(text).map(Action::export),
         ),
-        word("help", "help", "all keys", |text, _| bare(text, Action::Help)),
+        intent(
+            "help",
+            "help",
+            "list the keys, or search for a word: help WORD",
+            |text, _| {
+                Ok(optional(text).map_or(Intent::Released(Action::Help), |text| {
+                    Intent::Help(text.to_owned())
+                }))
+            },
+        ),
         word(
             "quit",
             "quit",

@@ -1,0 +1,96 @@
+//! The help and its search, and the first views of `:` and `b`.
+
+use super::screen;
+use crate::input::palette;
+use crate::state::view::Overlay;
+use crate::teaching::AnyRule;
+use crate::testing::Keyboard;
+
+fn help_for(subject: &str) -> String {
+    let mut keyboard = Keyboard::new(5, 1);
+    keyboard.type_in(&format!(":help {subject}")).press("Enter");
+    screen(&mut keyboard, 80, 24)
+}
+
+fn listed(keyboard: &Keyboard) -> Vec<String> {
+    let Some(Overlay::Palette(palette)) = &keyboard.app.view.overlay else {
+        panic!("the palette is not open");
+    };
+    palette.candidates.iter().map(|row| row.words.clone()).collect()
+}
+
+#[test]
+fn help_answers_for_a_command_a_synonym_a_key_and_a_topic() {
+    for (subject, answer) in [
+        ("partition", "example: :partition 1,2|3,4,5"),
+        ("revive", ":restart N"),
+        ("put", ":propose TEXT"),
+        ("member add", ":join"),
+        ("C", "cut the power"),
+        ("space", "run or pause"),
+        ("membership", ":promote NODE"),
+        ("snapshots", ":compact ENTRIES"),
+        ("how do I crash a server?", ":crash N"),
+        ("one-vote", ":without one-vote-per-term"),
+        ("parittion", ":partition GROUPS"),
+        ("▣", "▣ snapshot"),
+        ("commands", ":previous-mark"),
+        ("zzz", "Nothing matches"),
+    ] {
+        let shown = help_for(subject);
+        assert!(shown.contains(answer), "{subject}\n{shown}");
+    }
+}
+
+#[test]
+fn the_search_finds_each_command_first_by_its_name() {
+    let keyboard = Keyboard::new(5, 1);
+    for [usage, ..] in palette::reference().flat_map(|(_, rows)| rows) {
+        let name = usage.split(' ').next().unwrap();
+        let found = palette::found(name, &[], &keyboard.app.scope());
+        assert_eq!(found[0].keys, format!(":{usage}"));
+    }
+}
+
+#[test]
+fn esc_returns_to_where_the_search_began() {
+    let mut keyboard = Keyboard::new(5, 1);
+    keyboard.type_in("?/snapshot");
+    assert!(screen(&mut keyboard, 80, 24).contains(":snapshot NODE"));
+    assert!(keyboard.press("Esc").app.view.overlay.is_some());
+
+    keyboard.press("Esc").type_in(":help commands").press("Enter");
+    keyboard.press("↓ ↓ ↓ ↓ ↓ ↓ ↓ ↓ ↓ ↓ ↓ ↓");
+    assert!(screen(&mut keyboard, 80, 24).contains(":quit"));
+    assert!(keyboard.press("Esc").app.view.overlay.is_none());
+}
+
+#[test]
+fn the_first_commands_lead_to_all_others() {
+    let mut keyboard = Keyboard::new(5, 1);
+    let rows = listed(keyboard.press(":"));
+    assert!(rows.len() <= 10, "{rows:?}");
+
+    for _ in &rows {
+        keyboard.press("↓");
+    }
+    assert!(screen(keyboard.press("Enter"), 80, 24).contains(":previous-mark"));
+}
+
+#[test]
+fn b_lists_each_rule_once_and_leads_to_its_harm() {
+    let mut keyboard = Keyboard::new(5, 1);
+    keyboard.type_in(":break one-vote-per-term").press("Enter");
+    let rows = listed(keyboard.press("b"));
+    assert_eq!(rows.len(), AnyRule::all().count());
+    for rule in AnyRule::all() {
+        let is_its_row = |row: &&String| row.split(' ').nth(1) == Some(rule.word());
+        assert_eq!(rows.iter().filter(is_its_row).count(), 1, "{rule}");
+    }
+
+    let mut typed = Keyboard::new(5, 1);
+    typed.type_in(":without commit-own-term-only").press("Enter");
+    keyboard.press("↓ ?");
+    assert!(keyboard.app.view.course.is_some());
+    assert_eq!(keyboard.app.view.title, typed.app.view.title);
+}
