@@ -36,8 +36,8 @@ pub struct Verb {
     pub what: &'static str,
     /// The kind that a task must permit.
     pub kind: CommandKind,
-    /// A whole line for five servers with a leader other than S2. Some need an earlier command or a message on
-    /// its way, as `restart 2` and `drop leader>2` do.
+    /// A whole line for five servers with a leader other than S2. Some need an earlier command or a message
+    /// on its way, as `restart 2` and `drop leader>2` do.
     pub example: &'static str,
     pub(super) form: Form,
     parser: Parser,

@@ -187,7 +187,8 @@ fn with_number(number: u64, cluster: &Cluster<'_>) -> Result<Word, String> {
     }
 }
 
-/// Replaces `a follower`, `two followers` and `all followers`. The followers with the lowest numbers are meant.
+/// Replaces `a follower`, `two followers` and `all followers`. The followers with the lowest numbers are
+/// meant.
 fn add_followers(words: &mut Vec<Word>, noun: &Word, cluster: &Cluster<'_>) -> Result<(), String> {
     let follows = |node: &&NodeView| {
         let is_voter = cluster.snapshot.place(node.id) == Place::Voter;
