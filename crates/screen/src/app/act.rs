@@ -6,7 +6,7 @@ use super::App;
 use crate::cluster::session::Playable;
 use crate::describe::situation::can_elect;
 use crate::input::palette;
-use crate::language::{command_in, verb_of};
+use crate::language::verb_of;
 use crate::meaning::error_with_names;
 use crate::playground::{Command, CommandError, Condition, Load, NodeView};
 use crate::state::action::{Action, Verb};
@@ -57,7 +57,7 @@ impl<W: Playable> App<W> {
 
     /// Does what a typed line asks for. If a task refuses that, it names the command of the line.
     pub(super) fn as_typed(&mut self, line: &str, work: impl FnOnce(&mut Self)) {
-        self.typed_verb = palette::main_name(command_in(line).0, "").ok();
+        self.typed_verb = palette::line_in(line, "").ok().map(|line| line.name);
         work(self);
         self.typed_verb = None;
     }
@@ -155,14 +155,19 @@ impl<W: Playable> App<W> {
         let told = told.map(|node| format!("{command} is sent to {}, term {}", names.of(node.id), node.term));
         // The user may not know that there is another leader by now.
         let newest = snapshot.leaders().first().map(|leader| leader.id);
-        let told = match (goal, newest) {
-            (Some(old), Some(new)) if to.is_none() && old != new => {
-                let (old, new) = (names.of(old), names.of(new));
-                Some(format!(
-                    "{old} gets {command}, but {new} leads now. Select {new} to write there"
-                ))
+        let (told, for_buttons) = match (goal, newest) {
+            (Some(old), Some(id)) if to.is_none() && old != id => {
+                let (old, new) = (names.of(old), names.of(id));
+                let news = format!("{old} gets {command}, but {new} leads now.");
+                (
+                    Some(format!(
+                        "{news} Press {} to select {new}, and write there",
+                        id.number()
+                    )),
+                    Some(format!("{news} Click {new} to write there")),
+                )
             }
-            _ => told,
+            _ => (told, None),
         };
         let command = Command::Propose {
             to: goal,
@@ -175,6 +180,9 @@ impl<W: Playable> App<W> {
             Ok(()) => {
                 if let Some(told) = told {
                     self.tell(told);
+                }
+                if let Some(text) = for_buttons {
+                    self.cx().reword_for_buttons(text);
                 }
                 self.tell_of_branch();
                 true

@@ -1,6 +1,6 @@
 //! Each mistake is found with its line, and a stranger's lesson can do no harm.
 
-use raft_play_files::__private::language::{find_verb, verbs};
+use raft_play_files::__private::language::{Vocabulary, verbs};
 use raft_play_files::__private::lessons::pack_lesson;
 use raft_play_screen::__private::lesson::overflows;
 use raft_play_screen::input::palette;
@@ -94,7 +94,9 @@ fn a_lesson_has_only_commands_for_the_cluster_and_the_view() {
     for [usage, ..] in palette::reference().flat_map(|(_, rows)| rows) {
         let name = usage.split(' ').next().unwrap();
         let is_allowed = OTHERS.contains(&name) || verbs().any(|verb| verb.name == name);
-        let is_refused = findings(&format!("A\n```raft\n{name} x\n```"))
+        // `pause x` would freeze a server.
+        let argument = if name == "pause" { "" } else { "x" };
+        let is_refused = findings(&format!("A\n```raft\n{name} {argument}\n```"))
             .concat()
             .contains("A lesson can't do this");
         assert_eq!(is_refused, !is_allowed, "{name}");
@@ -111,16 +113,18 @@ fn a_word_means_the_same_on_the_screen_and_in_a_file() {
     }
     assert!(verbs().all(|verb| commands.contains(&(verb.name, verb.name))));
 
+    let of_files = Vocabulary::of_verbs(raft_simulator::__private::Played::key_value());
+    let find = |word| of_files.find(word).ok().map(|headword| headword.name);
     for (word, name) in &commands {
         let verb = verbs().find(|verb| verb.name == *name).map(|verb| verb.name);
-        assert_eq!(find_verb(word).ok().map(|verb| verb.name), verb, "{word}");
+        assert_eq!(find(word), verb, "{word}");
 
         for prefix in (1..word.len()).map(|end| &word[..end]) {
             let is_unique = commands
                 .iter()
                 .all(|(other, own)| own == name || !other.starts_with(prefix));
             if is_unique && !prefix.ends_with('-') {
-                assert_eq!(find_verb(prefix).ok().map(|verb| verb.name), verb, "{prefix}");
+                assert_eq!(find(prefix), verb, "{prefix}");
             }
         }
     }
@@ -169,4 +173,11 @@ fn a_slide_directly_above_a_rule_is_no_silent_heading() {
         found.iter().any(|it| it.contains("This is a heading")),
         "{found:?}"
     );
+}
+
+#[test]
+fn a_lesson_takes_the_synonyms_of_the_screen() {
+    let block = "new cluster of 5\ncheckOneLeader()\nSET x 1;\ndrop message from leader to 2\nsleep 100ms\n\
+                 crash a follower\nrevive all\nselect node 2";
+    assert_eq!(findings(&format!("A\n```raft\nseed 42\n{block}\n```")), [""; 0]);
 }

@@ -5,7 +5,7 @@ use std::fmt;
 use std::time::Duration;
 
 use crate::check::Property;
-use crate::language::number_of_node;
+use crate::language::{number_of_node, server_number};
 use crate::lesson::CommandKind;
 use crate::playground::Condition as NodeCondition;
 use crate::types::{LogIndex, NodeId, Term};
@@ -250,7 +250,7 @@ fn is_value(text: &str) -> bool {
 
 /// Parses a server. The number 0 stands for the leader in commands, and has no meaning here.
 pub(super) fn node(text: &str) -> Option<NodeId> {
-    number_of_node(text).filter(|id| *id != NodeId::LEADER)
+    server_number(text).filter(|id| *id != NodeId::LEADER)
 }
 
 /// Parses a duration of up to a day.

@@ -135,8 +135,14 @@ fn add_claim(
     let negated = text.strip_prefix("not ").map(str::trim);
     let is_negated = negated.is_some();
 
-    for tense in [Tense::FirstTime, Tense::Earlier, Tense::Now] {
-        let Some(present) = negated.unwrap_or(text).strip_suffix(tense.ending()) else {
+    // The words as they were typed come first, because `node 2` can also be a part of a command.
+    let typed = negated.unwrap_or(text);
+    let compact = servers::in_one_word(typed);
+    let tenses = [Tense::FirstTime, Tense::Earlier, Tense::Now];
+    let readings = [typed, &compact].map(|words| tenses.map(|tense| (words, tense)));
+
+    for (words, tense) in readings.into_iter().flatten() {
+        let Some(present) = words.strip_suffix(tense.ending()) else {
             continue;
         };
 

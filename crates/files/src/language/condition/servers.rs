@@ -1,7 +1,7 @@
 //! Finds the words of a condition that name servers. Its keys and values can look like names, too.
 
 use super::Condition;
-use crate::language::number_of_node;
+use crate::language::{number_of_node, server_number};
 use crate::save::board::Names;
 
 /// The words that can follow a server at the beginning of a fact.
@@ -15,6 +15,20 @@ pub fn condition_with_names(condition: &Condition, names: &Names) -> String {
         Some(names.of(id).to_string())
     };
     renamed(&condition.to_string(), own_name)
+}
+
+/// Writes each server such as `node 2` as one word.
+pub(super) fn in_one_word(text: &str) -> String {
+    let mut words: Vec<String> = Vec::new();
+    for word in text.split_whitespace() {
+        match words.last_mut() {
+            Some(noun) if noun.len() > 1 && server_number(&format!("{noun}#{word}")).is_some() => {
+                *noun += word
+            }
+            _ => words.push(word.to_owned()),
+        }
+    }
+    words.join(" ")
 }
 
 /// Returns a condition in which `rename` has replaced each server for which it returns a word.
