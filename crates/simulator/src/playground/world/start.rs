@@ -161,6 +161,15 @@ impl<M: Inspect + Default> World<M> {
                 break;
             }
         }
+        if !stored.is_founding {
+            // The requests of earlier runs are unknown, so the checks must not count their entries.
+            let ends = world
+                .snapshot()
+                .nodes
+                .into_iter()
+                .map(|node| node.log.last_index());
+            world.watch.count_requests_after(ends.max().unwrap_or_default());
+        }
         world.begin_replay();
         if let Some(folder) = data_dir.as_ref().filter(|_| stored.is_founding) {
             world.sync_mirrors();
