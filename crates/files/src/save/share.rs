@@ -183,6 +183,8 @@ pub(crate) fn unpack(prefix: &str, code: &str) -> Result<String, ShareError> {
         return Err(ShareError::TooLarge);
     }
     let (_, packed) = code.split_once(prefix).ok_or_else(|| without_prefix(&code))?;
+    // The address of a page can go on, as in `&note=3`.
+    let packed = packed.split_once('&').map_or(packed, |(packed, _)| packed);
     let packed = URL_SAFE_NO_PAD.decode(packed).map_err(|_| ShareError::Damaged)?;
     let unpacked = decompress_to_vec_zlib_with_limit(&packed, SHARE_TEXT_MAX);
     let unpacked = unpacked.map_err(|error| match error.status {
