@@ -11,6 +11,7 @@ pub use crate::save::board::{Labels, Names};
 pub use crate::save::edit::{EditedServer, edited};
 pub use crate::save::export::{Export, OtherFormat};
 pub use crate::save::run::{labelled, labels_in, machine_of, parse_run, played_by, playing, with_machine};
+pub use crate::save::shelf::named::{check_known, parse_piped, read_piped};
 pub use crate::save::start::start_after;
 pub use crate::without::any::{all_stories, rule_of, story_of};
 pub use crate::without::steps::story_as_course;

@@ -1,6 +1,8 @@
 //! Finds, lists and writes saves: files, the ones that are part of the program, and the automatic
 //! one.
 
+pub(crate) mod named;
+
 use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
@@ -51,6 +53,8 @@ const EXTENSION: &str = "ron";
 const NAME_MAX: usize = 64;
 /// Maximum number of files that are listed per folder.
 const LISTED_MAX: usize = 200;
+/// Maximum number of the user's saves that an error names.
+const NAMED_MAX: usize = 20;
 /// Maximum size of a file that is read for its title, in bytes.
 const TITLED_MAX: u64 = 256 << 10;
 /// Maximum size of all files that are read for the titles in a list, in bytes.
@@ -155,7 +159,7 @@ impl Shelf {
 
     /// Loads a save: `last`, a path, `-` for standard input, the name of a file, or the name of a
     /// save that is part of the program. A file has priority over a shipped save with the same
-    /// name.
+    /// name, unless it is a recent file of another folder.
     ///
     /// # Errors
     ///
@@ -171,7 +175,7 @@ impl Shelf {
                 Some(path) => self.read(&path),
                 None if name == LAST => Err(SaveError::NoLast),
                 None if PREVIOUS.contains(&name) => Err(SaveError::NoPrevious),
-                None => Err(self.unknown(name)),
+                None => Err(self.unknown(name, &[])),
             };
         }
         if let Some(path) = self.earlier_work(name) {
@@ -183,11 +187,10 @@ impl Shelf {
         if is_path(name) {
             return self.read(&self.folder.join(name));
         }
-        let file = self.candidates(name).into_iter().find(|path| path.is_file());
-        match (file, shipped_text(name)) {
+        match (self.file_of(name), shipped_text(name)) {
             (Some(path), _) => self.read(&path),
             (None, Some(text)) => parse_run(text, name, self.played),
-            (None, None) => Err(self.unknown(name)),
+            (None, None) => Err(self.unknown(name, &[])),
         }
     }
 
@@ -199,7 +202,11 @@ impl Shelf {
         if is_path(name) {
             return Some(self.folder.join(name)).filter(|path| path.is_file());
         }
-        self.candidates(name).into_iter().find(|path| path.is_file())
+        let here = self.candidates(name).into_iter().find(|path| path.is_file());
+        if here.is_some() || shipped_text(name).is_some() {
+            return here;
+        }
+        self.recent().into_iter().find(|path| name_of(path) == Some(name))
     }
 
     /// Returns the file to which a save with this name is written. A path is used as it is.
@@ -422,20 +429,52 @@ impl Shelf {
         ]
     }
 
-    fn unknown(&self, name: &str) -> SaveError {
+    /// Returns the names of the user's saves.
+    fn own_names(&self) -> Vec<String> {
+        let mut names = Vec::new();
+        for Listed { name, origin, .. } in self.list() {
+            let name = match &origin {
+                Origin::Shipped | Origin::Previous(_) => continue,
+                Origin::Recent(path) => name_of(path).map_or(name, str::to_owned),
+                Origin::File(_) | Origin::Last(_) | Origin::Unfinished(_) => name,
+            };
+            if !names.contains(&name) {
+                names.push(name);
+            }
+        }
+        names
+    }
+
+    /// Returns the error for a name that no save has. `others` are further names that it can suggest.
+    fn unknown(&self, name: &str, others: &[&str]) -> SaveError {
         let shipped: Vec<&str> = shipped_names().collect();
-        // Only the names are needed, so no file is opened.
+        let mut own = self.own_names();
+
+        // The list lacks scripts and tasks, but they open by their names, too.
         let mut files = files_in(&self.folder.join(FOLDER));
         files.extend(files_in(&self.folder));
-        let files = files.iter().map(|(name, _)| name.as_str());
-        let near = nearest(name, files.chain(shipped.iter().copied()));
-        let hint = near.map_or_else(String::new, |near| format!(" Did you mean `{near}`?"));
+        let known = files.iter().map(|(name, _)| name).chain(&own).map(String::as_str);
+        let near = nearest(name, known.chain(shipped.iter().chain(others).copied()));
+        let mut hint = near.map_or_else(String::new, |near| format!(" Did you mean `{near}`?"));
+
+        if own.len() > NAMED_MAX {
+            own.truncate(NAMED_MAX);
+            own.push("and more".to_owned());
+        }
+        if !own.is_empty() {
+            hint = format!("{hint} Your saves are {}.", own.join(", "));
+        }
         SaveError::Unknown {
             name: neutralised(name),
-            hint,
+            hint: neutralised(&hint),
             shipped: shipped.join(", "),
         }
     }
+}
+
+/// Returns the name under which a file was saved.
+fn name_of(path: &Path) -> Option<&str> {
+    path.file_stem()?.to_str()
 }
 
 /// Returns the save with this name that is part of the program. Ignores all files.
