@@ -361,6 +361,11 @@ impl<M: Inspect + Default> Rehearsal<M> {
         self.budget
     }
 
+    /// Returns the scheduled commands that are still to come.
+    pub(crate) fn agenda(&self) -> Vec<TimedCommand> {
+        self.progress.agenda.iter().cloned().collect()
+    }
+
     /// Returns the number of commands so far.
     pub(crate) const fn commands(&self) -> usize {
         self.progress.given.len()

@@ -2,6 +2,7 @@
 
 use super::{Mishap, Rehearsal};
 use crate::lesson::CommandKind;
+use crate::machine::Inspect;
 use crate::playground::{Command, Condition, NodeView, RoleView, Snapshot};
 use crate::types::{LogIndex, LogPosition, Term, VirtualTime};
 
@@ -81,7 +82,7 @@ pub(crate) fn comes_first(command: &Command, next: CommandKind) -> bool {
     takes_time(command) && !is_series && !matches!(next, Drop | Hold | Deliver | Duplicate)
 }
 
-impl Rehearsal {
+impl<M: Inspect + Default> Rehearsal<M> {
     /// Runs up to the last change that the latest commands cause. With `awaits_elections`, that includes
     /// elections after a timeout. Otherwise time stops before the first timeout.
     pub(crate) fn settle(&mut self, awaits_elections: bool) -> Result<(), Mishap> {

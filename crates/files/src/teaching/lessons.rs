@@ -6,7 +6,7 @@
 //! | module | its step |
 //! |---|---|
 //! | `markdown` | from the text to headings, paragraphs and blocks |
-//! | `compile` | from those to slides |
+//! | `compile` | from those to slides, and from a plain script to its run |
 //! | `recipe` | from lines such as `nodes 5` to a cluster, and back |
 //! | `included` | from a scene or a story to slides |
 //! | `write` | from a run to a text |
@@ -26,8 +26,9 @@ use std::fmt;
 use std::path::Path;
 
 pub use self::check::{check_scene, check_script, line_of_note};
+pub use self::compile::{Head, Performance, PlainScript};
 pub use self::link::{pack_lesson, unpack_lesson};
-pub use self::recipe::reseeded;
+pub use self::recipe::{Origin, Recipe, reseeded};
 pub use self::slide::{Beginning, Part, Slide, Start};
 pub use self::write::{First, WriteError, Written, has_marks, write_lesson};
 use crate::playground::Snapshot;

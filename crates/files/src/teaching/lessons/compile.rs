@@ -2,25 +2,30 @@
 
 mod block;
 mod perform;
+mod script;
 
 use std::sync::Arc;
 
+pub use self::block::Head;
 use self::block::Played;
 pub(super) use self::block::Tale;
+pub use self::script::{Performance, PlainScript};
 use super::markdown::{Element, Line, Outline, outline, plain};
 use super::recipe::Recipe;
 use super::slide::{Beginning, Part, Slide, Start, lettered};
 use super::{
     Finding, LESSON_BYTES_MAX, LINES_MAX, Lesson, MISTAKES_TOLD, PARTS_MAX, SLIDES_MAX, Surroundings,
 };
+use crate::machine::{Inspect, KeyValue};
 use crate::rehearsal::{EVENTS_MAX, Rehearsal, Run};
 use crate::save::SavedRun;
+use crate::save::scalar::brief;
 
 /// A lesson while it is being rehearsed.
-pub(super) struct Compiler<'a> {
+pub(super) struct Compiler<'a, M = KeyValue> {
     surroundings: &'a dyn Surroundings,
     lesson: Lesson,
-    pub(super) stage: Stage,
+    pub(super) stage: Stage<M>,
     /// The current part, and the line of its heading.
     part: Part,
     heading: usize,
@@ -34,10 +39,10 @@ pub(super) struct Compiler<'a> {
 }
 
 /// The current cluster of a lesson.
-pub(super) struct Stage {
+pub(super) struct Stage<M = KeyValue> {
     pub(super) recipe: Recipe,
     start: Arc<Start>,
-    pub(super) rehearsal: Rehearsal,
+    pub(super) rehearsal: Rehearsal<M>,
     is_story: bool,
 }
 
@@ -164,7 +169,9 @@ impl<'a> Compiler<'a> {
         }
         self.lesson
     }
+}
 
+impl<M: Inspect + Default> Compiler<'_, M> {
     fn gives_up(&self) -> bool {
         let is_exhausted = self.stage.rehearsal.budget() == 0;
         self.lesson.mistakes().count() >= if is_exhausted { 1 } else { MISTAKES_TOLD }
@@ -174,10 +181,16 @@ impl<'a> Compiler<'a> {
         self.lesson.findings.push(Finding::mistake(line, problem));
     }
 
+    fn refuse_line(&mut self, line: &Line, problem: impl std::fmt::Display) {
+        self.refuse(line.number, format!("`{}`: {problem}", brief(&line.text)));
+    }
+
     fn remark(&mut self, line: usize, remark: impl std::fmt::Display) {
         self.lesson.findings.push(Finding::remark(line, remark));
     }
+}
 
+impl Compiler<'_> {
     fn entitle(&mut self, title: String) {
         if self.heading == 0 {
             self.part.title.clone_from(&title);

@@ -251,12 +251,17 @@ impl Reader<'_> {
             return Element::Block(Vec::new());
         }
 
-        let lines = content.lines().zip(first + 1..).map(|(text, number)| Line {
-            number,
-            text: command_of(text),
-        });
-        Element::Block(lines.filter(|line| !line.text.is_empty()).collect())
+        Element::Block(lines_of(&content, first + 1))
     }
+}
+
+/// Returns the commands in the content of a block. `first` is the number of its first line.
+pub(super) fn lines_of(content: &str, first: usize) -> Vec<Line> {
+    let lines = content.lines().zip(first..).map(|(text, number)| Line {
+        number,
+        text: command_of(text),
+    });
+    lines.filter(|line| !line.text.is_empty()).collect()
 }
 
 fn is_raft(kind: &CodeBlockKind<'_>) -> bool {

@@ -16,8 +16,10 @@ const USUAL_NODES: u64 = 5;
 
 /// The origin of a cluster.
 #[derive(Clone, Debug)]
-pub(super) enum Origin {
+pub enum Origin {
+    /// A new cluster with this number of servers.
     Nodes(u64),
+    /// Typed logs.
     Logs(State),
     /// An included scene, by its name.
     Scene(String),
@@ -27,10 +29,13 @@ pub(super) enum Origin {
 
 /// Everything that decides a run, besides its commands.
 #[derive(Clone, Debug)]
-pub(super) struct Recipe {
-    pub(super) origin: Origin,
-    pub(super) seed: Option<u64>,
-    pub(super) is_figure_2: Option<bool>,
+pub struct Recipe {
+    /// The servers.
+    pub origin: Origin,
+    /// `None` keeps the seed of the origin.
+    pub seed: Option<u64>,
+    /// `None` keeps the setting of the origin.
+    pub is_figure_2: Option<bool>,
 }
 
 impl Default for Recipe {
@@ -51,7 +56,7 @@ impl From<Origin> for Recipe {
 
 impl Recipe {
     /// Returns the cluster, with the notes of its scene.
-    pub(super) fn cluster(&self) -> Result<SavedRun, String> {
+    pub fn cluster(&self) -> Result<SavedRun, String> {
         let mut run = match &self.origin {
             Origin::Nodes(nodes) => fresh(*nodes, self.seed.unwrap_or(USUAL_SEED))?.into(),
             Origin::Logs(state) => {

@@ -8,7 +8,7 @@ use crate::playground::{Command, NODES_MAX};
 use crate::possible::typed::remarks_on;
 use crate::possible::{self, State};
 use crate::rehearsal::Run;
-use crate::save::scalar::{brief, is_unsafe};
+use crate::save::scalar::is_unsafe;
 use crate::save::{self, ron_options};
 use crate::teaching::lessons::included::story_start;
 use crate::teaching::lessons::markdown::Line;
@@ -46,8 +46,23 @@ pub(super) enum Meaning {
     View(String),
 }
 
+/// Lines with their meanings.
+type Meanings<'a> = Vec<(&'a Line, Meaning)>;
+
+/// What the first lines of a block say about its cluster.
+#[derive(Debug, Default)]
+pub struct Head {
+    /// The meaning of `nodes`, `logs` or `open`.
+    pub origin: Option<Origin>,
+    /// The meaning of `seed`.
+    pub seed: Option<u64>,
+    /// The meaning of `figure-2`.
+    pub is_figure_2: Option<bool>,
+}
+
 impl Compiler<'_> {
-    pub(super) fn rehearse(&mut self, lines: &[Line], is_unseen: bool) -> Played {
+    /// Returns the lines that begin a cluster, and the others.
+    pub(super) fn read_block<'a>(&mut self, lines: &'a [Line]) -> (Meanings<'a>, Meanings<'a>) {
         let mut meanings = Vec::new();
         for line in lines {
             match self.meaning_of(line) {
@@ -68,13 +83,19 @@ impl Compiler<'_> {
             .count();
         let rest = meanings.split_off(head);
 
-        let mut tale = self.start(meanings);
-        let beginning = (head > 0).then(|| self.stage.beginning());
-        if let (Tale::Story(rule), Some((line, _))) = (&tale, rest.first()) {
+        if let ([(_, Meaning::Story(rule))], Some((line, _))) = (&meanings[..], rest.first()) {
             let problem =
                 format!("Nothing can follow `without` in its block. `break {rule}` acts on your own cluster");
             self.refuse_line(line, problem);
         }
+        (meanings, rest)
+    }
+
+    pub(super) fn rehearse(&mut self, lines: &[Line], is_unseen: bool) -> Played {
+        let (head, rest) = self.read_block(lines);
+        let begins = !head.is_empty();
+        let mut tale = self.start(head);
+        let beginning = begins.then(|| self.stage.beginning());
 
         let before = self.stage.rehearsal.run_after(self.stage.rehearsal.commands());
         let skipped = self.stage.rehearsal.commands();
@@ -87,10 +108,6 @@ impl Compiler<'_> {
             tale = Tale::None;
         }
         Played { beginning, run, tale }
-    }
-
-    pub(super) fn refuse_line(&mut self, line: &Line, problem: impl std::fmt::Display) {
-        self.refuse(line.number, format!("`{}`: {problem}", brief(&line.text)));
     }
 
     fn meaning_of(&mut self, line: &Line) -> Result<Meaning, String> {
@@ -143,34 +160,40 @@ impl Compiler<'_> {
         Ok(Origin::File(name.to_owned(), Box::new(run)))
     }
 
-    /// Begins the cluster that the first lines of a block describe.
-    fn start(&mut self, head: Vec<(&Line, Meaning)>) -> Tale {
-        let Some(&(first, _)) = head.first() else {
-            return Tale::None;
-        };
-
-        let count = head.len();
-        let mut recipe: Option<Recipe> = None;
-        let mut seed = None;
-        let mut is_figure_2 = None;
-        for (line, meaning) in head {
+    pub(super) fn head_of(&mut self, lines: Meanings<'_>) -> Head {
+        let mut head = Head::default();
+        for (line, meaning) in lines {
             match meaning {
-                Meaning::Story(rule) if count == 1 => return self.start_story(rule, line),
                 Meaning::Story(_) => {
                     self.refuse_line(line, "`without` has its own cluster. Give it its own block");
                 }
-                Meaning::Origin(origin) if recipe.is_none() => recipe = Some(origin.into()),
-                Meaning::Seed(own) => seed = Some(own),
-                Meaning::Figure2(own) => is_figure_2 = Some(own),
+                Meaning::Origin(origin) if head.origin.is_none() => head.origin = Some(origin),
+                Meaning::Seed(own) => head.seed = Some(own),
+                Meaning::Figure2(own) => head.is_figure_2 = Some(own),
                 _ => self.refuse_line(
                     line,
                     "This block has begun a cluster already. Keep only one of the two lines",
                 ),
             }
         }
+        head
+    }
+
+    /// Begins the cluster that the first lines of a block describe.
+    fn start(&mut self, head: Meanings<'_>) -> Tale {
+        let first = match head[..] {
+            [] => return Tale::None,
+            [(line, Meaning::Story(rule))] => return self.start_story(rule, line),
+            [(first, _), ..] => first,
+        };
+        let Head {
+            origin,
+            seed,
+            is_figure_2,
+        } = self.head_of(head);
 
         // As on the screen, `seed` alone begins the current cluster again.
-        let mut recipe = recipe.unwrap_or_else(|| self.stage.recipe.clone());
+        let mut recipe = origin.map_or_else(|| self.stage.recipe.clone(), Recipe::from);
         recipe.seed = seed.or(recipe.seed);
         recipe.is_figure_2 = is_figure_2.or(recipe.is_figure_2);
         if let Origin::Logs(state) = &recipe.origin {

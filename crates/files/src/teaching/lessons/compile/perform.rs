@@ -4,7 +4,7 @@ use super::Compiler;
 use super::block::Meaning;
 use crate::language::{Cluster, Goal, Verb, Wait};
 use crate::lesson::CommandKind;
-use crate::machine::KeyValueCommand;
+use crate::machine::{Inspect, KeyValueCommand};
 use crate::playground::{Command, NODES_MAX};
 use crate::rehearsal::{Mishap, comes_first, takes_time};
 use crate::save::scalar::brief;
@@ -27,7 +27,7 @@ struct Between {
     decider: Option<NodeId>,
 }
 
-impl Compiler<'_> {
+impl<M: Inspect + Default> Compiler<'_, M> {
     /// Returns the server whose answer ends the block.
     pub(super) fn perform(&mut self, lines: Vec<(&Line, Meaning)>, is_unseen: bool) -> Option<NodeId> {
         let mut between = Between::default();
@@ -164,6 +164,10 @@ impl Compiler<'_> {
             }
             if let Command::Propose { command, .. } = &command
                 && let Some(doubt) = doubt_about(command)
+                && !self
+                    .stage
+                    .rehearsal
+                    .with_cluster(|cluster| cluster.played.is_own())
             {
                 self.remark(line.number, doubt);
             }
