@@ -35,7 +35,7 @@ mod screen;
 mod screen_args;
 #[cfg(feature = "serve")]
 pub(crate) mod serve;
-mod start;
+pub(crate) mod start;
 mod values;
 #[cfg(all(feature = "serve", feature = "tui"))]
 pub(crate) mod watch;
@@ -71,7 +71,7 @@ pub use values::{Expectation, Seeds};
 pub use web::WebArgs;
 
 #[cfg(feature = "tui")]
-use self::screen::{screen, show};
+use self::screen::{screen, shelf_for, show};
 
 use crate::playground::HostKind;
 
@@ -79,8 +79,9 @@ pub(crate) const EXAMPLES: &str = "\
 Examples:
   raft-play                                  five servers; ? shows the keys
   raft-play --nodes 3 --seed 42              three servers, the same run every time
-  raft-play --load figure-7                  a scene from the paper
-  raft-play --load last                      continue where you left
+  raft-play figure-7                         a scene from the paper
+  raft-play last                             continue where you left
+  raft-play thursday.md                      any file of raft-play
   raft-play --task lost-value --student anna   an exercise
   raft-play --lecture 45-minutes             a lecture: PgDn goes through everything
   raft-play --nodes 3 --program \"python3 raft.py\"   your own Raft server
@@ -146,11 +147,12 @@ fn warn(sentence: &str) {
 
 #[cfg(not(feature = "tui"))]
 #[expect(clippy::extra_unused_type_parameters, reason = "the real one needs it")]
-fn screen<M>(
-    _: &raft_simulator::__private::Played,
-    _: &ScreenArgs,
-    _: screen_args::AddedScreenArgs,
-) -> Result<ExitCode, CliError> {
+fn screen<M>(_: crate::save::Shelf, _: &ScreenArgs, _: start::Start) -> Result<ExitCode, CliError> {
+    Err(CliError::NoScreen)
+}
+
+#[cfg(not(feature = "tui"))]
+fn shelf_for(_: &raft_simulator::__private::Played, _: &ScreenArgs) -> Result<crate::save::Shelf, CliError> {
     Err(CliError::NoScreen)
 }
 
@@ -213,9 +215,7 @@ mod tests {
             let error = error(&format!("raft-play --nodes={nodes}"));
             assert!(error.contains("a cluster has 1 to 25 nodes"), "{error}");
         }
-        assert!(error("raft-play --task x --load y").contains("cannot be used with"));
-        assert!(error("raft-play --load x --nodes 3").contains("cannot be used with"));
-        assert!(error("raft-play run x --seed 3").contains("cannot be used with"));
+        assert!(error("raft-play run --break gravity").contains("up-to-date-check"));
         assert!(error("raft-play fuzz --seeds 5").contains("1..1000"));
         assert!(error("raft-play fuzz --seeds 5..5").contains("1..1000"));
         assert!(error("raft-play fuzz --break gravity").contains("up-to-date-check"));

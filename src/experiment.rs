@@ -43,6 +43,7 @@ pub use trial::{Sample, TrialError};
 use std::time::Duration;
 
 use raft_play_files::__private::language::{Order, Rehearsal, TimedOrder};
+use raft_play_files::__private::{AnyRule, with_plain_figure_2};
 use serde::Deserialize;
 
 use self::file::{Moment, PlannedCommand};
@@ -71,6 +72,10 @@ pub struct Experiment {
     pub measure: Measure,
     /// Commands of every trial.
     commands: Vec<PlannedCommand>,
+    /// True if all trials follow plain Figure 2.
+    is_figure_2: bool,
+    /// The rules that are broken in all trials.
+    broken: Vec<AnyRule>,
 }
 
 /// A combination of values: one of each property that varies.
@@ -142,6 +147,15 @@ impl Case {
 }
 
 impl Experiment {
+    /// Changes the rules of all trials.
+    pub(crate) fn with_rules(self, is_figure_2: bool, broken: &[AnyRule]) -> Self {
+        Self {
+            is_figure_2,
+            broken: broken.to_vec(),
+            ..self
+        }
+    }
+
     /// Returns a trial: the starting state, and all commands with their times.
     ///
     /// # Errors
@@ -150,6 +164,15 @@ impl Experiment {
     /// seed. Also if a typed command means nothing in this trial.
     pub fn trial(&self, case: &Case, seed: u64) -> Result<Save, SaveError> {
         let mut save = case.start.with_seed(seed)?;
+        let rules = &mut save.image.settings.rules;
+        *rules = self
+            .broken
+            .iter()
+            .fold(*rules, |rules, rule| rule.removed_from(rules));
+        if self.is_figure_2 {
+            *rules = with_plain_figure_2(*rules, true);
+        }
+
         let start = save.image.now;
         let at = |at, order| TimedOrder { at, after: 0, order };
         let first = case.commands.iter().map(|command| at(start, command.clone()));

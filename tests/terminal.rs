@@ -3,6 +3,7 @@
 
 pub mod person;
 mod restricted;
+mod starts;
 mod tour;
 
 use std::process::{Command, Stdio};

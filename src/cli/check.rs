@@ -1,34 +1,32 @@
 //! `raft-play check`: plays a file without a screen, and names what would fail in front of a class.
 
 use std::io::Write;
-use std::path::Path;
+use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::Args;
 use raft_play_files::__private::labels_in;
-use raft_play_files::__private::language::WrittenScript;
 use raft_play_files::__private::lessons::{Finding, check_scene, check_script, has_marks, line_of_note};
 use raft_play_files::__private::lessons::{First, write_lesson};
 use raft_play_screen::__private::lesson;
-use raft_play_screen::store::simulated::Store as _;
 use raft_simulator::__private::Played;
 
-use super::start::{self, Source};
+use super::start::{self, Cluster, Commands, Form, OpenArgs, Options, RuleArgs, Source, Start, Subject};
 use super::{grade, values};
 use crate::error::CliError;
-use crate::experiment::Experiment;
-use crate::homework::{self, TaskText};
-use crate::lecture::{self, Lecture};
+use crate::experiment;
+use crate::lecture::Lecture;
 use crate::lesson::Step;
+use crate::machine::KeyValue;
 use crate::save::scalar::neutralised;
 use crate::save::text::read_text;
-use crate::save::{self, BYTES_MAX, Shelf, place_of};
+use crate::save::{self, BYTES_MAX, SavedRun, Shelf};
 
 pub(super) const EXAMPLES: &str = "\
 Examples:
   raft-play check thursday.md                  a lesson: its slides, and each mistake with its line
   raft-play check my-scene.ron                 a scene, a lecture or a task
-  raft-play check faults.ron --nodes 3         a script, on this cluster
+  raft-play check faults.txt --nodes 3         a script, on this cluster
 
 Exit codes: 0 everything plays and fits; 1 something does not; 2 a file can't be read.";
 
@@ -39,17 +37,21 @@ const EXCERPT: usize = 44;
 #[derive(Clone, Debug, Args)]
 pub(crate) struct CheckArgs {
     /// A file, or the name of something included
-    #[arg(value_name = "FILE")]
-    file: String,
-    /// For a script: the save or the scene that it starts from
-    #[arg(long, value_name = "SAVE", conflicts_with_all = ["nodes", "seed"])]
-    load: Option<String>,
+    #[arg(value_name = "FILE", required_unless_present_any = ["commands", "load", "logs", "task", "lecture", "share"])]
+    file: Option<String>,
+    /// A script, if FILE is what it starts from
+    #[arg(long, value_name = "FILE")]
+    commands: Option<PathBuf>,
     /// For a script: the number of servers [default: 5]
     #[arg(long, short, value_name = "N", value_parser = values::nodes)]
     nodes: Option<u64>,
-    /// For a script: the seed [default: 1]
+    /// Seed for everything random [default: 1 for new servers]
     #[arg(long, value_name = "S")]
     seed: Option<u64>,
+    #[command(flatten)]
+    open: OpenArgs,
+    #[command(flatten)]
+    rules: RuleArgs,
 }
 
 /// The findings of a file.
@@ -60,38 +62,43 @@ struct Checked {
 
 pub(super) fn check(args: &CheckArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
     let shelf = start::shelf(Played::key_value(), BYTES_MAX >> 20);
-    let name = args.file.as_str();
-    shelf.check_ready(name).map_err(CliError::Usage)?;
+    let options = Options {
+        file: args.file.as_deref(),
+        open: args.open.clone(),
+        nodes: args.nodes,
+        seed: args.seed,
+        rules: args.rules.clone(),
+        commands: args.commands.as_deref(),
+        ..Options::default()
+    };
 
-    let lesson = lesson::text_of(&shelf, name)
-        .transpose()
-        .map_err(CliError::Usage)?;
-    let text = text_of(&shelf, name);
-    let has = |field| lesson.is_none() && !place_of(&text, field).is_empty();
-    let is_script = has("commands") && !has("measure");
-    if !is_script && (args.load.is_some() || args.nodes.is_some() || args.seed.is_some()) {
-        let problem = format!("{name} has its own cluster. --load, --nodes and --seed are for scripts");
-        return Err(CliError::Usage(problem));
-    }
+    let mut start = match Start::read(&shelf, options)? {
+        Ok(start) => start,
+        Err(reader) if reader.command == "experiment" => {
+            return report(&[of_experiment(&reader.file, args)?], out);
+        }
+        Err(reader) => return Err(reader.into()),
+    };
 
-    let is_included_task = text.is_empty() && homework::shipped_names().any(|own| own == name);
-    let checked = if let Some(text) = &lesson {
-        vec![of_lesson(&shelf, name, text, out)?]
-    } else if has("goals") || is_included_task {
-        return grade::check_task(&TaskText::named(name)?, None, out);
-    } else if has("measure") {
-        vec![of_experiment(name, &text)?]
-    } else if is_script {
-        vec![of_script(&shelf, args, out)?]
-    } else if let Some(lecture) = lecture_named(name) {
-        let lecture = lecture?;
-        let scenes = lecture
-            .scenes
-            .iter()
-            .map(|scene| of_scene(&shelf, &lecture.source_of(scene), true));
-        scenes.collect::<Result<_, _>>()?
-    } else {
-        vec![of_scene(&shelf, name, false)?]
+    let checked = match start.subject.clone() {
+        _ if start.commands.is_some() => vec![of_script(&shelf, start, out)?],
+        Subject::Task(task) => return grade::check_task(&task, args.open.student.as_deref(), out),
+        Subject::Slides(name) => of_slides(&shelf, &name, out)?,
+        Subject::Save(name) if start.is_plain() => vec![of_scene(
+            &shelf.load_run(&name)?,
+            &text_of(&shelf, &name),
+            &name,
+            false,
+        )?],
+        _ => {
+            let mut checked = Vec::new();
+            for Cluster { source, name, .. } in start.clusters::<KeyValue>(&shelf)? {
+                if let Source::Save(save, _) = source {
+                    checked.push(of_scene(&(*save).into(), &text_of(&shelf, &name), &name, false)?);
+                }
+            }
+            checked
+        }
     };
     report(&checked, out)
 }
@@ -104,10 +111,21 @@ fn text_of(shelf: &Shelf, name: &str) -> String {
     }
 }
 
-fn lecture_named(name: &str) -> Option<Result<Lecture, save::DocumentError>> {
-    let is_listed =
-        lecture::shipped_names().any(|own| own == name) || name.contains(',') && !Path::new(name).exists();
-    Lecture::in_file(name).or_else(|| is_listed.then(|| Lecture::listed(name)))
+fn of_slides(shelf: &Shelf, name: &str, out: &mut impl Write) -> Result<Vec<Checked>, CliError> {
+    if let Some(text) = lesson::text_of(shelf, name) {
+        return Ok(vec![of_lesson(
+            shelf,
+            name,
+            &text.map_err(CliError::Usage)?,
+            out,
+        )?]);
+    }
+
+    let lecture = Lecture::named(name)?;
+    let names = lecture.scenes.iter().map(|scene| lecture.source_of(scene));
+    names
+        .map(|name| of_scene(&shelf.load_run(&name)?, &text_of(shelf, &name), &name, true))
+        .collect()
 }
 
 /// Lists the slides, each with the cluster beside its text. So the author sees if both say the same.
@@ -140,13 +158,13 @@ fn of_lesson(shelf: &Shelf, name: &str, text: &str, out: &mut impl Write) -> Res
     })
 }
 
-fn of_scene(shelf: &Shelf, name: &str, is_in_lecture: bool) -> Result<Checked, CliError> {
-    let (run, text) = (shelf.load_run(name)?, text_of(shelf, name));
+/// `text` is the file of the scene.
+fn of_scene(run: &SavedRun, text: &str, name: &str, is_in_lecture: bool) -> Result<Checked, CliError> {
     let name = name.to_owned();
 
     // A lecture shows the bookmarks in place of the notes.
     if let Some(past) = run.past.as_ref().filter(|past| has_marks(past)) {
-        let written = write_lesson(past, labels_in(&run), &name, First::Start);
+        let written = write_lesson(past, labels_in(run), &name, First::Start);
         let written = written.map_err(|error| CliError::Usage(format!("{name}: {error}")))?;
         let lesson = lesson::read_written(&written, &name).map_err(CliError::Usage)?;
         let too_long = lesson::overflows(&lesson).into_iter();
@@ -156,10 +174,10 @@ fn of_scene(shelf: &Shelf, name: &str, is_in_lecture: bool) -> Result<Checked, C
         return Ok(Checked { name, findings });
     }
 
-    let mut findings = check_scene(&run.save, &text, is_in_lecture)?;
+    let mut findings = check_scene(&run.save, text, is_in_lecture)?;
     for (place, step) in run.save.notes.iter().enumerate() {
         let problem = texts_of(step).find_map(lesson::overflow);
-        findings.extend(problem.map(|problem| Finding::mistake(line_of_note(&text, place), problem)));
+        findings.extend(problem.map(|problem| Finding::mistake(line_of_note(text, place), problem)));
     }
     findings.sort_by_key(|finding| finding.line);
     Ok(Checked { name, findings })
@@ -176,39 +194,54 @@ fn texts_of(step: &Step) -> impl Iterator<Item = &str> {
     texts.flatten().map(String::as_str)
 }
 
-fn of_script(shelf: &Shelf, args: &CheckArgs, out: &mut impl Write) -> Result<Checked, CliError> {
-    let written = WrittenScript::read(Path::new(&args.file))?;
-    if let Some(task) = written.script.task.as_deref().map(neutralised) {
-        let problem = format!(
-            "this is a solution. It plays in its task: raft-play grade {task} {}",
-            args.file
-        );
+fn of_script(shelf: &Shelf, mut start: Start, out: &mut impl Write) -> Result<Checked, CliError> {
+    let mut cluster = start
+        .clusters::<KeyValue>(shelf)?
+        .pop()
+        .expect("a start has a cluster");
+    let Commands { path, form } = cluster.commands.take().expect("the start has commands");
+    let name = path.display().to_string();
+
+    if let Form::Timed(written) | Form::Recorded(written) = &form
+        && let Some(task) = written.script.task.as_deref().map(neutralised)
+    {
+        let problem = format!("this is a solution. It plays in its task: raft-play grade {task} {name}");
         return Err(CliError::Usage(problem));
     }
+    if let Source::Fresh { nodes, seed, .. } = cluster.source {
+        writeln!(
+            out,
+            "The script plays on --nodes {} --seed {seed}.",
+            nodes.unwrap_or(start::NODES)
+        )?;
+    }
 
-    let source = if let Some(name) = &args.load {
-        Source::of(shelf.load_run(name)?)
-    } else {
-        let (nodes, seed) = (args.nodes.unwrap_or(start::NODES), args.seed.unwrap_or(1));
-        writeln!(out, "The script plays on --nodes {nodes} --seed {seed}.")?;
-        Source::Fresh {
-            nodes: Some(nodes),
-            seed,
+    let rehearsal = cluster.rehearsal::<KeyValue>(Played::key_value(), None)?;
+    let findings = match form {
+        Form::Timed(written) | Form::Recorded(written) => check_script(rehearsal, &written.orders),
+        Form::Plain(plain) => {
+            lesson::around_file(shelf, &name, |around| plain.play(rehearsal, around)).findings
         }
+        Form::Exact(_) => unreachable!("a lesson and a share code take no script"),
     };
-    let rehearsal = start::rehearsal(Played::key_value(), source, None)?;
-    Ok(Checked {
-        name: args.file.clone(),
-        findings: check_script(rehearsal, &written.orders),
-    })
+    Ok(Checked { name, findings })
 }
 
 /// Plays the first trial of each case.
-fn of_experiment(name: &str, text: &str) -> Result<Checked, CliError> {
-    let experiment = Experiment::parse(text, name)?;
+fn of_experiment(name: &str, args: &CheckArgs) -> Result<Checked, CliError> {
+    if args.nodes.is_some() || args.commands.is_some() {
+        let problem = format!("{name} has its own clusters and commands. Leave out --nodes and --commands");
+        return Err(CliError::Usage(problem));
+    }
+
+    let experiment = experiment::named(name)?.with_rules(args.rules.is_figure_2, &args.rules.broken);
     let mut findings = Vec::new();
     for case in &experiment.cases {
-        findings.extend(check_scene(&experiment.trial(case, 1)?, "", false)?);
+        findings.extend(check_scene(
+            &experiment.trial(case, args.seed.unwrap_or(1))?,
+            "",
+            false,
+        )?);
     }
     findings.dedup();
     Ok(Checked {

@@ -4,6 +4,7 @@
 //! Its variant then has a private struct beside it, such as `AddedRunArgs`. A new option is a field there.
 
 use std::io;
+use std::path::Path;
 use std::process::ExitCode;
 
 use clap::Parser;
@@ -12,21 +13,23 @@ use raft_simulator::__private::Played;
 #[cfg(not(all(feature = "serve", feature = "web")))]
 use super::IgnoredArgs;
 use super::help::GroupedHelp as _;
-use super::screen_args::AddedScreenArgs;
+use super::screen_args::{AddedScreenArgs, FileArg};
 #[cfg(feature = "serve")]
 use super::serve;
+use super::start::{Reader, RuleArgs, Start, Written};
 #[cfg(all(feature = "serve", feature = "tui"))]
 use super::watch;
 #[cfg(feature = "web")]
 use super::web;
 use super::{
     CliError, EXAMPLES, ScreenArgs, bench, check_history, drill, experiment, fuzz, golab, grade, lab,
-    outputs, pages, possible, quiz, replay, run, screen, show, values, warn, without,
+    outputs, pages, possible, quiz, replay, run, screen, shelf_for, show, values, warn, without,
 };
 #[cfg(feature = "tui")]
 use super::{check, config, learn, notes};
-use crate::machine::KeyValue;
+use crate::machine::{Inspect, KeyValue};
 use crate::save::place::UNSYNCED;
+use crate::save::text::STDIN;
 use crate::system::shell::with_python;
 
 /// The arguments of `raft-play`.
@@ -36,11 +39,13 @@ use crate::system::shell::with_python;
 #[non_exhaustive]
 pub struct CommandLine {
     #[command(flatten)]
-    pub(super) added: AddedScreenArgs,
+    pub(super) file: FileArg,
     #[command(subcommand)]
     pub(super) subcommand: Option<Subcommand>,
     #[command(flatten)]
     pub(super) screen: ScreenArgs,
+    #[command(flatten)]
+    pub(super) added: AddedScreenArgs,
 }
 
 /// All subcommands.
@@ -59,6 +64,9 @@ pub(crate) enum Subcommand {
     /// Run a cluster without a screen, and print what happened
     #[command(after_help = run::EXAMPLES)]
     Run {
+        // This comes first, because `args` takes the values away.
+        #[command(flatten)]
+        written: Written,
         #[command(flatten)]
         args: run::RunArgs,
         #[command(flatten)]
@@ -92,7 +100,12 @@ pub(crate) enum Subcommand {
     },
     /// Run many trials of a cluster, and plot what they measured
     #[command(after_help = experiment::EXAMPLES)]
-    Experiment(experiment::ExperimentArgs),
+    Experiment {
+        #[command(flatten)]
+        args: experiment::ExperimentArgs,
+        #[command(flatten)]
+        rules: RuleArgs,
+    },
     /// Test your own Raft server, stage by stage
     #[command(after_help = with_python(lab::EXAMPLES))]
     Lab {
@@ -167,6 +180,7 @@ impl CommandLine {
     /// Returns a command line without any of the added options of the screen.
     pub(crate) fn new(subcommand: Option<Subcommand>, screen: ScreenArgs) -> Self {
         Self {
+            file: FileArg::default(),
             added: AddedScreenArgs::default(),
             subcommand,
             screen,
@@ -183,7 +197,7 @@ impl CommandLine {
 
         let result = match &self.subcommand {
             Some(subcommand) => subcommand.perform(),
-            None => screen::<KeyValue>(Played::key_value(), &self.screen, self.added),
+            None => self.open::<KeyValue>(Played::key_value()),
         };
 
         if let Some(folder) = UNSYNCED.get() {
@@ -193,6 +207,26 @@ impl CommandLine {
             ));
         }
         result
+    }
+
+    /// Opens the screen, or hands a file without one to its subcommand.
+    pub(super) fn open<M: Inspect + Default>(&self, played: &'static Played) -> Result<ExitCode, CliError> {
+        let shelf = shelf_for(played, &self.screen)?;
+        match Start::read(&shelf, self.screen.options(&self.added, &self.file))? {
+            Ok(start) => screen::<M>(shelf, &self.screen, start),
+            Err(reader) => match self.subcommand_for(&reader).filter(|_| !played.is_own()) {
+                Some(subcommand) => subcommand.perform(),
+                None => Err(reader.into()),
+            },
+        }
+    }
+
+    /// Returns `None` if the file needs more than a subcommand, or if that would drop an option of the screen.
+    fn subcommand_for(&self, Reader { file, command, .. }: &Reader) -> Option<Subcommand> {
+        // A pipe has been read already.
+        let is_readable = file != STDIN && (Path::new(file).is_file() || !Path::new(file).exists());
+        let line = Self::try_parse_from(["raft-play", command, "--", file]).ok()?;
+        line.subcommand.filter(|_| self.file.is_alone && is_readable)
     }
 }
 
@@ -207,15 +241,15 @@ impl Subcommand {
             Self::Learn(args) => learn::learn(args),
             Self::Possible(args) => possible::possible(args, &mut out()),
             Self::Quiz(args) => quiz::quiz(args, &mut out()),
-            Self::Run { args, added } => {
-                run::run::<KeyValue>(played, args, added, &mut out(), &mut complaints())
+            Self::Run { written, args, added } => {
+                run::run::<KeyValue>(played, args, (added, *written), &mut out(), &mut complaints())
             }
             Self::Fuzz { args, broken } => fuzz::fuzz::<KeyValue>(played, args, &broken.0, &mut out()),
             Self::CheckHistory { args, added } => check_history::check_history(args, added, &mut out()),
             Self::Grade { args, added } => grade::grade(args, added, &mut out(), &mut complaints()),
-            Self::Experiment(args) => match (&args.experiment, &args.open) {
-                (Some(name), Some(trial)) => show(experiment::trial(name, trial)?),
-                (Some(_) | None, _) => experiment::run(args, &mut out()),
+            Self::Experiment { args, rules } => match (&args.experiment, &args.open) {
+                (Some(name), Some(trial)) => show(experiment::trial(name, trial, rules)?),
+                (Some(_) | None, _) => experiment::run(args, rules, &mut out()),
             },
             Self::Lab { args, added } => lab::lab(args, added, &mut out()),
             #[cfg(feature = "tui")]

@@ -14,6 +14,7 @@ use serde_json::{Value, json};
 
 use super::Format;
 use super::progress::ProgressLine;
+use super::start::RuleArgs;
 use super::values;
 use crate::error::CliError;
 use crate::experiment::scale::short;
@@ -75,11 +76,15 @@ pub struct ExperimentArgs {
 }
 
 /// Runs an experiment, and prints its results.
-pub(super) fn run(args: &ExperimentArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
+pub(super) fn run(
+    args: &ExperimentArgs,
+    rules: &RuleArgs,
+    out: &mut impl Write,
+) -> Result<ExitCode, CliError> {
     let Some(name) = &args.experiment else {
         return list(out);
     };
-    let experiment = experiment::named(name)?;
+    let experiment = experiment::named(name)?.with_rules(rules.is_figure_2, &rules.broken);
     let results = results(args, &experiment)?;
     if let Some(path) = &args.svg {
         save::write_text(path, &svg::svg(&experiment, &results), Overwrite::Replace)?;
@@ -88,7 +93,7 @@ pub(super) fn run(args: &ExperimentArgs, out: &mut impl Write) -> Result<ExitCod
         save::write_text(path, &table_of_trials(&experiment, &results)?, Overwrite::Replace)?;
     }
     match args.format {
-        Format::Text => tell(name, &experiment, &results, out)?,
+        Format::Text => tell(&format!("{name}{}", rules.options()), &experiment, &results, out)?,
         Format::Json => {
             let cases = experiment.cases.iter().zip(&results.cases);
             let rows = cases
@@ -102,8 +107,8 @@ pub(super) fn run(args: &ExperimentArgs, out: &mut impl Write) -> Result<ExitCod
 }
 
 /// Returns the trial that the user wants to see, as a save with scheduled commands.
-pub(super) fn trial(experiment: &str, trial: &str) -> Result<Save, CliError> {
-    let experiment = experiment::named(experiment)?;
+pub(super) fn trial(experiment: &str, trial: &str, rules: &RuleArgs) -> Result<Save, CliError> {
+    let experiment = experiment::named(experiment)?.with_rules(rules.is_figure_2, &rules.broken);
     let found = trial.rsplit_once('/').and_then(|(case, seed)| {
         let case = experiment.cases.iter().find(|known| known.name() == case)?;
         Some((case, seed.parse().ok()?))

@@ -21,7 +21,7 @@ const GROUPS: [(&str, &[&str]); 5] = [
 ];
 
 const USAGE: &str = "\
-raft-play [OPTIONS]          open the screen
+raft-play [FILE] [OPTIONS]   open the screen
        raft-play COMMAND [--help]   run a command, or explain it";
 
 pub(super) trait GroupedHelp {
@@ -38,7 +38,9 @@ impl GroupedHelp for Command {
         });
 
         let flag = Arg::new("help").short('h').long("help").action(ArgAction::Help);
-        let flag = flag.help("Print this help, or with -h a short one");
+        let flag = flag
+            .help("Print this help, or with -h a short one")
+            .help_heading(None);
 
         // clap has only one heading for subcommands. So a copy without them renders the rest.
         let help = ordered

@@ -26,7 +26,9 @@ fn check_formats(line: &CommandLine) -> Result<(), CliError> {
         ],
         Some(Subcommand::Possible(args)) => vec![(&args.save, Export::Text)],
         Some(Subcommand::CheckHistory { args, .. }) => vec![(&args.picture, Export::Picture)],
-        Some(Subcommand::Experiment(args)) => vec![(&args.svg, Export::Picture), (&args.csv, Export::Table)],
+        Some(Subcommand::Experiment { args, .. }) => {
+            vec![(&args.svg, Export::Picture), (&args.csv, Export::Table)]
+        }
         Some(Subcommand::Quiz(args)) => vec![(&args.sheet, Export::Sheet)],
         Some(_) | None => Vec::new(),
     };
@@ -50,6 +52,7 @@ fn check_collisions(played: &'static Played, line: &CommandLine) -> Result<(), C
             let args = &line.screen;
             (
                 vec![
+                    save(&line.file.file),
                     save(&args.load),
                     document(&args.task),
                     document(&args.lecture),
@@ -59,8 +62,14 @@ fn check_collisions(played: &'static Played, line: &CommandLine) -> Result<(), C
                 vec![&args.log_file],
             )
         }
-        Some(Subcommand::Run { args, .. }) => (
-            vec![save(&args.save_to_load), args.commands.clone()],
+        Some(Subcommand::Run { args, added, .. }) => (
+            vec![
+                save(&args.save_to_load),
+                save(&added.open.load),
+                document(&added.open.task),
+                document(&added.open.lecture),
+                args.commands.clone(),
+            ],
             vec![
                 &args.save,
                 &args.history,
@@ -71,7 +80,9 @@ fn check_collisions(played: &'static Played, line: &CommandLine) -> Result<(), C
         ),
         Some(Subcommand::Possible(args)) => (vec![save(&args.save_name())], vec![&args.save]),
         Some(Subcommand::CheckHistory { args, .. }) => (vec![Some(args.file.clone())], vec![&args.picture]),
-        Some(Subcommand::Experiment(args)) => (vec![document(&args.experiment)], vec![&args.svg, &args.csv]),
+        Some(Subcommand::Experiment { args, .. }) => {
+            (vec![document(&args.experiment)], vec![&args.svg, &args.csv])
+        }
         Some(_) => return Ok(()),
     };
     let real = |path: &PathBuf| path.canonicalize().or_else(|_| std::path::absolute(path)).ok();

@@ -24,7 +24,7 @@ Examples:
 pub(super) fn completions(shell: Shell, out: &mut impl Write) -> io::Result<()> {
     // The generator panics if the output is closed, so it writes to memory first.
     let mut text = Vec::new();
-    clap_complete::generate(shell, &mut CommandLine::command(), "raft-play", &mut text);
+    clap_complete::generate(shell, &mut without_file(), "raft-play", &mut text);
     let text = String::from_utf8_lossy(&text);
     // clap #6421: if the program's name contains a hyphen, bash searches the options of subcommands
     // under a wrong name.
@@ -47,6 +47,16 @@ pub(super) fn completions(shell: Shell, out: &mut impl Write) -> io::Result<()> 
         text = with_values(&text, shell);
     }
     out.write_all(text.as_bytes())
+}
+
+/// Returns the program without its argument `FILE`. With it, shells would expect subcommands only after a file.
+fn without_file() -> Command {
+    let whole = CommandLine::command();
+    let options = whole.get_arguments().filter(|argument| !argument.is_positional());
+    Command::new("raft-play")
+        .version(env!("CARGO_PKG_VERSION"))
+        .args(options)
+        .subcommands(whole.get_subcommands())
 }
 
 /// Adds the possible values of arguments. For these two shells, the generator leaves them out.

@@ -12,7 +12,8 @@ use raft_simulator::__private::{Played, caught, note_if_caught};
 
 use super::command_line::{CommandLine, Subcommand};
 use super::run::AddedRunArgs;
-use super::{CliError, FuzzArgs, RunArgs, ScreenArgs, fuzz, outputs, run, screen};
+use super::screen_args::{AddedScreenArgs, FileArg};
+use super::{CliError, FuzzArgs, RunArgs, ScreenArgs, fuzz, outputs, run};
 use crate::fuzz::{Random, Workload};
 use crate::words::shell_word;
 
@@ -73,12 +74,15 @@ pub fn play_with<M: Workload>(arguments: &[OsString]) -> ExitCode {
 
 fn command() -> Command {
     let help = |text: &'static str| move |option: Arg| option.help(text);
-    let screen = ScreenArgs::augment_args(Command::new("play"))
-        .about("Break a replicated state machine on the screen. ? shows the keys")
-        .mut_arg("load", help("Open a save, or `last`"));
+    let screen = AddedScreenArgs::augment_args(ScreenArgs::augment_args(FileArg::augment_args(
+        Command::new("play"),
+    )))
+    .about("Break a replicated state machine on the screen. ? shows the keys")
+    .mut_arg("file", help("A save, `last`, or a script"));
     let run = AddedRunArgs::augment_args(RunArgs::augment_args(Command::new("run")))
         .about("Run a cluster without a screen, and print what happened")
-        .mut_arg("save_to_load", help("Start from a save, or from `last`"));
+        .mut_arg("save_to_load", help("A save, `last`, or a script"))
+        .mut_arg("load", help("The same as FILE"));
     let fuzz = FuzzArgs::augment_args(Command::new("fuzz"))
         .about("Search for mistakes of the state machine, in many clusters with random faults");
 
@@ -122,21 +126,20 @@ fn perform<M: Workload>(played: &'static Played, matches: &ArgMatches) -> Result
         return Err(CliError::Usage(format!("only raft-play itself has --{long}")));
     }
 
-    let usage = |error: clap::Error| CliError::Usage(error.to_string());
-    let subcommand = matches
-        .subcommand()
-        .map(|_| Subcommand::from_arg_matches(matches));
-    let screen = ScreenArgs::from_arg_matches(matches).map_err(usage)?;
-    let line = CommandLine::new(subcommand.transpose().map_err(usage)?, screen);
+    let line = CommandLine::from_arg_matches(matches).map_err(|error| CliError::Usage(error.to_string()))?;
     outputs::check(played, &line)?;
 
     let (out, complaints) = (io::stdout(), io::stderr());
     match &line.subcommand {
-        Some(Subcommand::Run { args, added }) => {
-            run::run::<M>(played, args, added, &mut out.lock(), &mut complaints.lock())
-        }
+        Some(Subcommand::Run { written, args, added }) => run::run::<M>(
+            played,
+            args,
+            (added, *written),
+            &mut out.lock(),
+            &mut complaints.lock(),
+        ),
         Some(Subcommand::Fuzz { args, broken }) => fuzz::fuzz::<M>(played, args, &broken.0, &mut out.lock()),
         Some(_) => unreachable!("`command` has no other subcommands"),
-        None => screen::screen::<M>(played, &line.screen, line.added),
+        None => line.open::<M>(played),
     }
 }

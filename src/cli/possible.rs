@@ -37,13 +37,16 @@ question that is not understood.";
 #[derive(Clone, Debug, Args)]
 #[non_exhaustive]
 pub struct PossibleArgs {
-    /// A save, unless --logs is given. Then the question: nothing, `S2 leads next`, `entry 2 of term 4
+    /// A save, unless --logs or --load is given. Then the question: nothing, `S2 leads next`, `entry 2 of term 4
     /// lost`, `entry 2 of term 4 committed` or `is entry 2 of term 4 committed`
-    #[arg(value_name = "SAVE QUESTION", required_unless_present = "logs")]
+    #[arg(value_name = "SAVE QUESTION", required_unless_present_any = ["logs", "load"])]
     words: Vec<String>,
     /// Ask about these logs: "1 1 2 / - / 1 3"
     #[arg(long, value_name = "LOGS", allow_hyphen_values = true)]
     logs: Option<String>,
+    /// Ask about this save
+    #[arg(long, value_name = "SAVE", conflicts_with = "logs", num_args = 0..=1, default_missing_value = "")]
+    load: Option<String>,
     /// Instead of a question: who can lead next, and what becomes of each entry
     #[arg(long)]
     all: bool,
@@ -61,7 +64,8 @@ pub struct PossibleArgs {
 impl PossibleArgs {
     /// Returns the save that the question is about.
     pub(super) fn save_name(&self) -> Option<String> {
-        self.words.first().filter(|_| self.logs.is_none()).cloned()
+        let first = self.words.first().filter(|_| self.logs.is_none());
+        self.load.as_ref().or(first).cloned()
     }
 }
 
@@ -176,7 +180,7 @@ fn save_run(
 }
 
 fn question_of(args: &PossibleArgs, state: &State) -> Result<Asked, String> {
-    let words = &args.words[usize::from(args.logs.is_none())..];
+    let words = &args.words[usize::from(args.logs.is_none() && args.load.is_none())..];
     let mut asked = match (args.all, words) {
         (true, []) => asked_of(state, "all")?,
         (true, _) => {

@@ -383,10 +383,7 @@ impl Replayed {
     }
 
     fn begin(&self) -> Result<Begun<KeyValue>, CliError> {
-        let source = Source::Fresh {
-            nodes: Some(self.count),
-            seed: 0,
-        };
+        let source = Source::fresh(self.count, 0);
         start::begin(
             Played::key_value(),
             source,

@@ -2,7 +2,7 @@
 
 mod line;
 mod long_notes;
-mod past;
+mod plan;
 #[cfg(feature = "tui")]
 mod recorded;
 mod story;
@@ -17,41 +17,41 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 pub(super) use self::line::{print_line, terminal_columns};
+use self::plan::{Plan, options, without_files};
 use self::teller::Teller;
 use super::progress::ProgressLine;
 use super::report::{Report, hash_text};
-use super::start::{self, Begun, Scene};
+use super::start::{self, Begun, OpenArgs, RuleArgs, Scene, Source, Start, Written};
 use super::values::{self, Expectation};
 use super::{Format, Host};
+use crate::check::Property;
 use crate::error::CliError;
 use crate::linear::{History, json_text, ron_text};
 use crate::machine::Inspect;
-use crate::playground::{HostKind, Spacetime, TimedCommand, World};
-use crate::programs::{NamedProgram, Programs, TimeTravel, interrupt_on_signals};
-use crate::save::{self, Overwrite};
+use crate::playground::{Spacetime, TimedCommand, World};
+use crate::programs::{NamedProgram, Programs};
+use crate::save::{self, Overwrite, Shelf};
 use crate::types::VirtualTime;
-use raft_play_files::__private::language::WrittenScript;
+use raft_play_files::__private::played_by;
 use raft_play_files::possible;
 use raft_play_labs::__private::programs::check_starts;
-use raft_simulator::__private::{
-    Names, Played, diagram_of, error_with_names, history_in, played_in, restore_world,
-};
+use raft_simulator::__private::{Names, Played, diagram_of, error_with_names, history_in};
 
 pub(crate) const EXAMPLES: &str = "\
 Examples:
   raft-play run --for 5s
   raft-play run figure-7 --for 2s --story
-  raft-play run --nodes 3 --seed 7 --for 1m --commands homework.ron --format json
+  raft-play run --logs \"1 1 2 / 1 / 1 3\" --break up-to-date-check --commands faults.txt
+  raft-play run thursday.md --format json
   raft-play run figure-8 --for 1s --lamport figure-8.svg --stretch 0..0.2
   raft-play run election --for 1s --record election.svg --stretch 0.1..0.3
   raft-play run broken.ron --for 10s --expect violation:LeaderCompleteness
 
-A script:
-  (commands: [
-      (at: 1.5, do: \"write x=1\"),
-      (at: 2.0, do: \"isolate leader\"),
-      (at: 4.0, do: \"heal\"),
-  ])
+A script has a command in each line, as a block of a lesson does:
+  nodes 3
+  write x=1
+  isolate leader
+  until 2 leaders
 
 Exit codes: 0 no guarantee is violated, or the expected one is; 1 otherwise; 2 a wrong command line or file.";
 
@@ -59,8 +59,8 @@ Exit codes: 0 no guarantee is violated, or the expected one is; 1 otherwise; 2 a
 #[derive(Clone, Debug, clap::Args)]
 #[command(group(clap::ArgGroup::new("drawn").multiple(true)))]
 pub struct RunArgs {
-    /// Start from a save: a path, the name of a scene, or `last`
-    #[arg(value_name = "SAVE", conflicts_with_all = ["nodes", "seed"], value_parser = values::save_name(), hide_possible_values = true)]
+    /// A scene, a save, `last`, a script, a lesson, or anything else that opens on the screen
+    #[arg(value_name = "FILE", value_parser = values::save_name(), hide_possible_values = true)]
     pub save_to_load: Option<String>,
     /// Number of servers, 1 to 25 [default: 5, or the number in the data directory]
     #[arg(long, short, value_name = "N", value_parser = values::nodes)]
@@ -68,14 +68,14 @@ pub struct RunArgs {
     /// Seed for everything random
     #[arg(long, value_name = "S", default_value_t = 1)]
     pub seed: u64,
-    /// Simulated time: 500ms, 10s, 2m
+    /// Simulated time: 500ms, 10s, 2m. Without it, a plain script or a lesson runs to its end
     #[arg(long = "for", value_name = "TIME", default_value = "10s", value_parser = values::duration)]
     pub duration: Duration,
-    /// Script with commands and their times
-    #[arg(long, value_name = "FILE.ron")]
+    /// Play a script
+    #[arg(long, value_name = "FILE")]
     pub commands: Option<PathBuf>,
     /// Run your own program as all servers, or as one: "3=./mine". Can be repeated
-    #[arg(long = "program", value_name = "COMMAND", conflicts_with_all = ["save_to_load", "data_dir", "save"], value_parser = NamedProgram::parse)]
+    #[arg(long = "program", value_name = "COMMAND", conflicts_with = "save", value_parser = NamedProgram::parse)]
     pub programs: Vec<NamedProgram>,
     /// Threads of the servers. The result is the same
     #[arg(long, value_enum, default_value = "inline")]
@@ -103,7 +103,7 @@ pub struct RunArgs {
     pub lamport: Option<PathBuf>,
     /// Record the run as an animated SVG for slides, or as a terminal recording (.cast)
     #[cfg(feature = "tui")]
-    #[arg(long, value_name = "OUT.svg", group = "drawn", conflicts_with_all = ["programs", "data_dir"])]
+    #[arg(long, value_name = "OUT.svg", group = "drawn", conflicts_with = "programs")]
     pub record: Option<PathBuf>,
     /// Record only what happens, without waiting and heartbeats
     #[cfg(feature = "tui")]
@@ -124,16 +124,20 @@ pub(crate) struct AddedRunArgs {
     /// Print the Story instead of each event: who leads, and what becomes of each write
     #[arg(long, conflicts_with = "all")]
     story: bool,
+    #[command(flatten)]
+    pub(super) open: OpenArgs,
+    #[command(flatten)]
+    rules: RuleArgs,
 }
 
 /// Number of events between two outputs. Limits the memory that long runs need.
 const EVENTS_AT_ONCE: u32 = 1024;
 
-/// Runs a cluster and prints the output. The exit code depends on the expected result.
+/// Runs the clusters of a start and prints the output. The exit code depends on the expected result.
 pub(super) fn run<M: Inspect + Default>(
     played: &'static Played,
     args: &RunArgs,
-    added: &AddedRunArgs,
+    (added, written): (&AddedRunArgs, Written),
     out: &mut impl Write,
     complaints: &mut impl Write,
 ) -> Result<ExitCode, CliError> {
@@ -142,20 +146,78 @@ pub(super) fn run<M: Inspect + Default>(
             "--story prints text. Leave out --format json".to_owned(),
         ));
     }
+    let shelf = start::shelf(played, args.save_limit);
+    let mut start = Start::read(&shelf, options(args, added, written))??;
     #[cfg(feature = "tui")]
-    if let Some(path) = args.save_to_load.as_deref().map(Path::new)
-        && crate::recording::is_recording(path)
-    {
+    if let start::Subject::Recording(path) = &start.subject {
         return recorded::run(path, args, added, out);
     }
-    let script = script_of(args, complaints)?;
-    let shelf = start::shelf(played, args.save_limit);
-    let (source, mut past) = past::source(args, &shelf, script.as_ref().map(|written| &written.script))?;
-    let to_rehearse = script.is_some().then(|| source.clone());
+
+    let clusters = start.clusters::<M>(&shelf)?;
+    for remark in &start.remarks {
+        writeln!(complaints, "warning: {remark}")?;
+    }
+
+    let count = clusters.len();
+    let mut outcome = Outcome::default();
+    for (cluster, number) in clusters.into_iter().zip(1..) {
+        if let (Source::Save(save, _), true) = (&cluster.source, count > 1 && args.format == Format::Text) {
+            let gap = if number > 1 { "\n" } else { "" };
+            writeln!(out, "{gap}{}", save.title.as_deref().unwrap_or_default())?;
+        }
+
+        let args = if number == count {
+            args
+        } else {
+            &without_files(args)
+        };
+        let plan = Plan::of::<M>(cluster, &shelf, args, written, complaints)?;
+        let own = run_cluster::<M>(plan, &shelf, args, added, out, complaints)?;
+        outcome.has_failed |= own.has_failed;
+        outcome.violated.extend(own.violated);
+    }
+
+    let is_expected = !outcome.has_failed && is_expected(args.expect, &outcome.violated, complaints)?;
+    Ok(if is_expected {
+        ExitCode::SUCCESS
+    } else {
+        ExitCode::FAILURE
+    })
+}
+
+/// The result of a run.
+#[derive(Default)]
+struct Outcome {
+    /// True if a command or the servers' files have failed.
+    has_failed: bool,
+    violated: Vec<Property>,
+}
+
+fn run_cluster<M: Inspect + Default>(
+    plan: Plan,
+    shelf: &Shelf,
+    args: &RunArgs,
+    added: &AddedRunArgs,
+    out: &mut impl Write,
+    complaints: &mut impl Write,
+) -> Result<Outcome, CliError> {
+    let played = played_by(shelf);
     #[cfg(feature = "tui")]
-    let to_record = args.record.is_some().then(|| source.clone());
-    let interrupted = Arc::new(AtomicBool::new(false));
-    let programs = programs(args, &interrupted)?;
+    if let Some(path) = &args.record {
+        record::<M>(played, path, &plan, args)?;
+    }
+
+    let Plan {
+        cluster,
+        commands,
+        end,
+        events,
+        unread,
+        path,
+        programs,
+        interrupted,
+    } = plan;
+    let mut past = args.save.as_ref().and_then(|_| cluster.past_until(end));
     let Begun {
         mut world,
         narrator,
@@ -163,19 +225,19 @@ pub(super) fn run<M: Inspect + Default>(
         then,
     } = start::begin::<M>(
         played,
-        source,
+        cluster.source,
         programs.clone().into_source().as_deref(),
         args.host.into(),
-        args.data_dir.clone(),
+        cluster.data_dir,
     )?;
-    let is_impossible = warn_of_start(&mut world, &scene, args, complaints)?;
+    let is_impossible = warn_of_start(&mut world, &scene, &cluster.name, complaints)?;
+    let seed = world.snapshot().seed;
     if args.history.is_some() {
         world.keep_calls().map_err(CliError::NoHistory)?;
     }
     if args.format == Format::Json && args.lamport.is_none() {
         world.keep_no_records();
     }
-    let end = world.now().after(args.duration);
     let diagram = args.lamport.as_ref().map(|_| {
         let (from, to) = args.stretch.unwrap_or((world.now(), end));
         diagram_of::<M>(&world.snapshot(), from, to.min(end), played, scene.names())
@@ -184,7 +246,11 @@ pub(super) fn run<M: Inspect + Default>(
         world,
         scene,
         teller: Teller::new(args, added, narrator, diagram, out),
-        scripted: then.clone().into(),
+        scripted: commands
+            .iter()
+            .filter(|timed| start::is_scheduled(timed, &then))
+            .cloned()
+            .collect(),
         early: 0,
         done: Vec::new(),
         interrupted,
@@ -195,20 +261,13 @@ pub(super) fn run<M: Inspect + Default>(
     // the script are not.
     run.teller.tell_earlier_violations(&run.world)?;
     let still: Vec<TimedCommand> = then.iter().filter(|timed| timed.at > end).cloned().collect();
-    let (commands, unread) = run.commands_of(args, script.zip(to_rehearse), then, end)?;
-    let path = args.commands.clone();
-    let path = path.unwrap_or_else(|| args.save_to_load.as_deref().unwrap_or_default().into());
-    #[cfg(feature = "tui")]
-    if let (Some(path), Some(source)) = (&args.record, to_record) {
-        record::<M>(played, path, source, &commands, (args, end))?;
-    }
     let ran = run.carry_out(&commands, &path, end).and_then(|left| {
         run.complain_of_commands(
             (unread + left.saturating_sub(still.len()), end),
             &path,
             complaints,
         )?;
-        run.run_into(end, u32::MAX)
+        run.run_into(end, events)
     });
     // The last rows can explain why a command has failed.
     run.teller.finish()?;
@@ -219,13 +278,16 @@ pub(super) fn run<M: Inspect + Default>(
     if let (Err(CliError::Command { path, at, source }), false) = (&ran, names.is_empty()) {
         let reason = error_with_names(source, &names);
         writeln!(complaints, "{}: the command at {at}: {reason}", path.display())?;
-        return Ok(ExitCode::FAILURE);
+        return Ok(Outcome {
+            has_failed: true,
+            violated: Vec::new(),
+        });
     }
     ran?;
 
     if let (Some(path), Some(diagram)) = (&args.lamport, run.teller.diagram) {
         let title = run.scene.title.clone();
-        let title = title.unwrap_or_else(|| format!("Seed {}", args.seed));
+        let title = title.unwrap_or_else(|| format!("Seed {seed}"));
         write_diagram(path, diagram, &title, complaints)?;
     }
     let mut world = run.world;
@@ -233,7 +295,7 @@ pub(super) fn run<M: Inspect + Default>(
         if let Some(past) = &mut past {
             past.extend(run.done, world.now(), world.carried_out());
         }
-        start::save(&mut world, run.scene, (still, past), (path, &shelf))?;
+        start::save(&mut world, run.scene, (still, past), (path, shelf))?;
     }
     if is_impossible && !world.violations().is_empty() {
         writeln!(complaints, "A guarantee is violated. {}", possible::CAUSE)?;
@@ -245,10 +307,14 @@ pub(super) fn run<M: Inspect + Default>(
 fn warn_of_start<M: Inspect + Default>(
     world: &mut World<M>,
     scene: &Scene,
-    args: &RunArgs,
+    name: &str,
     complaints: &mut impl Write,
 ) -> Result<bool, CliError> {
-    long_notes::warn(&scene.notes, args.save_to_load.as_deref(), complaints)?;
+    long_notes::warn(
+        &scene.notes,
+        Some(name).filter(|name| !name.is_empty()),
+        complaints,
+    )?;
 
     // Only a state that was written by hand can be impossible, and that has no events yet.
     let warning = (world.happened() == 0).then(|| possible::warning(&world.snapshot()));
@@ -259,14 +325,14 @@ fn warn_of_start<M: Inspect + Default>(
     Ok(true)
 }
 
-/// Writes the client history and the result, and returns the exit code.
+/// Writes the client history and the result, and returns its outcome.
 fn finish<M: Inspect + Default>(
     mut world: World<M>,
     names: &Names,
     args: &RunArgs,
     out: &mut impl Write,
     complaints: &mut impl Write,
-) -> Result<ExitCode, CliError> {
+) -> Result<Outcome, CliError> {
     if let (Some(path), Some(history)) = (&args.history, history_in(&world)) {
         write_history(path, &history, complaints)?;
     }
@@ -279,40 +345,14 @@ fn finish<M: Inspect + Default>(
     for failure in &failures {
         writeln!(complaints, "{failure}")?;
     }
-    let is_expected = is_expected(args.expect, &world, complaints)?;
-    Ok(if failures.is_empty() && is_expected {
-        ExitCode::SUCCESS
-    } else {
-        ExitCode::FAILURE
+    Ok(Outcome {
+        has_failed: !failures.is_empty(),
+        violated: world
+            .violations()
+            .iter()
+            .map(|violation| violation.property)
+            .collect(),
     })
-}
-
-fn script_of(args: &RunArgs, complaints: &mut impl Write) -> Result<Option<WrittenScript>, CliError> {
-    let Some(path) = &args.commands else {
-        return Ok(None);
-    };
-    let script = WrittenScript::read(path)?;
-    if script.script.is_of_other_simulator() {
-        writeln!(
-            complaints,
-            "{}: another version recorded it, so this run can differ from that one",
-            path.display()
-        )?;
-    }
-    Ok(Some(script))
-}
-
-/// Returns the user's programs.
-fn programs(args: &RunArgs, interrupted: &Arc<AtomicBool>) -> io::Result<Programs> {
-    if !args.programs.is_empty() {
-        interrupt_on_signals(interrupted)?;
-    }
-    let named = args.programs.clone();
-    Ok(Programs::new(
-        named,
-        TimeTravel::Impossible,
-        Arc::clone(interrupted),
-    ))
 }
 
 /// Records the run, or a part of it, in presenter mode.
@@ -320,9 +360,8 @@ fn programs(args: &RunArgs, interrupted: &Arc<AtomicBool>) -> io::Result<Program
 fn record<M: Inspect + Default>(
     played: &'static Played,
     path: &Path,
-    source: start::Source,
-    commands: &[TimedCommand],
-    (args, end): (&RunArgs, VirtualTime),
+    plan: &Plan,
+    args: &RunArgs,
 ) -> Result<(), CliError> {
     use raft_play_screen::cluster::session::Session;
     use raft_play_screen::cluster::simulated::NarratedWorld;
@@ -330,9 +369,9 @@ fn record<M: Inspect + Default>(
     use raft_play_screen::state::action::Size;
     use raft_play_screen::state::view::View;
     let format = animation::Format::of(path).map_err(CliError::Usage)?;
-    let begun = start::begin::<M>(played, source, None, HostKind::Inline, None)?;
+    let (begun, end) = (plan.cluster.copy::<M>(played, None)?, plan.end);
     let (from, to) = args.stretch.unwrap_or((begun.world.now(), end));
-    let mut world = NarratedWorld::new(begun.world, begun.narrator).followed_by(commands.to_vec());
+    let mut world = NarratedWorld::new(begun.world, begun.narrator).followed_by(plan.commands.clone());
     raft_play_screen::__private::label(&mut world, begun.scene.labels);
     let shot = Shot {
         from,
@@ -399,14 +438,6 @@ fn write_history(path: &Path, history: &History, complaints: &mut impl Write) ->
     Ok(())
 }
 
-/// Merges two lists of commands, ordered by time. Commands of the first list come first if the
-/// times are equal.
-fn merged(mut commands: Vec<TimedCommand>, others: Vec<TimedCommand>) -> Vec<TimedCommand> {
-    commands.extend(others);
-    commands.sort_by_key(|timed| (timed.at, timed.after));
-    commands
-}
-
 /// The state of the run.
 struct Run<'a, M, O> {
     world: World<M>,
@@ -426,38 +457,6 @@ struct Run<'a, M, O> {
 }
 
 impl<M: Inspect + Default, O: Write> Run<'_, M, O> {
-    /// Returns the scheduled commands and those of the script, and the number of typed ones after the end.
-    /// These have no moment at which they could get a meaning.
-    fn commands_of(
-        &mut self,
-        args: &RunArgs,
-        script: Option<(WrittenScript, start::Source)>,
-        scheduled: Vec<TimedCommand>,
-        end: VirtualTime,
-    ) -> Result<(Vec<TimedCommand>, usize), CliError> {
-        let (Some((mut written, source)), Some(path)) = (script, &args.commands) else {
-            return Ok((scheduled, 0));
-        };
-        let late = written
-            .orders
-            .extract_if(.., |timed| timed.at > end && timed.released().is_none());
-        let unread = late.count();
-
-        let script = start::resolved(written, path, || {
-            // Programs can't be copied, so they start a second time. A data folder must be opened only once.
-            let played = played_in(&self.world);
-            let rehearsal = if args.data_dir.is_none() {
-                start::rehearsal(played, source, self.programs.clone().into_source().as_deref())?
-            } else {
-                let copy: World<M> = restore_world(played, self.world.image()?, HostKind::Inline, None)?;
-                self.scene.rehearsal(copy, &scheduled)
-            };
-            // `--for` limits the run.
-            Ok(rehearsal.up_to(u64::MAX))
-        })?;
-        Ok((merged(scheduled, script.commands), unread))
-    }
-
     /// Names the commands that were not executed, or before their time.
     fn complain_of_commands(
         &self,
@@ -601,16 +600,15 @@ fn print_report<M: Inspect + Default>(
 }
 
 /// Returns true if the run ended as expected. If a violation is missing, says so.
-fn is_expected<M: Inspect + Default>(
+fn is_expected(
     expected: Expectation,
-    world: &World<M>,
+    violated: &[Property],
     complaints: &mut impl Write,
 ) -> io::Result<bool> {
-    let violations = world.violations();
     let Expectation::Violation(property) = expected else {
-        return Ok(violations.is_empty());
+        return Ok(violated.is_empty());
     };
-    let is_violated = violations.iter().any(|violation| violation.property == property);
+    let is_violated = violated.contains(&property);
     if !is_violated {
         writeln!(complaints, "{property} was not violated, but --expect demands it")?;
     }

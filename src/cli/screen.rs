@@ -1,36 +1,35 @@
 //! `raft-play` without a subcommand: opens the screen.
 
+mod first;
+
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
 
 use clap::Args;
 
+use self::first::First;
 use super::config::{self, Config};
 use super::replay::Replayed;
-use super::screen_args::AddedScreenArgs;
-use super::start;
+use super::start::{self, Subject};
 use super::{Motion, ScreenArgs, Theme};
 use crate::error::CliError;
-use crate::homework::TaskText;
 use crate::lecture::Lecture;
 use crate::machine::{Inspect, KeyValue};
 use crate::playground::{HostKind, ProgramSource as _};
 use crate::programs::{NamedProgram, Programs, TimeTravel};
 use crate::recording;
-use crate::save::script::Script;
-use crate::save::{BYTES_MAX, Save, SavedRun, Shelf};
+use crate::save::{BYTES_MAX, Save, Shelf};
 use crate::words::shell_word;
-use raft_play_files::__private::language::WrittenScript;
-use raft_play_files::__private::typed::with_figure_2;
-use raft_play_files::__private::{played_by, playing, with_plain_figure_2};
-use raft_play_screen::__private::{blank_desk, lesson, mirror_to_temporary, observing, showing};
+use raft_play_files::__private::{played_by, playing};
+use raft_play_screen::__private::{
+    arrange_view, blank_desk, labels_on, lesson, mirror_to_temporary, observing, show_as_typed, showing,
+};
 use raft_play_screen::app::{App, Repeat, Start};
 use raft_play_screen::cluster::observed::ObservedWorld;
 use raft_play_screen::cluster::session::Playable;
 use raft_play_screen::cluster::speed::Speed;
 use raft_play_screen::cluster::speed::parse_speed;
-use raft_play_screen::hosts::disk::drawn_seed;
 use raft_play_screen::hosts::event_loop::{ScreenError, ScreenOptions, play};
 use raft_play_screen::hosts::terminal::{self, Mouse};
 use raft_play_screen::input::keymap;
@@ -39,7 +38,7 @@ use raft_play_screen::state::view::{self, ThemeName};
 use raft_play_screen::store::history::Slots;
 use raft_play_screen::store::observed::ObservedDesk;
 use raft_play_screen::store::open::OpenError;
-use raft_play_screen::store::simulated::{Desk, Store as _};
+use raft_play_screen::store::simulated::Desk;
 use raft_simulator::__private::Played;
 
 /// How the screen looks, for commands with few options.
@@ -125,12 +124,11 @@ fn show_recording(path: &Path, args: &ScreenArgs) -> Result<ExitCode, CliError> 
 
 /// Runs the screen until the user quits.
 pub(super) fn screen<M: Inspect + Default>(
-    played: &'static Played,
+    shelf: Shelf,
     args: &ScreenArgs,
-    added: AddedScreenArgs,
+    start: start::Start,
 ) -> Result<ExitCode, CliError> {
-    let path = args.load.as_deref().map(Path::new);
-    if let Some(path) = path.filter(|path| recording::is_recording(path)) {
+    if let Subject::Recording(path) = &start.subject {
         return show_recording(path, args);
     }
     let replayed = args
@@ -138,54 +136,28 @@ pub(super) fn screen<M: Inspect + Default>(
         .as_ref()
         .map(|recording| Replayed::new(recording, Vec::new()));
 
-    let mut opening = opening_of(args)?;
-    if added.is_figure_2 {
-        opening = as_figure_2(opening, args)?;
-    }
-    screen_of::<M>(played, args, opening, replayed.as_ref())
+    let usual_nodes = config::read(args.config.as_deref())?.nodes;
+    let first = First::of::<M>(start, &shelf, args, usual_nodes)?;
+    screen_of::<M>(shelf, args, first, replayed.as_ref())
 }
 
-/// Returns the same start for servers that follow plain Figure 2.
-fn as_figure_2(opening: Opening, args: &ScreenArgs) -> Result<Opening, CliError> {
+/// Returns the store for saves, with the limit of the options or of the configuration.
+pub(super) fn shelf_for(played: &'static Played, args: &ScreenArgs) -> Result<Shelf, CliError> {
     let config = config::read(args.config.as_deref())?;
-    let mut run = match opening {
-        Opening::Logs(state, question) => return Ok(Opening::Logs(with_figure_2(state, true), question)),
-        Opening::New(nodes, seed) => {
-            let (nodes, seed) = (nodes.or(config.nodes).unwrap_or(start::NODES), seed.unwrap_or(0));
-            SavedRun::parse(&format!("(nodes: {nodes}, seed: {seed})"), "the new cluster")?
-        }
-        Opening::Name(name) => start::shelf(
-            Played::key_value(),
-            args.save_limit.unwrap_or(config.save_limit()),
-        )
-        .load_run(&name)?,
-        _ => unreachable!("the other options conflict with --figure-2"),
-    };
-
-    // The past of a run would not lead to its state any more.
-    let rules = run.save.image.settings.rules;
-    run.save.image.settings.rules = with_plain_figure_2(rules, true);
-    if run.past.is_some() && run.save.image.settings.rules != rules {
-        return Err(CliError::Usage(
-            "This run has begun without --figure-2. Open it, and type :figure-2 to begin it again".to_owned(),
-        ));
-    }
-    Ok(Opening::Run(Box::new(run)))
+    Ok(start::shelf(
+        played,
+        args.save_limit.unwrap_or(config.save_limit()),
+    ))
 }
 
 /// Shows the log of another implementation, up to its first violation.
 pub(super) fn show_replay(args: &ScreenArgs, replayed: &Replayed) -> Result<ExitCode, CliError> {
-    screen_of::<KeyValue>(Played::key_value(), args, opening_of(args)?, Some(replayed))
+    show_with(args, Opening::New(args.nodes, args.seed), Some(replayed))
 }
 
 /// Shows a save that is not in a file, for example a trial of an experiment.
 pub(super) fn show(save: Save) -> Result<ExitCode, CliError> {
-    screen_of::<KeyValue>(
-        Played::key_value(),
-        &ScreenArgs::default(),
-        Opening::Run(Box::new(save.into())),
-        None,
-    )
+    show_with(&ScreenArgs::default(), Opening::Run(Box::new(save.into())), None)
 }
 
 /// Shows something for a subcommand.
@@ -197,82 +169,59 @@ pub(super) fn show_opening(look: &Look, opening: Opening) -> Result<ExitCode, Cl
         config: look.config.clone(),
         ..ScreenArgs::default()
     };
-    screen_of::<KeyValue>(Played::key_value(), &args, opening, None)
+    show_with(&args, opening, None)
 }
 
-/// Returns what the command line asks for.
-fn opening_of(args: &ScreenArgs) -> Result<Opening, CliError> {
-    Ok(if let Some(logs) = &args.logs {
-        Opening::Logs(logs.parse().map_err(CliError::Usage)?, None)
-    } else if let Some(task) = &args.task {
-        Opening::Task(TaskText::named(task)?)
-    } else if let Some(lecture) = &args.lecture {
-        Opening::Lecture(lecture.clone(), args.from.unwrap_or((1, 1)))
-    } else if let Some(code) = &args.share {
-        Opening::Code(code.clone())
-    } else if let Some(name) = &args.load {
-        Opening::Name(name.clone())
-    } else {
-        Opening::New(args.nodes, Some(args.seed.unwrap_or_else(drawn_seed)))
-    })
+fn show_with(args: &ScreenArgs, opening: Opening, replayed: Option<&Replayed>) -> Result<ExitCode, CliError> {
+    screen_of::<KeyValue>(
+        shelf_for(Played::key_value(), args)?,
+        args,
+        opening.into(),
+        replayed,
+    )
 }
 
 fn screen_of<M: Inspect + Default>(
-    played: &'static Played,
+    shelf: Shelf,
     args: &ScreenArgs,
-    opening: Opening,
+    mut first: First,
     replayed: Option<&Replayed>,
 ) -> Result<ExitCode, CliError> {
     let config = config::read(args.config.as_deref())?;
-    let shelf = start::shelf(played, args.save_limit.unwrap_or(config.save_limit()));
-    let opening = match opening {
-        Opening::New(None, seed) if args.data_dir.is_none() => Opening::New(config.nodes, seed),
-        // Only here can the program wait for a pipe.
-        Opening::Name(name) if shelf.check_ready(&name).is_err() => {
-            Opening::Run(Box::new(shelf.load_run(&name)?))
-        }
-        opening => opening,
-    };
     let options = ScreenOptions {
         mouse: mouse(args.no_mouse, &config),
         log: args.log_file.clone(),
-        headless: headless(args, &opening, &shelf),
+        headless: headless(args, &first, &shelf),
     };
-    let missing = terminal::missing().map(|missing| ScreenError::NoTerminal {
-        missing,
-        headless: options.headless.clone(),
-    });
-    let start = start_of(args, &config)?;
-    if let Some(missing) = missing {
-        // A wrong name or file is the first thing to correct. Nothing is written and no program starts.
-        if !matches!(
-            opening,
-            Opening::New(..) | Opening::Course(None) | Opening::Quiz(..)
-        ) {
-            let folder = std::env::current_dir().unwrap_or_default();
-            let is_named = matches!(opening, Opening::Name(_));
-            let shelf = if is_named {
-                shelf
-            } else {
-                playing(Shelf::new(folder, None), played)
-            };
-            showing::<M, _>(opening, desk(args, shelf, replayed), None, None, start).map_err(refused)?;
-        }
-        return Err(missing.into());
+    let mut start = start_of(args, &config)?;
+    start.first_steps &= first.scripted.is_none();
+    start.is_paused |= first.typed.is_some();
+
+    if let Some(missing) = terminal::missing() {
+        check_opening::<M>(shelf, args, first.opening, start)?;
+        let headless = options.headless;
+        return Err(ScreenError::NoTerminal { missing, headless }.into());
     }
-    let script = args
-        .commands
-        .as_deref()
-        .map(|path| script_for::<M>(played, path, &opening, args));
-    let script = script.transpose()?;
+
+    let script = first.rehearse::<M>(&shelf, args)?;
+    let is_lecture = matches!(first.opening, Opening::Lecture(..));
     keymap::install(config.keys);
     // Declared before the cluster, so that the folder is deleted after its files are closed.
     let temporary = args.data_dir.is_none().then(tempfile::tempdir);
     let desk = desk(args, shelf.clone(), replayed);
     let history: Arc<dyn Slots> = Arc::new(shelf);
     let mut app =
-        showing::<M, _>(opening, desk, Some(history), args.data_dir.clone(), start).map_err(refused)?;
+        showing::<M, _>(first.opening, desk, Some(history), first.folder, start).map_err(refused)?;
+    if let Some(folder) = &args.data_dir {
+        start::labels::write(folder, labels_on(&app))?;
+    }
+    if let Some(state) = first.typed {
+        show_as_typed(&mut app, state);
+    }
     advise_on_signs(&mut app);
+    if !first.remarks.is_empty() {
+        app.warn(&first.remarks.join(" · "));
+    }
     if let Some(folder) = &temporary {
         let folder = folder.as_ref().map_err(ToString::to_string);
         if let Err(reason) = folder.and_then(|folder| mirror_to_temporary(&mut app, folder.path().to_owned()))
@@ -285,8 +234,9 @@ fn screen_of<M: Inspect + Default>(
     if args.log_file.is_some() {
         app.keep_journal();
     }
-    if let Some(script) = script {
+    if let Some((script, view)) = script {
         app.repeat_script(script);
+        arrange_view(&mut app, &view);
     }
     if let Some(replayed) = replayed {
         let until = match replayed.fails_at {
@@ -303,7 +253,7 @@ fn screen_of<M: Inspect + Default>(
         });
     }
     let exit = play(&mut app, &options);
-    if args.lecture.is_some() || app.next_turn().is_some() && app.scene().view.course.is_none() {
+    if is_lecture || app.next_turn().is_some() && app.scene().view.course.is_none() {
         raft_play_screen::hosts::speaker::withdraw();
     }
     Ok(match exit?.code() {
@@ -312,25 +262,25 @@ fn screen_of<M: Inspect + Default>(
     })
 }
 
-/// Reads the script of `--commands`, for the cluster that the screen opens.
-fn script_for<M: Inspect + Default>(
-    played: &'static Played,
-    path: &Path,
-    opening: &Opening,
+/// Finds a wrong name or file, which is the first thing to correct if there is no terminal either. Nothing is
+/// written, and no program starts.
+fn check_opening<M: Inspect + Default>(
+    shelf: Shelf,
     args: &ScreenArgs,
-) -> Result<Script, CliError> {
-    start::resolved(WrittenScript::read(path)?, path, || {
-        let source = match opening {
-            &Opening::New(nodes, Some(seed)) => start::Source::Fresh { nodes, seed },
-            Opening::Run(run) => start::Source::of(SavedRun::clone(run)),
-            _ => return Err(CliError::Usage("Typed commands need a new cluster".to_owned())),
-        };
-        start::rehearsal::<M>(
-            played,
-            source,
-            programs_of(&args.programs).into_source().as_deref(),
-        )
-    })
+    opening: Opening,
+    start: Start,
+) -> Result<(), CliError> {
+    let shelf = match opening {
+        Opening::New(..) | Opening::Course(None) | Opening::Quiz(..) => return Ok(()),
+        Opening::Name(_) => shelf,
+        _ => playing(
+            Shelf::new(std::env::current_dir().unwrap_or_default(), None),
+            played_by(&shelf),
+        ),
+    };
+    showing::<M, _>(opening, desk(args, shelf, None), None, None, start)
+        .map(drop)
+        .map_err(refused)
 }
 
 /// Returns a desk on which nothing is open yet.
@@ -359,7 +309,7 @@ fn start_of(args: &ScreenArgs, config: &Config) -> Result<Start, CliError> {
     let pace = parse_speed(args.speed.as_deref().unwrap_or(pace)).map_err(CliError::Usage)?;
     Ok(Start {
         is_paused: args.paused || config.paused,
-        first_steps: args.commands.is_none() && args.replay.is_none(),
+        first_steps: args.replay.is_none(),
         notes: args.replay_notes.iter().map(Into::into).collect(),
         speed: Some(pace),
         host: view::Host::Terminal,
@@ -379,13 +329,14 @@ fn mouse(is_off: bool, config: &Config) -> Mouse {
 }
 
 /// Returns the command that comes closest without a screen.
-fn headless(args: &ScreenArgs, opening: &Opening, shelf: &Shelf) -> String {
+fn headless(args: &ScreenArgs, first: &First, shelf: &Shelf) -> String {
     let programs = programs_of(&args.programs).options();
-    let start = match opening {
+    if let Some(options) = &first.options {
+        return format!("{} run {options}{programs} --for 10s", played_by(shelf).program);
+    }
+
+    let start = match &first.opening {
         Opening::Task(task) => return format!("raft-play grade {} SOLUTION.ron", task.name()),
-        Opening::Name(name) if shelf.task(name).is_some() => {
-            return format!("raft-play grade {name} SOLUTION.ron");
-        }
         Opening::Name(name) | Opening::Lecture(name, _) if lesson::text_of(shelf, name).is_some() => {
             return format!("raft-play check {}", shell_word(name));
         }

@@ -3,8 +3,10 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use clap::{Args, ValueEnum};
+use clap::parser::ValueSource;
+use clap::{Arg, ArgMatches, Args, Command, FromArgMatches, Id, ValueEnum};
 
+use super::start::{OpenArgs, Options, RuleArgs};
 use super::values;
 use crate::playground::Recording;
 use crate::programs::NamedProgram;
@@ -23,14 +25,14 @@ pub struct ScreenArgs {
     /// Seed for everything random. The same seed repeats the same run [default: random]
     #[arg(long, value_name = "S", help_heading = NEW)]
     pub seed: Option<u64>,
-    /// Open a scene, `last`, or a file: a save, a task, or a lesson to go through alone
-    #[arg(long, value_name = "SAVE", conflicts_with_all = ["nodes", "seed"], value_parser = values::save_name(), hide_possible_values = true, help_heading = OPEN)]
+    /// The same as FILE
+    #[arg(long, value_name = "SAVE", num_args = 0..=1, default_missing_value = "", value_parser = values::save_name(), hide_possible_values = true, help_heading = OPEN)]
     pub load: Option<String>,
     /// Start with these logs, written as the terms of their entries: "1 1 2 / - / 1 3"
-    #[arg(long, value_name = "LOGS", allow_hyphen_values = true, conflicts_with_all = ["nodes", "seed", "load", "task", "lecture", "share", "data_dir", "programs", "commands"], help_heading = NEW)]
+    #[arg(long, value_name = "LOGS", allow_hyphen_values = true, help_heading = NEW)]
     pub logs: Option<String>,
     /// Solve a task: a file, or the name of an included task
-    #[arg(long, value_name = "TASK", conflicts_with_all = ["nodes", "seed", "load", "data_dir"], value_parser = values::task_name(), hide_possible_values = true, help_heading = OPEN)]
+    #[arg(long, value_name = "TASK", value_parser = values::task_name(), hide_possible_values = true, help_heading = OPEN)]
     pub task: Option<String>,
     /// Your name. You get an individual variant of the task, and the name is written to your solution
     #[arg(long, value_name = "NAME", value_parser = values::student, help_heading = OPEN)]
@@ -38,13 +40,13 @@ pub struct ScreenArgs {
     /// Give a lecture: an included one, a lesson in Markdown, a save with bookmarks, or scenes with
     /// commas between them. `PgDn` goes
     /// through everything
-    #[arg(long, value_name = "LECTURE", conflicts_with_all = ["nodes", "seed", "load", "task", "share", "data_dir", "programs", "commands"], value_parser = values::lecture_name(), hide_possible_values = true, help_heading = OPEN)]
+    #[arg(long, value_name = "LECTURE", value_parser = values::lecture_name(), hide_possible_values = true, help_heading = OPEN)]
     pub lecture: Option<String>,
     /// Begin the lecture at this scene, or at a note of it, as in 3 or 3.2
-    #[arg(long, value_name = "SCENE", requires = "lecture", value_parser = values::lecture_place, help_heading = OPEN)]
+    #[arg(long, value_name = "SCENE", value_parser = values::lecture_place, help_heading = OPEN)]
     pub from: Option<(usize, usize)>,
     /// Open a share code, which `y` on the screen creates
-    #[arg(long, value_name = "CODE", conflicts_with_all = ["nodes", "seed", "load", "data_dir", "task"], help_heading = OPEN)]
+    #[arg(long, value_name = "CODE", help_heading = OPEN)]
     pub share: Option<String>,
     /// The largest save that is read or written, in MiB [default: 128]
     #[arg(long, value_name = "MIB", value_parser = values::save_limit, help_heading = OPEN)]
@@ -54,10 +56,10 @@ pub struct ScreenArgs {
     #[arg(long, value_name = "DIR", help_heading = NEW)]
     pub data_dir: Option<PathBuf>,
     /// Run your own program as all servers, or as one: "3=./mine". Can be repeated
-    #[arg(long = "program", value_name = "COMMAND", conflicts_with_all = ["load", "task", "share", "data_dir"], value_parser = NamedProgram::parse, help_heading = NEW)]
+    #[arg(long = "program", value_name = "COMMAND", value_parser = NamedProgram::parse, help_heading = NEW)]
     pub programs: Vec<NamedProgram>,
-    /// Play the commands of a script, and show the moment at which it ends
-    #[arg(long, value_name = "FILE.ron", conflicts_with_all = ["load", "task", "share", "data_dir"], help_heading = NEW)]
+    /// Play a script, and show the moment at which it ends
+    #[arg(long, value_name = "FILE", help_heading = NEW)]
     pub commands: Option<PathBuf>,
     /// Speed of the simulated time: auto, 1/40, 1, 10, max [default: auto]
     #[arg(long, value_name = "X", help_heading = LOOK)]
@@ -93,11 +95,74 @@ pub struct ScreenArgs {
 }
 
 // Further options of the screen. A doc comment here would replace the description of the program.
-#[derive(Clone, Copy, Debug, Default, Args)]
+#[derive(Clone, Debug, Default, Args)]
 pub(super) struct AddedScreenArgs {
-    /// Follow plain Figure 2 of the paper: a new leader appends no no-op, and nextIndex falls by one
-    #[arg(long = "figure-2", conflicts_with_all = ["task", "lecture", "share", "data_dir", "programs"], help_heading = NEW)]
-    pub(super) is_figure_2: bool,
+    #[command(flatten, next_help_heading = NEW)]
+    pub(super) rules: RuleArgs,
+}
+
+/// The argument without an option. Completions leave it out, so it is no part of `AddedScreenArgs`.
+#[derive(Clone, Debug, Default)]
+pub(super) struct FileArg {
+    pub(super) file: Option<String>,
+    /// True if it is the only argument. The other structs take their values away, so this one must be first.
+    pub(super) is_alone: bool,
+}
+
+impl Args for FileArg {
+    fn augment_args(command: Command) -> Command {
+        let file = Arg::new("file")
+            .value_name("FILE")
+            .help("A scene, a save, `last`, a task, a lesson, a script, a share code, or any other file of raft-play")
+            .value_parser(values::file_name())
+            .hide_possible_values(true)
+            .help_heading(OPEN);
+        command.arg(file)
+    }
+
+    fn augment_args_for_update(command: Command) -> Command {
+        Self::augment_args(command)
+    }
+}
+
+impl FromArgMatches for FileArg {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        let is_written = |id: &&Id| matches.value_source(id.as_str()) == Some(ValueSource::CommandLine);
+        Ok(Self {
+            file: matches.get_one("file").cloned(),
+            is_alone: matches.ids().filter(is_written).eq(["file"]),
+        })
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        if matches.contains_id("file") {
+            *self = Self::from_arg_matches(matches)?;
+        }
+        Ok(())
+    }
+}
+
+impl ScreenArgs {
+    /// Returns what the command line says about the start.
+    pub(super) fn options<'a>(&'a self, added: &AddedScreenArgs, file: &'a FileArg) -> Options<'a> {
+        Options {
+            file: file.file.as_deref(),
+            open: OpenArgs {
+                load: self.load.clone(),
+                logs: self.logs.clone(),
+                task: self.task.clone(),
+                student: self.student.clone(),
+                lecture: self.lecture.clone(),
+                share: self.share.clone(),
+            },
+            nodes: self.nodes,
+            seed: self.seed,
+            rules: added.rules.clone(),
+            commands: self.commands.as_deref(),
+            data_dir: self.data_dir.as_deref(),
+            has_programs: !self.programs.is_empty(),
+        }
+    }
 }
 
 /// Colours.

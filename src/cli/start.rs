@@ -1,191 +1,322 @@
-//! Starting a cluster: a new one, from a data directory, or from a save.
+//! The one way from a command line to a run, for the screen, `run` and `check`.
+//!
+//! | step | module |
+//! |---|---|
+//! | the [`Options`] of a command | `args` |
+//! | a [`Start`]: what they name, without contradictions | this one, `subject`, `kind` |
+//! | its [`Cluster`]s: each a state, and the commands that follow | `cluster`, `slides` |
+//! | a `Schedule`: those commands with exact moments | `script` |
+//! | a running world | `world`, `labels` |
+
+mod args;
+mod cluster;
+mod kind;
+pub(super) mod labels;
+mod script;
+mod slides;
+mod subject;
+mod world;
 
 use std::path::{Path, PathBuf};
 
-use raft_play_files::__private::language::{Rehearsal, WrittenScript};
-use raft_play_files::__private::{Labels, Names, labelled, labels_in, playing, with_machine};
-use raft_simulator::__private::{
-    Played, begin_world, narrator_for, played_in, restore_world, stored_nodes_of, with_names,
-};
+use raft_play_files::__private::lessons::{Head, Origin};
+use raft_play_files::__private::played_by;
 
+pub(super) use self::args::Options;
+pub(crate) use self::args::{OpenArgs, RuleArgs, Written};
+pub(super) use self::cluster::Cluster;
+use self::script::ScriptText;
+pub(super) use self::script::{Commands, Form, is_scheduled};
+use self::subject::{Named, named};
+pub(super) use self::subject::{Reader, Subject};
+pub(super) use self::world::{Begun, Scene, Source, begin, save, shelf};
 use crate::error::CliError;
-use crate::lesson::Step;
-use crate::machine::Inspect;
-use crate::playground::{HostKind, Narrator, ProgramSource, Settings, TimedCommand, World, WorldOptions};
-use crate::save::script::Script;
-use crate::save::{Overwrite, Past, Save, SavedRun, Shelf};
+use crate::homework::{Solution, TaskText};
+use crate::save::Shelf;
+use crate::save::scalar::neutralised;
 
 /// Default number of servers.
 pub(super) const NODES: u64 = 5;
+/// The seed of new servers, except on a screen, which draws one.
+const SEED: u64 = 1;
 
-/// What a cluster starts from.
-#[derive(Clone, Debug)]
-pub(super) enum Source {
-    /// Nothing, or the files of its data directory.
-    Fresh {
-        /// The number of servers. `None` means as many as in the data directory, or else the
-        /// default.
-        nodes: Option<u64>,
-        /// The seed.
-        seed: u64,
-    },
-    /// A save, with the labels of the typed logs that it began with.
-    Save(Box<Save>, Option<Labels>),
-}
-
-impl Source {
-    /// Returns the state at which a run was saved.
-    pub(super) fn of(run: SavedRun) -> Self {
-        let labels = labels_in(&run).cloned();
-        Self::Save(Box::new(run.save), labels)
-    }
-}
-
-/// Returns the store for saves in the current folder and in the user's data folder. `limit` is the
-/// maximum size of a save in MiB.
-pub(super) fn shelf(played: &'static Played, limit: u64) -> Shelf {
-    playing(Shelf::here(), played).reading_up_to(limit << 20)
-}
-
-/// A started cluster.
-pub(super) struct Begun<M> {
-    /// The cluster.
-    pub(super) world: World<M>,
-    /// The narrator that tells its story.
-    pub(super) narrator: Narrator,
-    /// Its title, its notes and its labels.
-    pub(super) scene: Scene,
-    /// Scheduled commands from the save, in order of time.
-    pub(super) then: Vec<TimedCommand>,
-}
-
-/// The words that go with a cluster.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Scene {
-    /// The title.
-    pub(super) title: Option<String>,
-    /// The notes, in order.
-    pub(super) notes: Vec<Step>,
-    /// The names of the servers and the first index, if the run began with typed logs.
-    pub(super) labels: Option<Labels>,
-}
-
-impl Scene {
-    /// Returns the names of the servers for sentences and pictures.
-    pub(super) fn names(&self) -> Names {
-        self.labels.as_ref().map(Labels::shown_names).unwrap_or_default()
-    }
-
-    /// Begins a rehearsal of typed commands, which can use the names of the servers.
-    pub(super) fn rehearsal<M: Inspect + Default>(
-        &self,
-        world: World<M>,
-        then: &[TimedCommand],
-    ) -> Rehearsal<M> {
-        let played = played_in(&world);
-
-        // With the shown names, a number means the same server as on the screen, even if a row was called `1`.
-        Rehearsal::new(world, then).playing(played).named(self.names())
-    }
-}
-
-/// Starts a cluster. A new one runs the user's programs.
-pub(super) fn begin<M: Inspect + Default>(
-    played: &'static Played,
-    source: Source,
-    programs: Option<&dyn ProgramSource>,
-    host: HostKind,
+/// The start of a run. The first lines of a plain script are part of it, like the options that they mean.
+#[cfg_attr(
+    not(feature = "tui"),
+    expect(dead_code, reason = "only the screen reads some fields")
+)]
+pub(super) struct Start {
+    pub(super) subject: Subject,
+    pub(super) nodes: Option<u64>,
+    pub(super) seed: Option<u64>,
+    pub(super) rules: RuleArgs,
+    /// True after the line `figure-2 off`.
+    is_whole_raft: bool,
+    pub(super) commands: Option<Commands>,
+    /// True if a plain script was given, even one that only begins a cluster.
+    pub(super) has_lines: bool,
+    /// The file of the script, and true if its first lines name the subject.
+    script: Option<PathBuf>,
+    is_begun_by_script: bool,
+    /// The solution that `commands` are from.
+    solution: Option<Solution>,
+    student: Option<String>,
     data_dir: Option<PathBuf>,
-) -> Result<Begun<M>, CliError> {
-    match source {
-        Source::Fresh { nodes, seed } => {
-            let stored = data_dir.as_deref().map(|folder| stored_nodes_of(played, folder));
-            let stored = stored.transpose()?.flatten();
-            let nodes = nodes.or(stored).unwrap_or(NODES);
-            let programs = programs.map(|programs| programs.start(nodes)).transpose();
-            let programs = programs.map_err(CliError::Usage)?.unwrap_or_default();
-            let options = WorldOptions {
-                nodes,
-                seed,
-                settings: Settings::default(),
-                host,
-                data_dir,
-            };
-            let world = begin_world(played, options, programs)?;
-            Ok(Begun {
-                narrator: narrator_for(&world, Narrator::new(M::describe)),
-                world,
-                scene: Scene::default(),
-                then: Vec::new(),
-            })
-        }
-        Source::Save(save, labels) => {
-            let Save {
-                title,
-                notes,
-                image,
-                then,
-                solution: _,
-            } = *save;
-            let scene = Scene { title, notes, labels };
+    /// What the user must know about it.
+    pub(super) remarks: Vec<String>,
+}
 
-            let mut world = restore_world(played, image, host, data_dir)?;
-            let narrator = Narrator::from_here::<M>(&world.snapshot());
-            let narrator = with_names(narrator_for(&world, narrator), scene.names());
-            Ok(Begun {
-                world,
-                narrator,
-                scene,
-                then,
-            })
+impl Start {
+    /// Finds what the options name. The inner error is a file that another command reads.
+    pub(super) fn read(shelf: &Shelf, options: Options<'_>) -> Result<Result<Self, Reader>, CliError> {
+        let mut subjects = subjects_in(&options.open)?;
+        let mut script = options.commands.map(ScriptText::read).transpose()?;
+        let (mut is_solution, mut is_named) = (false, false);
+
+        for name in options.file.into_iter().chain(options.open.load.as_deref()) {
+            let found = named(shelf, name)?;
+            is_solution |= matches!(found, Named::Solution(_));
+            match found {
+                Named::Other(reader) => return Ok(Err(reader)),
+                Named::Subject(subject) => subjects.push((format!("`{}`", neutralised(name)), subject)),
+                Named::Script(text) | Named::Solution(text) => {
+                    if let Some(other) = script.replace(text) {
+                        let (name, other) = (neutralised(name), other.path.display());
+                        return Err(CliError::Usage(format!(
+                            "{name} and {other} are both scripts. Keep only one"
+                        )));
+                    }
+                    is_named = true;
+                }
+            }
         }
+
+        let mut start = Self {
+            subject: Subject::New,
+            nodes: options.nodes,
+            seed: options.seed,
+            rules: options.rules,
+            is_whole_raft: false,
+            commands: None,
+            has_lines: false,
+            script: script.as_ref().map(|text| text.path.clone()),
+            is_begun_by_script: false,
+            solution: None,
+            student: options.open.student,
+            data_dir: options.data_dir.map(Path::to_owned),
+            remarks: Vec::new(),
+        };
+        let has_task = subjects
+            .iter()
+            .any(|(_, subject)| matches!(subject, Subject::Task(_)));
+        match script {
+            Some(text) if is_solution || has_task && kind::is_ron(&text.text) => {
+                start.solve(text, &mut subjects)?
+            }
+            Some(text) => start.follow(text.parse(shelf)?, &mut subjects)?,
+            None => {}
+        }
+
+        // A script that the screen has recorded names its cluster only in a comment.
+        if let Some(Commands {
+            path,
+            form: Form::Timed(written),
+        }) = &start.commands
+            && is_named
+            && written.script.trace.is_some()
+            && subjects.is_empty()
+            && start.seed.is_none()
+        {
+            return Err(CliError::Usage(format!(
+                "{} was recorded on a cluster that it does not contain. Add its --nodes and --seed, or --load",
+                path.display()
+            )));
+        }
+
+        start.choose(subjects)?;
+        start.check(shelf, options.has_programs)?;
+        Ok(Ok(start))
+    }
+
+    /// True if nothing is added to the subject, so that it can be opened as it is.
+    pub(super) fn is_plain(&self) -> bool {
+        self.commands.is_none() && !self.changes_cluster()
+    }
+
+    /// Returns the options that give `run` this start.
+    #[cfg(feature = "tui")]
+    pub(super) fn options(&self) -> String {
+        use crate::words::shell_word;
+
+        // The first lines of a script must not be said twice.
+        let subject = match &self.subject {
+            _ if self.is_begun_by_script => None,
+            Subject::New => self.nodes.map(|nodes| format!("--nodes {nodes}")),
+            Subject::Logs(state) => Some(format!("--logs \"{state:#}\"")),
+            Subject::Save(name) => Some(shell_word(name)),
+            Subject::Task(text) => Some(format!("--task {}", shell_word(text.name()))),
+            _ => Some("SAVE".to_owned()),
+        };
+        let seed = self.seed.map(|seed| format!("--seed {seed}"));
+        let script = self
+            .script
+            .as_ref()
+            .map(|path| format!("--commands {}", shell_word(path)));
+        let words: Vec<String> = [subject, seed, script].into_iter().flatten().collect();
+        (words.join(" ") + &self.rules.options()).trim_start().to_owned()
+    }
+
+    fn changes_cluster(&self) -> bool {
+        self.seed.is_some() || !self.rules.is_empty() || self.is_whole_raft
+    }
+
+    /// Takes the commands of a solution. Without another subject, it begins with the task that it names.
+    fn solve(&mut self, text: ScriptText, subjects: &mut Subjects) -> Result<(), CliError> {
+        let written = text.timed()?;
+        if let (Some(name), true) = (&written.script.task, subjects.is_empty()) {
+            let beside = text.path.with_file_name(name).display().to_string();
+            let task = TaskText::named(name).or_else(|error| TaskText::named(&beside).map_err(|_| error));
+            let task = task.map_err(|error| {
+                let path = text.path.display();
+                CliError::Usage(format!(
+                    "{path} is a solution. Name its task with --task: {error}"
+                ))
+            })?;
+            subjects.push((text.path.display().to_string(), Subject::Task(task)));
+        }
+
+        if written.script.task.is_some() {
+            self.solution = Some(Solution::parse(&text.text, &text.path)?);
+        }
+        self.commands = Some(Commands {
+            path: text.path,
+            form: Form::Recorded(written),
+        });
+        Ok(())
+    }
+
+    /// Takes the commands of a script, and what its first lines say. An option overrides its seed.
+    fn follow(&mut self, mut commands: Commands, subjects: &mut Subjects) -> Result<(), CliError> {
+        let Form::Plain(plain) = &mut commands.form else {
+            self.commands = Some(commands);
+            return Ok(());
+        };
+
+        let Head {
+            origin,
+            seed,
+            is_figure_2,
+        } = std::mem::take(&mut plain.head);
+        (self.has_lines, self.is_begun_by_script) = (true, origin.is_some());
+        self.seed = self.seed.or(seed);
+        self.rules.is_figure_2 |= is_figure_2 == Some(true);
+        self.is_whole_raft = is_figure_2 == Some(false);
+
+        let source = format!("the script {}", commands.path.display());
+        match origin {
+            Some(Origin::Nodes(own)) => {
+                if let Some(nodes) = self.nodes.replace(own).filter(|nodes| *nodes != own) {
+                    return Err(CliError::Usage(format!(
+                        "{source} has {own} servers. Leave out --nodes {nodes}"
+                    )));
+                }
+                subjects.push((source, Subject::New));
+            }
+            Some(Origin::Logs(state)) => subjects.push((source, Subject::Logs(state))),
+            Some(Origin::Scene(name)) => subjects.push((source, Subject::Scene(name))),
+            Some(Origin::File(_, run)) => subjects.push((source, Subject::Loaded(run))),
+            None => {}
+        }
+
+        self.commands = (!plain.is_only_start()).then_some(commands);
+        Ok(())
+    }
+
+    fn choose(&mut self, subjects: Subjects) -> Result<(), CliError> {
+        let mut subjects = subjects.into_iter();
+        let Some((source, subject)) = subjects.next() else {
+            return Ok(());
+        };
+
+        if let Some((other, _)) = subjects.next() {
+            return Err(CliError::Usage(format!(
+                "{source} and {other} each begin a cluster. Keep only one"
+            )));
+        }
+        if self.nodes.is_some() && !matches!(subject, Subject::New) {
+            return Err(CliError::Usage(format!(
+                "{source} has its own servers. Leave out --nodes"
+            )));
+        }
+        self.subject = subject;
+        Ok(())
+    }
+
+    /// Refuses the combinations that have no meaning.
+    fn check(&self, shelf: &Shelf, has_programs: bool) -> Result<(), CliError> {
+        let is_for_any_machine = match self.subject {
+            Subject::New | Subject::Save(_) | Subject::Loaded(_) | Subject::Recording(_) => true,
+            Subject::Logs(_)
+            | Subject::Scene(_)
+            | Subject::Task(_)
+            | Subject::Slides(_)
+            | Subject::Code(_) => false,
+        };
+
+        let problem = match self.subject {
+            _ if played_by(shelf).is_own() && !is_for_any_machine => {
+                "only raft-play itself opens typed logs, included scenes, tasks, lessons and share codes"
+            }
+            Subject::New if has_programs && self.data_dir.is_some() => {
+                "your program keeps its own state. Leave out --data-dir or --program"
+            }
+            Subject::New if has_programs && !self.rules.is_empty() => {
+                "your program follows its own rules. Leave out --figure-2 and --break, or --program"
+            }
+            Subject::New => return Ok(()),
+            _ if has_programs => {
+                "your program can only begin with an empty log. Leave out --program, or the other start"
+            }
+            Subject::Task(_) if self.changes_cluster() => {
+                "a task is graded with its own seed and rules. Leave out --seed, --figure-2 and --break"
+            }
+            Subject::Slides(_) if !self.is_plain() => {
+                "a lesson or a lecture has its own clusters and commands. Leave out --seed, --figure-2, --break \
+                 and --commands"
+            }
+            Subject::Code(_) if !self.is_plain() => {
+                "a share code repeats its own run. To add --seed, --figure-2, --break or --commands, save it first: \
+                 raft-play run CODE --save FILE.ron"
+            }
+            Subject::Recording(_) if !self.is_plain() => {
+                "a recording of real servers can't be changed. Leave out --seed, --figure-2, --break and --commands"
+            }
+            _ => return Ok(()),
+        };
+        Err(CliError::Usage(problem.to_owned()))
     }
 }
 
-/// Saves a cluster. Replaces an existing save, because the user has named it on the command line.
-pub(super) fn save<M: Inspect + Default>(
-    world: &mut World<M>,
-    scene: Scene,
-    (then, past): (Vec<TimedCommand>, Option<Past>),
-    (path, shelf): (&Path, &Shelf),
-) -> Result<(), CliError> {
-    let Scene { title, notes, labels } = scene;
-    let image = world.image()?;
-    let save = Save {
-        title,
-        notes,
-        image,
-        then,
-        solution: None,
-    };
+/// Subjects, each with the words that name it in an error.
+type Subjects = Vec<(String, Subject)>;
 
-    let run = with_machine(SavedRun::new(save, past), played_in(world));
-    shelf.write_run(path, &labelled(run, labels), Overwrite::Replace)?;
-    Ok(())
-}
-
-/// Returns the commands that a script means for a cluster. Typed ones need a rehearsal on a second cluster,
-/// which `rehearse` starts.
-pub(super) fn resolved<M: Inspect + Default>(
-    written: WrittenScript,
-    path: &Path,
-    rehearse: impl FnOnce() -> Result<Rehearsal<M>, CliError>,
-) -> Result<Script, CliError> {
-    if !written.is_typed() {
-        return Ok(written.script);
+/// Returns the subjects of the options that take only one kind.
+fn subjects_in(open: &OpenArgs) -> Result<Subjects, CliError> {
+    let mut subjects = Vec::new();
+    if let Some(logs) = &open.logs {
+        subjects.push((
+            "--logs".to_owned(),
+            Subject::Logs(logs.parse().map_err(CliError::Usage)?),
+        ));
     }
-    let script = written.resolve(rehearse()?);
-    script.map_err(|error| CliError::Usage(format!("{}: {error}", path.display())))
-}
-
-/// Begins a rehearsal of a cluster without files.
-pub(super) fn rehearsal<M: Inspect + Default>(
-    played: &'static Played,
-    source: Source,
-    programs: Option<&dyn ProgramSource>,
-) -> Result<Rehearsal<M>, CliError> {
-    let Begun {
-        world, then, scene, ..
-    } = begin(played, source, programs, HostKind::Inline, None)?;
-    Ok(scene.rehearsal(world, &then))
+    if let Some(task) = &open.task {
+        subjects.push(("--task".to_owned(), Subject::Task(TaskText::named(task)?)));
+    }
+    if let Some(lecture) = &open.lecture {
+        subjects.push(("--lecture".to_owned(), Subject::Slides(lecture.clone())));
+    }
+    if let Some(code) = &open.share {
+        subjects.push(("--share".to_owned(), Subject::Code(code.clone())));
+    }
+    Ok(subjects)
 }

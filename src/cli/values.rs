@@ -75,6 +75,14 @@ pub(super) fn save_name() -> Suggesting<StringValueParser> {
     Suggesting { names, parser }
 }
 
+/// Parses anything that opens on the screen: a path, or the name of something included.
+pub(super) fn file_name() -> Suggesting<StringValueParser> {
+    Suggesting {
+        names: || [scenes(), tasks(), lectures()].concat(),
+        parser: StringValueParser::new(),
+    }
+}
+
 /// Parses a task: a path, or one of [`tasks`].
 pub(super) fn task_name() -> Suggesting<StringValueParser> {
     let (names, parser) = (tasks as fn() -> _, StringValueParser::new());
@@ -130,6 +138,12 @@ pub(super) fn any_rule_name() -> Suggesting<Parse<Rule>> {
         names: rules,
         parser: |text| any_rule_named(text).map(AnyRule::whole),
     }
+}
+
+/// Like [`any_rule_name`], without losing the part.
+pub(super) fn any_rule() -> Suggesting<Parse<AnyRule>> {
+    let (names, parser) = (rules as fn() -> _, any_rule_named as Parse<AnyRule>);
+    Suggesting { names, parser }
 }
 
 /// The expected result of a run.

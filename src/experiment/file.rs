@@ -184,6 +184,8 @@ impl Experiment {
             cases,
             measure: file.measure,
             commands: file.commands.into_iter().collect(),
+            is_figure_2: false,
+            broken: Vec::new(),
         })
     }
 }

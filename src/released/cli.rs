@@ -3,6 +3,7 @@
 #![expect(deprecated, reason = "this module defines and converts the deprecated types")]
 
 use std::process::ExitCode;
+use std::time::Duration;
 
 use clap::Parser;
 
@@ -11,6 +12,7 @@ use crate::cli::IgnoredArgs;
 use crate::cli::command_line::Subcommand;
 #[cfg(feature = "serve")]
 use crate::cli::serve;
+use crate::cli::start::{RuleArgs, Written};
 #[cfg(all(feature = "serve", feature = "tui"))]
 use crate::cli::watch;
 #[cfg(feature = "web")]
@@ -53,6 +55,7 @@ pub enum Task {
     Quiz(quiz::QuizArgs),
     /// Run a cluster without a screen, and print what happened
     #[command(after_help = run::EXAMPLES)]
+    #[command(mut_arg("save_to_load", |save| save.conflicts_with("seed")))]
     Run(run::RunArgs),
     /// Search for violations in many clusters with random faults
     #[command(after_help = with_python(fuzz::EXAMPLES))]
@@ -142,6 +145,11 @@ fn subcommand_of(task: Task) -> Subcommand {
         Task::Possible(args) => Subcommand::Possible(args),
         Task::Quiz(args) => Subcommand::Quiz(args),
         Task::Run(args) => Subcommand::Run {
+            written: Written {
+                // In that release, a save kept its own seed.
+                has_seed: args.save_to_load.is_none() && args.seed != 1,
+                has_duration: args.duration != Duration::from_secs(10),
+            },
             args,
             added: run::AddedRunArgs::default(),
         },
@@ -157,7 +165,10 @@ fn subcommand_of(task: Task) -> Subcommand {
             args,
             added: grade::AddedGradeArgs::default(),
         },
-        Task::Experiment(args) => Subcommand::Experiment(args),
+        Task::Experiment(args) => Subcommand::Experiment {
+            args,
+            rules: RuleArgs::default(),
+        },
         Task::Lab(args) => Subcommand::Lab {
             args,
             added: lab::AddedLabArgs::default(),

@@ -455,7 +455,7 @@ fn a_save_that_can_not_be_loaded_is_refused() {
             &["broken.ron: line ", "column "],
         );
     }
-    assert_refused(path, "run five-nodes --nodes 3", 2, &["cannot be used with"]);
+    assert_refused(path, "run five-nodes --nodes 3", 2, &["Leave out --nodes"]);
 }
 
 #[test]

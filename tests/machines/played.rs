@@ -138,6 +138,31 @@ fn on_screen(mistake: &str, line: &str) -> Person {
 }
 
 #[test]
+fn a_plain_script_plays_on_a_custom_state_machine() {
+    let folder = crate::common::program::folder_with(&[
+        ("faults.txt", "nodes 3\nelect S2\ncrash leader\n"),
+        ("scene.txt", "open figure-7\n"),
+    ]);
+    let ran = desk(
+        &folder,
+        "",
+        "run faults.txt --break up-to-date-check --save end.ron",
+    );
+    assert!(
+        ran.code == 0 && ran.out.contains("you crash S2"),
+        "{}{}",
+        ran.out,
+        ran.error
+    );
+    assert!(desk(&folder, "", "run --load end").out.contains("leads term 2"));
+    assert!(
+        desk(&folder, "", "run scene.txt")
+            .error
+            .contains("only raft-play itself")
+    );
+}
+
+#[test]
 fn fuzz_names_each_mistake_and_opens_it_on_the_screen() {
     for (mistake, told, most) in [
         ("clock", "two servers would differ: tickets[", 1),

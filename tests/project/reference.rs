@@ -119,9 +119,8 @@ fn rules() {
     });
     let rules =
         "`:break RULE` makes all servers ignore a rule, and `:keep RULE` restores it. `raft-play without RULE`\n\
-        shows the harm. The last four rules can be off only from the start of a run: with `without`, with\n\
-        `fuzz --break`, or with `settings: (broken: […])` in a save. Files write `one-vote-per-term` as\n\
-        `OneVotePerTerm`.\n\n"
+        shows the harm. The last four rules can be off only from the start of a run: with `--break RULE`, or with\n\
+        `settings: (broken: […])` in a save. Files write `one-vote-per-term` as `OneVotePerTerm`.\n\n"
             .to_owned()
             + &table(["rule", "what correct servers do", "without it"], rows);
 

@@ -2,13 +2,17 @@
 
 /// Lessons, as the screen reads them.
 pub mod lesson {
-    pub use crate::store::lesson::{overflow, overflows, read_file, read_written, text_of};
+    pub use crate::store::lesson::{
+        around_file, overflow, overflows, read_file, read_shared, read_written, text_of,
+    };
 }
 
 pub use crate::app::exports::take_export;
 #[cfg(feature = "terminal")]
 pub use crate::app::start::observing;
-pub use crate::app::start::{mirror_to_temporary, show_as_failed, showing};
+pub use crate::app::start::{
+    arrange_view, labels_on, mirror_to_temporary, show_as_failed, show_as_typed, showing,
+};
 pub use crate::app::travel::visit;
 pub use crate::cluster::details::{drain_told, label};
-pub use crate::store::begin::{blank_desk, cluster_at};
+pub use crate::store::begin::{DataFolder, blank_desk, cluster_at};

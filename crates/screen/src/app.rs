@@ -346,6 +346,11 @@ impl<W: Playable> App<W> {
     /// the screen shows why. Also continues to recover the past of an opened save.
     pub fn catch_up(&mut self) {
         self.recover_for_a_frame();
+        // The recovered past replaces the session, so it must be complete before commands follow.
+        while self.recovery.is_some() && self.to_repeat.is_some() {
+            self.recover_for_a_frame();
+        }
+
         let script = self.repeated.take();
         let Some(Repeat {
             commands,

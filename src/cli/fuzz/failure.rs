@@ -219,10 +219,7 @@ impl Files {
         out: &mut impl Write,
     ) -> Result<(), CliError> {
         let (nodes, seed) = (plan.nodes, plan.seed);
-        let source = Source::Fresh {
-            nodes: Some(nodes),
-            seed,
-        };
+        let source = Source::fresh(nodes, seed);
         let mut world = start::begin::<M>(self.played, source, None, HostKind::Inline, None)?.world;
 
         let mut given = Vec::new();

@@ -22,8 +22,7 @@ pub(super) fn run(
     added: &AddedRunArgs,
     out: &mut impl Write,
 ) -> Result<ExitCode, CliError> {
-    if args.format == Format::Json || args.lamport.is_some() || args.save.is_some() || args.commands.is_some()
-    {
+    if args.format == Format::Json || args.lamport.is_some() || args.save.is_some() {
         return Err(CliError::Usage(format!(
             "{} is a recording of real servers. It can only be shown as text, or on the screen: raft-play --load {}",
             path.display(),

@@ -9,12 +9,15 @@ use super::{App, Start};
 use crate::cluster::session::Playable;
 use crate::cluster::simulated::NarratedWorld;
 use crate::machine::{Inspect, KeyValue};
+use crate::possible::State;
 use crate::state::opening::Opening;
+use crate::store::begin::DataFolder;
 use crate::store::files::{Opened, Owner};
 use crate::store::history::Slots;
-use crate::store::open::{Found, OpenError};
+use crate::store::lesson::change_view;
+use crate::store::open::{Found, OpenError, Purpose};
 use crate::store::simulated::{Desk, Store};
-use crate::teaching::latest_plan;
+use crate::teaching::{Labels, latest_plan};
 
 impl App<NarratedWorld<KeyValue>> {
     /// Creates an application that shows an opening. The notes of `start` follow its own.
@@ -30,7 +33,7 @@ impl App<NarratedWorld<KeyValue>> {
         data_dir: Option<PathBuf>,
         start: Start,
     ) -> Result<Self, OpenError> {
-        showing(opening, desk, history, data_dir, start)
+        showing(opening, desk, history, data_dir.map(DataFolder::from), start)
     }
 
     /// Writes the servers' files to an empty folder that is deleted later.
@@ -58,7 +61,7 @@ pub fn showing<M: Inspect + Default, S: Store + 'static>(
     opening: Opening,
     desk: Desk<S>,
     history: Option<Arc<dyn Slots>>,
-    data_dir: Option<PathBuf>,
+    data_dir: Option<DataFolder>,
     mut start: Start,
 ) -> Result<App<NarratedWorld<M>>, OpenError> {
     let continues = history.as_deref().and_then(|slots| version_of(&opening, slots));
@@ -113,12 +116,12 @@ type FirstCluster<W> = (Owner<W>, Found<W>);
 fn open_first<M: Inspect + Default, S: Store + 'static>(
     opening: Opening,
     mut desk: Desk<S>,
-    data_dir: Option<PathBuf>,
+    data_dir: Option<DataFolder>,
 ) -> Result<FirstCluster<NarratedWorld<M>>, OpenError> {
     // The folder may contain a cluster already, which then continues.
-    if let (&Opening::New(nodes, seed), Some(path)) = (&opening, &data_dir) {
+    if let (&Opening::New(nodes, seed), Some(folder)) = (&opening, &data_dir) {
         let seed = seed.unwrap_or_else(|| desk.store.seed());
-        let opened = desk.open_folder(path.clone(), nodes, seed)?;
+        let opened = desk.open_folder(folder.clone(), nodes, seed)?;
         return Ok((
             Owner::new(desk),
             Found::plain(opened, Opening::New(nodes, Some(seed))),
@@ -131,8 +134,8 @@ fn open_first<M: Inspect + Default, S: Store + 'static>(
     };
     let mut files = Owner::<NarratedWorld<M>>::new(desk);
     let mut found = files.get_mut().find(opening)?;
-    if let Some(path) = data_dir {
-        found.opened.world.move_to_folder(path)?;
+    if let Some(folder) = data_dir {
+        found.opened.world.move_to_folder(folder.path)?;
     }
     Ok((files, found))
 }
@@ -145,6 +148,27 @@ pub fn observing<S: Store + 'static>(
     start: Start,
 ) -> App<crate::cluster::observed::ObservedWorld> {
     App::playing(world, Owner::new(desk), start)
+}
+
+/// Treats the first cluster as these typed logs, although it has another seed or other rules.
+pub fn show_as_typed<W: Playable>(app: &mut App<W>, state: State) {
+    app.begin(Opening::Logs(state, None), None, Purpose::Play);
+}
+
+/// Executes the lines of a script that are about the view. They can name servers that join in it, so the
+/// script is repeated first.
+pub fn arrange_view<W: Playable>(app: &mut App<W>, lines: &[String]) {
+    for line in lines {
+        app.catch_up();
+        if let Err(sentence) = change_view(&mut app.view, line, app.session.snapshot()) {
+            app.complain(sentence);
+        }
+    }
+}
+
+/// Returns the labels of the cluster on a screen.
+pub fn labels_on<W: Playable>(app: &App<W>) -> Option<&Labels> {
+    app.session.story().labels()
 }
 
 /// Makes the header say that the shown run has failed its test.

@@ -1,6 +1,7 @@
 //! From the start of a run to a cluster.
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 
 use super::error::FileError;
 use super::files::Opened;
@@ -8,12 +9,35 @@ use super::open::{NODES, OpenError};
 use super::simulated::Desk;
 use crate::cluster::progress::Watcher;
 use crate::cluster::simulated::NarratedWorld;
+use crate::consensus::RuleSet;
 use crate::machine::{Inspect, KeyValue};
 use crate::meaning::{Played, begin_world, restore_world};
 use crate::playground::{HostKind, Program, Settings, WorldOptions};
 use crate::save::share::Begun;
 use crate::save::{self, Save};
+use crate::teaching::Labels;
 use crate::types::NodeId;
+
+/// A data folder, with what the servers' files do not say about a cluster that begins in it.
+#[derive(Clone, Debug)]
+pub struct DataFolder {
+    /// The folder.
+    pub path: PathBuf,
+    /// The rules that the servers keep.
+    pub rules: RuleSet,
+    /// The labels of the typed logs that founded it.
+    pub labels: Option<Labels>,
+}
+
+impl From<PathBuf> for DataFolder {
+    fn from(path: PathBuf) -> Self {
+        Self {
+            path,
+            rules: Settings::default().rules,
+            labels: None,
+        }
+    }
+}
 
 /// Returns a desk on which nothing is open yet.
 pub fn blank_desk<S>(store: S, host: HostKind) -> Desk<S> {

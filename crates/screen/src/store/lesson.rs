@@ -97,12 +97,17 @@ pub fn text_of(store: &impl Store, name: &str) -> Option<Result<String, String>>
 
 /// Rehearses the lesson in a file. It can open the saves in its folder.
 pub fn read_file(store: &impl Store, name: &str, text: &str) -> Lesson {
+    around_file(store, name, |around| read_in(text, name, around))
+}
+
+/// Lends the surroundings of a lesson or a script in a file.
+pub fn around_file<T>(store: &impl Store, name: &str, work: impl FnOnce(&dyn Surroundings) -> T) -> T {
     let folder = store
         .path(name, "md")
         .parent()
         .map(Path::to_owned)
         .unwrap_or_default();
-    read(text, name, &|save| {
+    work(&Screen(&|save| {
         let beside = store.path(&folder.join(save).to_string_lossy(), "ron");
         let beside = beside.to_string_lossy();
         store.check_ready(&beside)?;
@@ -113,11 +118,11 @@ pub fn read_file(store: &impl Store, name: &str, text: &str) -> Lesson {
             Some(_) => error,
             None => store.load(save).err().unwrap_or(error),
         })
-    })
+    }))
 }
 
 /// Rehearses the lesson in a share code. Its author must not read the files of its readers.
-pub(crate) fn read_shared(text: &str) -> Lesson {
+pub fn read_shared(text: &str) -> Lesson {
     read(text, "lesson", &|_| {
         Err("A lesson from a link can open only included scenes".to_owned())
     })
@@ -140,8 +145,12 @@ pub fn read_written(written: &Written, name: &str) -> Result<Lesson, String> {
 }
 
 fn read(text: &str, name: &str, load: Load<'_>) -> Lesson {
+    read_in(text, name, &Screen(load))
+}
+
+fn read_in(text: &str, name: &str, around: &dyn Surroundings) -> Lesson {
     let title = Path::new(name).file_stem().unwrap_or_default().to_string_lossy();
-    Lesson::read(text, &title, &Screen(load))
+    Lesson::read(text, &title, around)
 }
 
 /// Fails if a lesson has mistakes.

@@ -1,7 +1,6 @@
 //! Makes a cluster the current one of a [`Desk`].
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
 
 use super::runs::continued;
 use super::{Desk, Homework, Store};
@@ -17,7 +16,7 @@ use crate::save::script::check_student;
 use crate::save::share::Begun;
 use crate::save::{Save, SavedRun};
 use crate::state::opening::TASK;
-use crate::store::begin::{headless_of, opened};
+use crate::store::begin::{DataFolder, headless_of, opened};
 use crate::store::error::{FileError, TaskError};
 use crate::store::files::Opened;
 use crate::store::open::{NODES, OpenError};
@@ -129,7 +128,7 @@ impl<S: Store> Desk<S> {
     /// Opens the cluster in a data folder, or founds one there.
     pub(crate) fn open_folder<M: Inspect + Default>(
         &mut self,
-        path: PathBuf,
+        DataFolder { path, rules, labels }: DataFolder,
         nodes: Option<u64>,
         seed: u64,
     ) -> Result<Opened<NarratedWorld<M>>, OpenError> {
@@ -137,12 +136,16 @@ impl<S: Store> Desk<S> {
         let options = WorldOptions {
             nodes: nodes.or(stored).unwrap_or(NODES),
             seed,
-            settings: Settings::default(),
+            settings: Settings {
+                rules,
+                ..Settings::default()
+            },
             host: self.host,
             data_dir: Some(path),
         };
         let world = begin_world(self.played(), options, BTreeMap::new())?;
         let mut opened = Opened::bare(NarratedWorld::from_the_start(world).in_data_folder());
+        opened.world.label(labels);
 
         // Saves and share codes can't refer to a folder, so the run begins at this state.
         (self.title, self.notes, self.task) = (None, Vec::new(), None);

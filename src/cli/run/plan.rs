@@ -1,0 +1,115 @@
+//! Decides before a run begins which commands it gets, and when it ends.
+
+use std::io::Write;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+
+use super::{AddedRunArgs, RunArgs};
+use crate::cli::start::{Cluster, Commands, Form, Options, Written};
+use crate::error::CliError;
+use crate::machine::Inspect;
+use crate::playground::TimedCommand;
+use crate::programs::{Programs, TimeTravel, interrupt_on_signals};
+use crate::save::Shelf;
+use crate::types::VirtualTime;
+
+/// The run of one cluster.
+pub(super) struct Plan {
+    pub(super) cluster: Cluster,
+    /// All commands in order, also those after the end.
+    pub(super) commands: Vec<TimedCommand>,
+    pub(super) end: VirtualTime,
+    /// The number of events that are executed at `end`.
+    pub(super) events: u32,
+    /// The number of typed commands after the end.
+    pub(super) unread: usize,
+    /// The file of the commands, for messages.
+    pub(super) path: PathBuf,
+    pub(super) programs: Programs,
+    /// Set by Ctrl-C if there are programs of the user.
+    pub(super) interrupted: Arc<AtomicBool>,
+}
+
+impl Plan {
+    pub(super) fn of<M: Inspect + Default>(
+        mut cluster: Cluster,
+        shelf: &Shelf,
+        args: &RunArgs,
+        written: Written,
+        complaints: &mut impl Write,
+    ) -> Result<Self, CliError> {
+        let script = cluster.commands.as_ref();
+        let path = script.map_or_else(|| cluster.name.clone().into(), |script| script.path.clone());
+        if let Some(Form::Timed(written) | Form::Recorded(written)) = script.map(|script| &script.form)
+            && written.script.is_of_other_simulator()
+        {
+            let path = path.display();
+            writeln!(
+                complaints,
+                "{path}: another version recorded it, so this run can differ from that one"
+            )?;
+        }
+
+        let interrupted = Arc::new(AtomicBool::new(false));
+        if !args.programs.is_empty() {
+            interrupt_on_signals(&interrupted)?;
+        }
+        let programs_for = |travel| Programs::new(args.programs.clone(), travel, Arc::clone(&interrupted));
+
+        // To find the effect of a plain line, its rehearsal looks ahead and then goes back in time.
+        let rehearsed = programs_for(match script.map(|script| &script.form) {
+            Some(Form::Plain(_)) => TimeTravel::Possible,
+            _ => TimeTravel::Impossible,
+        });
+
+        let usual_end = cluster.now().after(args.duration);
+        let follows_script = !written.has_duration && script.is_some_and(Commands::has_end);
+        let limit = (!follows_script).then_some(usual_end);
+        let schedule = cluster.schedule::<M>(shelf, rehearsed.into_source().as_deref(), limit)?;
+        for remark in &schedule.remarks {
+            writeln!(complaints, "warning: {remark}")?;
+        }
+
+        let (end, events) = schedule
+            .end
+            .filter(|_| follows_script)
+            .unwrap_or((usual_end, u32::MAX));
+        Ok(Self {
+            end: end.max(cluster.now()),
+            cluster,
+            commands: schedule.commands,
+            events,
+            unread: schedule.unread,
+            path,
+            programs: programs_for(TimeTravel::Impossible),
+            interrupted,
+        })
+    }
+}
+
+/// Returns what the command line says about the start.
+pub(super) fn options<'a>(args: &'a RunArgs, added: &AddedRunArgs, written: Written) -> Options<'a> {
+    Options {
+        file: args.save_to_load.as_deref(),
+        open: added.open.clone(),
+        nodes: args.nodes,
+        seed: written.has_seed.then_some(args.seed),
+        rules: added.rules.clone(),
+        commands: args.commands.as_deref(),
+        data_dir: args.data_dir.as_deref(),
+        has_programs: !args.programs.is_empty(),
+    }
+}
+
+/// Returns the options for a cluster of a lesson that is not its last one. A file can describe only one.
+pub(super) fn without_files(args: &RunArgs) -> RunArgs {
+    RunArgs {
+        save: None,
+        history: None,
+        lamport: None,
+        #[cfg(feature = "tui")]
+        record: None,
+        ..args.clone()
+    }
+}

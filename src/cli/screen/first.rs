@@ -1,0 +1,190 @@
+//! From a [`Start`] to the first thing on the screen.
+
+use std::path::Path;
+
+use raft_play_files::__private::lessons::INCLUDED_NAME;
+use raft_play_files::__private::{labelled, played_by, with_machine};
+use raft_play_files::possible::State;
+use raft_play_screen::__private::DataFolder;
+use raft_play_screen::hosts::disk::drawn_seed;
+use raft_play_screen::state::opening::Opening;
+
+use super::programs_of;
+use crate::cli::ScreenArgs;
+use crate::cli::start::{Cluster, Source, Start, Subject, labels};
+use crate::error::CliError;
+use crate::machine::Inspect;
+use crate::playground::TimedCommand;
+use crate::save::script::Script;
+use crate::save::{SavedRun, Shelf};
+
+/// What a screen shows first.
+pub(super) struct First {
+    pub(super) opening: Opening,
+    pub(super) folder: Option<DataFolder>,
+    /// The cluster of `opening`, if commands follow. They are played only when there is a terminal.
+    pub(super) scripted: Option<Cluster>,
+    /// The typed logs that `opening` is, with another seed or other rules.
+    pub(super) typed: Option<State>,
+    pub(super) remarks: Vec<String>,
+    /// The options that give `run` the same start, if `opening` can't say them.
+    pub(super) options: Option<String>,
+}
+
+impl From<Opening> for First {
+    fn from(opening: Opening) -> Self {
+        Self {
+            opening,
+            folder: None,
+            scripted: None,
+            typed: None,
+            remarks: Vec::new(),
+            options: None,
+        }
+    }
+}
+
+impl First {
+    /// `usual_nodes` is the number of servers in the user's configuration.
+    pub(super) fn of<M: Inspect + Default>(
+        mut start: Start,
+        shelf: &Shelf,
+        args: &ScreenArgs,
+        usual_nodes: Option<u64>,
+    ) -> Result<Self, CliError> {
+        if args.from.is_some() && !matches!(start.subject, Subject::Slides(_)) {
+            return Err(CliError::Usage(
+                "--from needs a lecture or a lesson, as in: --lecture 45-minutes".to_owned(),
+            ));
+        }
+
+        // Plain lines mean the same run everywhere, as they do in a lesson.
+        if matches!(start.subject, Subject::New) && !start.has_lines {
+            start.seed.get_or_insert_with(drawn_seed);
+            start.nodes = start.nodes.or(usual_nodes.filter(|_| args.data_dir.is_none()));
+        }
+
+        let mut folder = args.data_dir.clone().map(DataFolder::from);
+        if let Some(opening) = as_it_is(&start, args) {
+            return Ok(Self {
+                folder,
+                ..opening.into()
+            });
+        }
+
+        let options = start.options();
+        let typed = match &start.subject {
+            Subject::Logs(state) if start.commands.is_none() => Some(state.clone()),
+            _ => None,
+        };
+        let cluster = start.clusters::<M>(shelf)?.pop().expect("a start has a cluster");
+        let opening = match &cluster.source {
+            &Source::Fresh { nodes, seed, rules } => {
+                if let Some(folder) = &mut folder {
+                    (folder.rules, folder.labels) = (rules, labels::read(&folder.path)?);
+                }
+                Opening::New(nodes, Some(seed))
+            }
+            Source::Save(save, labels) => {
+                let run = with_machine(
+                    SavedRun::new((**save).clone(), cluster.past.clone()),
+                    played_by(shelf),
+                );
+                Opening::Run(Box::new(labelled(run, labels.clone())))
+            }
+        };
+        Ok(Self {
+            opening,
+            folder,
+            scripted: cluster.commands.is_some().then_some(cluster),
+            // The screen's verdict on typed logs contains these.
+            remarks: if typed.is_some() {
+                Vec::new()
+            } else {
+                start.remarks
+            },
+            typed,
+            options: Some(options),
+        })
+    }
+
+    /// Rehearses the commands. Returns the script that the screen must repeat, and the commands for its view.
+    pub(super) fn rehearse<M: Inspect + Default>(
+        &mut self,
+        shelf: &Shelf,
+        args: &ScreenArgs,
+    ) -> Result<Option<(Script, Vec<String>)>, CliError> {
+        let Some(mut cluster) = self.scripted.take() else {
+            return Ok(None);
+        };
+        let path = cluster
+            .commands
+            .as_ref()
+            .map(|commands| commands.path.clone())
+            .unwrap_or_default();
+        let programs = programs_of(&args.programs).into_source();
+        let schedule = cluster.schedule::<M>(shelf, programs.as_deref(), None)?;
+        let (commands, mut script) = (schedule.commands, schedule.script);
+        self.remarks.extend(schedule.remarks);
+
+        let now = cluster.now();
+        if let Some(first) = commands.first().filter(|first| first.at < now) {
+            return Err(CliError::Past {
+                path,
+                at: first.at,
+                now,
+            });
+        }
+        if let Opening::Run(run) = &mut self.opening {
+            continue_run(run, &mut script, commands);
+        }
+        Ok(Some((script, schedule.view)))
+    }
+}
+
+/// Prepares a save and a script, so that the screen plays them as `run` does. `commands` are those of both.
+fn continue_run(run: &mut SavedRun, script: &mut Script, commands: Vec<TimedCommand>) {
+    // The screen counts scheduled commands as events, and `run` doesn't. So the script takes them over. A task
+    // schedules its own again.
+    if run.save.solution.is_none() && !run.save.then.is_empty() {
+        let end = script.until.or(script.commands.last().map(|last| last.at));
+        let is_due = |timed: &TimedCommand| end.is_some_and(|end| timed.at <= end);
+        (script.commands, run.save.then) = commands.into_iter().partition(is_due);
+        run.past = None;
+    }
+
+    // The script leaves the commands of a later moment behind, and its events count from the saved moment.
+    if let Some(past) = &mut run.past {
+        let here = past.shown.moment;
+        past.extend(Vec::new(), here.at, 0);
+        for timed in script.commands.iter_mut().filter(|timed| timed.at == here.at) {
+            timed.after = timed.after.saturating_add(here.after);
+        }
+        if script.until == Some(here.at) {
+            script.after = script.after.map(|after| after.saturating_add(here.after));
+        }
+    }
+}
+
+/// Returns the opening for a subject to which the command line adds nothing. The screen then knows where it is
+/// from, as if the user had opened it there.
+fn as_it_is(start: &Start, args: &ScreenArgs) -> Option<Opening> {
+    Some(match start.subject.clone() {
+        _ if !start.is_plain() => return None,
+        Subject::New | Subject::Scene(_) | Subject::Recording(_) => return None,
+        Subject::Logs(state) => Opening::Logs(state, None),
+        Subject::Save(name) => Opening::Name(name),
+        Subject::Loaded(run) => Opening::Run(run),
+        Subject::Task(text) => Opening::Task(text),
+        Subject::Code(code) => Opening::Code(code),
+        Subject::Slides(name) => {
+            // A lesson opens for a student, who goes through it alone.
+            let is_listed = name != INCLUDED_NAME && !Path::new(&name).exists();
+            if args.lecture.is_some() || args.from.is_some() || is_listed {
+                Opening::Lecture(name, args.from.unwrap_or((1, 1)))
+            } else {
+                Opening::Name(name)
+            }
+        }
+    })
+}

@@ -1,0 +1,115 @@
+//! The options of a start that the released structs lack.
+
+use std::path::Path;
+
+use clap::parser::ValueSource;
+use clap::{ArgMatches, Args, Command, FromArgMatches};
+use raft_play_files::__private::{AnyRule, with_plain_figure_2};
+
+use crate::cli::values;
+use crate::consensus::RuleSet;
+
+// The rules of a cluster. A doc comment here would replace the description of the command.
+#[derive(Clone, Debug, Default, Args)]
+pub(crate) struct RuleArgs {
+    /// Follow plain Figure 2 of the paper: a new leader appends no no-op, and nextIndex falls by one
+    #[arg(long = "figure-2")]
+    pub(crate) is_figure_2: bool,
+    /// Break a rule of Raft from the start. Can be repeated
+    #[arg(long = "break", value_name = "RULE", value_parser = values::any_rule(), hide_possible_values = true)]
+    pub(crate) broken: Vec<AnyRule>,
+}
+
+impl RuleArgs {
+    /// Returns a set of rules with these changes.
+    pub(crate) fn applied_to(&self, mut rules: RuleSet) -> RuleSet {
+        if self.is_figure_2 {
+            rules = with_plain_figure_2(rules, true);
+        }
+        self.broken
+            .iter()
+            .fold(rules, |rules, rule| rule.removed_from(rules))
+    }
+
+    /// Returns the options, each after a space.
+    pub(crate) fn options(&self) -> String {
+        let figure_2 = self.is_figure_2.then(|| " --figure-2".to_owned());
+        let broken = self.broken.iter().map(|rule| format!(" --break {rule}"));
+        figure_2.into_iter().chain(broken).collect()
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        !self.is_figure_2 && self.broken.is_empty()
+    }
+}
+
+// What a run begins with. `ScreenArgs` has the same options as released fields.
+#[derive(Clone, Debug, Default, Args)]
+pub(crate) struct OpenArgs {
+    /// Start from a scene, a save, `last`, or another file
+    #[arg(long, value_name = "SAVE", num_args = 0..=1, default_missing_value = "", value_parser = values::save_name(), hide_possible_values = true)]
+    pub(crate) load: Option<String>,
+    /// Start with these logs, written as the terms of their entries: "1 1 2 / - / 1 3"
+    #[arg(long, value_name = "LOGS", allow_hyphen_values = true)]
+    pub(crate) logs: Option<String>,
+    /// Start as this task does
+    #[arg(long, value_name = "TASK", value_parser = values::task_name(), hide_possible_values = true)]
+    pub(crate) task: Option<String>,
+    /// Take this student's variant of the task
+    #[arg(long, value_name = "NAME", value_parser = values::student)]
+    pub(crate) student: Option<String>,
+    /// Play a lecture or a lesson
+    #[arg(long, value_name = "LECTURE", value_parser = values::lecture_name(), hide_possible_values = true)]
+    pub(crate) lecture: Option<String>,
+    /// Play a share code
+    #[arg(long, value_name = "CODE")]
+    pub(crate) share: Option<String>,
+}
+
+/// Everything that a command line says about the start of its run.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Options<'a> {
+    /// The argument without an option.
+    pub(crate) file: Option<&'a str>,
+    pub(crate) open: OpenArgs,
+    pub(crate) nodes: Option<u64>,
+    pub(crate) seed: Option<u64>,
+    pub(crate) rules: RuleArgs,
+    pub(crate) commands: Option<&'a Path>,
+    pub(crate) data_dir: Option<&'a Path>,
+    pub(crate) has_programs: bool,
+}
+
+/// Which options of `run` the user has written. `RunArgs` has defaults for them, so it can't tell.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Written {
+    pub(crate) has_seed: bool,
+    pub(crate) has_duration: bool,
+}
+
+impl Args for Written {
+    fn augment_args(command: Command) -> Command {
+        command
+    }
+
+    fn augment_args_for_update(command: Command) -> Command {
+        command
+    }
+}
+
+impl FromArgMatches for Written {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        let is_written = |id| matches.value_source(id) == Some(ValueSource::CommandLine);
+        Ok(Self {
+            has_seed: is_written("seed"),
+            has_duration: is_written("duration"),
+        })
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        let new = Self::from_arg_matches(matches)?;
+        self.has_seed |= new.has_seed;
+        self.has_duration |= new.has_duration;
+        Ok(())
+    }
+}

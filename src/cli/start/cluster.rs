@@ -1,0 +1,359 @@
+//! From a [`Start`] to the state with which its run begins.
+
+use std::path::PathBuf;
+
+use raft_play_files::__private::language::Rehearsal;
+use raft_play_files::__private::lessons::{Origin, Recipe, unpack_lesson};
+use raft_play_files::__private::typed::remarks_on;
+use raft_play_files::__private::{labelled, labels_in, played_by, with_plain_figure_2};
+use raft_simulator::__private::{Played, restore_world, stored_nodes_of};
+
+use super::script::{Commands, Form, Schedule};
+use super::{Begun, NODES, SEED, Source, Start, Subject, begin, slides};
+use crate::consensus::RuleSet;
+use crate::error::CliError;
+use crate::homework::TaskText;
+use crate::machine::Inspect;
+use crate::playground::{HostKind, ProgramSource, Settings, TimedCommand};
+use crate::save::script::Script;
+use crate::save::share::{self, Code, ShareError, Shared};
+use crate::save::{self, Past, SCENES, Save, SavedRun, Shelf};
+use crate::types::VirtualTime;
+
+/// A cluster that is ready to begin.
+pub(crate) struct Cluster {
+    pub(crate) source: Source,
+    pub(crate) commands: Option<Commands>,
+    pub(crate) data_dir: Option<PathBuf>,
+    /// The name of its save, or an empty text.
+    pub(crate) name: String,
+    /// The past of its save.
+    pub(crate) past: Option<Past>,
+}
+
+impl From<Source> for Cluster {
+    fn from(source: Source) -> Self {
+        Self {
+            source,
+            commands: None,
+            data_dir: None,
+            name: String::new(),
+            past: None,
+        }
+    }
+}
+
+impl Start {
+    /// Returns the clusters of the run, in order. Only a lesson or a lecture has several, and the last one gets
+    /// the data folder.
+    pub(crate) fn clusters<M: Inspect + Default>(&mut self, shelf: &Shelf) -> Result<Vec<Cluster>, CliError> {
+        let mut clusters = match self.subject.clone() {
+            Subject::New => vec![self.new_cluster::<M>(played_by(shelf))?],
+            Subject::Logs(state) => {
+                self.remarks.extend(remarks_on(&state));
+                vec![self.changed(Origin::Logs(state))?]
+            }
+            Subject::Save(name) => vec![self.saved(shelf.load_run(&name)?, name)?],
+            Subject::Scene(name) => {
+                let scene = save::shipped(&name).expect("the reader of the script has found it")?;
+                vec![self.saved(scene.into(), name)?]
+            }
+            Subject::Loaded(run) => vec![self.saved(*run, String::new())?],
+            Subject::Task(text) => vec![self.of_task(&text)?],
+            Subject::Code(code) => of_code(&code)?,
+            Subject::Slides(name) => {
+                let mut clusters = Vec::new();
+                for lesson in slides::lessons_named(shelf, &name)? {
+                    clusters.extend(slides::clusters_of(lesson, &name)?);
+                }
+                clusters
+            }
+            Subject::Recording(path) => {
+                let problem = format!(
+                    "{} is a recording of real servers, and begins no cluster",
+                    path.display()
+                );
+                return Err(CliError::Usage(problem));
+            }
+        };
+
+        let last = clusters.last_mut().expect("a lesson without mistakes has a part");
+        last.commands = last.commands.take().or(self.commands.take());
+        last.data_dir.clone_from(&self.data_dir);
+        Ok(clusters)
+    }
+
+    fn rules_from(&self, rules: RuleSet) -> RuleSet {
+        let rules = if self.is_whole_raft {
+            with_plain_figure_2(rules, false)
+        } else {
+            rules
+        };
+        self.rules.applied_to(rules)
+    }
+
+    fn new_cluster<M: Inspect + Default>(&self, played: &'static Played) -> Result<Cluster, CliError> {
+        let source = Source::Fresh {
+            nodes: self.nodes,
+            seed: self.seed.unwrap_or(SEED),
+            rules: self.rules_from(Settings::default().rules),
+        };
+        if self.rules.is_empty() || self.data_dir.is_some() {
+            return Ok(source.into());
+        }
+
+        // The past of a save can name new servers only with the usual rules, so these begin as a state.
+        let mut begun = begin::<M>(played, source, None, HostKind::Inline, None)?;
+        let save = Save {
+            title: None,
+            notes: Vec::new(),
+            image: begun.world.image()?,
+            then: Vec::new(),
+            solution: None,
+        };
+        Ok(Source::Save(Box::new(save), None).into())
+    }
+
+    /// Returns an origin with the seed and the rules, as a lesson would begin it.
+    fn changed(&self, origin: Origin) -> Result<Cluster, CliError> {
+        let recipe = Recipe {
+            seed: self.seed,
+            ..origin.into()
+        };
+        let mut run = recipe.cluster().map_err(CliError::Usage)?;
+        let rules = &mut run.save.image.settings.rules;
+        *rules = self.rules_from(*rules);
+        Ok(Source::of(run).into())
+    }
+
+    fn saved(&mut self, mut run: SavedRun, mut name: String) -> Result<Cluster, CliError> {
+        // A script belongs to the revision of the scene with which it was recorded.
+        let is_included = matches!(share::Begun::of(&name, &run.save), share::Begun::Shipped(_));
+        if let Some(Commands {
+            form: Form::Timed(written),
+            ..
+        }) = &self.commands
+            && let Some(revision) = written.script.recorded_revision().filter(|_| is_included)
+            && let Some(recorded) = save::shipped(&SCENES.name_of(&name, revision))
+        {
+            (run.save, name) = (recorded?, SCENES.name_of(&name, revision));
+        }
+
+        let (seed, rules) = (run.save.image.seed, run.save.image.settings.rules);
+        if self.seed.is_none_or(|own| own == seed) && self.rules_from(rules) == rules {
+            let past = run.past.take();
+            return Ok(Cluster {
+                name,
+                past,
+                ..Source::of(run).into()
+            });
+        }
+
+        // Neither the past nor the solution of a task would lead to this state any more.
+        if run.past.is_some() || run.save.solution.is_some() {
+            run.save.solution = None;
+            self.remarks.push(
+                "With another seed or other rules, the run begins at the saved moment, without its past"
+                    .to_owned(),
+            );
+        }
+        let labels = labels_in(&run).cloned();
+        let origin = if is_included {
+            Origin::Scene(name.clone())
+        } else {
+            Origin::File(name.clone(), Box::new(run))
+        };
+        let mut cluster = self.changed(origin)?;
+        if let Source::Save(_, own) = &mut cluster.source {
+            *own = labels;
+        }
+        Ok(Cluster { name, ..cluster })
+    }
+
+    /// Returns the start of a task. Its save names the task, so that a screen goes on with it.
+    fn of_task(&self, text: &TaskText) -> Result<Cluster, CliError> {
+        let (task, solution) = match &self.solution {
+            Some(solution) => (solution.task(text)?, solution.script.clone()),
+            None => {
+                let student = self.student.clone();
+                (
+                    text.task(student.as_deref())?,
+                    Script {
+                        student,
+                        ..Script::default()
+                    },
+                )
+            }
+        };
+
+        let solution = Script {
+            task: Some(text.name().to_owned()),
+            task_text: text.own_text().map(str::to_owned),
+            commands: Vec::new(),
+            until: None,
+            after: None,
+            ..solution
+        };
+        let save = Save {
+            solution: Some(Box::new(solution)),
+            ..task.start
+        };
+        Ok(Source::Save(Box::new(save), None).into())
+    }
+}
+
+/// Returns the way to the moment of a share code, or the clusters of the lesson in it.
+fn of_code(code: &str) -> Result<Vec<Cluster>, CliError> {
+    const NAME: &str = "the share code";
+
+    let wrong = |error: ShareError| CliError::Share(error.to_string());
+    if let Some(text) = unpack_lesson(code) {
+        return slides::clusters_of(slides::lesson_in_code(&text.map_err(wrong)?)?, NAME);
+    }
+
+    let Shared {
+        mut begun,
+        mut script,
+    } = Shared::parse(code).map_err(wrong)?;
+    let labels = match Code::parse(code).map_err(wrong)? {
+        Code::Run(run) => {
+            // The past of a task begins with that task.
+            if let Some(solution) = run.save.solution.as_deref() {
+                let name = solution.task.as_deref().unwrap_or_default();
+                let own = solution.task_text.clone().map(|text| TaskText::of(text, name));
+                if let Some(text) = own.or_else(|| TaskText::included(name)) {
+                    begun = share::Begun::Save(Box::new(text.task_of(solution)?.start));
+                    script = run.past.as_ref().map_or_else(|| solution.clone(), Past::script);
+                }
+            }
+            labels_in(&run).cloned()
+        }
+        _ => None,
+    };
+
+    let (source, name) = match begun {
+        share::Begun::Fresh { nodes, seed } => (Source::fresh(nodes, seed), String::new()),
+        share::Begun::Shipped(name) => {
+            let scene = save::shipped(&name).ok_or_else(|| wrong(ShareError::Begun(name.clone())))??;
+            (Source::of(labelled(scene.into(), labels)), name)
+        }
+        share::Begun::Save(save) => (Source::Save(save, labels), String::new()),
+    };
+    let commands = Commands {
+        path: NAME.into(),
+        form: Form::Exact(script),
+    };
+    Ok(vec![Cluster {
+        name,
+        commands: Some(commands),
+        ..source.into()
+    }])
+}
+
+impl Cluster {
+    /// Returns the time at which it begins.
+    pub(crate) fn now(&self) -> VirtualTime {
+        match &self.source {
+            Source::Fresh { .. } => VirtualTime::default(),
+            Source::Save(save, _) => save.image.now,
+        }
+    }
+
+    /// Returns the commands that its save has scheduled.
+    pub(crate) fn then(&self) -> &[TimedCommand] {
+        match &self.source {
+            Source::Fresh { .. } => &[],
+            Source::Save(save, _) => &save.then,
+        }
+    }
+
+    /// Begins the same cluster without files. Programs can't be copied, so they start once more.
+    pub(crate) fn copy<M: Inspect + Default>(
+        &self,
+        played: &'static Played,
+        programs: Option<&dyn ProgramSource>,
+    ) -> Result<Begun<M>, CliError> {
+        let continued = match (&self.source, &self.data_dir) {
+            (Source::Fresh { .. }, Some(folder)) => stored_nodes_of(played, folder)?.map(|_| folder.clone()),
+            _ => None,
+        };
+        let has_files = continued.is_some();
+        let mut begun = begin::<M>(played, self.source.clone(), programs, HostKind::Inline, continued)?;
+
+        // No event has happened yet, so the real run finds the folder as it was.
+        if has_files {
+            begun.world = restore_world(played, begun.world.image()?, HostKind::Inline, None)?;
+        }
+        Ok(begun)
+    }
+
+    /// Begins a rehearsal of typed commands.
+    pub(crate) fn rehearsal<M: Inspect + Default>(
+        &self,
+        played: &'static Played,
+        programs: Option<&dyn ProgramSource>,
+    ) -> Result<Rehearsal<M>, CliError> {
+        let Begun {
+            world, then, scene, ..
+        } = self.copy(played, programs)?;
+
+        // With the shown names, a number means the same server as on the screen, even if a row was called `1`.
+        Ok(Rehearsal::new(world, &then).playing(played).named(scene.names()))
+    }
+
+    /// Takes its commands, and finds their moments. If the user has limited the run, the number of its events
+    /// is not limited.
+    pub(crate) fn schedule<M: Inspect + Default>(
+        &mut self,
+        shelf: &Shelf,
+        programs: Option<&dyn ProgramSource>,
+        limit: Option<VirtualTime>,
+    ) -> Result<Schedule, CliError> {
+        let Some(commands) = self.commands.take() else {
+            return Ok(Schedule {
+                commands: self.then().to_vec(),
+                ..Schedule::default()
+            });
+        };
+
+        let is_limited = limit.is_some() && !matches!(commands.form, Form::Plain(_));
+        commands.schedule(shelf, self.then(), limit, || {
+            let rehearsal = self.rehearsal::<M>(played_by(shelf), programs)?;
+            Ok(if is_limited {
+                rehearsal.up_to(u64::MAX)
+            } else {
+                rehearsal
+            })
+        })
+    }
+
+    /// Returns the past of a run that executes the scheduled commands up to `end` as its own. A cluster from a
+    /// data folder has none.
+    pub(crate) fn past_until(&self, end: VirtualTime) -> Option<Past> {
+        let start = match &self.source {
+            Source::Fresh { .. } if self.data_dir.is_some() => return None,
+            &Source::Fresh { nodes, seed, .. } => share::Begun::Fresh {
+                nodes: nodes.unwrap_or(NODES),
+                seed,
+            },
+            Source::Save(save, _) if save.then.is_empty() => {
+                if let Some(past) = self.past.as_ref().filter(|past| past.start.is_some()) {
+                    return Some(past.clone());
+                }
+                share::Begun::of(
+                    &self.name,
+                    &Save {
+                        solution: None,
+                        ..(**save).clone()
+                    },
+                )
+            }
+            Source::Save(save, _) => share::Begun::Save(Box::new(Save {
+                then: save.then.iter().filter(|timed| timed.at > end).cloned().collect(),
+                solution: None,
+                ..(**save).clone()
+            })),
+        };
+        Some(Past::new(Some(start)))
+    }
+}

@@ -1,0 +1,119 @@
+//! Tells our files apart by their content.
+
+use raft_play_files::__private::lessons::{PlainScript, is_lesson};
+use raft_play_files::possible::State;
+
+use super::slides::around;
+use crate::linear;
+use crate::save::{Shelf, place_of};
+use crate::syntax::skip_blank;
+
+/// What a file contains.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Kind {
+    /// A save or a scene.
+    Save,
+    Task,
+    Lesson,
+    Lecture,
+    /// Timed commands, or plain lines.
+    Script,
+    /// A script that names its task.
+    Solution,
+    /// A share code, or a link with one.
+    Code,
+    /// Typed logs.
+    Logs,
+    Experiment,
+    /// A history of clients.
+    History,
+    /// The events of another implementation, in JSON.
+    Trace,
+    /// Regular expressions for `replay`.
+    Mapping,
+    Configuration,
+    Unknown,
+}
+
+/// Fields that identify a file in RON. The first one that it has decides.
+const FIELDS: [(&str, Kind); 16] = [
+    // Large files are mostly saves, and each search reads the whole text.
+    ("now", Kind::Save),
+    ("goals", Kind::Task),
+    ("measure", Kind::Experiment),
+    ("scenes", Kind::Lecture),
+    ("task", Kind::Solution),
+    ("commands", Kind::Script),
+    ("history", Kind::History),
+    ("lines", Kind::Mapping),
+    ("theme", Kind::Configuration),
+    ("ascii", Kind::Configuration),
+    ("motion", Kind::Configuration),
+    ("mouse", Kind::Configuration),
+    ("speed", Kind::Configuration),
+    ("paused", Kind::Configuration),
+    ("save_limit", Kind::Configuration),
+    ("keys", Kind::Configuration),
+];
+
+impl Kind {
+    pub(super) fn of(shelf: &Shelf, name: &str, text: &str) -> Self {
+        if is_lesson(name, text) {
+            return Self::Lesson;
+        }
+
+        if is_ron(text) {
+            let known = FIELDS.iter().find(|(field, _)| !place_of(text, field).is_empty());
+            return known.map_or(Self::Save, |(_, kind)| *kind);
+        }
+
+        // `crash 2` is also the log of a server called `crash`, so commands come before logs.
+        if is_code(text) {
+            Self::Code
+        } else if linear::read(text, None).is_ok() {
+            Self::History
+        } else if text.trim_start().starts_with('{') {
+            Self::Trace
+        } else if around(shelf, name, |around| PlainScript::has_command(text, around)).unwrap_or(false) {
+            Self::Script
+        } else if is_logs(text) {
+            Self::Logs
+        } else {
+            Self::Unknown
+        }
+    }
+}
+
+/// True if a text begins as a file in RON does. A plain line such as `Crash(3)` has no field.
+pub(super) fn is_ron(text: &str) -> bool {
+    let text = skip_blank(text);
+    let after_name = text.trim_start_matches(|sign: char| sign.is_ascii_alphabetic());
+    let name = &text[..text.len() - after_name.len()];
+    let is_struct = ["", "Save", "Script", "Task", "Lecture", "Experiment", "Config"].contains(&name);
+    let Some(fields) = skip_blank(after_name).strip_prefix('(').filter(|_| is_struct) else {
+        return text.starts_with("#![");
+    };
+
+    // The rows of Figure 7 begin with a bracket, too: `(a) 1 1 1 4`.
+    let after_word = fields.trim_start_matches(char::is_alphanumeric);
+    after_word == fields || !after_word.starts_with(')')
+}
+
+/// True for the logs of several servers. Their reader takes any word for a name, even one in a broken save.
+fn is_logs(text: &str) -> bool {
+    let has_log = |row: &str| row.contains(|sign: char| sign.is_ascii_digit() || "-?".contains(sign));
+    let mut rows = text.lines().filter(|row| !row.trim().is_empty());
+    rows.all(|row| has_log(row) || row.trim_end().ends_with([':', ')']))
+        && !text.contains("nodes:")
+        && text.parse::<State>().is_ok_and(|state| state.servers.len() > 1)
+}
+
+/// True if a text has a share code of any version, alone or in a link.
+pub(super) fn is_code(text: &str) -> bool {
+    // Its packed text begins with the header of zlib, so a file such as `rp1.ron` is no code.
+    let mut words = text.split(|sign: char| sign.is_whitespace() || "='\"".contains(sign));
+    words.any(|word| {
+        let parts = word.strip_prefix("rp").and_then(|rest| rest.split_once('.'));
+        parts.is_some_and(|(version, packed)| version.parse::<u32>().is_ok() && packed.starts_with("eN"))
+    })
+}

@@ -1,0 +1,47 @@
+//! Keeps the labels of typed logs in a data folder.
+//!
+//! Earlier releases refuse a new field in the description of the cluster, but they ignore a further file.
+
+use std::path::Path;
+
+use raft_play_files::__private::Labels;
+
+use crate::error::CliError;
+use crate::save::text::read_text;
+use crate::save::{self, Overwrite};
+
+const FILE: &str = "labels.ron";
+/// Maximum size of the file, in bytes.
+const BYTES_MAX: u64 = 64 << 10;
+
+/// Returns the labels in a folder, or `None` if it has none.
+pub(crate) fn read(folder: &Path) -> Result<Option<Labels>, CliError> {
+    let path = folder.join(FILE);
+    if !path.exists() {
+        return Ok(None);
+    }
+
+    let wrong = |problem: String| {
+        CliError::Usage(format!(
+            "{}: {problem}. Delete this file to go on without the servers' names",
+            path.display()
+        ))
+    };
+    let text = read_text(&path, BYTES_MAX).map_err(|error| wrong(error.to_string()))?;
+    save::ron_options()
+        .from_str(&text)
+        .map(Some)
+        .map_err(|error| wrong(error.to_string()))
+}
+
+/// Writes the labels of the cluster that has just begun in a folder.
+pub(crate) fn write(folder: &Path, labels: Option<&Labels>) -> Result<(), CliError> {
+    let path = folder.join(FILE);
+    if let Some(labels) = labels.filter(|labels| **labels != Labels::default() && !path.exists()) {
+        let text = save::ron_options()
+            .to_string(labels)
+            .expect("names and a number can be written");
+        save::write_text(&path, &text, Overwrite::Replace)?;
+    }
+    Ok(())
+}

@@ -1,0 +1,218 @@
+//! Turns a script into commands with exact moments, before its run begins.
+
+use std::path::{Path, PathBuf};
+
+use raft_play_files::__private::language::{Rehearsal, Run, WrittenScript};
+use raft_play_files::__private::lessons::{Finding, Performance, PlainScript};
+
+use super::kind::is_ron;
+use super::slides::around;
+use crate::error::CliError;
+use crate::machine::Inspect;
+use crate::playground::TimedCommand;
+use crate::save::Shelf;
+use crate::save::scalar::neutralised;
+use crate::save::script::{SCRIPT_BYTES_MAX, Script, ScriptError};
+use crate::save::text::read_text;
+use crate::types::VirtualTime;
+
+/// The file of a script.
+pub(super) struct ScriptText {
+    pub(super) path: PathBuf,
+    pub(super) text: String,
+}
+
+/// The commands that follow a start.
+pub(crate) struct Commands {
+    /// Their file, for messages.
+    pub(crate) path: PathBuf,
+    pub(crate) form: Form,
+}
+
+pub(crate) enum Form {
+    /// A script in RON. It does not limit its run.
+    Timed(WrittenScript),
+    /// The same, for a run that ends where its recording did.
+    Recorded(WrittenScript),
+    /// The commands of a lesson or a share code, which have their moments and their end already.
+    Exact(Script),
+    Plain(PlainScript),
+}
+
+/// The commands of a run.
+#[derive(Debug, Default)]
+#[cfg_attr(
+    not(feature = "tui"),
+    expect(dead_code, reason = "only the screen reads some fields")
+)]
+pub(crate) struct Schedule {
+    /// All commands in order, with those that the save has scheduled.
+    pub(crate) commands: Vec<TimedCommand>,
+    /// The script, with only its own commands.
+    pub(crate) script: Script,
+    /// The time at which the script ends the run, and the number of events at that time.
+    pub(crate) end: Option<(VirtualTime, u32)>,
+    /// The number of typed commands after the end. They have no moment at which they could get a meaning.
+    pub(crate) unread: usize,
+    /// The commands for the view.
+    pub(crate) view: Vec<String>,
+    pub(crate) remarks: Vec<String>,
+}
+
+impl ScriptText {
+    pub(super) fn new(path: impl Into<PathBuf>, text: String) -> Self {
+        let path = path.into();
+        Self { path, text }
+    }
+
+    pub(super) fn read(path: &Path) -> Result<Self, ScriptError> {
+        let text = read_text(path, SCRIPT_BYTES_MAX).map_err(|source| ScriptError::Read {
+            path: path.to_owned(),
+            source,
+        })?;
+        Ok(Self::new(path, text))
+    }
+
+    pub(super) fn timed(&self) -> Result<WrittenScript, ScriptError> {
+        WrittenScript::parse(&self.text).map_err(|source| ScriptError::Format {
+            path: self.path.clone(),
+            source,
+        })
+    }
+
+    pub(super) fn parse(self, shelf: &Shelf) -> Result<Commands, CliError> {
+        // A text without any command is more likely broken RON, whose reader knows its usual mistakes.
+        let is_called_ron = self.path.extension() == Some("ron".as_ref());
+        let name = self.path.display().to_string();
+        let has_command = || {
+            around(shelf, &name, |around| {
+                PlainScript::has_command(&self.text, around)
+            })
+        };
+
+        let form = if is_ron(&self.text) || is_called_ron && !has_command().unwrap_or(false) {
+            Form::Timed(self.timed()?)
+        } else {
+            Form::Plain(around(shelf, &name, |around| {
+                PlainScript::read(&self.text, around)
+            })?)
+        };
+        Ok(Commands {
+            path: self.path,
+            form,
+        })
+    }
+}
+
+impl Commands {
+    /// True if the script says how long its run lasts.
+    pub(crate) fn has_end(&self) -> bool {
+        match &self.form {
+            Form::Timed(_) => false,
+            Form::Recorded(written) => written.script.until.is_some(),
+            Form::Exact(script) => script.until.is_some(),
+            Form::Plain(_) => true,
+        }
+    }
+
+    /// Returns the commands for a cluster that has scheduled `then`. Typed ones need a rehearsal on a second
+    /// cluster, which `rehearse` starts. Those after `limit` are left out.
+    pub(super) fn schedule<M: Inspect + Default>(
+        self,
+        shelf: &Shelf,
+        then: &[TimedCommand],
+        limit: Option<VirtualTime>,
+        rehearse: impl FnOnce() -> Result<Rehearsal<M>, CliError>,
+    ) -> Result<Schedule, CliError> {
+        let (has_end, name) = (self.has_end(), self.path.display().to_string());
+        let mut unread = 0;
+        let script = match self.form {
+            Form::Plain(plain) => {
+                let rehearsal = rehearse()?;
+                let performance = around(shelf, &name, |around| plain.play(rehearsal, around))?;
+                return of_performance(performance, then, &name);
+            }
+            Form::Exact(script) => script,
+            Form::Timed(mut written) | Form::Recorded(mut written) => {
+                let is_late = |at| limit.is_some_and(|limit| at > limit);
+                let late = written
+                    .orders
+                    .extract_if(.., |timed| is_late(timed.at) && timed.released().is_none());
+                unread = late.count();
+
+                if written.is_typed() {
+                    let script = written.resolve(rehearse()?);
+                    script.map_err(|error| CliError::Usage(format!("{name}: {error}")))?
+                } else {
+                    written.script
+                }
+            }
+        };
+
+        // The sort is stable, so scheduled commands come first within a moment.
+        let mut commands = [then, &script.commands].concat();
+        commands.sort_by_key(|timed| (timed.at, timed.after));
+        let end = script.until.filter(|_| has_end);
+        Ok(Schedule {
+            commands,
+            end: end.map(|until| (until, script.after.unwrap_or(u32::MAX))),
+            script,
+            unread,
+            ..Schedule::default()
+        })
+    }
+}
+
+fn of_performance(performance: Performance, then: &[TimedCommand], name: &str) -> Result<Schedule, CliError> {
+    let Performance {
+        run,
+        agenda,
+        view,
+        findings,
+    } = performance;
+    let remarks = remarks_in(&findings, name)?;
+
+    let (commands, end) = ([&run.commands[..], &agenda].concat(), (run.until, run.events));
+    let mut script = script_of(run);
+    script.commands.retain(|timed| !is_scheduled(timed, then));
+    Ok(Schedule {
+        commands,
+        script,
+        end: Some(end),
+        unread: 0,
+        view,
+        remarks,
+    })
+}
+
+/// True if a command is one that a save has scheduled. A rehearsal can have changed its count of events.
+pub(crate) fn is_scheduled(timed: &TimedCommand, then: &[TimedCommand]) -> bool {
+    then.iter()
+        .any(|own| own.at == timed.at && own.command == timed.command)
+}
+
+pub(super) fn script_of(run: Run) -> Script {
+    Script {
+        commands: run.commands,
+        until: Some(run.until),
+        after: Some(run.events),
+        ..Script::default()
+    }
+}
+
+/// Returns the remarks on a file, each with its line. Fails if it has mistakes.
+pub(super) fn remarks_in(findings: &[Finding], name: &str) -> Result<Vec<String>, CliError> {
+    let told = |is_mistake: bool| -> Vec<String> {
+        let chosen = findings.iter().filter(|finding| finding.is_mistake == is_mistake);
+        chosen
+            .map(|finding| format!("{}: {finding}", neutralised(name)))
+            .collect()
+    };
+
+    let mistakes = told(true);
+    if mistakes.is_empty() {
+        Ok(told(false))
+    } else {
+        Err(CliError::Usage(mistakes.join("\n")))
+    }
+}

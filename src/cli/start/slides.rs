@@ -1,0 +1,158 @@
+//! The clusters of a lesson or a lecture. Their commands are those of the screen, so only a build with a
+//! screen can read them.
+
+use std::sync::Arc;
+
+use raft_play_files::__private::labelled;
+use raft_play_files::__private::lessons::{Beginning, Lesson};
+
+#[cfg(feature = "tui")]
+pub(super) use self::with_screen::{around, lesson_in_code, lessons_named};
+#[cfg(not(feature = "tui"))]
+pub(super) use self::without_screen::{around, lesson_in_code, lessons_named};
+use super::Source;
+use super::cluster::Cluster;
+use super::script::{Commands, Form, remarks_in, script_of};
+use crate::error::CliError;
+use crate::save::SavedRun;
+
+/// Returns each cluster that a lesson begins, with all that its slides play on it.
+pub(super) fn clusters_of(lesson: Lesson, name: &str) -> Result<Vec<Cluster>, CliError> {
+    // The remarks are for its author, who gets them from `check`.
+    remarks_in(&lesson.findings, name)?;
+
+    let mut stages: Vec<(String, Beginning)> = Vec::new();
+    for part in lesson.parts {
+        let steps = part.slides.into_iter().map(|slide| (slide.beginning, slide.run));
+        for (beginning, run) in [(part.beginning, None)].into_iter().chain(steps) {
+            match (beginning, stages.last_mut()) {
+                // A part can go on with the cluster of the last one. Its run then contains the earlier one.
+                (Some(new), Some((_, last))) if Arc::ptr_eq(&new.start, &last.start) => *last = new,
+                (Some(new), _) => stages.push((part.title.clone(), new)),
+                (None, _) => {}
+            }
+            if let (Some(mut run), Some((_, last))) = (run, stages.last_mut()) {
+                last.run.commands.append(&mut run.commands);
+                run.commands = std::mem::take(&mut last.run.commands);
+                last.run = run;
+            }
+        }
+    }
+
+    // A counterexample ends with a second look at the same run.
+    stages.dedup();
+
+    // Slides that only talk, such as an introduction, show a cluster on which nothing happens.
+    let plays =
+        |(_, it): &(String, Beginning)| !it.run.commands.is_empty() || it.run.until > it.start.save.image.now;
+    if stages.iter().any(plays) {
+        stages.retain(plays);
+    }
+
+    let cluster = |stage: (String, Beginning)| {
+        let has_run = plays(&stage);
+        let (title, Beginning { start, run, .. }) = stage;
+        let mut saved = labelled(SavedRun::from(start.save.clone()), start.labels.clone());
+        saved.save.title = Some(title);
+        Cluster {
+            commands: has_run.then(|| Commands {
+                path: name.into(),
+                form: Form::Exact(script_of(run)),
+            }),
+            ..Source::of(saved).into()
+        }
+    };
+    Ok(stages.into_iter().map(cluster).collect())
+}
+
+#[cfg(feature = "tui")]
+mod with_screen {
+    use raft_play_files::__private::labels_in;
+    use raft_play_files::__private::lessons::{
+        First, Lesson, Surroundings, Written, has_marks, write_lesson,
+    };
+    use raft_play_screen::__private::lesson;
+
+    use crate::error::CliError;
+    use crate::lecture::Lecture;
+    use crate::save::Shelf;
+
+    /// Lends the surroundings of a script.
+    #[expect(clippy::unnecessary_wraps, reason = "a build without a screen fails")]
+    pub(crate) fn around<T>(
+        shelf: &Shelf,
+        name: &str,
+        work: impl FnOnce(&dyn Surroundings) -> T,
+    ) -> Result<T, CliError> {
+        Ok(lesson::around_file(shelf, name, work))
+    }
+
+    #[expect(clippy::unnecessary_wraps, reason = "a build without a screen fails")]
+    pub(crate) fn lesson_in_code(text: &str) -> Result<Lesson, CliError> {
+        Ok(lesson::read_shared(text))
+    }
+
+    /// Returns a lesson, or a lesson for each scene of a lecture.
+    pub(crate) fn lessons_named(shelf: &Shelf, name: &str) -> Result<Vec<Lesson>, CliError> {
+        if let Some(text) = lesson::text_of(shelf, name) {
+            return Ok(vec![lesson::read_file(
+                shelf,
+                name,
+                &text.map_err(CliError::Usage)?,
+            )]);
+        }
+
+        let lecture = Lecture::named(name)?;
+        let names = lecture.scenes.iter().map(|scene| lecture.source_of(scene));
+        names.map(|scene| lesson_of_scene(shelf, &scene)).collect()
+    }
+
+    fn lesson_of_scene(shelf: &Shelf, name: &str) -> Result<Lesson, CliError> {
+        let run = shelf.load_run(name)?;
+        let title = run.save.title.clone().unwrap_or_else(|| name.to_owned());
+        let wrong = |problem: String| CliError::Usage(format!("{name}: {problem}"));
+
+        // A lecture shows the bookmarks in place of the notes.
+        let written = match run.past.as_ref().filter(|past| has_marks(past)) {
+            Some(past) => write_lesson(past, labels_in(&run), name, First::Start)
+                .map_err(|error| wrong(error.to_string()))?,
+            None => Written {
+                text: "## Scene\n```raft\nopen scene.ron\n```\n".to_owned(),
+                start: Some((String::new(), run)),
+            },
+        };
+        let mut lesson = lesson::read_written(&written, name).map_err(wrong)?;
+        for part in &mut lesson.parts {
+            part.title.clone_from(&title);
+        }
+        Ok(lesson)
+    }
+}
+
+#[cfg(not(feature = "tui"))]
+mod without_screen {
+    use raft_play_files::__private::lessons::{Lesson, Surroundings};
+
+    use crate::error::CliError;
+    use crate::save::Shelf;
+
+    fn missing() -> CliError {
+        CliError::Usage("lessons, lectures and plain scripts need a build with the feature `tui`".to_owned())
+    }
+
+    pub(crate) fn around<T>(
+        _: &Shelf,
+        _: &str,
+        _: impl FnOnce(&dyn Surroundings) -> T,
+    ) -> Result<T, CliError> {
+        Err(missing())
+    }
+
+    pub(crate) fn lesson_in_code(_: &str) -> Result<Lesson, CliError> {
+        Err(missing())
+    }
+
+    pub(crate) fn lessons_named(_: &Shelf, _: &str) -> Result<Vec<Lesson>, CliError> {
+        Err(missing())
+    }
+}

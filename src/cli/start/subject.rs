@@ -1,0 +1,183 @@
+//! Finds out what a name on the command line means.
+
+use std::path::{Path, PathBuf};
+
+use raft_play_files::__private::lessons::{INCLUDED_NAME, is_lesson_name, pack_lesson};
+use raft_play_files::__private::{check_known, parse_piped, played_by, read_piped};
+use raft_play_files::possible::State;
+
+use super::kind::{Kind, is_code};
+use super::script::ScriptText;
+use crate::error::CliError;
+use crate::homework::{self, TaskText};
+use crate::save::scalar::neutralised;
+use crate::save::script::SCRIPT_BYTES_MAX;
+use crate::save::text::{STDIN, read_text};
+use crate::save::{SaveError, SavedRun, Shelf};
+use crate::words::shell_word;
+use crate::{experiment, lecture, recording};
+
+/// What a run begins with.
+#[derive(Clone, Debug)]
+pub(crate) enum Subject {
+    /// New servers, or those of the data folder.
+    New,
+    Logs(State),
+    /// A save or a scene, by its name.
+    Save(String),
+    /// An included scene, even if a file has its name.
+    Scene(String),
+    /// A save that a script has opened, or one from a pipe, which can be read only once.
+    Loaded(Box<SavedRun>),
+    Task(TaskText),
+    /// A lesson or a lecture, by its name.
+    Slides(String),
+    /// A share code.
+    Code(String),
+    /// A recording of real servers.
+    Recording(PathBuf),
+}
+
+/// The meaning of a name.
+pub(super) enum Named {
+    Subject(Subject),
+    Script(ScriptText),
+    /// A script that begins with its task.
+    Solution(ScriptText),
+    /// A file that is no start.
+    Other(Reader),
+}
+
+/// The command for a file that is no start.
+#[derive(Clone, Debug)]
+pub(crate) struct Reader {
+    pub(crate) file: String,
+    /// The subcommand or the option that comes before the file.
+    pub(crate) command: &'static str,
+    /// What the file is.
+    what: &'static str,
+}
+
+impl From<Reader> for CliError {
+    fn from(Reader { file, command, what }: Reader) -> Self {
+        let (name, word) = (neutralised(&file), neutralised(&shell_word(&file)));
+        Self::Usage(format!(
+            "{name} is {what}. This command reads it: raft-play {command} {word}"
+        ))
+    }
+}
+
+/// Returns the meaning of a path, of the name of a save or of something included, or of a share code.
+pub(super) fn named(shelf: &Shelf, name: &str) -> Result<Named, CliError> {
+    let path = Path::new(name);
+    if name == STDIN || path.exists() && !path.is_file() && !path.is_dir() {
+        return piped(shelf, name);
+    }
+
+    let Some(found) = shelf.file_of(name) else {
+        return without_file(shelf, name);
+    };
+    // Messages repeat the name as the user wrote it.
+    let path = if path.canonicalize().ok() == found.canonicalize().ok() {
+        path
+    } else {
+        &found
+    };
+    if recording::is_recording(path) {
+        return Ok(Named::Subject(Subject::Recording(path.to_owned())));
+    }
+
+    // Only a save is larger than this limit, and its reader says why a file can't be read.
+    let (file, save) = (path.display().to_string(), Subject::Save(name.to_owned()));
+    let Ok(text) = read_text(path, SCRIPT_BYTES_MAX) else {
+        return Ok(Named::Subject(save));
+    };
+    match Kind::of(shelf, &file, &text) {
+        // A solution often has the name of its task.
+        Kind::Solution if TaskText::included(name).is_some() => without_file(shelf, name),
+        Kind::Task => Ok(Named::Subject(Subject::Task(TaskText::named(&file)?))),
+        Kind::Lesson | Kind::Lecture => Ok(Named::Subject(Subject::Slides(file))),
+        kind => Ok(of_text(kind, file, text)?.unwrap_or(Named::Subject(save))),
+    }
+}
+
+fn piped(shelf: &Shelf, name: &str) -> Result<Named, CliError> {
+    let text = read_piped(shelf, name)?;
+    let subject = match Kind::of(shelf, name, &text) {
+        Kind::Task => Subject::Task(TaskText::of(text, name)),
+        // Like a lesson from a link, it has no folder.
+        Kind::Lesson => {
+            Subject::Code(pack_lesson(&text).map_err(|error| CliError::Share(error.to_string()))?)
+        }
+        Kind::Save | Kind::Lecture | Kind::Unknown => {
+            Subject::Loaded(Box::new(parse_piped(shelf, &text, name)?))
+        }
+        kind => return Ok(of_text(kind, name.to_owned(), text)?.expect("only a save has no meaning yet")),
+    };
+    Ok(Named::Subject(subject))
+}
+
+/// Returns the meaning of a text, or `None` if it depends on the place of its file.
+fn of_text(kind: Kind, file: String, text: String) -> Result<Option<Named>, CliError> {
+    let (command, what) = match kind {
+        Kind::Save | Kind::Task | Kind::Lesson | Kind::Lecture => return Ok(None),
+        // The reader of saves names the line of the mistake.
+        Kind::Unknown if text.trim().is_empty() || Path::new(&file).extension() == Some("ron".as_ref()) => {
+            return Ok(None);
+        }
+        Kind::Script => return Ok(Some(Named::Script(ScriptText::new(file, text)))),
+        Kind::Solution => return Ok(Some(Named::Solution(ScriptText::new(file, text)))),
+        Kind::Code => return Ok(Some(Named::Subject(Subject::Code(text)))),
+        Kind::Logs => {
+            let state = text.parse().map_err(CliError::Usage)?;
+            return Ok(Some(Named::Subject(Subject::Logs(state))));
+        }
+        Kind::Experiment => ("experiment", "an experiment"),
+        Kind::History => ("check-history", "a history of clients"),
+        Kind::Trace => ("replay", "the trace of another implementation"),
+        Kind::Mapping => (
+            "replay LOG --mapping",
+            "a mapping for the log of another implementation",
+        ),
+        Kind::Configuration => ("--config", "a configuration"),
+        Kind::Unknown => {
+            let (name, word) = (neutralised(&file), neutralised(&shell_word(&file)));
+            return Err(CliError::Usage(format!(
+                "{name} is no save, script, lesson or other file of raft-play. If it is the log of another \
+                 implementation: raft-play replay {word}"
+            )));
+        }
+    };
+    Ok(Some(Named::Other(Reader { file, command, what })))
+}
+
+fn without_file(shelf: &Shelf, name: &str) -> Result<Named, CliError> {
+    // The list of saves writes this before an included task.
+    let task = TaskText::included(name.strip_prefix("task ").unwrap_or(name));
+    let slides: Vec<&str> = lecture::shipped_names().chain([INCLUDED_NAME]).collect();
+
+    let subject = if let Some(task) = task {
+        Subject::Task(task)
+    } else if slides.contains(&name) || is_lesson_name(name) {
+        Subject::Slides(name.to_owned())
+    } else if is_code(name) {
+        Subject::Code(name.to_owned())
+    } else if name.contains(',') && !Path::new(name).exists() {
+        // A lecture can be a list of scenes.
+        Subject::Slides(name.to_owned())
+    } else if experiment::shipped().any(|own| own == name) && check_known(shelf, name, &[]).is_err() {
+        let found = of_text(Kind::Experiment, name.to_owned(), String::new())?;
+        return Ok(found.expect("an experiment has a reader"));
+    } else {
+        let mut others: Vec<&str> = homework::shipped_names().chain(slides).collect();
+        others.retain(|_| !played_by(shelf).is_own());
+        check_known(shelf, name, &others).map_err(|error| match error {
+            SaveError::Unknown { hint, shipped, .. } if name.is_empty() => CliError::Usage(format!(
+                "name the save to open.{hint} The included saves are {shipped}"
+            )),
+            error => error.into(),
+        })?;
+        Subject::Save(name.to_owned())
+    };
+    Ok(Named::Subject(subject))
+}

@@ -1,0 +1,168 @@
+//! Plain scripts, lessons and other files as the start of a run, and the starts that are refused.
+
+use std::process::Command;
+
+use crate::common::program::{ROOT, folder_with, program, run};
+use crate::common::tools::{lacks_python, python};
+
+const LINES: &str = "nodes 3\nseed 7\n# A comment\nwrite x=1\nisolate leader\nuntil 2 leaders\nheal\n";
+
+#[test]
+fn a_plain_script_means_what_the_block_of_a_lesson_means() {
+    let lesson = format!("Watch.\n```raft\n{LINES}```\nDone.\n");
+    let folder = folder_with(&[("lines.txt", LINES), ("lines.ron", LINES), ("lesson.md", &lesson)]);
+
+    let expected = run(&folder, "run lesson.md");
+    assert!(
+        expected.out.contains("x=1") && expected.out.contains("leads term 2"),
+        "{}",
+        expected.out
+    );
+    for command in [
+        "run lines.txt",
+        "run --commands lines.txt",
+        "run --commands lines.ron",
+    ] {
+        assert_eq!(run(&folder, command).out, expected.out, "{command}");
+    }
+
+    assert!(run(&folder, "run lines.txt --for 3s").out.contains("3.000  end"));
+    let short = run(&folder, "run lines.txt --for 10ms");
+    assert!(
+        short.error.contains("3 commands were not executed"),
+        "{}",
+        short.error
+    );
+}
+
+#[test]
+fn each_mistake_of_a_plain_script_has_its_file_and_its_line() {
+    let folder = folder_with(&[("wrong.txt", "write x=1\n\ncrsh 2\ncrash 9\nnodes 3\n")]);
+    for (command, code) in [
+        ("run wrong.txt", 2),
+        ("check wrong.txt", 1),
+        ("check figure-7 --commands wrong.txt", 1),
+    ] {
+        let ran = run(&folder, command);
+        let told = ran.out + &ran.error;
+        assert_eq!(ran.code, code, "{command}: {told}");
+        for line in [3, 4, 5] {
+            assert!(
+                told.contains(&format!("wrong.txt: line {line}: ")),
+                "{command}: {told}"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_lesson_plays_each_of_its_clusters_once() {
+    let lesson = "Hello.\n## A\n```raft\nnodes 3\nelect S2\n```\nOne.\n## B\nTwo.\n```raft\nwrite x=1\n```\n\
+                  ## C\n```raft\nwithout one-vote-per-term\n```\n";
+    let folder = folder_with(&[("lesson.md", lesson)]);
+    let ran = run(&folder, "run lesson.md --format json");
+    assert_eq!(ran.code, 1);
+    assert_eq!(ran.json()[0]["commit"], 2, "{}", ran.out);
+    assert_eq!(
+        ran.json().len(),
+        3,
+        "the story runs without its rule, and with it"
+    );
+}
+
+#[test]
+fn a_file_without_a_screen_goes_to_its_command() {
+    let folder = folder_with(&[
+        ("seen", "(history: 1, operations: [])"),
+        ("mine", "(theme: \"light\")"),
+        ("map", "(lines: [])"),
+        (
+            "trials",
+            "(title: \"T\", start: (nodes: 1), trials: 1, measure: Time(until: \"a leader\"))",
+        ),
+        ("poem", "Roses are red,\nviolets are blue."),
+    ]);
+    for (command, code, text) in [
+        ("seen", 0, "linearizable"),
+        ("trials", 0, "raft-play experiment trials --open"),
+        ("experiment trials --figure-2", 0, "trials --figure-2 --open"),
+        ("seen --paused", 2, "raft-play check-history seen"),
+        ("run trials", 2, "raft-play experiment trials"),
+        ("mine", 2, "raft-play --config mine"),
+        ("map", 2, "--mapping map"),
+        ("poem", 2, "raft-play replay poem"),
+        ("rnu", 2, "the subcommand 'run'"),
+        ("exp", 2, "the subcommand 'experiment'"),
+        ("chek figure-8", 2, "Did you mean 'check'?"),
+        ("rnu --for 1s", 2, "Did you mean 'run'?"),
+        ("lost-valeu", 2, "Did you mean `lost-value`?"),
+    ] {
+        let ran = run(&folder, command);
+        let told = ran.out + &ran.error;
+        assert!(
+            ran.code == code && told.contains(text),
+            "{command}: {}, {told}",
+            ran.code
+        );
+    }
+}
+
+#[test]
+fn a_contradiction_is_refused_alike_on_the_screen_and_in_run() {
+    let folder = folder_with(&[("lines.txt", LINES), ("more.txt", "heal\n")]);
+    for (arguments, text) in [
+        ("figure-7 --nodes 3", "`figure-7` has its own servers"),
+        (
+            "figure-7 --logs 1/1",
+            "--logs and `figure-7` each begin a cluster",
+        ),
+        (
+            "figure-7 --commands lines.txt",
+            "the script lines.txt each begin a cluster",
+        ),
+        ("lines.txt --nodes 4", "Leave out --nodes 4"),
+        ("lines.txt --commands more.txt", "are both scripts"),
+        ("lost-value --seed 3", "a task is graded with its own seed"),
+        ("15-minutes --figure-2", "has its own clusters"),
+        ("--logs 1/1 --program none", "only begin with an empty log"),
+        ("--break up-to-date-check --program none", "follows its own rules"),
+    ] {
+        for command in [arguments.to_owned(), format!("run {arguments}")] {
+            let ran = run(&folder, &command);
+            assert!(
+                ran.code == 2 && ran.error.contains(text),
+                "{command}: {}",
+                ran.error
+            );
+        }
+    }
+}
+
+#[test]
+fn a_write_can_equal_one_in_the_data_folder() {
+    let folder = folder_with(&[("write.txt", "write x=1\n")]);
+    for _ in 0..2 {
+        // Without a no-op, the earlier entry is applied only together with the new one.
+        let ran = run(&folder, "run write.txt --figure-2 --data-dir kept");
+        assert_eq!(ran.code, 0, "{}{}", ran.out, ran.error);
+    }
+}
+
+#[test]
+fn a_plain_script_finds_the_leader_among_programs() {
+    if lacks_python() {
+        return;
+    }
+    let folder = folder_with(&[("lines.txt", "nodes 3\nelect S3\nwrite x=1\nisolate leader\n")]);
+    let own = format!("3={} '{ROOT}/tests/lab/raft.py'", python());
+    let mut command = Command::new(program());
+    command
+        .args(["run", "lines.txt", "--program", &own])
+        .current_dir(&folder);
+
+    let out = String::from_utf8(command.output().unwrap().stdout).unwrap();
+    assert!(
+        out.contains("you cut S3 off") && out.contains("leads term 2"),
+        "{out}"
+    );
+}
