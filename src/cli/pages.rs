@@ -49,7 +49,7 @@ pub(super) fn completions(shell: Shell, out: &mut impl Write) -> io::Result<()> 
     out.write_all(text.as_bytes())
 }
 
-/// Returns the program without its argument `FILE`. With it, shells would expect subcommands only after a file.
+/// Returns the program without `FILE`. With it, shells would expect subcommands only after a file.
 fn without_file() -> Command {
     let whole = CommandLine::command();
     let options = whole.get_arguments().filter(|argument| !argument.is_positional());

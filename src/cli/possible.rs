@@ -37,8 +37,8 @@ question that is not understood.";
 #[derive(Clone, Debug, Args)]
 #[non_exhaustive]
 pub struct PossibleArgs {
-    /// A save, unless --logs or --load is given. Then the question: nothing, `S2 leads next`, `entry 2 of term 4
-    /// lost`, `entry 2 of term 4 committed` or `is entry 2 of term 4 committed`
+    /// A save, unless --logs or --load is given. Then the question: nothing, `S2 leads next`, `entry 2 of
+    /// term 4 lost`, `entry 2 of term 4 committed` or `is entry 2 of term 4 committed`
     #[arg(value_name = "SAVE QUESTION", required_unless_present_any = ["logs", "load"])]
     words: Vec<String>,
     /// Ask about these logs: "1 1 2 / - / 1 3"

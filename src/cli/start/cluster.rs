@@ -44,8 +44,8 @@ impl From<Source> for Cluster {
 }
 
 impl Start {
-    /// Returns the clusters of the run, in order. Only a lesson or a lecture has several, and the last one gets
-    /// the data folder.
+    /// Returns the clusters of the run, in order. Only a lesson or a lecture has several, and the last one
+    /// gets the data folder.
     pub(crate) fn clusters<M: Inspect + Default>(&mut self, shelf: &Shelf) -> Result<Vec<Cluster>, CliError> {
         let mut clusters = match self.subject.clone() {
             Subject::New => vec![self.new_cluster::<M>(played_by(shelf))?],
