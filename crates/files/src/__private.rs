@@ -14,6 +14,7 @@ pub use crate::save::export::{Export, OtherFormat};
 pub use crate::save::joined::{Joined, joined_in, with_joined};
 pub use crate::save::overview::description_of;
 pub use crate::save::run::{labelled, labels_in, machine_of, parse_run, played_by, playing, with_machine};
+pub use crate::save::shelf::named::{check_known, parse_piped, read_piped};
 pub use crate::save::start::start_after;
 pub use crate::without::any::{all_stories, rule_of, story_in, story_of};
 pub use crate::without::steps::story_as_course;
