@@ -28,11 +28,12 @@ use crate::check::Property;
 use crate::error::CliError;
 use crate::linear::{History, json_text, ron_text};
 use crate::machine::Inspect;
-use crate::playground::{Spacetime, TimedCommand, World};
+use crate::playground::{Rewind, Spacetime, TimedCommand, World};
 use crate::programs::{NamedProgram, Programs};
 use crate::save::{self, Overwrite, Shelf};
 use crate::types::VirtualTime;
 use raft_play_files::__private::played_by;
+use raft_play_files::__private::player::{Player, Step, Stop};
 use raft_play_files::possible;
 use raft_play_labs::__private::programs::check_starts;
 use raft_simulator::__private::{Names, Played, diagram_of, error_with_names, history_in};
@@ -212,6 +213,7 @@ fn run_cluster<M: Inspect + Default>(
         commands,
         end,
         events,
+        stops_at_violations,
         unread,
         path,
         programs,
@@ -243,37 +245,38 @@ fn run_cluster<M: Inspect + Default>(
         diagram_of::<M>(&world.snapshot(), from, to.min(end), played, scene.names())
     });
     let mut run = Run {
-        world,
-        scene,
         teller: Teller::new(args, added, narrator, diagram, out),
         scripted: commands
             .iter()
             .filter(|timed| start::is_scheduled(timed, &then))
             .cloned()
             .collect(),
-        early: 0,
+        early: Vec::new(),
         done: Vec::new(),
         interrupted,
         programs,
         line: ProgressLine::new(args.format == Format::Json || !io::stdout().is_terminal()),
     };
+    run.teller.tell_earlier_violations(&world)?;
+
     // If the save contains commands for a later time, they are written to the new save. Commands of
     // the script are not.
-    run.teller.tell_earlier_violations(&run.world)?;
     let still: Vec<TimedCommand> = then.iter().filter(|timed| timed.at > end).cloned().collect();
-    let ran = run.carry_out(&commands, &path, end).and_then(|left| {
-        run.complain_of_commands(
-            (unread + left.saturating_sub(still.len()), end),
-            &path,
-            complaints,
-        )?;
-        run.run_into(end, events)
-    });
+    let due = commands.partition_point(|timed| timed.at <= end);
+    let player = Player::to(end, events).stopping_at_violations(stops_at_violations);
+    let ran = run
+        .play(&mut world, player, &commands[..due], &path)
+        .and_then(|is_whole| {
+            let late = if is_whole { commands.len() - due } else { 0 };
+            let left = unread + late.saturating_sub(still.len());
+            Ok(run.complain_of_commands((left, end), &path, complaints)?)
+        });
+
     // The last rows can explain why a command has failed.
     run.teller.finish()?;
     drop(run.line);
 
-    let names = run.scene.names();
+    let names = scene.names();
     // The released error would say `S1`.
     if let (Err(CliError::Command { path, at, source }), false) = (&ran, names.is_empty()) {
         let reason = error_with_names(source, &names);
@@ -286,16 +289,15 @@ fn run_cluster<M: Inspect + Default>(
     ran?;
 
     if let (Some(path), Some(diagram)) = (&args.lamport, run.teller.diagram) {
-        let title = run.scene.title.clone();
+        let title = scene.title.clone();
         let title = title.unwrap_or_else(|| format!("Seed {seed}"));
         write_diagram(path, diagram, &title, complaints)?;
     }
-    let mut world = run.world;
     if let Some(path) = &args.save {
         if let Some(past) = &mut past {
             past.extend(run.done, world.now(), world.carried_out());
         }
-        start::save(&mut world, run.scene, (still, past), (path, shelf))?;
+        start::save(&mut world, scene, (still, past, cluster.joined), (path, shelf))?;
     }
     if is_impossible && !world.violations().is_empty() {
         writeln!(complaints, "A guarantee is violated. {}", possible::CAUSE)?;
@@ -439,14 +441,12 @@ fn write_history(path: &Path, history: &History, complaints: &mut impl Write) ->
 }
 
 /// The state of the run.
-struct Run<'a, M, O> {
-    world: World<M>,
-    scene: Scene,
+struct Run<'a, O> {
     teller: Teller<'a, O>,
     /// The commands of the save that are still to come. The others are the user's own.
     scripted: VecDeque<TimedCommand>,
-    /// The number of commands that were executed early, because manual mode stopped time.
-    early: usize,
+    /// The times at which commands were executed early, because manual mode stopped time.
+    early: Vec<VirtualTime>,
     /// The executed commands, with the moments at which they were really executed.
     done: Vec<TimedCommand>,
     /// Set by Ctrl-C if there are programs of the user.
@@ -456,7 +456,7 @@ struct Run<'a, M, O> {
     line: ProgressLine,
 }
 
-impl<M: Inspect + Default, O: Write> Run<'_, M, O> {
+impl<O: Write> Run<'_, O> {
     /// Names the commands that were not executed, or before their time.
     fn complain_of_commands(
         &self,
@@ -472,26 +472,26 @@ impl<M: Inspect + Default, O: Write> Run<'_, M, O> {
                 commands_were(left)
             )?;
         }
-        if self.early == 0 {
+        let Some(stopped) = self.early.last() else {
             return Ok(());
-        }
+        };
         writeln!(
             complaints,
-            "{}: {} executed before their time, because manual mode stopped time at {}",
+            "{}: {} executed before their time, because manual mode stopped time at {stopped}",
             path.display(),
-            commands_were(self.early),
-            self.world.now()
+            commands_were(self.early.len())
         )
     }
 
-    /// Executes the commands up to `end`. Returns the number of later commands.
-    fn carry_out(
+    /// Gives the commands, plays to the end, and prints what happens. Returns true if no command is left.
+    fn play<M: Inspect + Default>(
         &mut self,
+        world: &mut World<M>,
+        player: Player,
         commands: &[TimedCommand],
         path: &Path,
-        end: VirtualTime,
-    ) -> Result<usize, CliError> {
-        let now = self.world.now();
+    ) -> Result<bool, CliError> {
+        let now = world.now();
         if let Some(first) = commands.first().filter(|first| first.at < now) {
             return Err(CliError::Past {
                 path: path.to_owned(),
@@ -499,55 +499,77 @@ impl<M: Inspect + Default, O: Write> Run<'_, M, O> {
                 now,
             });
         }
-        let due = commands.partition_point(|timed| timed.at <= end);
-        for timed in &commands[..due] {
-            self.run_into(timed.at, timed.after)?;
-            if self.world.violation().is_some() {
-                return Ok(0);
-            }
-            self.early += usize::from(self.world.now() < timed.at);
-            self.done.push(TimedCommand {
-                at: self.world.now(),
-                after: self.world.carried_out(),
-                command: timed.command.clone(),
-            });
-            let done = self.world.command(timed.command.clone());
-            done.map_err(|source| CliError::Command {
+
+        self.tell(world)?;
+
+        let mut player = player.after(commands.iter().cloned());
+        let mut events: u32 = 0;
+        let mut told = Ok(());
+        let stop = player.play_while(world, |world, step| {
+            told = match step {
+                Step::Event => {
+                    events = events.wrapping_add(1);
+                    self.after_event(world, commands, events)
+                }
+                Step::Command(timed) => self.after_command(world, timed),
+            };
+            told.is_ok()
+        });
+        told?;
+        self.tell(world)?;
+
+        match stop {
+            Stop::Refused(TimedCommand { at, .. }, source) => Err(CliError::Command {
                 path: path.to_owned(),
-                at: timed.at,
+                at,
                 source,
-            })?;
-            if self.scripted.front() == Some(timed) {
-                self.scripted.pop_front();
-                self.teller.tell(&mut self.world, true)?;
-            }
+            }),
+            Stop::Goal | Stop::Limit | Stop::Interrupted | Stop::Violation => Ok(player.commands_left() == 0),
         }
-        Ok(commands.len() - due)
     }
 
-    /// Runs up to a number of events at a given time, and prints what happens.
-    fn run_into(&mut self, time: VirtualTime, events: u32) -> Result<(), CliError> {
-        while self.world.next_event_at().is_some_and(|at| at < time) && self.steps_before(time) {
-            self.check_programs()?;
-            self.teller.tell(&mut self.world, false)?;
-            let now = self.world.now();
-            self.line.show(|| format!("running: {now} s"));
+    fn after_event<M: Inspect + Default>(
+        &mut self,
+        world: &mut World<M>,
+        commands: &[TimedCommand],
+        events: u32,
+    ) -> Result<(), CliError> {
+        // The lines before a command must not be credited to it.
+        let next = commands.get(self.done.len());
+        let is_before_command = next.is_some_and(|next| !Rewind::is_due_before(world, next.at, next.after));
+        if is_before_command || events.is_multiple_of(EVENTS_AT_ONCE) {
+            self.tell(world)?;
+            self.line.show(|| format!("running: {} s", world.now()));
         }
-        self.world.run_into(time, events);
-        self.check_programs()?;
-        Ok(self.teller.tell(&mut self.world, false)?)
+        Ok(())
     }
 
-    fn check_programs(&self) -> Result<(), CliError> {
+    fn after_command<M: Inspect + Default>(
+        &mut self,
+        world: &mut World<M>,
+        timed: &TimedCommand,
+    ) -> Result<(), CliError> {
+        self.early.extend((world.now() < timed.at).then(|| world.now()));
+        self.done.push(TimedCommand {
+            at: world.now(),
+            after: world.carried_out(),
+            command: timed.command.clone(),
+        });
+
+        let is_scripted = self.scripted.front() == Some(timed);
+        if is_scripted {
+            self.scripted.pop_front();
+        }
+        Ok(self.teller.tell(world, is_scripted)?)
+    }
+
+    /// Prints what has happened since the last call. Fails if a program of the user was stopped.
+    fn tell<M: Inspect + Default>(&mut self, world: &mut World<M>) -> Result<(), CliError> {
         if self.interrupted.load(Ordering::Relaxed) {
             return Err(CliError::Interrupted);
         }
-        Ok(check_starts(&self.programs)?)
-    }
-
-    fn steps_before(&mut self, time: VirtualTime) -> bool {
-        let is_before = |world: &World<M>| world.next_event_at().is_some_and(|at| at < time);
-        (0..EVENTS_AT_ONCE).all(|_| !is_before(&self.world) || self.world.step())
+        check_starts(&self.programs)?;
+        Ok(self.teller.tell(world, false)?)
     }
 }
 

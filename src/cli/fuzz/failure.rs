@@ -7,6 +7,8 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+use raft_play_files::__private::Joined;
+use raft_play_files::__private::player::{Player, Step, Stop};
 use raft_simulator::__private::{Played, brink_under, unusual_start};
 
 use super::super::FuzzArgs;
@@ -223,13 +225,16 @@ impl Files {
         let mut world = start::begin::<M>(self.played, source, None, HostKind::Inline, None)?.world;
 
         let mut given = Vec::new();
-        for timed in &plan.commands {
-            world.run_into(timed.at, timed.after);
-            if world.violation().is_none() && world.command(timed.command.clone()).is_ok() {
+        let player = Player::to(end.at, end.after).after(plan.commands.iter().cloned());
+        let mut player = player.stopping_at_violations(true);
+        let mut note = |_: &mut _, step: Step<'_>| {
+            if let Step::Command(timed) = step {
                 given.push(timed.clone());
             }
-        }
-        world.run_into(end.at, end.after);
+            true
+        };
+        // A shortened plan can have commands that are no longer possible.
+        while let Stop::Refused(..) = player.play_while(&mut world, &mut note) {}
 
         let mut past = Past::new(Some(Begun::Fresh { nodes, seed }));
         past.extend(given, world.now(), world.carried_out());
@@ -243,7 +248,12 @@ impl Files {
             labels: None,
         };
         let store = start::shelf(self.played, save::BYTES_MAX >> 20);
-        start::save(&mut world, scene, (Vec::new(), Some(past)), (&self.save, &store))?;
+        start::save(
+            &mut world,
+            scene,
+            (Vec::new(), Some(past), Joined::new()),
+            (&self.save, &store),
+        )?;
 
         writeln!(
             out,

@@ -22,6 +22,8 @@ pub(super) struct Plan {
     pub(super) end: VirtualTime,
     /// The number of events that are executed at `end`.
     pub(super) events: u32,
+    /// False for a lesson, its lines and a share code, whose authors have watched the run go on.
+    pub(super) stops_at_violations: bool,
     /// The number of typed commands after the end.
     pub(super) unread: usize,
     /// The file of the commands, for messages.
@@ -63,6 +65,10 @@ impl Plan {
             _ => TimeTravel::Impossible,
         });
 
+        let goes_on = matches!(
+            script.map(|script| &script.form),
+            Some(Form::Plain(_) | Form::Exact(_))
+        );
         let usual_end = cluster.now().after(args.duration);
         let follows_script = !written.has_duration && script.is_some_and(Commands::has_end);
         let limit = (!follows_script).then_some(usual_end);
@@ -80,6 +86,7 @@ impl Plan {
             cluster,
             commands: schedule.commands,
             events,
+            stops_at_violations: !goes_on,
             unread: schedule.unread,
             path,
             programs: programs_for(TimeTravel::Impossible),

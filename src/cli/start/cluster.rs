@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use raft_play_files::__private::language::Rehearsal;
 use raft_play_files::__private::lessons::{Origin, Recipe, unpack_lesson};
 use raft_play_files::__private::typed::remarks_on;
-use raft_play_files::__private::{labelled, labels_in, played_by, with_plain_figure_2};
+use raft_play_files::__private::{Joined, joined_in, labelled, labels_in, played_by, with_plain_figure_2};
 use raft_simulator::__private::{Played, restore_world, stored_nodes_of};
 
 use super::script::{Commands, Form, Schedule};
@@ -29,6 +29,8 @@ pub(crate) struct Cluster {
     pub(crate) name: String,
     /// The past of its save.
     pub(crate) past: Option<Past>,
+    /// The commands of that past that continue a line.
+    pub(crate) joined: Joined,
 }
 
 impl From<Source> for Cluster {
@@ -39,6 +41,7 @@ impl From<Source> for Cluster {
             data_dir: None,
             name: String::new(),
             past: None,
+            joined: Joined::new(),
         }
     }
 }
@@ -102,6 +105,15 @@ impl Start {
             return Ok(source.into());
         }
 
+        // The released `--figure-2` begins from this scene. The events are the same, but a new cluster records
+        // the starts of its servers, so its hash would be another one.
+        if self.rules.broken.is_empty() && !self.has_lines && !played.is_own() {
+            let (nodes, seed) = (self.nodes.unwrap_or(NODES), self.seed.unwrap_or(SEED));
+            let mut run = SavedRun::parse(&format!("(nodes: {nodes}, seed: {seed})"), "the new cluster")?;
+            run.save.image.settings.rules = self.rules_from(run.save.image.settings.rules);
+            return Ok(Source::of(run).into());
+        }
+
         // The past of a save can name new servers only with the usual rules, so these begin as a state.
         let mut begun = begin::<M>(played, source, None, HostKind::Inline, None)?;
         let save = Save {
@@ -145,6 +157,7 @@ impl Start {
             return Ok(Cluster {
                 name,
                 past,
+                joined: joined_in(&run.pose).clone(),
                 ..Source::of(run).into()
             });
         }

@@ -2,7 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
-use raft_play_files::__private::{Labels, Names, labelled, labels_in, playing, with_machine};
+use raft_play_files::__private::{
+    Joined, Labels, Names, labelled, labels_in, playing, with_joined, with_machine,
+};
 use raft_simulator::__private::{
     Played, begin_world, narrator_for, played_in, restore_world, stored_nodes_of, with_names,
 };
@@ -154,7 +156,7 @@ pub(crate) fn begin<M: Inspect + Default>(
 pub(crate) fn save<M: Inspect + Default>(
     world: &mut World<M>,
     scene: Scene,
-    (then, past): (Vec<TimedCommand>, Option<Past>),
+    (then, past, joined): (Vec<TimedCommand>, Option<Past>, Joined),
     (path, shelf): (&Path, &Shelf),
 ) -> Result<(), CliError> {
     let Scene { title, notes, labels } = scene;
@@ -167,7 +169,8 @@ pub(crate) fn save<M: Inspect + Default>(
         solution: None,
     };
 
-    let run = with_machine(SavedRun::new(save, past), played_in(world));
+    let mut run = with_machine(SavedRun::new(save, past), played_in(world));
+    run.pose = with_joined(run.pose, joined);
     shelf.write_run(path, &labelled(run, labels), Overwrite::Replace)?;
     Ok(())
 }

@@ -1,0 +1,206 @@
+use std::fs;
+use std::path::Path;
+
+use raft_play::experiment::Experiment;
+use raft_play::machine::KeyValue;
+use raft_play::playground::{Command, HostKind, TimedCommand, World};
+use raft_play::save::{self, Save, SavedRun, Shelf};
+use raft_play_files::__private::language::verbs;
+use raft_play_screen::__private::lesson::read_file;
+
+use crate::common::program::run;
+use crate::common::screen::Screen;
+
+/// Returns what must happen before a command is possible. S5 leads then, and a write is on its way to S2.
+fn preparation(verb: &str) -> &'static str {
+    match verb {
+        "restart" => "crash 2; x=1",
+        "thaw" => "freeze 2; x=1",
+        "propose-in" | "close-session" => "x=0; x=0; open-session; wait 100ms",
+        "restore" | "heal" => "cut 1-2",
+        "release" => "x=1; hold 5>2",
+        "finish-write" => "x=1; deliver 5>2",
+        "finish-snapshot" => "snapshot 2",
+        "gossip-now" => "gossip on",
+        "lease" => "checkquorum on",
+        "promote" => "autopromote off; demote 2; wait 200ms",
+        "keep" => "break one-vote-per-term",
+        _ => "x=1",
+    }
+}
+
+/// A line, and the cluster that gets it.
+struct Case<'a> {
+    line: &'a str,
+    start: Save,
+    /// Contains that cluster as `start.ron`.
+    folder: &'a Path,
+}
+
+impl Case<'_> {
+    fn timed(&self) -> String {
+        format!("[(at: {}, do: {:?})]", self.start.image.now.nanos(), self.line)
+    }
+
+    /// Returns the text of the cluster, with a further field.
+    fn scene(&self, field: &str) -> String {
+        let text = save::render(&self.start);
+        format!("{}{field})", text.trim_end().strip_suffix(')').unwrap())
+    }
+
+    fn after(&self, commands: impl IntoIterator<Item = Command>) -> World<KeyValue> {
+        let mut world = World::restore(self.start.image.clone(), HostKind::Inline, None).unwrap();
+        for command in commands {
+            world.command(command).unwrap();
+        }
+        world
+    }
+
+    /// Returns the commands that `run` gives for a script.
+    fn run(&self, name: &str, script: &str) -> Vec<Command> {
+        fs::write(self.folder.join(name), script).unwrap();
+        let ran = run(
+            self.folder,
+            &format!("run start.ron --commands {name} --for 1ms --save end.ron"),
+        );
+        assert_eq!(ran.code, 0, "{}", ran.error);
+
+        let end = fs::read_to_string(self.folder.join("end.ron")).unwrap();
+        untimed(&SavedRun::parse(&end, "end").unwrap().past.unwrap().branches[0].commands)
+    }
+}
+
+fn untimed(commands: &[TimedCommand]) -> Vec<Command> {
+    commands.iter().map(|timed| timed.command.clone()).collect()
+}
+
+fn in_a_lesson(case: &Case<'_>) -> Vec<Command> {
+    let text = format!("A\n```raft\nopen start.ron\n{}\nwait 0ms\n```\nB", case.line);
+    let name = case.folder.join("case.md");
+    let lesson = read_file(&Shelf::new(case.folder, None), name.to_str().unwrap(), &text);
+
+    assert_eq!(lesson.mistakes().next(), None);
+    untimed(&lesson.parts[0].slides[0].run.as_ref().unwrap().commands)
+}
+
+fn in_plain_lines(case: &Case<'_>) -> Vec<Command> {
+    case.run("lines.txt", &format!("{}\nwait 0ms\n", case.line))
+}
+
+fn in_a_script(case: &Case<'_>) -> Vec<Command> {
+    case.run("script.ron", &format!("(commands: {})", case.timed()))
+}
+
+fn in_a_scene(case: &Case<'_>) -> Vec<Command> {
+    let scene = case.scene(&format!("then: {}", case.timed()));
+    untimed(&save::parse(&scene, "scene").unwrap().then)
+}
+
+fn in_a_lecture(case: &Case<'_>) -> Vec<Command> {
+    let notes = format!(
+        "notes: [(text: \"A\", lecture: (show: \"A\", do: {:?}))]",
+        case.line
+    );
+    let mut scene = save::parse(&case.scene(&notes), "scene").unwrap();
+    scene.notes.remove(0).lecture.unwrap().commands
+}
+
+fn in_an_experiment(case: &Case<'_>) -> Vec<Command> {
+    let text = format!(
+        "(title: \"E\", start: {}, commands: {}, measure: Terms())",
+        case.scene(""),
+        case.timed()
+    );
+    let experiment = Experiment::parse(&text, "experiment").unwrap();
+    let trial = experiment.trial(&experiment.cases[0], case.start.image.seed);
+    untimed(&trial.unwrap().then)
+}
+
+/// Returns the hash of a typed solution at the time of its line.
+fn in_a_solution(case: &Case<'_>) -> String {
+    let task = format!(
+        "(title: \"T\", start: {}, rules: [OneVotePerTerm], goals: [\"a leader\"])",
+        case.scene("")
+    );
+    let now = case.start.image.now.nanos();
+    fs::write(case.folder.join("task.ron"), task).unwrap();
+    fs::write(
+        case.folder.join("mine.ron"),
+        format!("(until: {now}, commands: {})", case.timed()),
+    )
+    .unwrap();
+
+    let grade = run(case.folder, "grade task.ron mine.ron --format json")
+        .json()
+        .remove(0);
+    grade["trace_hash"]
+        .as_str()
+        .unwrap_or_else(|| panic!("{grade}"))
+        .to_owned()
+}
+
+type Place = fn(&Case<'_>) -> Vec<Command>;
+
+const PLACES: [(&str, Place); 5] = [
+    ("plain lines", in_plain_lines),
+    ("a script", in_a_script),
+    ("a scene", in_a_scene),
+    ("a lecture", in_a_lecture),
+    ("an experiment", in_an_experiment),
+];
+
+fn try_everywhere(verb: &str, line: &str) {
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("start.ron");
+    let mut screen = Screen::new(folder.path(), 42);
+    screen.does(&format!(
+        "wait 407ms; {}; save {}",
+        preparation(verb),
+        path.display()
+    ));
+
+    let start = save::parse(&fs::read_to_string(&path).unwrap(), "start").unwrap();
+    fs::write(&path, save::render(&start)).unwrap();
+    let case = Case {
+        line,
+        start,
+        folder: folder.path(),
+    };
+
+    let commands = in_a_lesson(&case);
+    assert!(!commands.is_empty(), "`{line}` does nothing");
+    for (name, place) in PLACES {
+        assert_eq!(place(&case), commands, "`{line}` in {name}");
+    }
+
+    let mut world = case.after(commands);
+    screen.does(line);
+    assert_eq!(
+        (screen.error(), screen.hash()),
+        ("", world.trace_hash()),
+        "`{line}` on the screen"
+    );
+
+    world.run_until(world.now());
+    assert_eq!(
+        in_a_solution(&case),
+        format!("{:032x}", world.trace_hash()),
+        "`{line}` in a task"
+    );
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn each_command_means_the_same_everywhere() {
+    for verb in verbs() {
+        println!("{}", verb.example);
+        try_everywhere(verb.name, verb.example);
+    }
+}
+
+#[test]
+fn a_synonym_means_the_same_everywhere() {
+    try_everywhere("propose", "set x 1");
+    try_everywhere("restart", "revive node 2");
+    try_everywhere("crash", "kill 2 and 3");
+}
