@@ -159,6 +159,7 @@ const CRATES: &[Crate] = &[
                     "playground",
                     "lesson",
                     "language",
+                    "notation",
                     "rehearsal",
                     "syntax",
                     "digest",
@@ -181,6 +182,7 @@ const CRATES: &[Crate] = &[
                     "playground",
                     "lesson",
                     "language",
+                    "notation",
                     "player",
                     "rehearsal",
                     "save",
@@ -206,6 +208,7 @@ const CRATES: &[Crate] = &[
             Layer {
                 module: "teaching::possible",
                 may_use: &[
+                    "language",
                     "lesson",
                     "player",
                     "save",
@@ -252,7 +255,7 @@ const CRATES: &[Crate] = &[
             },
             Layer {
                 module: "teaching::drill",
-                may_use: &["save", "playground", "consensus", "types"],
+                may_use: &["language", "save", "playground", "consensus", "types"],
                 never: SCREENS,
             },
             Layer {
@@ -262,7 +265,7 @@ const CRATES: &[Crate] = &[
             },
             Layer {
                 module: "lesson",
-                may_use: &["types", "machine", "check", "playground", "nearest", "language"],
+                may_use: &["types", "playground", "language"],
                 never: SCREENS,
             },
             Layer {
@@ -273,11 +276,15 @@ const CRATES: &[Crate] = &[
                     "types",
                     "consensus",
                     "playground",
-                    "lesson",
-                    "save",
+                    "notation",
                     "syntax",
                     "nearest",
                 ],
+                never: PURE,
+            },
+            Layer {
+                module: "notation",
+                may_use: &["types", "machine", "playground"],
                 never: PURE,
             },
             Layer {
@@ -295,7 +302,6 @@ const CRATES: &[Crate] = &[
                     "language",
                     "player",
                     "lesson",
-                    "save",
                 ],
                 never: PURE,
             },

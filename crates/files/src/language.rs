@@ -4,8 +4,10 @@
 //! until a [rehearsal](crate::rehearsal) has reached its moment.
 
 mod arguments;
+pub(crate) mod board;
 mod client;
 mod cluster;
+pub(crate) mod command_kind;
 pub(crate) mod condition;
 mod faults;
 mod message;

@@ -4,16 +4,15 @@
 //! continues, so that a class can predict what happens. Or it can wait until a [`Condition`] about
 //! the cluster or the user's actions is met. The user can always skip a waiting step.
 
-mod command_kind;
 mod lecture_note;
 mod short_form;
 mod step;
 
-pub use self::command_kind::CommandKind;
 pub use self::lecture_note::LectureNote;
 pub(crate) use self::short_form::text_or_fields;
 pub use self::step::Step;
 pub(crate) use self::step::StepFile;
+pub use crate::language::command_kind::CommandKind;
 use crate::language::condition::latest_leader;
 pub use crate::language::condition::{Claim, Condition, ConditionError, EntryPlace, Fact, Watch};
 use crate::playground::{Snapshot, TimedCommand};

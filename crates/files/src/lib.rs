@@ -9,6 +9,7 @@ pub mod __private;
 pub mod digest;
 mod language;
 pub mod lesson;
+mod notation;
 mod player;
 #[cfg(feature = "system")]
 pub mod recording;

@@ -13,17 +13,14 @@ use raft_simulator::__private::Played;
 
 pub(crate) use self::effect::{comes_first, takes_time};
 pub use self::facts::instead_of;
+use crate::language::board::Names;
 use crate::language::condition::{Condition, Watch, latest_leader};
 use crate::language::{Cluster, Naming, Order, OrderError, TimedOrder, WAIT_MAX, Wait};
 use crate::language::{commands_of, empty_link, spelling_of};
 use crate::lesson::{CommandKind, LectureNote};
 use crate::machine::{Inspect, KeyValue};
 use crate::player::{Agenda, Player, Simulation, Step, Stop};
-use crate::playground::{
-    Checkpoint, Command, CommandError, HostKind, ImageError, Record, Snapshot, TimedCommand, World,
-};
-use crate::save::Save;
-use crate::save::board::Names;
+use crate::playground::{Checkpoint, Command, CommandError, Record, Snapshot, TimedCommand, World};
 use crate::types::{NodeId, Term, VirtualTime};
 
 /// Maximum number of events that are played in advance. Five idle servers have 11,000 in a minute.
@@ -100,14 +97,6 @@ struct Progress {
 
 /// A moment to which a rehearsal can return.
 pub(crate) struct Mark(Checkpoint, Progress);
-
-impl Rehearsal {
-    /// Begins with a save.
-    pub fn of(save: &Save) -> Result<Self, ImageError> {
-        let world = World::restore(save.image.clone(), HostKind::Inline, None)?;
-        Ok(Self::new(world, &save.then))
-    }
-}
 
 impl<M: Inspect + Default> Rehearsal<M> {
     /// Begins with a cluster, and the commands that are scheduled for it.

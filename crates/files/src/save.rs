@@ -47,7 +47,6 @@
 //! A save does not contain the memory of the checks. Without its past, they trust the state that they find.
 //! With broken rules, they can miss a violation that began before the save.
 
-pub(crate) mod board;
 #[doc(hidden)]
 pub mod document;
 pub(crate) mod edit;
@@ -69,12 +68,8 @@ mod render;
 #[doc(hidden)]
 pub mod revision;
 pub(crate) mod run;
-#[doc(hidden)]
-pub mod scalar;
 mod scenes;
 pub mod script;
-#[doc(hidden)]
-pub mod seconds;
 pub mod share;
 #[doc(hidden)]
 pub mod shelf;
@@ -86,13 +81,10 @@ mod to_file;
 pub mod topic;
 mod typed;
 
-use std::ops::Range;
 use std::sync::Arc;
 
 use raft_simulator::__private::Played;
-use ron::Options;
 use ron::error::SpannedError;
-use ron::extensions::Extensions;
 use ron::value::RawValue;
 use serde::de::DeserializeOwned;
 
@@ -115,6 +107,9 @@ pub use self::shelf::{
 pub use self::shelf::{SCENES, shipped, shipped_names, shipped_text};
 pub use self::text::TextError;
 use crate::lesson::Step;
+use crate::notation::{only_part, part_of};
+#[doc(hidden)]
+pub use crate::notation::{ron_options, scalar, seconds};
 use crate::playground::{COUNT_MAX, Command, CommandError, NODES_MAX, TimedCommand, WorldImage};
 use crate::syntax::{past, position};
 
@@ -525,24 +520,6 @@ impl Template {
     }
 }
 
-/// Returns the range of a part within a text.
-pub(crate) fn part_of(text: &str, part: &str) -> Option<Range<usize>> {
-    let start = part.as_ptr().addr().checked_sub(text.as_ptr().addr())?;
-    let range = start..start.checked_add(part.len())?;
-    (text.get(range.clone()) == Some(part)).then_some(range)
-}
-
-/// Returns a part of a text. Blanks replace the text before it, so that lines and columns are
-/// counted correctly.
-pub(crate) fn only_part(whole: &str, part: Range<usize>) -> String {
-    let (before, part) = match (whole.get(..part.start), whole.get(part)) {
-        (Some(before), Some(part)) => (before, part),
-        (Some(_) | None, _) => ("", whole),
-    };
-    let blank = |letter| if letter == '\n' { letter } else { ' ' };
-    before.chars().map(blank).chain(part.chars()).collect()
-}
-
 /// Returns the text of a save. Equal saves produce equal texts.
 ///
 /// # Panics
@@ -645,12 +622,4 @@ fn place_in(text: &str, place: Option<Place>) -> String {
 
 fn from_ron<T: DeserializeOwned>(text: &str) -> Result<T, SpannedError> {
     ron_options().from_str(text)
-}
-
-/// Returns RON options that make files easier to write by hand.
-#[doc(hidden)]
-pub fn ron_options() -> Options {
-    let extensions =
-        Extensions::IMPLICIT_SOME | Extensions::UNWRAP_NEWTYPES | Extensions::UNWRAP_VARIANT_NEWTYPES;
-    Options::default().with_default_extension(extensions)
 }

@@ -1,8 +1,8 @@
 //! Commands for messages in flight. A message is named by its number or by its link.
 
 use super::arguments::{Cluster, Ends, Ways, required};
+use crate::language::board::Names;
 use crate::playground::{Command, MessageId, MessageView, Whereabouts};
-use crate::save::board::Names;
 use crate::types::{Message, MessageKind, NodeId};
 
 /// Names a message by its kind and its link: `append S1→S3`.

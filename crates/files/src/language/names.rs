@@ -7,7 +7,7 @@
 mod tests;
 
 use super::arguments::{LEADER, number_of_node};
-use crate::save::board::{Names, shown_names};
+use crate::language::board::{Names, shown_names};
 use crate::types::NodeId;
 
 /// Words of the language. Only a name with the same capitals means a server, so `To` does not capture `to`.

@@ -7,10 +7,10 @@ use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::verb_in;
-use crate::lesson::CommandKind;
+use crate::language::command_kind::CommandKind;
+use crate::notation::scalar::{brief, is_unsafe};
+use crate::notation::{only_part, ron_options};
 use crate::playground::{Command, TimedCommand};
-use crate::save::scalar::{brief, is_unsafe};
-use crate::save::{only_part, ron_options};
 use crate::syntax::position;
 use crate::types::VirtualTime;
 

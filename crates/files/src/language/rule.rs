@@ -2,7 +2,7 @@
 
 use crate::consensus::__private::AnyRule;
 use crate::consensus::Rule;
-use crate::save::scalar::brief;
+use crate::notation::scalar::brief;
 
 /// Returns the rule with this name, as the palette or as files write it.
 ///

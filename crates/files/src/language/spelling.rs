@@ -10,8 +10,8 @@ use ron::extensions::Extensions;
 use super::shape::form_of;
 use super::{Cluster, commands_of};
 use crate::consensus::ReadWay;
+use crate::language::board::Names;
 use crate::playground::{Command, DiskFault, LinkSettings, Load, MessageId, Span, Switch};
-use crate::save::board::Names;
 use crate::types::NodeId;
 
 /// Returns a line that means exactly this command in a cluster. A command for which the palette has no

@@ -11,7 +11,7 @@ use raft_simulator::__private::Played;
 use super::arguments::Cluster;
 use super::vocabulary::{Headword, LookupError, Vocabulary};
 use super::wording::{Form, reworded};
-use crate::lesson::CommandKind;
+use crate::language::command_kind::CommandKind;
 use crate::playground::Command;
 
 type Parse<T> = fn(&str, &Cluster<'_>) -> Result<T, String>;

@@ -10,7 +10,7 @@ use super::command_in;
 use super::synonyms::{Reading, SYNONYMS, Synonym};
 use super::verbs::{plain, verbs};
 use crate::nearest::nearest;
-use crate::save::scalar::brief;
+use crate::notation::scalar::brief;
 
 /// People type these before a command.
 const PREAMBLES: [&str; 6] = [":", "cfg.", "etcdctl ", "redis-cli ", "nemesis ", "please "];

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use super::condition::Condition;
 use super::{Cluster, condition_with_names};
-use crate::save::scalar::brief;
-use crate::save::seconds;
+use crate::notation::scalar::brief;
+use crate::notation::seconds;
 use crate::types::VirtualTime;
 
 /// Maximum virtual time for which `until` waits.

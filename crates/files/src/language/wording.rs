@@ -72,7 +72,7 @@ pub(super) fn reworded(
 pub(super) fn servers_in(text: &str, cluster: &Cluster<'_>) -> Result<String, String> {
     Ok(servers(&words_of(
         text,
-        crate::lesson::CommandKind::Crash,
+        crate::language::command_kind::CommandKind::Crash,
         cluster,
     )?))
 }
@@ -81,7 +81,7 @@ pub(super) fn servers_in(text: &str, cluster: &Cluster<'_>) -> Result<String, St
 pub(super) fn link_in(text: &str, cluster: &Cluster<'_>) -> Result<String, String> {
     Ok(network::link(&words_of(
         text,
-        crate::lesson::CommandKind::Cut,
+        crate::language::command_kind::CommandKind::Cut,
         cluster,
     )?))
 }

@@ -3,7 +3,7 @@
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::command_kind::CommandKind;
+use super::CommandKind;
 use super::lecture_note::{LectureFile, LectureNote, NEEDS_SCENE};
 use super::short_form::text_or_fields;
 use crate::language::condition::{Condition, ConditionError, WrittenCondition};

@@ -1,9 +1,9 @@
 //! Tells an author the state of a cluster in a few words.
 
+use crate::language::board::Names;
 use crate::language::condition::{Condition, Fact, has_entry};
 use crate::playground::{ClientAnswer, Condition as NodeCondition, NodeView, Record, Snapshot};
 use crate::playground::{RoleView, TraceEvent};
-use crate::save::board::Names;
 use crate::types::ProposalRefusal;
 
 /// Names the leaders, the candidates, the faults, and what is wrong with the logs.

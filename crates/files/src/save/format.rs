@@ -27,11 +27,11 @@ pub(super) use self::node::{HeldFile, NodeCountersFile, NodeFile, NodesFile, Pro
 pub(super) use self::past::PastFile;
 pub(super) use self::settings::{DiskSettingsFile, LimitsFile, LinkSettingsFile, SettingsFile};
 pub(super) use self::snapshot::{IncomingFile, SnapshotFile};
-use super::board::Labels;
 use super::scalar::{Hash, List, Seconds};
 use super::script::{LineFile, Script};
 use crate::check::Violation;
 use crate::language::Order;
+use crate::language::board::Labels;
 use crate::lesson::StepFile;
 use crate::types::{JoinToken, NodeId, ProposalId};
 

@@ -5,7 +5,6 @@
 
 use raft_simulator::__private::Played;
 
-use super::board::{Labels, Names};
 use super::format::{NodeFile, NodesFile, SaveFile};
 use super::joined::Joined;
 use super::past::{Begun, Past, Position};
@@ -14,6 +13,7 @@ use super::{Save, SaveError, file_of, shipped, take_past};
 use crate::consensus::__private::AnyRule;
 use crate::consensus::RoleName;
 use crate::language::Recap;
+use crate::language::board::{Labels, Names};
 use crate::playground::{Command, Condition, LinkSettings, TimedCommand};
 use crate::types::NodeId;
 

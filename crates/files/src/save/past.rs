@@ -5,10 +5,10 @@
 
 use raft_simulator::__private::Played;
 
-use super::board::Labels;
 use super::joined::Joined;
 use super::script::Script;
 use super::{Fingerprint, Save, shipped};
+use crate::language::board::Labels;
 use crate::playground::{Moment, TimedCommand};
 
 /// The content of saves, share codes and unfinished homework: a state, and the way to it.

@@ -6,8 +6,8 @@
 
 use raft_simulator::__private::Played;
 
-use super::board::Labels;
 use super::{BYTES_MAX, SaveError, SavedRun, Shelf, check_length};
+use crate::language::board::Labels;
 
 /// Like [`SavedRun::parse`], for a save of this state machine.
 pub fn parse_run(text: &str, name: &str, played: &'static Played) -> Result<SavedRun, SaveError> {

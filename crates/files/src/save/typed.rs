@@ -2,15 +2,23 @@
 
 use ron::error::SpannedError;
 
-use super::board::Names;
 use super::format::SaveFile;
 use super::scalar::neutralised;
-use super::{SaveError, from_ron};
+use super::{Save, SaveError, from_ron};
+use crate::language::board::Names;
 use crate::language::{Naming, OrderError, TimedOrder, command_in, locate_orders};
 use crate::lesson::{ConditionError, Step, StepFile};
 use crate::machine::KeyValue;
-use crate::playground::{HostKind, TimedCommand, World, WorldImage};
+use crate::playground::{HostKind, ImageError, TimedCommand, World, WorldImage};
 use crate::rehearsal::Rehearsal;
+
+impl Rehearsal {
+    /// Begins with a save.
+    pub fn of(save: &Save) -> Result<Self, ImageError> {
+        let world = World::restore(save.image.clone(), HostKind::Inline, None)?;
+        Ok(Self::new(world, &save.then))
+    }
+}
 
 /// Reads the structure of a save, and checks the spelling of its commands.
 pub(super) fn read(text: &str) -> Result<SaveFile, SpannedError> {

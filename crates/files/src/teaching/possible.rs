@@ -48,10 +48,10 @@ pub(crate) use self::state::supporters;
 pub use self::state::{Server, State, TITLE};
 pub(crate) use self::survey::Fate;
 use self::survey::Survey;
+pub use crate::language::board::{ENTRIES_MAX, TERM_MAX};
 use crate::machine::KeyValue;
 use crate::playground::{Command, HostKind, Snapshot, World};
 use crate::save::Save;
-pub use crate::save::board::{ENTRIES_MAX, TERM_MAX};
 
 /// Goes with a violation in a run whose start has an [`obstacle()`].
 pub const CAUSE: &str = "The cause is the impossible start, not Raft.";

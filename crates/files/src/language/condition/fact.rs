@@ -5,8 +5,8 @@ use std::fmt;
 use std::time::Duration;
 
 use crate::check::Property;
+use crate::language::command_kind::CommandKind;
 use crate::language::{number_of_node, server_number};
-use crate::lesson::CommandKind;
 use crate::playground::Condition as NodeCondition;
 use crate::types::{LogIndex, NodeId, Term};
 

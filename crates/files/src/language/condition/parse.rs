@@ -8,7 +8,7 @@ use super::fact::{duration, fact, node, words_of};
 use super::sign::Sign;
 use super::{Claim, Condition, EntryPlace, Fact, SignClaim, Tense, Timing, servers};
 use crate::language::Naming;
-use crate::save::scalar::brief;
+use crate::notation::scalar::brief;
 use crate::types::{LogIndex, NodeId};
 
 /// A text that is not a condition.

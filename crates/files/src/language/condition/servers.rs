@@ -1,8 +1,8 @@
 //! Finds the words of a condition that name servers. Its keys and values can look like names, too.
 
 use super::Condition;
+use crate::language::board::Names;
 use crate::language::{number_of_node, server_number};
-use crate::save::board::Names;
 
 /// The words that can follow a server at the beginning of a fact.
 const PREDICATES: &str = "accepts becomes candidate catches caught denies elected follower has is leader \

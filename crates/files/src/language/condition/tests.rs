@@ -1,5 +1,5 @@
 use super::*;
-use crate::lesson::CommandKind;
+use crate::language::command_kind::CommandKind;
 
 #[test]
 fn conditions_survive_formatting_and_parsing() {

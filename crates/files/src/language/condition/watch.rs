@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::parse::index_in;
 use super::sign::Before;
 use super::{Claim, Condition, EntryPlace, Fact, SignClaim, Tense, Timing};
-use crate::lesson::CommandKind;
+use crate::language::command_kind::CommandKind;
 use crate::machine::KeyValueCommand;
 use crate::playground::{NodeView, RoleView, Snapshot, TimedCommand};
 use crate::types::{LogIndex, NodeId, Term, VirtualTime};

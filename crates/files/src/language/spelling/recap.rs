@@ -6,10 +6,10 @@
 use std::collections::BTreeMap;
 
 use super::{form_of, list, of_client, of_cluster, of_link, of_server};
+use crate::language::board::Names;
+use crate::language::command_kind::CommandKind;
 use crate::language::{Naming, Order, command_in, verb_called};
-use crate::lesson::CommandKind;
 use crate::playground::{Command, DiskFault, LinkSettings, NODES_MAX, Snapshot, WorldImage};
-use crate::save::board::Names;
 use crate::types::NodeId;
 
 /// Spells the commands of one run, in their order.

@@ -5,7 +5,7 @@ use super::super::cluster::{about_node, break_rule, compact, keep_rule, promote,
 use super::super::node::snapshot;
 use super::super::wording::Form;
 use super::{Verb, several, verb};
-use crate::lesson::CommandKind as Kind;
+use crate::language::command_kind::CommandKind as Kind;
 use crate::playground::Command;
 
 pub(super) static VERBS: &[Verb] = &[

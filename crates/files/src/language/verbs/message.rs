@@ -5,7 +5,7 @@ use super::super::message::on_message;
 use super::super::node::node_command;
 use super::super::wording::Form;
 use super::{Verb, verb};
-use crate::lesson::CommandKind as Kind;
+use crate::language::command_kind::CommandKind as Kind;
 use crate::playground::Command;
 
 pub(super) static VERBS: &[Verb] = &[

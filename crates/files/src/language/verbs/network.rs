@@ -5,7 +5,7 @@ use super::super::network::{cut, heal, isolate, link_setting, mend};
 use super::super::shape::shape;
 use super::super::wording::Form;
 use super::{Verb, several, verb};
-use crate::lesson::CommandKind as Kind;
+use crate::language::command_kind::CommandKind as Kind;
 use crate::playground::Command;
 
 pub(super) static VERBS: &[Verb] = &[

@@ -1,7 +1,7 @@
 //! Splits arguments into words, finds the servers among them, and drops the words that say nothing.
 
 use crate::language::arguments::{Cluster, LEADER, number_of_node, server_number};
-use crate::lesson::CommandKind;
+use crate::language::command_kind::CommandKind;
 use crate::playground::{NodeView, Place, RoleView};
 use crate::types::NodeId;
 

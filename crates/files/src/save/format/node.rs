@@ -13,9 +13,9 @@ use super::{
     SnapshotFile,
 };
 use crate::consensus::{ForwardedRequest, Reading, RoleName, Transfer};
+use crate::language::board::{Board, Doubt, Labels};
 use crate::node::KnownRoute;
 use crate::playground::{BacklogImage, Clock, Condition, WriteImage};
-use crate::save::board::{Board, Doubt, Labels};
 use crate::save::scalar::{List, Seconds, is_default, plain};
 use crate::storage::simulated::DiskImage;
 use crate::types::{

@@ -1,7 +1,7 @@
 //! The servers of a typed case, which can have a lecturer's own names.
 
+use crate::language::board::{Names, is_name, number_in};
 use crate::playground::NODES_MAX;
-use crate::save::board::{Names, is_name, number_in};
 use crate::types::NodeId;
 
 /// Returns the names of all servers, as far as they follow from those that a case mentions.

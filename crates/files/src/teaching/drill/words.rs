@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use super::case::{Append, Body, Case, Follower, Message, Role, State};
 use super::names;
+use crate::language::board::{Names, terms_of_log};
 use crate::playground::NODES_MAX;
-use crate::save::board::{Names, terms_of_log};
 use crate::save::scalar::brief;
 use crate::types::NodeId;
 

@@ -5,6 +5,7 @@ use std::path::Path;
 use ron::value::RawValue;
 use serde::Deserialize;
 
+use crate::notation::part_of;
 use crate::save::text::read_text;
 use crate::save::{self, BYTES_MAX, DocumentError, Template};
 use crate::syntax::{past, skip_blank};
@@ -25,7 +26,7 @@ pub(super) fn inserted(text: &str, task: &Path) -> Result<Option<String>, Docume
     let file = start.into_rust::<String>().unwrap_or_default();
     // Typed logs can contain a point, as in `x=1.5`.
     let is_file = Path::new(&file).extension().is_some() && !file.contains(" / ");
-    let Some(place) = save::part_of(text, start.trim().get_ron()).filter(|_| is_file) else {
+    let Some(place) = part_of(text, start.trim().get_ron()).filter(|_| is_file) else {
         return Ok(None);
     };
 

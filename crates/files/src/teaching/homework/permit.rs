@@ -2,10 +2,10 @@
 
 use super::Task;
 use crate::consensus::Rule;
+use crate::language::board::Names;
 use crate::language::{Recap, verb_called, verbs};
 use crate::lesson::CommandKind;
 use crate::playground::Command;
-use crate::save::board::Names;
 
 /// The commands of one typed line or one key. A task allows all of them, or none.
 #[derive(Clone, Copy, Debug)]

@@ -1,12 +1,12 @@
 //! The lines that begin a cluster: `nodes`, `logs` or `open`, with `seed` and `figure-2`.
 
 use crate::consensus::__private::{is_plain_figure_2, with_plain_figure_2};
+use crate::language::board::Labels;
 use crate::machine::KeyValue;
 use crate::playground::{HostKind, Settings, World, WorldOptions};
 use crate::possible::typed::{for_screen, labels_of, with_labels};
 use crate::possible::{self, State};
 use crate::rehearsal::Rehearsal;
-use crate::save::board::Labels;
 use crate::save::{self, Save, SavedRun, Template};
 
 /// The seed of `nodes`, unless a lesson chooses another one. It must never change, or lessons would.

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
+use crate::language::board::Labels;
 use crate::lesson::{LectureNote, Step};
 use crate::rehearsal::Run;
 use crate::save::Save;
-use crate::save::board::Labels;
 
 /// A scene of a lecture, a part of a lesson, or a chapter of the course.
 #[derive(Clone, Debug, PartialEq, Eq)]

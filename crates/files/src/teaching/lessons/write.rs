@@ -8,10 +8,10 @@ use std::time::Duration;
 use super::markdown::{Element, outline, plain};
 use super::recipe::{Origin, Recipe, fresh};
 use crate::language::Wait;
+use crate::language::board::Labels;
 use crate::lesson::CommandKind;
 use crate::playground::{Moment, TimedCommand};
 use crate::rehearsal::{Mishap, Rehearsal, comes_first};
-use crate::save::board::Labels;
 use crate::save::past::{Begun, Position};
 use crate::save::{Past, SavedRun};
 

@@ -7,7 +7,7 @@ use std::str::FromStr;
 
 use super::log::Entry;
 use super::state::State;
-use crate::save::board::number_in;
+use crate::language::board::number_in;
 use crate::save::scalar::brief;
 use crate::types::NodeId;
 

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::log::{Entry, Log};
+use crate::language::board::{Doubt, Labels};
 use crate::playground::{Switch, node_names};
-use crate::save::board::{Doubt, Labels};
 use crate::save::{self, Save, SaveError};
 use crate::types::NodeId;
 

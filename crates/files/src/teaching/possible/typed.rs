@@ -4,8 +4,8 @@ use super::log::Log;
 use super::question::Asked;
 use super::state::{Given, Server, State};
 use super::{Answer, Question, obstacle, unknown};
+use crate::language::board::{Labels, Names};
 use crate::save::Save;
-use crate::save::board::{Labels, Names};
 use crate::types::NodeId;
 
 /// Returns the labels of typed logs.

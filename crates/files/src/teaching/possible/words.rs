@@ -7,7 +7,7 @@ use std::sync::Arc;
 use super::log::Entry;
 use super::repair;
 use super::state::{Given, Server, State};
-use crate::save::board::{Board, FIGURE_2, Row, RowEntry};
+use crate::language::board::{Board, FIGURE_2, Row, RowEntry};
 use crate::types::NodeId;
 
 impl FromStr for State {

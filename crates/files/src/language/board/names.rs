@@ -11,7 +11,7 @@ use crate::types::NodeId;
 
 impl Labels {
     /// True if a name also means a server without own names, as `S1`, `1` and `leader` do.
-    pub(in crate::save) fn hide_usual_names(&self) -> bool {
+    pub(crate) fn hide_usual_names(&self) -> bool {
         let mut own = self.names.own();
         own.any(|(_, name)| name == LEADER || number_of_node(name).is_some())
     }

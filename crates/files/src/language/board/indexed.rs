@@ -5,7 +5,7 @@ use super::label::{Attribute, labelled};
 use super::pieces;
 use super::row::RowError;
 use super::{BoardError, Doubt, ENTRIES_MAX};
-use crate::save::scalar::brief;
+use crate::notation::scalar::brief;
 
 const INDEX_LABELS: [&str; 5] = ["", "#", "i", "idx", "index"];
 const TERM_LABELS: [&str; 2] = ["t", "term"];

@@ -2,7 +2,7 @@
 
 use super::label::{Attribute, is_attribute, is_numbered_letter, labelled};
 use super::pieces::{self, is_number};
-use crate::save::scalar::{brief, neutralised};
+use crate::notation::scalar::{brief, neutralised};
 
 /// Maximum length of a command, in characters.
 const COMMAND_MAX: usize = 100;

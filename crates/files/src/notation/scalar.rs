@@ -25,7 +25,7 @@ pub(crate) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
 
 /// Writes an optional value without `Some`, which RON would add to raw numbers.
 #[expect(clippy::ref_option, reason = "serde requires this signature")]
-pub(super) fn plain<T: Serialize, S: Serializer>(
+pub(crate) fn plain<T: Serialize, S: Serializer>(
     value: &Option<T>,
     serializer: S,
 ) -> Result<S::Ok, S::Error> {
@@ -47,7 +47,7 @@ impl Seconds {
         Self(time)
     }
 
-    pub(super) fn of(duration: Duration) -> Self {
+    pub(crate) fn of(duration: Duration) -> Self {
         Self(VirtualTime::default().after(duration))
     }
 
@@ -55,6 +55,7 @@ impl Seconds {
         self.0
     }
 
+    /// Returns the time as a duration.
     pub const fn duration(self) -> Duration {
         Duration::from_nanos(self.0.nanos())
     }
@@ -88,7 +89,7 @@ impl<'de> Deserialize<'de> for Seconds {
 
 /// A duration in milliseconds, exact to the nanosecond.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Millis(pub(super) Duration);
+pub(crate) struct Millis(pub(crate) Duration);
 
 /// Milliseconds are read and written as a time that is a thousand times as long, in seconds.
 const THOUSAND: u64 = 1000;
@@ -162,7 +163,7 @@ impl<T, const MOST: usize> IntoIterator for List<T, MOST> {
 
 impl<T, const MOST: usize> List<T, MOST> {
     /// Checks the length, so that the list can be read again.
-    pub(super) fn check(&self) -> Result<(), String> {
+    pub(crate) fn check(&self) -> Result<(), String> {
         if self.0.len() > MOST {
             return Err(too_long(MOST));
         }
@@ -210,7 +211,7 @@ impl<'de, T: Deserialize<'de>, const MOST: usize> Visitor<'de> for ListVisitor<T
 
 /// A map with unique keys and a maximum length.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Table<const MOST: usize>(pub(super) BTreeMap<String, String>);
+pub(crate) struct Table<const MOST: usize>(pub(crate) BTreeMap<String, String>);
 
 impl<const MOST: usize> Serialize for Table<MOST> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
@@ -269,7 +270,7 @@ pub fn brief(text: &str) -> String {
 
 /// A command. It is written as text, or as a byte string if it is not valid UTF-8.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Text(pub(super) Bytes);
+pub(crate) struct Text(pub(crate) Bytes);
 
 impl Serialize for Text {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {

@@ -3,7 +3,7 @@
 use super::names::is_name;
 use super::pieces::{self, is_number};
 use super::row::RowError;
-use crate::save::scalar::brief;
+use crate::notation::scalar::brief;
 
 /// A word that says something about the server.
 #[derive(Clone, Copy, PartialEq, Eq)]
