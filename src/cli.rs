@@ -36,6 +36,7 @@ mod screen_args;
 #[cfg(feature = "serve")]
 pub(crate) mod serve;
 pub(crate) mod start;
+pub(crate) mod synonyms;
 mod values;
 #[cfg(all(feature = "serve", feature = "tui"))]
 pub(crate) mod watch;

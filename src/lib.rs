@@ -49,11 +49,13 @@ pub use raft_simulator::{check, fuzz, playground};
 #[cfg(feature = "screen")]
 pub use released::ui;
 
-/// Items for the tests of raft-play. This module is no API: it can change in any release.
-#[cfg(feature = "tui")]
+/// Items for the program and its tests. This module is no API: it can change in any release.
+#[cfg(feature = "cli")]
 #[doc(hidden)]
 pub mod __private {
+    #[cfg(feature = "tui")]
     pub use crate::cli::play::play_with;
+    pub use crate::cli::synonyms::matches_of;
 }
 
 /// The crate [`raft_consensus`].

@@ -7,6 +7,7 @@ use std::process::ExitCode;
 use clap::builder::PossibleValue;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Command, CommandFactory as _, FromArgMatches as _};
+use raft_play::__private::matches_of;
 use raft_play::cli::{CliError, CommandLine};
 use raft_play::nearest::nearest;
 use raft_play::save::SaveError;
@@ -40,9 +41,9 @@ Learn:
 Teach:
   raft-play --lecture 45-minutes
   raft-play grade TASK FILES   grade homework
-  raft-play run --for 5s       print the events, without a screen
+  raft-play run [FILE]         print the events, without a screen
 
-Colours and signs: --theme light, --theme mono, --ascii
+Also: --logs \"1 1 2 / 1 / 1 3\", --break RULE, --theme light, --ascii
 
 raft-play --help lists everything. Each command has a --help of its own.
 Manual: manual/index.html in the archive, or docs/SUMMARY.md in the source.
@@ -54,7 +55,8 @@ fn main() -> ExitCode {
     if std::env::args_os().skip(1).eq(["-h"]) {
         command = command.override_help(SHORT_HELP);
     }
-    let matches = command.try_get_matches().unwrap_or_else(|error| {
+    let parsed = matches_of(&command, std::env::args_os().collect());
+    let (matches, translated) = parsed.unwrap_or_else(|error| {
         // A mistyped subcommand counts as `FILE`, so clap objects only to the arguments after it.
         let is_unexpected = matches!(
             error.kind(),
@@ -73,6 +75,10 @@ fn main() -> ExitCode {
         }
         error.exit()
     });
+    if let Some(ours) = translated {
+        let _ = writeln!(std::io::stderr(), "That is: raft-play {ours}");
+    }
+
     let file = matches.get_one::<String>("file").cloned();
     let command_line = CommandLine::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     match command_line.perform() {

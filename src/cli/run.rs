@@ -81,7 +81,7 @@ pub struct RunArgs {
     /// Threads of the servers. The result is the same
     #[arg(long, value_enum, default_value = "inline")]
     pub host: Host,
-    /// Output: each event as text, or one JSON object at the end
+    /// Output: each event as text, or one JSON object at the end of each cluster
     #[arg(long, value_enum, default_value = "text")]
     pub format: Format,
     /// Also print heartbeats and their effects

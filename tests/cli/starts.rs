@@ -166,3 +166,52 @@ fn a_plain_script_finds_the_leader_among_programs() {
         "{out}"
     );
 }
+
+#[test]
+fn other_words_for_an_option_work_and_get_ours() {
+    let folder = folder_with(&[("lines.txt", LINES)]);
+    for (typed, ours) in [
+        ("--headless lines.txt", "run lines.txt"),
+        (
+            "run --scenario figure-7 --duration 1s",
+            "run --load figure-7 --for 1s",
+        ),
+        (
+            "--servers 3 --no-ui --bug one-vote-per-term",
+            "run --nodes 3 --break one-vote-per-term",
+        ),
+        ("run --resume --time 1s", "run --load last --for 1s"),
+    ] {
+        let (ran, expected) = (run(&folder, typed), run(&folder, ours));
+        assert_eq!((ran.code, ran.out), (expected.code, expected.out), "{typed}");
+        assert_eq!(
+            ran.error,
+            format!("That is: raft-play {ours}\n{}", expected.error)
+        );
+    }
+
+    for (typed, advice) in [
+        ("--save a.ron", "raft-play run --save"),
+        ("--time-limit 30s", "raft-play run --for"),
+        ("--nemesis partition", "raft-play fuzz"),
+        ("grade --scene a", "unexpected argument '--scene'"),
+        ("run --commands lesson.md", "is a lesson"),
+    ] {
+        std::fs::write(folder.path().join("lesson.md"), "Gone\n```raft\ncrash 1\n```").unwrap();
+        let ran = run(&folder, typed);
+        assert!(
+            ran.code == 2 && ran.error.contains(advice),
+            "{typed}: {}",
+            ran.error
+        );
+    }
+}
+
+#[test]
+fn a_lesson_goes_on_after_a_violation() {
+    let lines = "nodes 3\nbreak one-vote-per-term\ncut 1-2\ntie 1,2\nuntil 2 leaders\ncrash 3\nwait 1s\n";
+    let folder = folder_with(&[("lines.txt", lines)]);
+    let ran = run(&folder, "run lines.txt");
+    let (_, after) = ran.out.split_once("Violated").expect(&ran.out);
+    assert!(ran.code == 1 && after.contains("you crash S3"), "{}", ran.out);
+}

@@ -30,7 +30,7 @@ pub mod language {
 pub mod player {
     pub use crate::lesson::{is_step_over, watches};
     pub use crate::player::*;
-    pub use crate::rehearsal::instead_of;
+    pub use crate::rehearsal::why_unmet;
 }
 
 /// Lecture notes in Markdown, and the slides of every lecture.

@@ -12,7 +12,7 @@ use std::time::Duration;
 use raft_simulator::__private::Played;
 
 pub(crate) use self::effect::{comes_first, takes_time};
-pub use self::facts::instead_of;
+pub use self::facts::why_unmet;
 use crate::language::board::Names;
 use crate::language::condition::{Condition, Watch, latest_leader};
 use crate::language::{Cluster, Naming, Order, OrderError, TimedOrder, WAIT_MAX, Wait};
@@ -297,8 +297,7 @@ impl<M: Inspect + Default> Rehearsal<M> {
             return Err(Mishap::Manual);
         }
 
-        let instead = instead_of(condition, &self.world.snapshot(), &self.shown_names());
-        Err(Mishap::Unmet { instead })
+        Err(why_unmet(condition, &self.world.snapshot(), &self.shown_names()))
     }
 
     /// Plays within the budget of events.

@@ -483,7 +483,7 @@ impl Template {
                     name: name.to_owned(),
                     place: place_of(text, "start"),
                     problem: format!(
-                        "`{}` is not an included save. The included saves are {}",
+                        "`{}` is not a scene. The scenes are {}",
                         scalar::brief(&shipped),
                         shipped_names().collect::<Vec<_>>().join(", ")
                     ),

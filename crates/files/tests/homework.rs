@@ -396,7 +396,7 @@ fn errors_say_where_and_what() {
             error("(title: \"t\",\n start: (nodes: 3),\n  goals: [])"),
             error("(title: \"t\",\n start: (nodes: 3,\n   term: 4), goals: [\"a leader\"])"),
             error("(title: \"t\",\n start: (nodes: [\n   (log: [2, 1]), ()]), goals: [\"a leader\"])"),
-            without_the_list(&error("(title: \"t\",\n start: \"/etc/passwd\", goals: [\"a leader\"])"), "saves are "),
+            without_the_list(&error("(title: \"t\",\n start: \"/etc/passwd\", goals: [\"a leader\"])"), "scenes are "),
             without_the_list(
                 &error("(title: \"t\", start: (nodes: 3), goals: [\"a leader\"], permit: [\"fly\"])"),
                 "Actions: ",
@@ -423,7 +423,7 @@ fn errors_say_where_and_what() {
     t.ron: line 3, column 10: a task needs at least one goal
     its start: t.ron: line 3, column 4: there is no field `term` here; the fields are `version`, `trace`, `machine`, `title`, `notes`, `labels`, `seed`, `now`, `settings`, `partition`, `counters`, `trace_hash`, `clients`, `violations`, `stopped`, `links`, `messages`, `founders`, `joining`, `then`, `solution`, `nodes`, `past`
     its start: t.ron: line 3, column 4: S1: terms in a log never go down, but entry 1 is of term 2 and entry 2 of term 1
-    its start: t.ron: line 2, column 9: `/etc/passwd` is not an included save. The included saves are …
+    its start: t.ron: line 2, column 9: `/etc/passwd` is not a scene. The scenes are …
     t.ron: line 1, column 64: Unknown action `fly`. Actions: …
     t.ron: line 1, column 60: `most` is 5000, but the limit is 1000
     t.ron: line 1, column 60: `time` must be 0.001 to 600 seconds

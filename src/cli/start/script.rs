@@ -84,6 +84,13 @@ impl ScriptText {
         // A text without any command is more likely broken RON, whose reader knows its usual mistakes.
         let is_called_ron = self.path.extension() == Some("ron".as_ref());
         let name = self.path.display().to_string();
+        if self.text.contains("```raft") && !is_ron(&self.text) {
+            let name = neutralised(&name);
+            return Err(CliError::Usage(format!(
+                "{name} is a lesson, not a script. Leave out --commands"
+            )));
+        }
+
         let has_command = || {
             around(shelf, &name, |around| {
                 PlainScript::has_command(&self.text, around)

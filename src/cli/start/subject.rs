@@ -172,9 +172,9 @@ fn without_file(shelf: &Shelf, name: &str) -> Result<Named, CliError> {
         let mut others: Vec<&str> = homework::shipped_names().chain(slides).collect();
         others.retain(|_| !played_by(shelf).is_own());
         check_known(shelf, name, &others).map_err(|error| match error {
-            SaveError::Unknown { hint, shipped, .. } if name.is_empty() => CliError::Usage(format!(
-                "name the save to open.{hint} The included saves are {shipped}"
-            )),
+            SaveError::Unknown { hint, shipped, .. } if name.is_empty() => {
+                CliError::Usage(format!("name the save to open.{hint} The scenes are {shipped}"))
+            }
             error => error.into(),
         })?;
         Subject::Save(name.to_owned())

@@ -39,7 +39,12 @@ struct Case<'a> {
 
 impl Case<'_> {
     fn timed(&self) -> String {
-        format!("[(at: {}, do: {:?})]", self.start.image.now.nanos(), self.line)
+        format!("[(at: {}, do: {:?})]", self.now(), self.line)
+    }
+
+    fn now(&self) -> String {
+        let nanos = self.start.image.now.nanos();
+        format!("{}.{:09}", nanos / 1_000_000_000, nanos % 1_000_000_000)
     }
 
     /// Returns the text of the cluster, with a further field.
@@ -122,7 +127,7 @@ fn in_a_solution(case: &Case<'_>) -> String {
         "(title: \"T\", start: {}, rules: [OneVotePerTerm], goals: [\"a leader\"])",
         case.scene("")
     );
-    let now = case.start.image.now.nanos();
+    let now = case.now();
     fs::write(case.folder.join("task.ron"), task).unwrap();
     fs::write(
         case.folder.join("mine.ron"),

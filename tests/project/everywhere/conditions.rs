@@ -242,6 +242,11 @@ fn a_note_can_wait_for_a_server_by_its_own_name() {
     screen.does("elect Bob; 100");
     assert_eq!((screen.error(), screen.0.scene().view.notes.current), ("", 1));
 
+    // `S1` is the second server here, as in a command.
+    let numbered = "(nodes: \"S0: 1 / S1: 1 / S2: 1\", notes: [(text: \"A\", until: \"S1 leads\"), \"B\"])";
+    let mut screen = opened(folder.path(), numbered);
+    assert_eq!(screen.does("elect S1; 100").0.scene().view.notes.current, 1);
+
     let error = opened(folder.path(), &scene("Dan")).error().to_owned();
     assert!(
         error.contains("line 2") && error.contains("`Dan votes for Bob` is not a condition"),

@@ -1,8 +1,24 @@
 //! The names of the rules that can be broken.
 
+use super::plain;
 use crate::consensus::__private::AnyRule;
 use crate::consensus::Rule;
+use crate::nearest::nearest;
 use crate::notation::scalar::brief;
+
+/// The names that the paper and courses have for a rule, or for the mistake of breaking it.
+const SYNONYMS: [(Rule, &str); 4] = [
+    (Rule::UpToDateCheck, "election-restriction up-to-date"),
+    (
+        Rule::CommitOwnTermOnly,
+        "figure-8 commit-old-terms commit-previous-terms commit-rule",
+    ),
+    (
+        Rule::OneVotePerTerm,
+        "double-vote double-voting vote-twice one-vote",
+    ),
+    (Rule::CheckPreviousEntry, "consistency-check log-matching"),
+];
 
 /// Returns the rule with this name, as the palette or as files write it.
 ///
@@ -13,7 +29,7 @@ pub fn rule_named(text: &str) -> Result<Rule, String> {
     match any_rule_named(text)? {
         AnyRule::Whole(rule) => Ok(rule),
         part @ AnyRule::Part(_) => Err(format!(
-            "`{part}` can be off only from the start of a run. To see the harm, type: without {part}"
+            "`{part}` can be off only from the start of a run, with --break. To see the harm, type: without {part}"
         )),
     }
 }
@@ -25,7 +41,17 @@ pub fn rule_named(text: &str) -> Result<Rule, String> {
 /// Lists the rules.
 pub fn any_rule_named(text: &str) -> Result<AnyRule, String> {
     let found = AnyRule::all().find(|rule| rule.word() == text || rule.name() == text);
-    found.ok_or_else(|| {
+    let by_synonym = || {
+        let is_called = |names: &str| {
+            names
+                .split(' ')
+                .any(|name| plain(name) == plain(&text.replace(' ', "")))
+        };
+        let (rule, _) = SYNONYMS.iter().find(|(_, names)| is_called(names))?;
+        Some(AnyRule::Whole(*rule))
+    };
+
+    found.or_else(by_synonym).ok_or_else(|| {
         let words: Vec<_> = AnyRule::all().map(AnyRule::word).collect();
         let squeezed = |name: &str| name.to_lowercase().replace(['-', '_', ' '], "");
         let like: Vec<_> = words
@@ -33,8 +59,9 @@ pub fn any_rule_named(text: &str) -> Result<AnyRule, String> {
             .copied()
             .filter(|word| squeezed(word).contains(&squeezed(text)))
             .collect();
-        if let [only] = like[..] {
-            return format!("There is no rule `{}`. Did you mean `{only}`?", brief(text));
+        let only = (like.len() == 1).then(|| like[0]);
+        if let Some(near) = only.or_else(|| nearest(text, words.iter().copied())) {
+            return format!("There is no rule `{}`. Did you mean `{near}`?", brief(text));
         }
         format!(
             "There is no rule `{}`. The rules are {}",

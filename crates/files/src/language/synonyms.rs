@@ -113,6 +113,10 @@ pub(super) static SYNONYMS: &[Synonym] = &[
         "delay …",
         "`latency 100` delays all messages by 100 ms, and `hold 1>3` holds one message",
     ),
+    unclear(
+        "slow|slow-down SERVER",
+        "`disk 3 50..80` slows the disk of a server, `drift 3 -30%` its clock, and `latency 1>3 100` a link to it",
+    ),
     // Servers.
     means("power-off|power-down|power-failure …", "cut-power …"),
     means("power cut …", "cut-power …"),

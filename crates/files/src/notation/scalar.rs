@@ -261,11 +261,12 @@ impl<'de, const MOST: usize> Visitor<'de> for TableVisitor<MOST> {
 
 /// Returns the beginning of a text on one line, for an error message.
 pub fn brief(text: &str) -> String {
-    neutralised(text)
-        .chars()
-        .take(40)
-        .map(|letter| if letter == '\n' { ' ' } else { letter })
-        .collect()
+    let whole = neutralised(text).replace('\n', " ");
+    let mut brief: String = whole.chars().take(40).collect();
+    if brief.len() < whole.len() {
+        brief.push('…');
+    }
+    brief
 }
 
 /// A command. It is written as text, or as a byte string if it is not valid UTF-8.

@@ -1,5 +1,6 @@
 //! Tells an author the state of a cluster in a few words.
 
+use super::Mishap;
 use crate::language::board::Names;
 use crate::language::condition::{Condition, Fact, has_entry};
 use crate::playground::{ClientAnswer, Condition as NodeCondition, NodeView, Record, Snapshot};
@@ -45,12 +46,22 @@ pub(super) fn summary(snapshot: &Snapshot, names: &Names) -> String {
     facts.join(", ")
 }
 
-/// Describes the cluster, and the things that a condition is about.
-pub fn instead_of(condition: Option<&Condition>, snapshot: &Snapshot, names: &Names) -> String {
-    let facts = condition.into_iter().flat_map(Condition::facts);
-    let details = facts.filter_map(|fact| detail(fact, snapshot, names));
-    let parts: Vec<String> = details.chain([summary(snapshot, names)]).collect();
-    parts.join(", ")
+/// Explains why a condition is not met in a cluster.
+pub fn why_unmet(condition: Option<&Condition>, snapshot: &Snapshot, names: &Names) -> Mishap {
+    let servers = snapshot.nodes.len() as u64;
+    if let Some(problem) = condition.and_then(|condition| condition.impossible_with(&(servers..=servers))) {
+        return Mishap::Unreadable(format!("This can't happen: {}", names.apply(&problem)));
+    }
+
+    let mut parts = Vec::new();
+    for fact in condition.into_iter().flat_map(Condition::facts) {
+        let new = detail(fact, snapshot, names).filter(|detail| !parts.contains(detail));
+        parts.extend(new);
+    }
+    parts.push(summary(snapshot, names));
+    Mishap::Unmet {
+        instead: parts.join(", "),
+    }
 }
 
 /// Describes a server's refusal of a request, if a record has one.

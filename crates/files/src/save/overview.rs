@@ -321,9 +321,9 @@ fn log_of(node: &NodeFile) -> String {
         .map(|entry| entry.term.to_string())
         .collect();
     match (hidden, terms.join(" ")) {
-        (0, terms) if terms.is_empty() => "empty log".to_owned(),
-        (0, terms) => format!("log {terms}"),
-        (hidden, terms) => format!("log ({hidden} earlier) {terms}"),
+        (0, terms) if terms.is_empty() => "no entries".to_owned(),
+        (0, terms) => format!("log terms: {terms}"),
+        (hidden, terms) => format!("log terms from index {}: {terms}", hidden.saturating_add(1)),
     }
 }
 

@@ -185,7 +185,7 @@ impl Shelf {
             return self.read(Path::new(name));
         }
         if is_path(name) {
-            return self.read(&self.folder.join(name));
+            return self.read(&self.file_of(name).unwrap_or_else(|| self.folder.join(name)));
         }
         match (self.file_of(name), shipped_text(name)) {
             (Some(path), _) => self.read(&path),
@@ -200,7 +200,11 @@ impl Shelf {
             return None;
         }
         if is_path(name) {
-            return Some(self.folder.join(name)).filter(|path| path.is_file());
+            // The screen shows the name of a file with its ending.
+            let is_called_so = |path: &PathBuf| path.file_name() == Some(name.as_ref());
+            let here = Some(self.folder.join(name)).filter(|path| path.exists());
+            let found = here.or_else(|| self.recent().into_iter().find(is_called_so));
+            return found.filter(|path| path.is_file());
         }
         let here = self.candidates(name).into_iter().find(|path| path.is_file());
         if here.is_some() || shipped_text(name).is_some() {

@@ -51,7 +51,7 @@ impl Surroundings for Screen<'_> {
     }
 
     fn check_view(&self, line: &str, snapshot: &Snapshot) -> Result<(), String> {
-        const NOT_ALLOWED: &str = "A lesson can't do this. It has the commands for the cluster, `until` and `wait`, \
+        const NOT_ALLOWED: &str = "A lesson or a script can't do this. It has the commands for the cluster, `until` and `wait`, \
             and for the view `fields`, `zoom`, `node` and `speed`";
         const FOR_VIEW: [&str; 6] = ["fields", "zoom", "node", "leader", "follow", "speed"];
 

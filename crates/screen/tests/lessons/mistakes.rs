@@ -98,7 +98,7 @@ fn a_lesson_has_only_commands_for_the_cluster_and_the_view() {
         let argument = if name == "pause" { "" } else { "x" };
         let is_refused = findings(&format!("A\n```raft\n{name} {argument}\n```"))
             .concat()
-            .contains("A lesson can't do this");
+            .contains("A lesson or a script can't do this");
         assert_eq!(is_refused, !is_allowed, "{name}");
     }
 }

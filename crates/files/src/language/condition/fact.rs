@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use crate::check::Property;
 use crate::language::command_kind::CommandKind;
-use crate::language::{number_of_node, server_number};
+use crate::language::{number_of_node, plain, server_number};
 use crate::playground::Condition as NodeCondition;
 use crate::types::{LogIndex, NodeId, Term};
 
@@ -140,7 +140,10 @@ pub(super) fn fact(text: &str) -> Option<Fact> {
     }
 
     Some(match words_of(text)[..] {
-        ["violation", name] => Fact::Violation(Property::of_name(name)?),
+        ["violation", name] => {
+            let is_called = |property: &&Property| plain(property.name()) == plain(name);
+            Fact::Violation(*Property::ALL.iter().find(is_called)?)
+        }
         ["no", "violation"] => Fact::Sound,
         ["a", "leader"] | ["leader"] | ["leader", "elected"] | ["a", "leader", "is", "elected"] => {
             Fact::ALeader

@@ -8,17 +8,49 @@ use super::fact::{duration, fact, node, words_of};
 use super::sign::Sign;
 use super::{Claim, Condition, EntryPlace, Fact, SignClaim, Tense, Timing, servers};
 use crate::language::Naming;
+use crate::nearest::nearest;
 use crate::notation::scalar::brief;
 use crate::types::{LogIndex, NodeId};
 
 /// A text that is not a condition.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error(
-    "`{}` is not a condition. Examples: S2 leads, a new leader, S2 is down, S2 votes, logs match, entry x=1 \
-     committed, x is 1 at S2. Join them with and, or, not. `raft-play grade --words` lists all",
-    brief(.0)
-)]
-pub struct ConditionError(String);
+#[error("`{}` is not a condition. {advice}", brief(.text))]
+pub struct ConditionError {
+    text: String,
+    advice: String,
+}
+
+const EXAMPLES: &str = "Examples: S2 leads, a new leader, S2 is down, S2 votes, logs match, entry x=1 committed, x is \
+                        1 at S2. Join them with and, or, not. `raft-play grade --words` lists all";
+/// The words of conditions that are long enough for a typo.
+const WORDS: &str = "accepts candidate candidates catches commit committed down earlier entry everywhere follower \
+                     frozen index leader leaders leads logs match matches nowhere refuses snapshot term violation \
+                     voters votes";
+/// A longer claim gets no suggestion, so that an error is quick.
+const WORDS_MAX: usize = 12;
+
+impl ConditionError {
+    /// Returns the error for a claim.
+    fn of(claim: &str) -> Self {
+        let words: Vec<&str> = claim.split_whitespace().take(WORDS_MAX).collect();
+        let is_claim = |text: &String| add_claim(text, Numbers::Indices, &mut Vec::new(), &mut Vec::new());
+        let corrected = (0..words.len()).filter_map(|place| {
+            let mut words = words.clone();
+            words[place] = nearest(words[place], WORDS.split_whitespace())?;
+            Some(words.join(" "))
+        });
+
+        let advice = if claim.contains(['(', ')']) {
+            "It can't have brackets: `and` comes before `or`".to_owned()
+        } else if let Some(meant) = { corrected }.find(is_claim) {
+            format!("Did you mean `{}`?", brief(&meant))
+        } else {
+            EXAMPLES.to_owned()
+        };
+        let text = claim.to_owned();
+        Self { text, advice }
+    }
+}
 
 /// The meaning of the number in `entry 3 committed`.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -33,25 +65,23 @@ enum Numbers {
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(untagged)]
 pub(crate) enum WrittenCondition {
+    /// It is about to be written.
     Usual(Condition),
-    /// A text that is a condition if its unknown words are names of servers.
-    Named(String),
+    /// It was read. It is a condition, if its unknown words are names of servers.
+    Text(String),
 }
 
 impl WrittenCondition {
     /// Returns the condition, or `None` if it needs names.
     pub(crate) fn usual(&self) -> Option<Condition> {
-        match self {
-            Self::Usual(condition) => Some(condition.clone()),
-            Self::Named(_) => None,
-        }
+        self.named(Naming::usual()).ok()
     }
 
     /// Returns the condition for servers with these names.
     pub(crate) fn named(&self, names: Naming<'_>) -> Result<Condition, ConditionError> {
         match self {
             Self::Usual(condition) => Ok(condition.clone()),
-            Self::Named(text) => Condition::parse_named(text, Numbers::IndicesOrCommands, |word| {
+            Self::Text(text) => Condition::parse_named(text, Numbers::IndicesOrCommands, |word| {
                 names.find(word, node(word).is_some())
             }),
         }
@@ -61,13 +91,17 @@ impl WrittenCondition {
 impl<'de> Deserialize<'de> for WrittenCondition {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let text = String::deserialize(deserializer)?;
-        let with_any_names = || servers::renamed(&text, |_| Some("S1".to_owned())).parse::<Condition>();
-        match text.parse() {
-            Ok(condition) => Ok(Self::Usual(condition)),
-            Err(_) if with_any_names().is_ok() => Ok(Self::Named(text)),
-            Err(error) => Err(serde::de::Error::custom(error)),
+        match text.parse::<Condition>() {
+            Err(error) if !is_with_any_names(&text) => Err(serde::de::Error::custom(error)),
+            Ok(_) | Err(_) => Ok(Self::Text(text)),
         }
     }
+}
+
+/// True if a text is a condition for servers with the right names.
+fn is_with_any_names(text: &str) -> bool {
+    let usual = servers::renamed(text, |_| Some("S1".to_owned()));
+    usual.parse::<Condition>().is_ok()
 }
 
 impl FromStr for Condition {
@@ -89,14 +123,32 @@ impl Condition {
         numbers: Numbers,
         find: impl Fn(&str) -> Option<NodeId>,
     ) -> Result<Self, ConditionError> {
-        let usual = servers::renamed(text, |word| find(word).map(|id| id.to_string()));
+        let mut unknown = None;
+        let usual = servers::renamed(text, |word| {
+            let own = find(word);
+            if own.is_none() && node(word).is_none() {
+                unknown.get_or_insert_with(|| word.to_owned());
+            }
+            own.map(|id| id.to_string())
+        });
 
-        // The error quotes the user's own words.
-        Self::parse(&usual, numbers).map_err(|ConditionError(wrong)| {
-            let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
-            let mut parts = usual.split(" and ").zip(text.split(" and "));
-            let typed = parts.find_map(|(renamed, typed)| (renamed == wrong).then_some(typed));
-            ConditionError(typed.unwrap_or(&text).to_owned())
+        // Without a name, the blanks within a command stay as they are.
+        let typed: Vec<&str> = text.split_whitespace().collect();
+        let renamed: Vec<&str> = usual.split_whitespace().collect();
+        let text = if renamed == typed { text } else { &usual };
+
+        Self::parse(text, numbers).map_err(|mut error| {
+            if let Some(word) = unknown.filter(|_| is_with_any_names(text)) {
+                error.advice = format!("No server is called `{}`", brief(&word));
+            }
+
+            // The error quotes the user's own words. Each of them was replaced by one word.
+            let wrong: Vec<&str> = error.text.split_whitespace().take(WORDS_MAX).collect();
+            let place = (0..renamed.len()).find(|place| renamed[*place..].starts_with(&wrong));
+            if let Some(words) = place.and_then(|place| typed.get(place..place + wrong.len())) {
+                error.text = words.join(" ");
+            }
+            error
         })
     }
 
@@ -116,7 +168,9 @@ impl Condition {
             let mut facts = Vec::new();
             let mut signs = Vec::new();
             for part in alternative.split(" and ").map(str::trim) {
-                add_claim(part, numbers, &mut facts, &mut signs)?;
+                if !add_claim(part, numbers, &mut facts, &mut signs) {
+                    return Err(ConditionError::of(part));
+                }
             }
             condition.alternatives.push(facts);
             condition.signs.push(signs);
@@ -125,13 +179,8 @@ impl Condition {
     }
 }
 
-/// Parses one claim, and adds it to the list of its kind.
-fn add_claim(
-    text: &str,
-    numbers: Numbers,
-    facts: &mut Vec<Claim>,
-    signs: &mut Vec<SignClaim>,
-) -> Result<(), ConditionError> {
+/// Parses one claim, and adds it to the list of its kind. Returns false if the text is no claim.
+fn add_claim(text: &str, numbers: Numbers, facts: &mut Vec<Claim>, signs: &mut Vec<SignClaim>) -> bool {
     let negated = text.strip_prefix("not ").map(str::trim);
     let is_negated = negated.is_some();
 
@@ -155,7 +204,7 @@ fn add_claim(
                 Tense::Earlier => Fact::Earlier(Box::new(fact)),
             };
             facts.push(Claim { fact, is_negated });
-            return Ok(());
+            return true;
         }
         if let Some(sign) = Sign::parse(present) {
             signs.push(SignClaim {
@@ -163,10 +212,10 @@ fn add_claim(
                 tense,
                 is_negated,
             });
-            return Ok(());
+            return true;
         }
     }
-    Err(ConditionError(text.to_owned()))
+    false
 }
 
 /// Returns the meaning of a fact about an entry if its command is read as an index.

@@ -32,7 +32,7 @@ pub(super) fn in_one_word(text: &str) -> String {
 }
 
 /// Returns a condition in which `rename` has replaced each server for which it returns a word.
-pub(super) fn renamed(text: &str, rename: impl Fn(&str) -> Option<String>) -> String {
+pub(super) fn renamed(text: &str, mut rename: impl FnMut(&str) -> Option<String>) -> String {
     let words: Vec<&str> = text.split_whitespace().collect();
     let word_at = |place: usize| {
         if !is_server(&words[..place], words[place], &words[place + 1..]) {

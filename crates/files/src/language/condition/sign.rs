@@ -23,6 +23,8 @@ pub(super) enum Sign {
     Matches(NodeId, Option<NodeId>),
     Stores(NodeId, LogIndex),
     Committed(LogIndex),
+    /// The leader has committed its whole log.
+    AllCommitted,
     Everywhere(String),
     Message(NodeId, NodeId),
 }
@@ -62,6 +64,7 @@ impl Sign {
             ["new", "leader"] => Self::NewLeader,
             // `1 candidate` counts, and names no server.
             ["candidate"] | ["1", "candidate"] if !text.contains(" is ") => Self::Campaigns(None),
+            ["committed" | "commit"] | ["everything" | "it", "committed"] => Self::AllCommitted,
             ["logs", "match" | "agree" | "converge"] => Self::LogsMatch,
             ["entry" | "index", number, "committed"] => Self::Committed(index(number)?),
             ["entry" | "index", number, "at", id] => Self::Stores(node(id)?, index(number)?),
@@ -100,7 +103,11 @@ impl Sign {
     /// Returns the servers that it names.
     pub(super) fn servers(&self) -> Vec<NodeId> {
         match *self {
-            Self::NewLeader | Self::LogsMatch | Self::Committed(_) | Self::Everywhere(_) => Vec::new(),
+            Self::NewLeader
+            | Self::LogsMatch
+            | Self::Committed(_)
+            | Self::AllCommitted
+            | Self::Everywhere(_) => Vec::new(),
             Self::Campaigns(id) => Vec::from_iter(id),
             Self::Matches(id, Some(other))
             | Self::Answers(id, Answer::Vote(Some(other)))
@@ -154,6 +161,12 @@ impl Sign {
                 is_there && index <= node.durable
             }),
             Self::Committed(index) => running().any(|node| node.commit >= index),
+            Self::AllCommitted => {
+                let leaders = now.leaders();
+                leaders
+                    .first()
+                    .is_some_and(|leader| leader.commit == leader.log.last_index())
+            }
             Self::Everywhere(ref command) => {
                 running().all(|node| is_stored(node) && has_entry(node, command))
             }
@@ -194,6 +207,7 @@ impl fmt::Display for Sign {
             Self::Matches(id, Some(other)) => write!(formatter, "{id} matches {other}"),
             Self::Stores(id, index) => write!(formatter, "index {index} at {id}"),
             Self::Committed(index) => write!(formatter, "index {index} committed"),
+            Self::AllCommitted => formatter.write_str("all is committed"),
             Self::Everywhere(command) => write!(formatter, "entry {command} everywhere"),
             Self::Message(from, to) => write!(formatter, "{from} sends to {to}"),
         }

@@ -67,6 +67,8 @@ fn other_words_are_written_in_ours() {
         ("node 2 leads", "S2 leads"),
         ("server 2 votes for n1", "S2 votes for S1"),
         ("entry node 2 at S3", "entry node 2 at S3"),
+        ("committed", "all is committed"),
+        ("violation election-safety", "violation ElectionSafety"),
         ("S2 rejects", "S2 refuses"),
         ("2 has 1 vote", "S2 has 1 vote"),
         ("S2 matches the leader", "S2 catches up"),
@@ -104,5 +106,25 @@ fn a_missing_server_is_found_in_every_kind_of_claim() {
             "{text}"
         );
         assert_eq!(condition.impossible_with(&(3..=4)), None, "{text}");
+    }
+}
+
+#[test]
+fn an_error_names_the_wrong_word() {
+    let bob = |word: &str| (word == "Bob").then_some(NodeId::new(2));
+    for (text, advice) in [
+        (
+            "Bob leads and S1 laeds",
+            "`S1 laeds` is not a condition. Did you mean `S1 leads`?",
+        ),
+        (
+            "Bbo leads",
+            "`Bbo leads` is not a condition. No server is called `Bbo`",
+        ),
+        ("(a leader or term 2) and S1 is up", "can't have brackets"),
+        ("it works", "Examples:"),
+    ] {
+        let error = Condition::typed(text, bob).unwrap_err().to_string();
+        assert!(error.contains(advice), "{error}");
     }
 }

@@ -54,6 +54,10 @@ pub const CONDITIONS: &[(&str, &str)] = &[
         "index 3 at S2",
         "S2 has stored the leader's entry; also: entry 3 at S2",
     ),
+    (
+        "all is committed",
+        "the latest leader has committed its whole log",
+    ),
     ("commit 3 at S2", "the commit index of S2 is at least 3"),
     ("logs match", "all running servers have the same log"),
     ("S2 matches S1", "both have the same log; also: S2 catches up"),
@@ -82,10 +86,13 @@ pub const COMBINED: &[(&str, &str)] = &[
     ("a leader and S3 is down", "both are met at the same time"),
     ("S1 leads or S2 leads", "at least one is met"),
     ("not S3 leads", "it is not met"),
-    ("S3 leads earlier", "it is met now, or was at some time"),
+    (
+        "S3 leads earlier",
+        "it is met now, or was since the waiting began",
+    ),
     (
         "S3 leads for the first time",
-        "it is met now, and never was before",
+        "it is met now, and was not since then",
     ),
     (
         "S1 leads and S2 is up or term 9",

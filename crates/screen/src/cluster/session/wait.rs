@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::{Playable, Session};
 use crate::language::{Mishap, Wait, decider_of};
-use crate::player::{Player, Stop, instead_of};
+use crate::player::{Player, Stop, why_unmet};
 use crate::types::NodeId;
 
 /// Maximum wall time of one wait.
@@ -54,17 +54,7 @@ impl<W: Playable> Session<W> {
             Stop::Violation => Waited::Violation,
             Stop::Interrupted if !player.is_done() => Waited::Stopped,
             Stop::Limit if end.is_none() => {
-                let names = self.story.names();
-                let servers = self.snapshot.nodes.len() as u64;
-                let missing = condition.and_then(|condition| condition.impossible_with(&(servers..=servers)));
-                let mishap = match missing {
-                    Some(problem) => {
-                        Mishap::Unreadable(format!("This can't happen: {}", names.apply(&problem)))
-                    }
-                    None => Mishap::Unmet {
-                        instead: instead_of(condition, &self.snapshot, names),
-                    },
-                };
+                let mishap = why_unmet(condition, &self.snapshot, self.story.names());
 
                 // A minute of heartbeats is of no use to the user.
                 self.go_to(here);
