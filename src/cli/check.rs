@@ -199,7 +199,7 @@ fn of_script(shelf: &Shelf, mut start: Start, out: &mut impl Write) -> Result<Ch
         .clusters::<KeyValue>(shelf)?
         .pop()
         .expect("a start has a cluster");
-    let Commands { path, form } = cluster.commands.take().expect("the start has commands");
+    let Commands { path, mut form } = cluster.commands.take().expect("the start has commands");
     let name = path.display().to_string();
 
     if let Form::Timed(written) | Form::Recorded(written) = &form
@@ -214,6 +214,11 @@ fn of_script(shelf: &Shelf, mut start: Start, out: &mut impl Write) -> Result<Ch
             "The script plays on --nodes {} --seed {seed}.",
             nodes.unwrap_or(start::NODES)
         )?;
+    }
+
+    if let Some(refusal) = cluster.hold_to_task(&mut form)? {
+        let findings = vec![Finding::mistake(refusal.line, refusal.problem)];
+        return Ok(Checked { name, findings });
     }
 
     let rehearsal = cluster.rehearsal::<KeyValue>(Played::key_value(), None)?;

@@ -5,6 +5,7 @@ pub use crate::course::level::{Level, Pause, Promise, marks_decision};
 pub use crate::homework::answer::is_exact;
 pub use crate::homework::permit::Attempt;
 pub use crate::homework::question::asks_for_number;
+pub use crate::homework::referee::Referee;
 pub use crate::homework::score::{Scale, Score, ScoreError};
 pub use crate::language::any_rule_named;
 pub use crate::language::board::{Labels, Names};

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use raft_play_files::__private::lessons::INCLUDED_NAME;
-use raft_play_files::__private::{labelled, played_by, with_machine};
+use raft_play_files::__private::{Referee, labelled, played_by, with_machine};
 use raft_play_files::possible::State;
 use raft_play_screen::__private::DataFolder;
 use raft_play_screen::hosts::disk::drawn_seed;
@@ -122,6 +122,12 @@ impl First {
             .as_ref()
             .map(|commands| commands.path.clone())
             .unwrap_or_default();
+
+        // Unlike `run`, the screen goes on with the task of a save.
+        if let (None, Source::Save(save, _)) = (&cluster.referee, &cluster.source) {
+            cluster.referee = Referee::of_save(save);
+        }
+
         let programs = programs_of(&args.programs).into_source();
         let schedule = cluster.schedule::<M>(shelf, programs.as_deref(), None)?;
         let (commands, mut script) = (schedule.commands, schedule.script);

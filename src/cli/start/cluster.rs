@@ -2,10 +2,12 @@
 
 use std::path::PathBuf;
 
-use raft_play_files::__private::language::Rehearsal;
+use raft_play_files::__private::language::{OrderError, Rehearsal};
 use raft_play_files::__private::lessons::{Origin, Recipe, unpack_lesson};
 use raft_play_files::__private::typed::remarks_on;
-use raft_play_files::__private::{Joined, joined_in, labelled, labels_in, played_by, with_plain_figure_2};
+use raft_play_files::__private::{
+    Joined, Referee, joined_in, labelled, labels_in, played_by, with_plain_figure_2,
+};
 use raft_simulator::__private::{Played, restore_world, stored_nodes_of};
 
 use super::script::{Commands, Form, Schedule};
@@ -13,7 +15,7 @@ use super::{Begun, NODES, SEED, Source, Start, Subject, begin, slides};
 use crate::consensus::RuleSet;
 use crate::error::CliError;
 use crate::homework::TaskText;
-use crate::machine::Inspect;
+use crate::machine::{Inspect, KeyValue};
 use crate::playground::{HostKind, ProgramSource, Settings, TimedCommand};
 use crate::save::script::Script;
 use crate::save::share::{self, Code, ShareError, Shared};
@@ -31,6 +33,8 @@ pub(crate) struct Cluster {
     pub(crate) past: Option<Past>,
     /// The commands of that past that continue a line.
     pub(crate) joined: Joined,
+    /// The task that limits its commands.
+    pub(crate) referee: Option<Referee>,
 }
 
 impl From<Source> for Cluster {
@@ -42,6 +46,7 @@ impl From<Source> for Cluster {
             name: String::new(),
             past: None,
             joined: Joined::new(),
+            referee: None,
         }
     }
 }
@@ -209,9 +214,13 @@ impl Start {
         };
         let save = Save {
             solution: Some(Box::new(solution)),
-            ..task.start
+            ..task.start.clone()
         };
-        Ok(Source::Save(Box::new(save), None).into())
+        let source = Source::Save(Box::new(save), None);
+        Ok(Cluster {
+            referee: Some(Referee::new(task)),
+            ..source.into()
+        })
     }
 }
 
@@ -314,6 +323,24 @@ impl Cluster {
         Ok(Rehearsal::new(world, &then).playing(played).named(scene.names()))
     }
 
+    /// Holds commands to its task. Returns the first timed one that the task refuses. Plain lines have no moments
+    /// yet, so they are checked while they play.
+    pub(crate) fn hold_to_task(&self, form: &mut Form) -> Result<Option<OrderError>, CliError> {
+        let Some(referee) = &self.referee else {
+            return Ok(None);
+        };
+
+        match form {
+            Form::Timed(written) | Form::Recorded(written) => {
+                let rehearsal = self.rehearsal::<KeyValue>(Played::key_value(), None)?;
+                return Ok(referee.check(rehearsal, &written.orders).err());
+            }
+            Form::Plain(plain) => plain.referee = Some(Box::new(referee.clone())),
+            Form::Exact(_) => {}
+        }
+        Ok(None)
+    }
+
     /// Takes its commands, and finds their moments. If the user has limited the run, the number of its events
     /// is not limited.
     pub(crate) fn schedule<M: Inspect + Default>(
@@ -322,12 +349,16 @@ impl Cluster {
         programs: Option<&dyn ProgramSource>,
         limit: Option<VirtualTime>,
     ) -> Result<Schedule, CliError> {
-        let Some(commands) = self.commands.take() else {
+        let Some(mut commands) = self.commands.take() else {
             return Ok(Schedule {
                 commands: self.then().to_vec(),
                 ..Schedule::default()
             });
         };
+
+        if let Some(refusal) = self.hold_to_task(&mut commands.form)? {
+            return Err(CliError::Usage(format!("{}: {refusal}", commands.path.display())));
+        }
 
         let is_limited = limit.is_some() && !matches!(commands.form, Form::Plain(_));
         commands.schedule(shelf, self.then(), limit, || {

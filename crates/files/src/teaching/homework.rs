@@ -46,6 +46,7 @@ mod handout;
 mod own_start;
 pub(crate) mod permit;
 pub(crate) mod question;
+pub(crate) mod referee;
 pub(crate) mod score;
 mod shipped;
 mod solution;

@@ -16,6 +16,7 @@ use super::slide::{Beginning, Part, Slide, Start, lettered};
 use super::{
     Finding, LESSON_BYTES_MAX, LINES_MAX, Lesson, MISTAKES_TOLD, PARTS_MAX, SLIDES_MAX, Surroundings,
 };
+use crate::homework::referee::Referee;
 use crate::machine::{Inspect, KeyValue};
 use crate::rehearsal::{EVENTS_MAX, Rehearsal, Run};
 use crate::save::SavedRun;
@@ -36,6 +37,8 @@ pub(super) struct Compiler<'a, M = KeyValue> {
     view: Vec<String>,
     /// True if the last slide has had its block, even if that played nothing.
     is_spent: bool,
+    /// The task that limits the commands of a script.
+    referee: Option<Box<Referee>>,
 }
 
 /// The current cluster of a lesson.
@@ -141,6 +144,7 @@ impl<'a> Compiler<'a> {
             notes: Vec::new(),
             view: Vec::new(),
             is_spent: false,
+            referee: None,
         }
     }
 

@@ -2,6 +2,7 @@
 
 use super::Compiler;
 use super::block::Meaning;
+use crate::homework::permit::Attempt;
 use crate::language::{Cluster, Verb, Wait, decider_of};
 use crate::lesson::{CommandKind, Condition};
 use crate::machine::{Inspect, KeyValueCommand};
@@ -70,7 +71,7 @@ impl<M: Inspect + Default> Compiler<'_, M> {
             }
             Meaning::Released(command) => {
                 self.pause_before(CommandKind::of(&command), between)?;
-                self.give(line, vec![command], between)
+                self.give(line, None, vec![command], between)
             }
             Meaning::Until(text) => {
                 let wait = rehearsal.with_cluster(|cluster| Wait::until(&text, cluster));
@@ -132,7 +133,7 @@ impl<M: Inspect + Default> Compiler<'_, M> {
         let text = format!("{} {arguments}", verb.name);
         let mut attempt = |this: &mut Self| {
             let commands = this.stage.rehearsal.read(text.trim_end())?;
-            this.give(line, commands, between)
+            this.give(line, Some(verb.name), commands, between)
         };
         match attempt(self) {
             Err(Mishap::NoLeader) => {
@@ -152,7 +153,24 @@ impl<M: Inspect + Default> Compiler<'_, M> {
         }
     }
 
-    fn give(&mut self, line: &Line, commands: Vec<Command>, between: &mut Between) -> Result<(), Mishap> {
+    fn give(
+        &mut self,
+        line: &Line,
+        verb: Option<&str>,
+        commands: Vec<Command>,
+        between: &mut Between,
+    ) -> Result<(), Mishap> {
+        if let Some(referee) = &self.referee {
+            let (given, (now, _)) = (self.stage.rehearsal.commands(), self.stage.rehearsal.moment());
+            let attempt = Attempt {
+                verb,
+                commands: &commands,
+            };
+            if let Some(refusal) = referee.refusal(attempt, given, now) {
+                return Err(Mishap::Refused(refusal));
+            }
+        }
+
         let was_led = !self.stage.rehearsal.snapshot().leaders().is_empty();
         between.decider = None;
 

@@ -5,6 +5,7 @@
 
 use super::block::{Head, Meaning};
 use super::{Compiler, Stage};
+use crate::homework::referee::Referee;
 use crate::machine::Inspect;
 use crate::playground::TimedCommand;
 use crate::rehearsal::{Rehearsal, Run};
@@ -18,6 +19,8 @@ pub struct PlainScript {
     pub head: Head,
     /// The lines that can't be read.
     pub findings: Vec<Finding>,
+    /// The task that limits its commands.
+    pub referee: Option<Box<Referee>>,
     lines: Vec<(Line, Meaning)>,
 }
 
@@ -63,6 +66,7 @@ impl PlainScript {
         Self {
             head,
             findings: compiler.lesson.findings,
+            referee: None,
             lines: rest
                 .into_iter()
                 .map(|(line, meaning)| (line.clone(), meaning))
@@ -99,6 +103,7 @@ impl PlainScript {
     ) -> Performance {
         let (lines, meanings): (Vec<Line>, Vec<Meaning>) = self.lines.into_iter().unzip();
         let mut compiler = compiler(self.findings, surroundings).on(rehearsal);
+        compiler.referee = self.referee;
         compiler.perform(lines.iter().zip(meanings).collect(), false);
 
         let mut findings = compiler.lesson.findings;
@@ -140,6 +145,7 @@ impl<'a> Compiler<'a> {
             notes: self.notes,
             view: self.view,
             is_spent: self.is_spent,
+            referee: self.referee,
         }
     }
 }
