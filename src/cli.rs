@@ -157,7 +157,7 @@ fn shelf_for(_: &raft_simulator::__private::Played, _: &ScreenArgs) -> Result<cr
 }
 
 #[cfg(not(feature = "tui"))]
-fn show(_: crate::save::Save) -> Result<ExitCode, CliError> {
+fn show(_: impl Into<crate::save::SavedRun>) -> Result<ExitCode, CliError> {
     Err(CliError::NoScreen)
 }
 

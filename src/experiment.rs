@@ -43,7 +43,7 @@ pub use trial::{Sample, TrialError};
 use std::time::Duration;
 
 use raft_play_files::__private::language::{Order, Rehearsal, TimedOrder};
-use raft_play_files::__private::{AnyRule, with_plain_figure_2};
+use raft_play_files::__private::{AnyRule, StartLabels, with_plain_figure_2};
 use serde::Deserialize;
 
 use self::file::{Moment, PlannedCommand};
@@ -70,6 +70,8 @@ pub struct Experiment {
     pub cases: Vec<Case>,
     /// The measured value.
     pub measure: Measure,
+    /// The name of its file, for errors.
+    name: String,
     /// Commands of every trial.
     commands: Vec<PlannedCommand>,
     /// True if all trials follow plain Figure 2.
@@ -144,6 +146,11 @@ impl Case {
             values => values.join(","),
         }
     }
+
+    /// Returns the names of its servers, and its first index.
+    pub(crate) fn labels(&self) -> StartLabels {
+        StartLabels::of(&self.start)
+    }
 }
 
 impl Experiment {
@@ -188,7 +195,7 @@ impl Experiment {
         then.sort_by_key(|timed| timed.at);
         let then = match then.iter().map(TimedOrder::released).collect() {
             Some(then) => then,
-            None => self.resolved(&save, &then, (case, seed))?,
+            None => self.resolved(&save, &then, case)?,
         };
         save.then.extend(then);
         save.then.sort_by_key(|timed| (timed.at, timed.after));
@@ -202,15 +209,16 @@ impl Experiment {
         &self,
         start: &Save,
         orders: &[TimedOrder],
-        (case, seed): (&Case, u64),
+        case: &Case,
     ) -> Result<Vec<TimedCommand>, SaveError> {
         let problem = |problem: String| SaveError::Scene {
-            name: format!("{}, trial {}/{seed}", self.title, case.name()),
+            name: self.name.clone(),
             place: String::new(),
             problem,
         };
         let rehearsal = Rehearsal::of(start).map_err(|error| problem(error.to_string()))?;
         rehearsal
+            .named(case.labels().names().clone())
             .resolve(orders)
             .map_err(|error| problem(error.to_string()))
     }

@@ -50,6 +50,8 @@ mod cli {
     mod starts;
     #[cfg(feature = "tui")]
     mod story;
+    #[cfg(feature = "tui")]
+    mod tasks;
 }
 
 /// Programs of students as servers.

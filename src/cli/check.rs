@@ -75,7 +75,7 @@ pub(super) fn check(args: &CheckArgs, out: &mut impl Write) -> Result<ExitCode, 
     let mut start = match Start::read(&shelf, options)? {
         Ok(start) => start,
         Err(reader) if reader.command == "experiment" => {
-            return report(&[of_experiment(&reader.file, args)?], out);
+            return report(&[of_experiment(&reader.file, args, out)?], out);
         }
         Err(reader) => return Err(reader.into()),
     };
@@ -233,20 +233,24 @@ fn of_script(shelf: &Shelf, mut start: Start, out: &mut impl Write) -> Result<Ch
 }
 
 /// Plays the first trial of each case.
-fn of_experiment(name: &str, args: &CheckArgs) -> Result<Checked, CliError> {
+fn of_experiment(name: &str, args: &CheckArgs, out: &mut impl Write) -> Result<Checked, CliError> {
     if args.nodes.is_some() || args.commands.is_some() {
         let problem = format!("{name} has its own clusters and commands. Leave out --nodes and --commands");
         return Err(CliError::Usage(problem));
     }
 
     let experiment = experiment::named(name)?.with_rules(args.rules.is_figure_2, &args.rules.broken);
+    if let Some(remark) = experiment.cases.iter().find_map(|case| case.labels().remark()) {
+        writeln!(out, "{}: remark: {remark}", neutralised(name))?;
+    }
+
+    let seed = args.seed.unwrap_or(1);
     let mut findings = Vec::new();
     for case in &experiment.cases {
-        findings.extend(check_scene(
-            &experiment.trial(case, args.seed.unwrap_or(1))?,
-            "",
-            false,
-        )?);
+        let trial = experiment.trial(case, seed);
+        let trial =
+            trial.map_err(|error| CliError::Usage(format!("trial {}/{seed}: {error}", case.name())))?;
+        findings.extend(check_scene(&trial, "", false)?);
     }
     findings.dedup();
     Ok(Checked {

@@ -9,6 +9,7 @@ use std::sync::{Arc, PoisonError};
 use std::thread;
 
 use clap::Args;
+use raft_play_files::__private::labelled;
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 
@@ -21,7 +22,7 @@ use crate::experiment::scale::short;
 use crate::experiment::{self, Case, CaseResult, Experiment, Options, Results, RunError};
 use crate::experiment::{plot, svg};
 use crate::programs::interrupt_on_signals;
-use crate::save::{self, Overwrite, Save};
+use crate::save::{self, Overwrite, SavedRun};
 
 pub(crate) const EXAMPLES: &str = "\
 Examples:
@@ -107,7 +108,7 @@ pub(super) fn run(
 }
 
 /// Returns the trial that the user wants to see, as a save with scheduled commands.
-pub(super) fn trial(experiment: &str, trial: &str, rules: &RuleArgs) -> Result<Save, CliError> {
+pub(super) fn trial(experiment: &str, trial: &str, rules: &RuleArgs) -> Result<SavedRun, CliError> {
     let experiment = experiment::named(experiment)?.with_rules(rules.is_figure_2, &rules.broken);
     let found = trial.rsplit_once('/').and_then(|(case, seed)| {
         let case = experiment.cases.iter().find(|known| known.name() == case)?;
@@ -122,7 +123,10 @@ pub(super) fn trial(experiment: &str, trial: &str, rules: &RuleArgs) -> Result<S
             cases.join(" ")
         )));
     };
-    Ok(experiment.trial(case, seed)?)
+    Ok(labelled(
+        experiment.trial(case, seed)?.into(),
+        case.labels().for_run(),
+    ))
 }
 
 fn list(out: &mut impl Write) -> Result<ExitCode, CliError> {

@@ -12,6 +12,7 @@ use std::sync::PoisonError;
 use std::time::Duration;
 
 use raft_play_files::__private::Scale;
+use raft_play_files::__private::labels_of_task;
 use rayon::iter::{IntoParallelIterator, ParallelIterator};
 
 use super::progress::ProgressLine;
@@ -102,6 +103,9 @@ pub(super) fn check_task(
     out: &mut impl Write,
 ) -> Result<ExitCode, CliError> {
     let task = text.task(student)?;
+    if let Some(remark) = labels_of_task(&task).remark() {
+        writeln!(out, "{}: remark: {remark}", neutralised(text.name()))?;
+    }
     check::check(&task, &Scale::of(&task, text), out)
 }
 

@@ -19,7 +19,7 @@ use crate::machine::{Inspect, KeyValue};
 use crate::playground::{HostKind, ProgramSource as _};
 use crate::programs::{NamedProgram, Programs, TimeTravel};
 use crate::recording;
-use crate::save::{BYTES_MAX, Save, Shelf};
+use crate::save::{BYTES_MAX, SavedRun, Shelf};
 use crate::words::shell_word;
 use raft_play_files::__private::{played_by, playing};
 use raft_play_screen::__private::{
@@ -156,7 +156,7 @@ pub(super) fn show_replay(args: &ScreenArgs, replayed: &Replayed) -> Result<Exit
 }
 
 /// Shows a save that is not in a file, for example a trial of an experiment.
-pub(super) fn show(save: Save) -> Result<ExitCode, CliError> {
+pub(super) fn show(save: impl Into<SavedRun>) -> Result<ExitCode, CliError> {
     show_with(&ScreenArgs::default(), Opening::Run(Box::new(save.into())), None)
 }
 

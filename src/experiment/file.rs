@@ -4,14 +4,14 @@ use std::path::Path;
 use std::time::Duration;
 
 use raft_play_files::__private::language::{Order, Orders, locate_orders};
-use raft_play_files::__private::start_after;
+use raft_play_files::__private::{StartCondition, start_after};
 use ron::value::RawValue;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer};
 
 use super::shipped::KIND;
 use super::{Case, Experiment, Measure};
-use crate::lesson::CommandKind;
+use crate::lesson::{CommandKind, ConditionError};
 use crate::playground::NODES_MAX;
 use crate::save::scalar::{List, Seconds, neutralised};
 use crate::save::text::read_text;
@@ -101,7 +101,64 @@ struct ExperimentFile<'a> {
     vary: List<AxisFile<'a>, AXES_MAX>,
     #[serde(default)]
     commands: List<PlannedCommand, ITEMS_MAX>,
-    measure: Measure,
+    measure: MeasureFile,
+}
+
+/// A [`Measure`] before the names of the servers are known.
+#[derive(Deserialize)]
+#[serde(rename = "Measure")]
+enum MeasureFile {
+    Time {
+        until: StartCondition,
+    },
+    Terms {
+        #[serde(default)]
+        until: Option<StartCondition>,
+    },
+    Share {
+        of: StartCondition,
+    },
+    Answered {
+        #[serde(deserialize_with = "duration")]
+        within: Duration,
+    },
+}
+
+impl MeasureFile {
+    fn for_case(&self, case: &Case) -> Result<Measure, ConditionError> {
+        let named = |condition: &StartCondition| condition.for_start(&case.labels());
+        Ok(match self {
+            Self::Time { until } => Measure::Time { until: named(until)? },
+            Self::Terms { until } => Measure::Terms {
+                until: until.as_ref().map(named).transpose()?,
+            },
+            Self::Share { of } => Measure::Share { of: named(of)? },
+            &Self::Answered { within } => Measure::Answered { within },
+        })
+    }
+
+    /// Returns the measure of all cases, or says why they have no common one.
+    fn for_cases(&self, cases: &[Case]) -> Result<Measure, String> {
+        let measure_of = |case: &Case| {
+            self.for_case(case).map_err(|error| match cases {
+                [_] => error.to_string(),
+                _ => format!("in the case {}, {error}", case.name()),
+            })
+        };
+
+        let (first, others) = cases.split_first().expect("`check` has refused an empty list");
+        let measure = measure_of(first)?;
+        for other in others {
+            if measure_of(other)? != measure {
+                return Err(format!(
+                    "a name means different servers in the cases {} and {}. Give it the same row in each `start`",
+                    first.name(),
+                    other.name()
+                ));
+            }
+        }
+        Ok(measure)
+    }
 }
 
 /// A property that varies.
@@ -168,21 +225,26 @@ impl Experiment {
             problem,
         })?;
         let cases = file.cases(text, name)?;
-        file.check_condition(&cases)?.map_or(Ok(()), |problem| {
-            Err(DocumentError::Part {
-                name: name.to_owned(),
-                place: save::place_of(text, "measure"),
-                problem,
-            })
-        })?;
+
+        let in_measure = |problem| DocumentError::Part {
+            name: name.to_owned(),
+            place: save::place_of(text, "measure"),
+            problem,
+        };
+        let measure = file.measure.for_cases(&cases).map_err(in_measure)?;
+        if let Some(problem) = file.check_condition(&measure, &cases)? {
+            return Err(in_measure(problem));
+        }
+
         Ok(Self {
+            name: name.to_owned(),
             title: neutralised(&file.title),
             notes: file.notes.iter().map(|note| neutralised(note)).collect(),
             trials: file.trials.unwrap_or(DEFAULT_TRIALS),
             time: file.time.map_or(DEFAULT_TIME, Seconds::duration),
             axes: file.vary.iter().map(|axis| axis.name.clone()).collect(),
             cases,
-            measure: file.measure,
+            measure,
             commands: file.commands.into_iter().collect(),
             is_figure_2: false,
             broken: Vec::new(),
@@ -234,8 +296,8 @@ impl ExperimentFile<'_> {
     }
 
     /// Describes a condition that can't be met, because a server does not exist in one of the cases.
-    fn check_condition(&self, cases: &[Case]) -> Result<Option<String>, SaveError> {
-        let condition = match &self.measure {
+    fn check_condition(&self, measure: &Measure, cases: &[Case]) -> Result<Option<String>, SaveError> {
+        let condition = match measure {
             Measure::Time { until } | Measure::Terms { until: Some(until) } => until,
             Measure::Share { of } => of,
             Measure::Terms { until: None } | Measure::Answered { .. } => return Ok(None),

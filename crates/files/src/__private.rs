@@ -3,10 +3,12 @@
 pub use crate::consensus::__private::{AnyRule, with_plain_figure_2};
 pub use crate::course::level::{Level, Pause, Promise, marks_decision};
 pub use crate::homework::answer::is_exact;
+pub use crate::homework::goal::goal_with_names;
 pub use crate::homework::permit::Attempt;
 pub use crate::homework::question::asks_for_number;
 pub use crate::homework::referee::Referee;
 pub use crate::homework::score::{Scale, Score, ScoreError};
+pub use crate::homework::task::labels_of_task;
 pub use crate::language::any_rule_named;
 pub use crate::language::board::{Labels, Names};
 pub use crate::quiz::plan::{drill_plan, latest_plan, usual_count};
@@ -17,6 +19,7 @@ pub use crate::save::overview::description_of;
 pub use crate::save::run::{labelled, labels_in, machine_of, parse_run, played_by, playing, with_machine};
 pub use crate::save::shelf::named::{check_known, parse_piped, read_piped};
 pub use crate::save::start::start_after;
+pub use crate::save::start_labels::{StartCondition, StartLabels};
 pub use crate::without::any::{all_stories, rule_of, story_in, story_of};
 pub use crate::without::steps::story_as_course;
 

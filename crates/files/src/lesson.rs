@@ -9,6 +9,7 @@ mod short_form;
 mod step;
 
 pub use self::lecture_note::LectureNote;
+pub(crate) use self::lecture_note::NEEDS_SCENE;
 pub(crate) use self::short_form::text_or_fields;
 pub use self::step::Step;
 pub(crate) use self::step::StepFile;

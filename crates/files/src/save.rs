@@ -74,6 +74,7 @@ pub mod share;
 #[doc(hidden)]
 pub mod shelf;
 pub(crate) mod start;
+pub(crate) mod start_labels;
 #[doc(hidden)]
 pub mod text;
 mod to_file;
@@ -613,7 +614,7 @@ pub fn place_of(text: &str, field: &'static str) -> String {
 
 /// Returns the position of a part for an error message, `line 3, column 5: `, or an empty text if
 /// it is not found.
-fn place_in(text: &str, place: Option<Place>) -> String {
+pub(crate) fn place_in(text: &str, place: Option<Place>) -> String {
     let found = place.and_then(|place| locate(text, place));
     found.map_or_else(String::new, |(line, column)| {
         format!("line {line}, column {column}: ")

@@ -231,11 +231,11 @@ fn what_is_not_permitted_is_left_out_and_told() {
         ),
         (
             "(at: 1, do: Break(UpToDateCheck))",
-            "does not allow you to break rules",
+            "does not allow you to break up-to-date-check",
         ),
         (
             "(at: 1, do: Via(node: 1, command: Break(UpToDateCheck)))",
-            "does not allow you to break rules",
+            "does not allow you to break up-to-date-check",
         ),
         (
             "(at: 1, do: Via(node: 1, command: Remove(2)))",

@@ -2,6 +2,9 @@
 
 use std::io::{self, Write};
 
+use raft_play_files::__private::labels_of_task;
+use raft_play_files::__private::language::condition_with_names;
+
 use super::{Graded, Row, line_of, unanswered};
 use crate::cli::report::hash_text;
 use crate::homework::Grade;
@@ -55,7 +58,8 @@ fn tell(graded: &Graded, file: &str, out: &mut impl Write) -> io::Result<()> {
     for other in alike {
         writeln!(out, "copy? {}", line_of(other))?;
     }
-    for goal in &grade.goals {
+    let names = labels_of_task(task).shown_names();
+    for (goal, written) in grade.goals.iter().zip(&task.goals) {
         let verdict = of_run(goal.is_met);
         let when = match (goal.at, goal.is_met) {
             (Some(at), true) => format!(": at {at}"),
@@ -65,7 +69,9 @@ fn tell(graded: &Graded, file: &str, out: &mut impl Write) -> io::Result<()> {
         writeln!(
             out,
             "{verdict}  {}{when}   ({}: {})",
-            goal.goal, goal.aim, goal.condition
+            goal.goal,
+            goal.aim,
+            condition_with_names(written.aim.condition(), &names)
         )?;
     }
     for question in &grade.questions {

@@ -6,7 +6,7 @@ use raft_play_files::__private::language::{OrderError, Rehearsal};
 use raft_play_files::__private::lessons::{Origin, Recipe, unpack_lesson};
 use raft_play_files::__private::typed::remarks_on;
 use raft_play_files::__private::{
-    Joined, Referee, joined_in, labelled, labels_in, played_by, with_plain_figure_2,
+    Joined, Referee, joined_in, labelled, labels_in, labels_of_task, played_by, with_plain_figure_2,
 };
 use raft_simulator::__private::{Played, restore_world, stored_nodes_of};
 
@@ -216,7 +216,7 @@ impl Start {
             solution: Some(Box::new(solution)),
             ..task.start.clone()
         };
-        let source = Source::Save(Box::new(save), None);
+        let source = Source::Save(Box::new(save), labels_of_task(&task).for_run());
         Ok(Cluster {
             referee: Some(Referee::new(task)),
             ..source.into()

@@ -112,7 +112,7 @@ impl TryFrom<LectureFile> for LectureNote {
 }
 
 /// The error for a note that is read without its cluster.
-pub(super) const NEEDS_SCENE: &str = "only the notes of a scene can have this `do`";
+pub(crate) const NEEDS_SCENE: &str = "only the notes of a scene can have this `do`";
 
 #[expect(
     clippy::trivially_copy_pass_by_ref,

@@ -41,6 +41,7 @@
 //! the grade.
 
 pub(crate) mod answer;
+pub(crate) mod goal;
 mod grade;
 mod handout;
 mod own_start;
@@ -50,17 +51,18 @@ pub(crate) mod referee;
 pub(crate) mod score;
 mod shipped;
 mod solution;
-mod task;
+pub(crate) mod task;
 mod variant;
 mod words;
 
+pub use goal::{Aim, Goal};
 pub use grade::{EVENTS_MOST, GoalGrade, Grade, QuestionGrade, grade, grade_while};
 pub use question::Question;
 #[cfg(test)]
 pub(crate) use shipped::TASKS;
 pub use shipped::{TaskText, named, shipped_names};
 pub use solution::{Solution, parse_solution, read_solution};
-pub use task::{Aim, Goal, Task, file_name, is_task};
+pub use task::{Task, file_name, is_task};
 pub use variant::{Variant, plain_name};
 pub use words::{COMBINED, COMMANDS, CONDITIONS, words};
 

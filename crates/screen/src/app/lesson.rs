@@ -9,7 +9,7 @@ use crate::lessons::{First, Written, pack_lesson, write_lesson};
 use crate::save::scalar::brief;
 use crate::save::share::ShareError;
 use crate::state::view::{Host, Notes};
-use crate::store::error::{FileError, Unsupported};
+use crate::store::error::{FileError, TaskError, Unsupported};
 use crate::store::host::Overwrite;
 use crate::store::lesson::{LessonFile, overflow, read_written};
 
@@ -73,6 +73,10 @@ impl<W: Playable> App<W> {
     }
 
     fn run_as_lesson(&mut self, name: &str) -> Result<Written, FileError> {
+        if self.view.assignment.is_some() {
+            return Err(TaskError::NoLesson.into());
+        }
+
         let past = self.cx().current_run().and_then(|run| run.past);
         let past = past.ok_or(Unsupported::LessonOfPrograms)?;
         let written = write_lesson(&past, self.session.story().labels(), name, First::Bookmark)?;

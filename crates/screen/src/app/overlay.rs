@@ -9,6 +9,7 @@ use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::draw;
 use crate::input::palette::{self, Entered};
+use crate::lesson::CommandKind;
 use crate::playground::{Command, Weight};
 use crate::state::action::{Action, Question};
 use crate::state::explanation::{self, Arrival, AskedIn, Because, Explainable};
@@ -398,12 +399,16 @@ impl<W: Playable> App<W> {
             return;
         };
         let palette = self.view.overlay.take();
-        let answer = match &palette {
+        let mut answer = match &palette {
             Some(Overlay::Palette(palette)) if palette.selected.is_none() => {
                 palette::answer_to(palette.input.value(), &self.scope())
             }
             _ => palette::Answer::default(),
         };
+        // That advice is to crash a server and restart it.
+        if !(self.view.permits(CommandKind::Crash) && self.view.permits(CommandKind::Restart)) {
+            answer.refused = None;
+        }
         if matches!(action, Action::Export(_)) {
             self.view.overlay.clone_from(&self.covered);
         }

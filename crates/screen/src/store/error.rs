@@ -93,6 +93,8 @@ pub(crate) enum TaskError {
     NothingToAnswer,
     #[error("This is not a task, so it needs no name")]
     NeedsNoName,
+    #[error("A task can't become a lesson. Leave out `.md` to save your work, or press G to hand it in")]
+    NoLesson,
     #[error("this program does not have its task")]
     Missing,
     #[error("This task has no questions")]

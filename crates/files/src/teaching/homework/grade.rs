@@ -1,7 +1,6 @@
 //! Grades a script as the solution of a task.
 
-use super::plain_name;
-use super::task::{Aim, Task};
+use super::{Aim, Task, plain_name};
 use crate::lesson::Watch;
 use crate::machine::KeyValue;
 use crate::player::{Player, Step, Stop};
@@ -288,7 +287,9 @@ impl Play<'_> {
                 self.task.permits(&timed.command).err()
             };
             let problem = problem.or_else(|| match self.follow(world, Player::giving([timed.clone()])) {
-                Stop::Refused(_, error) => Some(error.to_string()),
+                Stop::Refused(_, error) => {
+                    Some(self.task.variant.labels.shown_names().apply(&error.to_string()))
+                }
                 Stop::Interrupted => Some("the run was stopped before".to_owned()),
                 Stop::Goal | Stop::Limit | Stop::Violation => None,
             });

@@ -29,10 +29,15 @@ impl<'a> Attempt<'a> {
     pub fn refusal(self, task: &Task) -> Option<String> {
         let forbidden = self.commands.iter().find(|command| !task.allows(command))?;
         if let Some(rule) = rule_of(forbidden) {
+            let change = if CommandKind::of(forbidden) == CommandKind::Keep {
+                "restore"
+            } else {
+                "break"
+            };
             return Some(match task.rules.as_slice() {
-                [] => format!("This task does not allow you to break rules or to restore {rule}"),
+                [] => format!("This task does not allow you to {change} {rule}"),
                 rules => format!(
-                    "This task does not allow you to change {rule}, only {}",
+                    "This task does not allow you to {change} {rule}, only {}",
                     list(rules)
                 ),
             });

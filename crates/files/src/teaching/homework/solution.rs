@@ -13,9 +13,11 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use raft_simulator::__private::Played;
+
 use super::permit::Attempt;
 use super::{Grade, Question, SUBMISSION_BYTES_MAX, Task, TaskText, grade_while};
-use crate::language::{OrderError, TimedOrder};
+use crate::language::{OrderError, TimedOrder, verb_in};
 use crate::machine::KeyValue;
 use crate::playground::TimedCommand;
 use crate::playground::{HostKind, ImageError, World};
@@ -25,6 +27,7 @@ use crate::save::script::written::WrittenScript;
 use crate::save::script::{Basis, FormatError, Script, ScriptError};
 use crate::save::text::read_text;
 use crate::save::{self, DocumentError, Fingerprint};
+use crate::syntax::skip_blank;
 use crate::types::VirtualTime;
 
 /// Reads a solution: a script, or a save of the task, which contains one.
@@ -119,7 +122,7 @@ impl Solution {
         }
         let written = WrittenScript::parse(text).map_err(|source| ScriptError::Format {
             path: path.to_owned(),
-            source,
+            source: advice_for_plain_lines(text).unwrap_or(source),
         })?;
         let typed = written.is_typed().then_some(written.orders);
         let (mut script, basis) = (written.script, written.basis);
@@ -245,7 +248,8 @@ impl Solution {
         orders: &[TimedOrder],
         goes_on: &mut dyn FnMut(VirtualTime) -> bool,
     ) -> Result<Grade, ImageError> {
-        let resolved = allowed_commands(task, Rehearsal::of(&task.start)?, orders);
+        let rehearsal = Rehearsal::of(&task.start)?.named(task.variant.labels.names().clone());
+        let resolved = allowed_commands(task, rehearsal, orders);
         let (commands, faults) = resolved.unwrap_or_else(|error| (Vec::new(), vec![error.to_string()]));
         let mut solution = Self {
             typed: None,
@@ -275,6 +279,22 @@ impl Solution {
                 .then(|| "it permits other commands".to_owned())
         }
     }
+}
+
+/// Returns an error if a text has plain lines of commands. They have no place for answers or a student's name.
+fn advice_for_plain_lines(text: &str) -> Option<FormatError> {
+    if skip_blank(text).starts_with('(') || text.contains("commands:") {
+        return None;
+    }
+
+    let is_command = |line: &str| verb_in(line.trim().trim_start_matches(':'), Played::key_value()).is_ok();
+    Some(FormatError::Syntax {
+        line: text.lines().position(is_command)? + 1,
+        column: 1,
+        reason: "plain lines of commands are not a solution yet. Play them with `raft-play --task TASK --commands \
+                 FILE`, press G, and grade the file that it writes"
+            .to_owned(),
+    })
 }
 
 /// Returns the commands that orders mean, and a fault for each line that the task refuses. Such a line has no

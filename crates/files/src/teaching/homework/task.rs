@@ -1,7 +1,6 @@
 //! Tasks, and reading them from files.
 
 use std::collections::BTreeMap;
-use std::fmt;
 use std::path::Path;
 use std::time::Duration;
 
@@ -10,18 +9,21 @@ use ron::value::RawValue;
 use serde::de::{Error as _, IgnoredAny};
 use serde::{Deserialize, Deserializer};
 
+use super::goal::{Aim, Goal, WrittenGoal};
 use super::permit::every_action;
 use super::question::Question;
-use super::score::Score;
 use super::shipped::KIND;
 use super::shipped::TASKS;
 use super::variant::{Spelling, Variant, placeholder_in};
 use crate::consensus::Rule;
 use crate::digest::digest;
-use crate::lesson::{CommandKind, Condition, Step, text_or_fields};
+use crate::language::Naming;
+use crate::lesson::{CommandKind, Condition, NEEDS_SCENE, Step, StepFile};
 use crate::playground::{NODES_MAX, TRACE_VERSION};
+use crate::save::locate::Place;
 use crate::save::scalar::{List, Seconds, neutralised};
 use crate::save::script::Script;
+use crate::save::start_labels::StartLabels;
 use crate::save::{self, DocumentError, SCENES, Save, SyntaxError, Template, revision};
 
 /// The shortest valid task.
@@ -77,28 +79,6 @@ pub struct Task {
     pub scene: Option<String>,
 }
 
-/// A goal of a task.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Goal {
-    /// Description by the author. Can be empty.
-    pub text: String,
-    /// Condition, and when it must be met.
-    pub aim: Aim,
-    /// Points for meeting it, rounded up.
-    pub points: u32,
-}
-
-/// A condition, and when it must be met.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Aim {
-    /// At some moment.
-    Reach(Condition),
-    /// At every moment.
-    Keep(Condition),
-    /// At the end.
-    End(Condition),
-}
-
 /// The fields that are read before the placeholders are replaced.
 #[derive(Default, Deserialize)]
 #[serde(default)]
@@ -118,7 +98,7 @@ struct TaskFile<'a> {
     #[serde(default, rename = "variants")]
     _variants: IgnoredAny,
     #[serde(default)]
-    notes: List<Step, ITEMS_MAX>,
+    notes: List<StepFile, ITEMS_MAX>,
     #[serde(borrow)]
     start: &'a RawValue,
     #[serde(default)]
@@ -129,7 +109,7 @@ struct TaskFile<'a> {
     most: Option<u32>,
     #[serde(default)]
     time: Option<Seconds>,
-    goals: List<Goal, ITEMS_MAX>,
+    goals: List<WrittenGoal, ITEMS_MAX>,
     #[serde(default)]
     questions: List<Question, ITEMS_MAX>,
 }
@@ -210,7 +190,7 @@ impl Task {
     }
 
     /// Reads a variant.
-    pub(super) fn filled(text: &str, name: &str, variant: Variant) -> Result<Self, DocumentError> {
+    pub(super) fn filled(text: &str, name: &str, mut variant: Variant) -> Result<Self, DocumentError> {
         if let Some(unused) = variant.unused(text) {
             let problem = format!("the text does not contain `{unused}`");
             return Err(problem_in(text, name, "variants", problem));
@@ -228,12 +208,21 @@ impl Task {
         }
         let file: TaskFile<'_> = task_part(text, name)?;
         let start = Template::parse_start(file.start, text, name)?;
+        variant.labels = StartLabels::of(&start);
+        let (goals, notes) = file
+            .goals_and_notes(&variant.labels)
+            .map_err(|(place, problem)| DocumentError::Part {
+                name: name.to_owned(),
+                place: save::place_in(text, Some(place)),
+                problem,
+            })?;
+
         let start = match variant.seed {
             Some(seed) => start.with_seed(seed)?,
             None => start.save()?,
         };
         let stem = Path::new(name).file_stem().unwrap_or_default();
-        file.with(start, variant, neutralised(&stem.to_string_lossy()))
+        file.with(start, goals, notes, variant, neutralised(&stem.to_string_lossy()))
             .map_err(|(field, problem)| problem_in(text, name, field, problem))
     }
 
@@ -343,6 +332,11 @@ impl Task {
     }
 }
 
+/// Returns the names of a task's servers, and its first index.
+pub const fn labels_of_task(task: &Task) -> &StartLabels {
+    &task.variant.labels
+}
+
 /// Returns a name for a file that contains these parts. Letters that are inconvenient in a file name
 /// are replaced.
 pub fn file_name(parts: &[&str]) -> String {
@@ -402,8 +396,37 @@ impl Head {
 }
 
 impl TaskFile<'_> {
+    /// Reads the conditions with the names of the start, or returns the invalid element and the reason.
+    fn goals_and_notes(&self, labels: &StartLabels) -> Result<(Vec<Goal>, Vec<Step>), (Place, String)> {
+        let mut goals = Vec::new();
+        for (place, goal) in self.goals.iter().enumerate() {
+            let goal = goal.for_start(labels);
+            goals.push(goal.map_err(|error| (Place::Element("goals", place), error.to_string()))?);
+        }
+
+        let mut notes = Vec::new();
+        for (place, mut note) in self.notes.iter().cloned().enumerate() {
+            let place = Place::Element("notes", place);
+            if let Err(error) = note.name_servers(Naming::in_file(labels.names())) {
+                return Err((place, error.to_string()));
+            }
+            if note.is_typed() {
+                return Err((place, NEEDS_SCENE.to_owned()));
+            }
+            notes.push(note.step.reworded(neutralised));
+        }
+        Ok((goals, notes))
+    }
+
     /// Creates the task, or returns the invalid field and the reason.
-    fn with(self, start: Save, variant: Variant, name: String) -> Result<Task, (&'static str, String)> {
+    fn with(
+        self,
+        start: Save,
+        goals: Vec<Goal>,
+        notes: Vec<Step>,
+        variant: Variant,
+        name: String,
+    ) -> Result<Task, (&'static str, String)> {
         let permit = self
             .permit
             .map(|permit| permit.into_iter().map(|Permit(kind)| kind));
@@ -415,12 +438,8 @@ impl TaskFile<'_> {
             Some(_) | None => founders..=founders,
         };
         let impossible = |condition: &Condition| condition.impossible_with(&nodes);
-        let goal = self
-            .goals
-            .iter()
-            .find_map(|goal| impossible(goal.aim.condition()));
-        let note = self
-            .notes
+        let goal = goals.iter().find_map(|goal| impossible(goal.aim.condition()));
+        let note = notes
             .iter()
             .find_map(|note| note.until.as_ref().and_then(impossible));
         if let Some(problem) = goal
@@ -433,7 +452,7 @@ impl TaskFile<'_> {
         let time = self.time.map_or(DEFAULT_TIME, Seconds::duration);
         let problems = [
             (
-                self.goals.is_empty(),
+                goals.is_empty(),
                 "goals",
                 "a task needs at least one goal".to_owned(),
             ),
@@ -464,100 +483,16 @@ impl TaskFile<'_> {
             name,
             variant,
             title: neutralised(&self.title),
-            notes: self.notes.iter().map(|note| note.reworded(neutralised)).collect(),
+            notes,
             start,
             permit: permit.unwrap_or_else(|| every_action().collect()),
             rules: self.rules.into_iter().collect(),
             most: usize::try_from(most).unwrap_or(usize::MAX),
             time,
-            goals: self.goals.into_iter().collect(),
+            goals,
             questions: self.questions.into_iter().collect(),
             revision: None,
             scene: scene.filter(|name| save::shipped_text(name).is_some()),
         })
-    }
-}
-
-impl Aim {
-    /// Returns the condition.
-    pub fn condition(&self) -> &Condition {
-        match self {
-            Self::Reach(condition) | Self::Keep(condition) | Self::End(condition) => condition,
-        }
-    }
-
-    /// Returns the name of the time: `reach`, `keep` or `end`.
-    pub fn word(&self) -> &'static str {
-        match self {
-            Self::Reach(_) => "reach",
-            Self::Keep(_) => "keep",
-            Self::End(_) => "end",
-        }
-    }
-}
-
-/// Shows the author's description, or the condition if the description is empty.
-impl fmt::Display for Goal {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if !self.text.is_empty() {
-            return formatter.write_str(&self.text);
-        }
-        match &self.aim {
-            Aim::Reach(condition) => write!(formatter, "{condition}"),
-            Aim::Keep(condition) => write!(formatter, "{condition}, all the time"),
-            Aim::End(condition) => write!(formatter, "{condition}, in the end"),
-        }
-    }
-}
-
-/// Structure of a goal with fields.
-#[derive(Deserialize)]
-#[serde(rename = "Goal", deny_unknown_fields)]
-struct GoalFile {
-    #[serde(default)]
-    text: String,
-    #[serde(default)]
-    reach: Option<Condition>,
-    #[serde(default)]
-    keep: Option<Condition>,
-    #[serde(default)]
-    end: Option<Condition>,
-    #[serde(default)]
-    points: Option<Score>,
-}
-
-impl<'de> Deserialize<'de> for Goal {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        text_or_fields(
-            deserializer,
-            "a goal: a condition, or (text: \"…\", reach: \"…\"), with keep or end for reach",
-            |text| {
-                Ok(Self {
-                    text: String::new(),
-                    points: 1,
-                    aim: Aim::Reach(text.parse::<Condition>().map_err(|error| error.to_string())?),
-                })
-            },
-            |GoalFile {
-                 text,
-                 reach,
-                 keep,
-                 end,
-                 points,
-             }| {
-                let aim = match (reach, keep, end) {
-                    (Some(condition), None, None) => Aim::Reach(condition),
-                    (None, Some(condition), None) => Aim::Keep(condition),
-                    (None, None, Some(condition)) => Aim::End(condition),
-                    _ => return Err("a goal has one of reach, keep and end"),
-                };
-                let text = neutralised(&text);
-                Ok(Self {
-                    text,
-                    aim,
-                    points: points.map_or(1, Score::rounded_up),
-                })
-            },
-        )
     }
 }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use unicode_normalization::UnicodeNormalization as _;
 
 use crate::digest::number_below;
+use crate::save::start_labels::StartLabels;
 
 /// Upper limit of seeds, so that they are easy to read out and to type.
 const SEEDS: u64 = 1_000_000;
@@ -24,6 +25,8 @@ pub struct Variant {
     pub key: Option<String>,
     /// The placeholders, such as `{n}`, and their values.
     values: Vec<(String, String)>,
+    /// The labels of the start, which can contain placeholders, too.
+    pub(super) labels: StartLabels,
 }
 
 /// The form of a name that selects a variant.
@@ -75,6 +78,7 @@ impl Variant {
             key: student.map(|_| key.to_owned()),
             seed: student.map(|student| number_below(SEEDS, &format!("{key}\n{student}"))),
             values: values(variants, place)?,
+            labels: StartLabels::default(),
         })
     }
 

@@ -14,6 +14,7 @@ use crate::save::{DocumentError, Save, UNFINISHED};
 use crate::state::assignment::{Asked, Assignment};
 use crate::store::error::TaskError;
 use crate::store::files::Repeat;
+use crate::teaching::{goal_with_names, labels_of_task};
 
 /// Maximum number of automatic saves for the same task and student.
 const ATTEMPTS_MOST: u32 = 9;
@@ -218,6 +219,8 @@ impl Homework {
         let script = self.script(script_of(recording));
         let grade = homework::grade_while(&self.task, &script, &mut |now| work.goes_on(now))?;
         let questions = self.task.questions.iter().zip(&self.answers);
+        let goals = self.task.goals.iter().zip(&grade.goals);
+        let names = labels_of_task(&self.task).shown_names();
         Ok(Assignment {
             student: self.student().map(str::to_owned),
             used: format!(
@@ -225,10 +228,8 @@ impl Homework {
                 grade.end, grade.commands, self.task.most
             ),
             problems: grade.faults,
-            goals: grade
-                .goals
-                .into_iter()
-                .map(|goal| (goal.goal, goal.is_met))
+            goals: goals
+                .map(|(goal, graded)| (goal_with_names(goal, &names), graded.is_met))
                 .collect(),
             questions: questions
                 .map(|(question, answer)| Asked {

@@ -20,7 +20,7 @@ use crate::store::begin::{DataFolder, headless_of, opened};
 use crate::store::error::{FileError, TaskError};
 use crate::store::files::Opened;
 use crate::store::open::{NODES, OpenError};
-use crate::teaching::labels_in;
+use crate::teaching::{labels_in, labels_of_task};
 
 type Opening<M> = Result<Opened<NarratedWorld<M>>, FileError>;
 
@@ -74,11 +74,12 @@ impl<S: Store> Desk<S> {
             self.open_task(save, homework)?
         } else {
             let headless = format!("{} run {name}", self.played().program);
-            self.open_described(save, name, headless, None)?
+            let mut opened = self.open_described(save, name, headless, None)?;
+            opened.world.label(labels);
+            opened
         };
 
         opened.world.replace_past(past);
-        opened.world.label(labels);
         Ok(Opened { pose, ..opened })
     }
 
@@ -103,8 +104,10 @@ impl<S: Store> Desk<S> {
             homework.task.solution_file()
         );
         let student = homework.student().map(str::to_owned);
+        let labels = labels_of_task(&homework.task).for_run();
 
-        let opened = self.open_described(save, "", headless, Some(homework))?;
+        let mut opened = self.open_described(save, "", headless, Some(homework))?;
+        opened.world.label(labels);
         self.student = student.or(self.student.take());
         Ok(opened)
     }

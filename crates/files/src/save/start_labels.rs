@@ -1,0 +1,71 @@
+//! The names of the servers and the first index in the start of a task or an experiment.
+
+use serde::Deserialize;
+
+use super::Template;
+use crate::language::Naming;
+use crate::language::board::{Labels, Names};
+use crate::language::condition::{Condition, ConditionError, WrittenCondition};
+
+/// The labels of a start, as its author wrote them.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct StartLabels(Labels);
+
+impl StartLabels {
+    /// Returns the labels of a start.
+    pub fn of(start: &Template) -> Self {
+        let labels = start.file.labels.clone().or_else(|| start.file.nodes.labels());
+        Self(labels.unwrap_or_default())
+    }
+
+    /// Returns the names for commands and conditions. In released tasks and experiments, `S1` and `1` mean the
+    /// first server. So names that would hide those are not used.
+    pub fn names(&self) -> &Names {
+        if self.0.hide_usual_names() {
+            Names::usual()
+        } else {
+            &self.0.names
+        }
+    }
+
+    /// Returns the names for sentences.
+    pub fn shown_names(&self) -> Names {
+        Naming::in_file(self.names()).shown()
+    }
+
+    /// Returns the labels for a run, or `None` if it needs none.
+    pub fn for_run(&self) -> Option<Labels> {
+        let labels = Labels {
+            names: self.names().clone(),
+            unwritten: self.0.unwritten,
+        };
+        (labels != Labels::default()).then_some(labels)
+    }
+
+    /// Tells the author if the servers do not have the names that she has written.
+    pub fn remark(&self) -> Option<&'static str> {
+        // Rows called `1`, `2` and `3` are shown with their usual names anyway.
+        let is_renamed = self.0.shown_names().own().next().is_some();
+        (is_renamed && self.0.hide_usual_names()).then_some(
+            "The names in `start` are not used, because `S1` and `1` mean its first server here. Use names \
+             such as Ann and Bob",
+        )
+    }
+}
+
+/// A condition in a file with a start. It can use the names of that start.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(transparent)]
+pub struct StartCondition(WrittenCondition);
+
+impl StartCondition {
+    /// Returns its meaning for a start.
+    pub fn for_start(&self, labels: &StartLabels) -> Result<Condition, ConditionError> {
+        self.0.named(Naming::in_file(labels.names()))
+    }
+
+    /// True if it means nothing without own names.
+    pub(crate) fn needs_names(&self) -> bool {
+        self.0.usual().is_none()
+    }
+}

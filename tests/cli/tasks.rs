@@ -1,0 +1,210 @@
+//! Tasks and experiments with scripts, and with a lecturer's names for the servers.
+
+use std::fs;
+
+use raft_play::experiment::Experiment;
+use raft_play::playground::Command;
+use raft_play::save::SavedRun;
+use raft_play::types::NodeId;
+use raft_play::ui::action::{Action, Question};
+use raft_play::ui::view::Overlay;
+use raft_play_files::__private::labels_in;
+
+use crate::common::program::{folder_with, run};
+use crate::common::screen::Screen;
+
+const STRICT: &str =
+    r#"(title: "T", start: (nodes: 3), permit: ["elect"], most: 2, time: 5, goals: ["S1 leads"])"#;
+const NAMED: &str = r#"(title: "T", start: "index: 10 11 / Ann: 3 3 / Bob: 3 3 / Cy: 3",
+    notes: [(text: "Elect Bob", until: "Bob leads")], goals: ["Bob leads", (end: "Cy is down")], time: 2)"#;
+
+fn experiment(start: &str, rest: &str) -> String {
+    format!("(title: \"E\", start: {start:?}, trials: 2, time: 3,\n{rest})")
+}
+
+#[test]
+fn a_script_must_keep_the_limits_of_its_task() {
+    for (script, problem) in [
+        ("elect 1\ncrash 2", "`crash 2`: This task does not allow `crash`"),
+        (
+            "elect 1\nCrash(2)",
+            "`Crash(2)`: This task does not allow `crash`",
+        ),
+        ("wait 6s\nelect 1", "`elect 1`: This task ends at 5.000 s"),
+        (
+            "(commands: [\n(at: 1.0, do: \"isolate 2\")])",
+            "`isolate 2`: This task does not allow `isolate`",
+        ),
+        (
+            "(commands: [\n(at: 1.0, do: Crash(2))])",
+            "`Crash(2)`: This task does not allow `crash`",
+        ),
+        (
+            "(commands: [(at: 1.0, do: \"elect 1\"), (at: 2.0, do: \"elect 2\"),\n(at: 3.0, do: \"elect 3\")])",
+            "`elect 3`: This task allows no more commands",
+        ),
+    ] {
+        let folder = folder_with(&[("task.ron", STRICT), ("script", script)]);
+        for (command, code) in [("run", 2), ("check", 1)] {
+            let ran = run(&folder, &format!("{command} --task task.ron --commands script"));
+            let told = ran.out + &ran.error;
+            assert!(told.contains(&format!("script: line 2: {problem}")), "{told}");
+            assert_eq!(ran.code, code, "{told}");
+        }
+    }
+
+    let folder = folder_with(&[("task.ron", STRICT), ("script", "elect 1\nelect 2")]);
+    assert_eq!(run(&folder, "run --task task.ron --commands script").code, 0);
+}
+
+#[test]
+fn goals_and_solutions_can_name_the_servers_of_the_start() {
+    let solution = r#"(commands: [(at: 0.0, do: "elect Bob"), (at: 1.0, do: "crash Cy")])"#;
+    let folder = folder_with(&[
+        ("task.ron", NAMED),
+        ("typed.ron", solution),
+        ("lines", "elect Bob"),
+    ]);
+
+    let graded = run(&folder, "grade task.ron typed.ron");
+    assert_eq!(graded.code, 0, "{}{}", graded.out, graded.error);
+    assert!(
+        graded.out.contains("Cy is down, in the end   (end: Cy is down)"),
+        "{}",
+        graded.out
+    );
+
+    let ran = run(&folder, "run --task task.ron --commands lines");
+    assert!(ran.out.contains("end: Bob leads"), "{}{}", ran.out, ran.error);
+}
+
+#[test]
+fn the_screen_and_the_saves_of_a_task_keep_its_labels() {
+    let folder = folder_with(&[("task.ron", NAMED)]);
+    let [work, solved] = ["work.ron", "solved.ron"].map(|name| folder.path().join(name));
+    Screen::load(folder.path(), "task")
+        .does("crash Cy")
+        .does(&format!("save {}", work.display()));
+
+    let text = fs::read_to_string(&work).unwrap();
+    let saved = SavedRun::parse(&text, "work").unwrap();
+    assert_eq!(labels_in(&saved).map(|labels| labels.unwritten), Some(9));
+
+    Screen::load(folder.path(), "work.ron")
+        .does("crash Ann")
+        .does(&format!("script {}", solved.display()));
+    let solved = fs::read_to_string(solved).unwrap();
+    let script = raft_play::save::script::Script::parse(&solved).unwrap();
+    let commands: Vec<Command> = script.commands.into_iter().map(|timed| timed.command).collect();
+    assert_eq!(commands, [3, 1].map(|id| Command::Crash(NodeId::new(id))));
+}
+
+#[test]
+fn an_unknown_name_in_a_goal_has_its_line() {
+    let folder = folder_with(&[("task.ron", NAMED.replace("Cy is down", "Di is down"))]);
+    let error = run(&folder, "check task.ron").error;
+    assert!(
+        error.contains("line 2, ") && error.contains("`Di is down` is not a condition"),
+        "{error}"
+    );
+}
+
+#[test]
+fn names_that_hide_the_usual_ones_are_not_used() {
+    let start = "S0: 1 / S1: 1 / S2: 1";
+    let task =
+        format!(r#"(title: "T", start: {start:?}, time: 0.1, goals: [(end: "S1 is down and S2 is up")])"#);
+    let trial = experiment(
+        start,
+        r#"commands: [(at: 0.0, do: "crash S1")], measure: Time(until: "a leader")"#,
+    );
+    let solution = r#"(commands: [(at: 0.0, do: "crash S1")])"#;
+    let folder = folder_with(&[
+        ("task.ron", &*task),
+        ("trial.ron", &trial),
+        ("typed.ron", solution),
+    ]);
+
+    assert_eq!(run(&folder, "grade task.ron typed.ron").code, 0);
+    let parsed = Experiment::parse(&trial, "trial").unwrap();
+    let first = parsed.trial(&parsed.cases[0], 1).unwrap();
+    assert_eq!(first.then[0].command, Command::Crash(NodeId::new(1)));
+
+    for file in ["task.ron", "trial.ron"] {
+        let out = run(&folder, &format!("check {file}")).out;
+        assert!(out.contains("remark: The names in `start` are not used"), "{out}");
+    }
+}
+
+#[test]
+fn an_experiment_has_the_same_results_with_own_names() {
+    let rest = r#"commands: [(at: 0.0, do: "elect Bob"), (at: 1.0, do: "write Bob x=2")],
+        measure: Time(until: "entry x=2 at Cy")"#;
+    let named = experiment("Ann: 1 1 / Bob: 1 1 / Cy: 1", rest);
+    let usual = experiment("1 1 / 1 1 / 1", &rest.replace("Bob", "S2").replace("Cy", "S3"));
+    let folder = folder_with(&[("named.ron", named), ("usual.ron", usual)]);
+
+    let [named, usual] =
+        ["named", "usual"].map(|name| run(&folder, &format!("experiment {name}.ron --format json")).out);
+    assert!(named.contains("\"reached_limit\":0"), "{named}");
+    assert_eq!(named, usual);
+}
+
+#[test]
+fn a_measure_must_mean_the_same_server_in_all_cases() {
+    let rest = r#"vary: [(name: "order", values: [(name: "a"), (name: "b", start: "Bob: 1 / Ann: 1")])],
+        measure: Time(until: "Ann leads")"#;
+    let error = Experiment::parse(&experiment("Ann: 1 / Bob: 1", rest), "e").unwrap_err();
+    assert!(
+        error
+            .to_string()
+            .contains("different servers in the cases a and b"),
+        "{error}"
+    );
+}
+
+#[test]
+fn a_failed_trial_is_named_once_with_its_file() {
+    let rest = r#"commands: [(at: 0.0, do: "crash Di")], measure: Time(until: "a leader")"#;
+    let folder = folder_with(&[("mine.ron", experiment("Ann: 1 / Bob: 1", rest))]);
+    for command in ["experiment mine.ron --trials 1", "check mine.ron"] {
+        let error = run(&folder, command).error;
+        assert!(
+            error.contains("trial all/1: mine.ron: line 2: `crash Di`"),
+            "{error}"
+        );
+    }
+}
+
+#[test]
+fn grade_says_how_plain_lines_become_a_solution() {
+    let folder = folder_with(&[("task.ron", STRICT), ("lines.txt", "# mine\nelect 1\n")]);
+    let error = run(&folder, "grade task.ron lines.txt").error;
+    assert!(error.contains("raft-play --task TASK --commands FILE"), "{error}");
+}
+
+#[test]
+fn a_refusal_recommends_only_what_the_task_allows() {
+    let folder = folder_with(&[("task.ron", STRICT)]);
+    let mut screen = Screen::load(folder.path(), "task");
+    for (line, refusal) in [
+        ("start 2", "This task does not allow `restart`. It allows elect"),
+        (
+            "break one-vote-per-term",
+            "This task does not allow you to break one-vote-per-term",
+        ),
+        (
+            "save mine.md",
+            "A task can't become a lesson. Leave out `.md` to save your work, or press G to hand it in",
+        ),
+    ] {
+        screen.0.update(Action::Ask(Question::Palette("")));
+        screen.0.update(Action::Paste(line.to_owned()));
+        screen.0.update(Action::Confirm);
+        let Some(Overlay::Palette(palette)) = &screen.0.scene().view.overlay else {
+            panic!("{line} was not refused");
+        };
+        assert_eq!(palette.error.as_deref(), Some(refusal));
+        screen.0.update(Action::Back);
+    }
+}
