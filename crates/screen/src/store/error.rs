@@ -93,7 +93,7 @@ pub(crate) enum TaskError {
     NothingToAnswer,
     #[error("This is not a task, so it needs no name")]
     NeedsNoName,
-    #[error("A task can't become a lesson. Leave out `.md` to save your work, or press G to hand it in")]
+    #[error("A task can't become a lesson. Leave out `.md` to save your work, or type :hand-in")]
     NoLesson,
     #[error("this program does not have its task")]
     Missing,

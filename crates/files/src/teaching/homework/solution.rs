@@ -292,7 +292,7 @@ fn advice_for_plain_lines(text: &str) -> Option<FormatError> {
         line: text.lines().position(is_command)? + 1,
         column: 1,
         reason: "plain lines of commands are not a solution yet. Play them with `raft-play --task TASK --commands \
-                 FILE`, press G, and grade the file that it writes"
+                 FILE`, type :hand-in, and grade the file that it writes"
             .to_owned(),
     })
 }
