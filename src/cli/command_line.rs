@@ -211,9 +211,9 @@ impl CommandLine {
 
     /// Opens the screen, or hands a file without one to its subcommand.
     pub(super) fn open<M: Inspect + Default>(&self, played: &'static Played) -> Result<ExitCode, CliError> {
-        let shelf = shelf_for(played, &self.screen)?;
-        match Start::read(&shelf, self.screen.options(&self.added, &self.file))? {
-            Ok(start) => screen::<M>(shelf, &self.screen, start),
+        let saves = shelf_for(played, &self.screen)?;
+        match Start::read(&saves, self.screen.options(&self.added, &self.file))? {
+            Ok(start) => screen::<M>(saves, &self.screen, start),
             Err(reader) => match self.subcommand_for(&reader).filter(|_| !played.is_own()) {
                 Some(subcommand) => subcommand.perform(),
                 None => Err(reader.into()),

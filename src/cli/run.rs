@@ -263,9 +263,9 @@ fn run_cluster<M: Inspect + Default>(
     // the script are not.
     let still: Vec<TimedCommand> = then.iter().filter(|timed| timed.at > end).cloned().collect();
     let due = commands.partition_point(|timed| timed.at <= end);
-    let player = Player::to(end, events).stopping_at_violations(stops_at_violations);
+    let to_the_end = Player::to(end, events).stopping_at_violations(stops_at_violations);
     let ran = run
-        .play(&mut world, player, &commands[..due], &path)
+        .play(&mut world, to_the_end, &commands[..due], &path)
         .and_then(|is_whole| {
             let late = if is_whole { commands.len() - due } else { 0 };
             let left = unread + late.saturating_sub(still.len());

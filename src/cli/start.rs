@@ -111,7 +111,7 @@ impl Start {
             .any(|(_, subject)| matches!(subject, Subject::Task(_)));
         match script {
             Some(text) if is_solution || has_task && kind::is_ron(&text.text) => {
-                start.solve(text, &mut subjects)?
+                start.solve(text, &mut subjects)?;
             }
             Some(text) => start.follow(text.parse(shelf)?, &mut subjects)?,
             None => {}
@@ -253,7 +253,7 @@ impl Start {
     }
 
     /// Refuses the combinations that have no meaning.
-    fn check(&self, shelf: &Shelf, has_programs: bool) -> Result<(), CliError> {
+    fn check(&self, saves: &Shelf, has_programs: bool) -> Result<(), CliError> {
         let is_for_any_machine = match self.subject {
             Subject::New | Subject::Save(_) | Subject::Loaded(_) | Subject::Recording(_) => true,
             Subject::Logs(_)
@@ -264,7 +264,7 @@ impl Start {
         };
 
         let problem = match self.subject {
-            _ if played_by(shelf).is_own() && !is_for_any_machine => {
+            _ if played_by(saves).is_own() && !is_for_any_machine => {
                 "only raft-play itself opens typed logs, included scenes, tasks, lessons and share codes"
             }
             Subject::New if has_programs && self.data_dir.is_some() => {

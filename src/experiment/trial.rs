@@ -133,11 +133,11 @@ impl Experiment {
 
 impl Trial {
     fn play(&mut self, player: Player, mut watch: impl FnMut(&mut Rehearsal)) -> Result<Stop, TrialError> {
-        let played = self.rehearsal.play_while(player, |rehearsal, _| {
+        let stop = self.rehearsal.play_while(player, |rehearsal, _| {
             watch(rehearsal);
             true
         });
-        played.map_err(|_| TrialError::Events(self.rehearsal.now()))
+        stop.map_err(|_| TrialError::Events(self.rehearsal.now()))
     }
 
     /// Gives all commands at their times.

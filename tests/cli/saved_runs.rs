@@ -402,11 +402,11 @@ fn one_undo_takes_back_one_line_after_reopening() {
         let nodes = screen.does(lines).0.scene().snapshot.nodes.iter();
         nodes.filter(|node| !node.is_up()).count()
     };
-    for mut copy in [
-        Screen::load(folder.path(), "last"),
-        Screen::load(folder.path(), "mine"),
-        Screen::shared(folder.path(), &code),
-    ] {
+    for name in [Some("last"), Some("mine"), None] {
+        let mut copy = match name {
+            Some(name) => Screen::load(folder.path(), name),
+            None => Screen::shared(folder.path(), &code),
+        };
         let lines = [
             "pause; undo",
             "undo",

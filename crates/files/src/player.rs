@@ -256,15 +256,14 @@ impl Player {
         let moment = moment.or_else(|| self.goal.moment(cluster.now()));
         let is_in_time = |at: VirtualTime| self.limit.is_none_or(|limit| at <= limit);
 
+        let has_event = moment.is_none_or(|(at, after)| cluster.is_due_before(at, after));
         match moment {
-            Some((at, after)) if !cluster.is_due_before(at, after) => {
-                let next = if self.commands.is_empty() {
-                    Next::Time(at)
-                } else {
-                    Next::Command
-                };
-                is_in_time(at).then_some(next)
+            Some((at, _)) if !has_event && self.commands.is_empty() => {
+                is_in_time(at).then_some(Next::Time(at))
             }
+            Some((at, _)) if !has_event => is_in_time(at).then_some(Next::Command),
+            // This is the usual case of a long run, so it does not look at the queue a second time.
+            Some(_) if self.limit.is_none() => Some(Next::Event),
             Some(_) | None => is_in_time(cluster.next_event_at()?).then_some(Next::Event),
         }
     }

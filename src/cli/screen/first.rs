@@ -111,7 +111,7 @@ impl First {
     /// Rehearses the commands. Returns the script that the screen must repeat, and the commands for its view.
     pub(super) fn rehearse<M: Inspect + Default>(
         &mut self,
-        shelf: &Shelf,
+        saves: &Shelf,
         args: &ScreenArgs,
     ) -> Result<Option<(Script, Vec<String>)>, CliError> {
         let Some(mut cluster) = self.scripted.take() else {
@@ -129,7 +129,7 @@ impl First {
         }
 
         let programs = programs_of(&args.programs).into_source();
-        let schedule = cluster.schedule::<M>(shelf, programs.as_deref(), None)?;
+        let schedule = cluster.schedule::<M>(saves, programs.as_deref(), None)?;
         let (commands, mut script) = (schedule.commands, schedule.script);
         self.remarks.extend(schedule.remarks);
 

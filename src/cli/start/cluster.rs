@@ -54,14 +54,14 @@ impl From<Source> for Cluster {
 impl Start {
     /// Returns the clusters of the run, in order. Only a lesson or a lecture has several, and the last one
     /// gets the data folder.
-    pub(crate) fn clusters<M: Inspect + Default>(&mut self, shelf: &Shelf) -> Result<Vec<Cluster>, CliError> {
+    pub(crate) fn clusters<M: Inspect + Default>(&mut self, saves: &Shelf) -> Result<Vec<Cluster>, CliError> {
         let mut clusters = match self.subject.clone() {
-            Subject::New => vec![self.new_cluster::<M>(played_by(shelf))?],
+            Subject::New => vec![self.new_cluster::<M>(played_by(saves))?],
             Subject::Logs(state) => {
                 self.remarks.extend(remarks_on(&state));
                 vec![self.changed(Origin::Logs(state))?]
             }
-            Subject::Save(name) => vec![self.saved(shelf.load_run(&name)?, name)?],
+            Subject::Save(name) => vec![self.saved(saves.load_run(&name)?, name)?],
             Subject::Scene(name) => {
                 let scene = save::shipped(&name).expect("the reader of the script has found it")?;
                 vec![self.saved(scene.into(), name)?]
@@ -71,7 +71,7 @@ impl Start {
             Subject::Code(code) => of_code(&code)?,
             Subject::Slides(name) => {
                 let mut clusters = Vec::new();
-                for lesson in slides::lessons_named(shelf, &name)? {
+                for lesson in slides::lessons_named(saves, &name)? {
                     clusters.extend(slides::clusters_of(lesson, &name)?);
                 }
                 clusters
@@ -190,18 +190,14 @@ impl Start {
 
     /// Returns the start of a task. Its save names the task, so that a screen goes on with it.
     fn of_task(&self, text: &TaskText) -> Result<Cluster, CliError> {
-        let (task, solution) = match &self.solution {
-            Some(solution) => (solution.task(text)?, solution.script.clone()),
-            None => {
-                let student = self.student.clone();
-                (
-                    text.task(student.as_deref())?,
-                    Script {
-                        student,
-                        ..Script::default()
-                    },
-                )
-            }
+        let (task, solution) = if let Some(solution) = &self.solution {
+            (solution.task(text)?, solution.script.clone())
+        } else {
+            let empty = Script {
+                student: self.student.clone(),
+                ..Script::default()
+            };
+            (text.task(self.student.as_deref())?, empty)
         };
 
         let solution = Script {
@@ -345,7 +341,7 @@ impl Cluster {
     /// is not limited.
     pub(crate) fn schedule<M: Inspect + Default>(
         &mut self,
-        shelf: &Shelf,
+        saves: &Shelf,
         programs: Option<&dyn ProgramSource>,
         limit: Option<VirtualTime>,
     ) -> Result<Schedule, CliError> {
@@ -361,8 +357,8 @@ impl Cluster {
         }
 
         let is_limited = limit.is_some() && !matches!(commands.form, Form::Plain(_));
-        commands.schedule(shelf, self.then(), limit, || {
-            let rehearsal = self.rehearsal::<M>(played_by(shelf), programs)?;
+        commands.schedule(saves, self.then(), limit, || {
+            let rehearsal = self.rehearsal::<M>(played_by(saves), programs)?;
             Ok(if is_limited {
                 rehearsal.up_to(u64::MAX)
             } else {

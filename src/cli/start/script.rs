@@ -80,7 +80,7 @@ impl ScriptText {
         })
     }
 
-    pub(super) fn parse(self, shelf: &Shelf) -> Result<Commands, CliError> {
+    pub(super) fn parse(self, saves: &Shelf) -> Result<Commands, CliError> {
         // A text without any command is more likely broken RON, whose reader knows its usual mistakes.
         let is_called_ron = self.path.extension() == Some("ron".as_ref());
         let name = self.path.display().to_string();
@@ -92,7 +92,7 @@ impl ScriptText {
         }
 
         let has_command = || {
-            around(shelf, &name, |around| {
+            around(saves, &name, |around| {
                 PlainScript::has_command(&self.text, around)
             })
         };
@@ -100,7 +100,7 @@ impl ScriptText {
         let form = if is_ron(&self.text) || is_called_ron && !has_command().unwrap_or(false) {
             Form::Timed(self.timed()?)
         } else {
-            Form::Plain(around(shelf, &name, |around| {
+            Form::Plain(around(saves, &name, |around| {
                 PlainScript::read(&self.text, around)
             })?)
         };
@@ -126,7 +126,7 @@ impl Commands {
     /// cluster, which `rehearse` starts. Those after `limit` are left out.
     pub(super) fn schedule<M: Inspect + Default>(
         self,
-        shelf: &Shelf,
+        saves: &Shelf,
         then: &[TimedCommand],
         limit: Option<VirtualTime>,
         rehearse: impl FnOnce() -> Result<Rehearsal<M>, CliError>,
@@ -136,7 +136,7 @@ impl Commands {
         let script = match self.form {
             Form::Plain(plain) => {
                 let rehearsal = rehearse()?;
-                let performance = around(shelf, &name, |around| plain.play(rehearsal, around))?;
+                let performance = around(saves, &name, |around| plain.play(rehearsal, around))?;
                 return of_performance(performance, then, &name);
             }
             Form::Exact(script) => script,

@@ -67,8 +67,11 @@ impl Case {
             "voters 1,2,3" => (LED, &["reconfigure 1,2,3"]),
             "violation LeaderCompleteness" => (LED, &["break up-to-date-check", "isolate 1", "elect 2"]),
             "2 candidates" | "S2 refuses" => (OPEN, &["tie 1,2"]),
-            "S1 has 2 votes" | "S1 sends to S2" | "entry x=4 nowhere" => (OPEN, &["elect 1"]),
-            "S1 leads or S2 leads" | "S1 leads and S2 is up or term 9" => (OPEN, &["elect 1"]),
+            "S1 has 2 votes"
+            | "S1 sends to S2"
+            | "entry x=4 nowhere"
+            | "S1 leads or S2 leads"
+            | "S1 leads and S2 is up or term 9" => (OPEN, &["elect 1"]),
             "a leader and S3 is down" => (OPEN, &["crash 3"]),
             "entry x=1 everywhere" => ("[(log: [(1, \"x=1\")]), (), ()]", &["elect 1"]),
             "snapshot at S3" => (OPEN, &["snapshot 3"]),

@@ -37,17 +37,17 @@ const S1: NodeId = NodeId::new(1);
 fn reports_a_refused_command_and_goes_on() {
     let commands = [timed(100, Command::Restart(S1)), timed(700, Command::Crash(S1))];
     let mut player = Player::through(at(1_000)).after(commands.clone());
-    let mut played = world();
-    assert!(matches!(player.play(&mut played), Stop::Refused(command, _) if command == commands[0]));
-    assert_eq!((played.now(), player.commands_left()), (at(100), 1));
-    assert_eq!(player.play(&mut played), Stop::Goal);
+    let mut cluster = world();
+    assert!(matches!(player.play(&mut cluster), Stop::Refused(command, _) if command == commands[0]));
+    assert_eq!((cluster.now(), player.commands_left()), (at(100), 1));
+    assert_eq!(player.play(&mut cluster), Stop::Goal);
 
     let mut expected = world();
     expected.run_into(at(700), 0);
     expected.command(Command::Crash(S1)).unwrap();
     expected.run_until(at(1_000));
     assert_eq!(
-        (played.now(), played.trace_hash()),
+        (cluster.now(), cluster.trace_hash()),
         (at(1_000), expected.trace_hash())
     );
 }

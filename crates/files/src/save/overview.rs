@@ -64,15 +64,14 @@ pub fn description_of(text: &str, name: &str, played: &Played) -> Result<String,
 
 impl<'a> Overview<'a> {
     pub(super) fn new(file: &'a SaveFile, past: Option<(&'a Past, &Joined)>) -> Self {
-        let (lines, done) = match past {
-            Some((past, joined)) => lines_of(past, joined),
-            None => {
-                let commands = file.solution.iter().flat_map(|solution| &solution.commands);
-                let lines: Vec<Line<'_>> = commands.map(|timed| vec![timed]).collect();
-                let done = lines.len();
-                (lines, done)
-            }
+        let of_solution = || {
+            let commands = file.solution.iter().flat_map(|solution| &solution.commands);
+            let lines: Vec<Line<'_>> = commands.map(|timed| vec![timed]).collect();
+            let done = lines.len();
+            (lines, done)
         };
+        let (lines, done) = past.map_or_else(of_solution, |(past, joined)| lines_of(past, joined));
+
         Self {
             file,
             past: past.map(|(past, _)| past),

@@ -16,7 +16,7 @@ use crate::state::explanation::{self, Arrival, AskedIn, Because, Explainable};
 use crate::state::opening::Opening;
 use crate::state::prompt;
 use crate::state::sliders::Slider;
-use crate::state::view::{OpenDialog, Overlay};
+use crate::state::view::{OpenDialog, Overlay, SaveDialog};
 use crate::types::NodeId;
 
 /// Input for an overlay.
@@ -300,13 +300,7 @@ impl<W: Playable> App<W> {
                 dialog.overwrite = None;
             }
             (Overlay::Save(dialog), Touch::Type(typed)) => {
-                // The offered name is like selected text.
-                let is_text = matches!(typed, Typed::Text(_) | Typed::Key(InputRequest::InsertChar(_)));
-                if std::mem::take(&mut self.is_name_offered) && is_text {
-                    dialog.name.reset();
-                }
-                typed.into_line(&mut dialog.name);
-                dialog.overwrite = None;
+                type_name(typed, dialog, std::mem::take(&mut self.is_name_offered));
             }
             (Overlay::Save(dialog), Touch::Confirm) => {
                 let dialog = dialog.clone();
@@ -506,4 +500,13 @@ impl<W: Playable> App<W> {
             }
         }
     }
+}
+
+/// Types into the dialog for saving. A name that the dialog has offered is like selected text.
+fn type_name(typed: Typed<'_>, dialog: &mut SaveDialog, is_offered: bool) {
+    if is_offered && matches!(typed, Typed::Text(_) | Typed::Key(InputRequest::InsertChar(_))) {
+        dialog.name.reset();
+    }
+    typed.into_line(&mut dialog.name);
+    dialog.overwrite = None;
 }

@@ -66,6 +66,10 @@ impl Slots for Shelf {
         (self.bytes_max(), HISTORY_BYTES_MAX)
     }
 
+    #[expect(
+        clippy::disallowed_methods,
+        reason = "the user sees this date in the list of saves"
+    )]
     fn date(&self) -> String {
         date_of(SystemTime::now())
     }

@@ -23,7 +23,7 @@ pub(super) fn in_one_word(text: &str) -> String {
     for word in text.split_whitespace() {
         match words.last_mut() {
             Some(noun) if noun.len() > 1 && server_number(&format!("{noun}#{word}")).is_some() => {
-                *noun += word
+                *noun += word;
             }
             _ => words.push(word.to_owned()),
         }

@@ -218,10 +218,10 @@ fn text_of(part: &str, words: &[&str]) -> String {
 fn filled(line: &str, captures: &Captures) -> String {
     let fill = |piece: &str| {
         let part = piece.trim_end_matches([' ', '=']);
-        let captured = captures
+        let found = captures
             .iter()
             .find(|(own, _)| *own == part && is_placeholder(part));
-        captured.map_or_else(
+        found.map_or_else(
             || piece.to_owned(),
             |(_, text)| format!("{text}{}", &piece[part.len()..]),
         )

@@ -433,11 +433,11 @@ impl TaskFile<'_> {
         let permit: Option<Vec<CommandKind>> = permit.map(Iterator::collect);
         // Only an author who lists `join` expects more servers than those at the start.
         let founders = start.image.nodes.len() as u64;
-        let nodes = match &permit {
+        let sizes = match &permit {
             Some(permit) if permit.contains(&CommandKind::Join) => founders..=NODES_MAX,
             Some(_) | None => founders..=founders,
         };
-        let impossible = |condition: &Condition| condition.impossible_with(&nodes);
+        let impossible = |condition: &Condition| condition.impossible_with(&sizes);
         let goal = goals.iter().find_map(|goal| impossible(goal.aim.condition()));
         let note = notes
             .iter()

@@ -56,11 +56,11 @@ pub(crate) fn found(search: &str, keys: &[KeyHint], scope: &Scope<'_>) -> Vec<Ke
     // The command that the user has named comes first, and in full.
     let vocabulary = vocabulary(scope.played);
     let called = |name: &str| offered.iter().copied().find(|word| word.name == name);
-    let named = vocabulary.called(&search).map(|headword| headword.name);
-    let named = named.or_else(|| Some(vocabulary.read(&search).ok()?.name));
-    let named = named.or_else(|| vocabulary.meant_by(&search).first().copied());
+    let exact = vocabulary.called(&search).map(|headword| headword.name);
+    let exact = exact.or_else(|| Some(vocabulary.read(&search).ok()?.name));
+    let exact = exact.or_else(|| vocabulary.meant_by(&search).first().copied());
     rows.extend(
-        named
+        exact
             .and_then(called)
             .into_iter()
             .flat_map(|word| in_full(word, keys, scope)),
@@ -76,7 +76,7 @@ pub(crate) fn found(search: &str, keys: &[KeyHint], scope: &Scope<'_>) -> Vec<Ke
     names.extend(offered.iter().filter(is_described).map(|word| word.name));
     let topics = TOPICS
         .iter()
-        .filter(|(topic, _)| named.is_none() && is_found(topic));
+        .filter(|(topic, _)| exact.is_none() && is_found(topic));
     names.extend(topics.flat_map(|(_, words)| words).map(|word| word.name));
 
     rows.extend(
@@ -87,7 +87,7 @@ pub(crate) fn found(search: &str, keys: &[KeyHint], scope: &Scope<'_>) -> Vec<Ke
     );
     rows.extend(keys.iter().filter(|hint| is_found(&hint.what)).cloned());
     let rules =
-        AnyRule::all().filter(|rule| called("without").is_some() && named.is_none() && is_found(rule.word()));
+        AnyRule::all().filter(|rule| called("without").is_some() && exact.is_none() && is_found(rule.word()));
     rows.extend(rules.map(|rule| hint(format!(":without {rule}"), rule.sentence().to_owned())));
     if rows.is_empty() {
         rows.extend(

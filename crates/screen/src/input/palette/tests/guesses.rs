@@ -133,15 +133,11 @@ fn own_names_come_before_other_words() {
     ] {
         let names = Names::try_from(names.map(str::to_owned).to_vec()).unwrap();
         let usual = keyboard.app.scope();
-        let named = Scope {
+        let own = Scope {
             names: &names,
             ..usual
         };
-        assert_eq!(
-            meaning(line, &named),
-            Ok(meaning(ours, &usual).unwrap()),
-            "{line}"
-        );
+        assert_eq!(meaning(line, &own), Ok(meaning(ours, &usual).unwrap()), "{line}");
     }
 }
 

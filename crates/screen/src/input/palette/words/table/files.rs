@@ -10,7 +10,10 @@ use crate::state::intent::Intent;
 use crate::state::opening::Opening;
 
 pub(super) fn words() -> Vec<Word> {
-    [of_files(), of_teaching()].into_iter().flatten().collect()
+    [of_files(), of_teaching(), of_the_program()]
+        .into_iter()
+        .flatten()
+        .collect()
 }
 
 fn of_files() -> Vec<Word> {
@@ -155,6 +158,11 @@ fn of_teaching() -> Vec<Word> {
             "be the server for twelve messages",
             |text, _| bare(text, Action::Learn(Learn::Drill)),
         ),
+    ]
+}
+
+fn of_the_program() -> Vec<Word> {
+    vec![
         word(
             "export",
             "export FILE",
