@@ -32,6 +32,7 @@ use crate::playground::{Rewind, Spacetime, TimedCommand, World};
 use crate::programs::{NamedProgram, Programs};
 use crate::save::{self, Overwrite, Shelf};
 use crate::types::VirtualTime;
+use crate::words::shell_word;
 use raft_play_files::__private::played_by;
 use raft_play_files::__private::player::{Player, Step, Stop};
 use raft_play_files::possible;
@@ -233,6 +234,9 @@ fn run_cluster<M: Inspect + Default>(
         cluster.data_dir,
     )?;
     let is_impossible = warn_of_start(&mut world, &scene, &cluster.name, complaints)?;
+    if commands.is_empty() {
+        point_to_slides(&scene, &cluster.name, complaints)?;
+    }
     let seed = world.snapshot().seed;
     if args.history.is_some() {
         world.keep_calls().map_err(CliError::NoHistory)?;
@@ -303,6 +307,19 @@ fn run_cluster<M: Inspect + Default>(
         writeln!(complaints, "A guarantee is violated. {}", possible::CAUSE)?;
     }
     finish(world, &names, args, out, complaints)
+}
+
+/// Tells a person how to see more than heartbeats of a scene that waits for their actions.
+fn point_to_slides(scene: &Scene, name: &str, complaints: &mut impl Write) -> io::Result<()> {
+    let mut slides = scene.notes.iter().filter_map(|note| note.lecture.as_deref());
+    if io::stderr().is_terminal() && slides.any(|slide| !slide.commands.is_empty()) {
+        let name = shell_word(name);
+        writeln!(
+            complaints,
+            "This scene waits for your actions. To play them: raft-play run --lecture {name}"
+        )?;
+    }
+    Ok(())
 }
 
 /// Prints what is amiss with the start of a run. Returns true if Raft can't reach it.

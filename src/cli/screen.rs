@@ -31,7 +31,7 @@ use raft_play_screen::cluster::session::Playable;
 use raft_play_screen::cluster::speed::Speed;
 use raft_play_screen::cluster::speed::parse_speed;
 use raft_play_screen::hosts::event_loop::{ScreenError, ScreenOptions, play};
-use raft_play_screen::hosts::terminal::{self, Mouse};
+use raft_play_screen::hosts::terminal::{self, Missing, Mouse};
 use raft_play_screen::input::keymap;
 use raft_play_screen::state::opening::Opening;
 use raft_play_screen::state::view::{self, ThemeName};
@@ -199,7 +199,14 @@ fn screen_of<M: Inspect + Default>(
 
     if let Some(missing) = terminal::missing() {
         check_opening::<M>(shelf, args, first.opening, start)?;
-        let headless = options.headless;
+        // Only the input is redirected, so the user probably sends commands.
+        let headless = match missing {
+            Missing::Input => format!(
+                "{}. For commands on standard input, add: --commands -",
+                options.headless
+            ),
+            Missing::Output => options.headless,
+        };
         return Err(ScreenError::NoTerminal { missing, headless }.into());
     }
 

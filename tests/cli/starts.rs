@@ -191,6 +191,10 @@ fn other_words_for_an_option_work_and_get_ours() {
     }
 
     for (typed, advice) in [
+        (
+            "run --break current-term-commit",
+            "Did you mean `commit-own-term-only`?",
+        ),
         ("--save a.ron", "raft-play run --save"),
         ("--time-limit 30s", "raft-play run --for"),
         ("--nemesis partition", "raft-play fuzz"),

@@ -353,10 +353,47 @@ fn options() {
         .get_subcommands()
         .filter(|command| !command.is_hide_set())
         .map(clap::Command::get_name);
+    let mut explained = Vec::new();
     for name in [""].into_iter().chain(names) {
         let help = printed(&[name, "--help"][usize::from(name.is_empty())..]);
-        let title = format!("raft-play {name}");
-        options += &section(title.trim(), &format!("```text\n{help}\n```\n"));
+        let (help, shared) = without_repeats(&help, &mut explained);
+
+        let mut body = format!("```text\n{help}\n```\n");
+        if !shared.is_empty() {
+            body = format!("{body}\nAs above: {}.\n", shared.join(", "));
+        }
+        options += &section(format!("raft-play {name}").trim(), &body);
     }
     assert_current("options", "Command line", &options);
+}
+
+/// Takes the options out of a help that are `explained` in the same words already, and returns their names.
+fn without_repeats(help: &str, explained: &mut Vec<String>) -> (String, Vec<String>) {
+    // The explanation of an option is indented further than its name.
+    let mut items: Vec<String> = Vec::new();
+    for line in help.split_inclusive('\n') {
+        match items.last_mut() {
+            Some(item) if line.trim().is_empty() || line.starts_with("        ") => *item += line,
+            Some(_) | None => items.push(line.to_owned()),
+        }
+    }
+
+    let (mut kept, mut shared) = (String::new(), Vec::new());
+    for item in items {
+        let words = item.split_whitespace().collect::<Vec<_>>().join(" ");
+        let name = words.split(' ').find(|word| word.starts_with("--"));
+        match name.filter(|_| words.starts_with('-') && explained.contains(&words)) {
+            Some(name) => shared.extend((name != "--help").then(|| code(name))),
+            None => kept += &item,
+        }
+        if item.ends_with("\n\n") && !kept.ends_with("\n\n") && !kept.ends_with(":\n") {
+            kept.push('\n');
+        }
+        explained.push(words);
+    }
+
+    // A heading can have lost all its options.
+    let kept = kept.replace("Options:\nExamples:", "Examples:");
+    let kept = kept.trim_end().trim_end_matches("Options:").trim_end();
+    (kept.to_owned(), shared)
 }

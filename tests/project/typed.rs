@@ -191,3 +191,25 @@ fn one_undo_takes_back_one_line() {
         }
     }
 }
+
+#[test]
+fn rewind_goes_back_by_a_time() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut screen = Screen::new(folder.path(), 42);
+    screen.does("wait 3s");
+
+    for (line, millis) in [
+        ("rewind 1s", 2_000),
+        ("back 100 ms", 1_900),
+        ("go 250ms", 250),
+        ("go back 9s", 0),
+        ("rewind to 1", 1_000),
+    ] {
+        types(&mut screen, line);
+        assert_eq!(
+            screen.0.scene().snapshot.now.nanos(),
+            millis * 1_000_000,
+            "{line}"
+        );
+    }
+}

@@ -60,7 +60,10 @@ pub fn any_rule_named(text: &str) -> Result<AnyRule, String> {
             .filter(|word| squeezed(word).contains(&squeezed(text)))
             .collect();
         let only = (like.len() == 1).then(|| like[0]);
-        if let Some(near) = only.or_else(|| nearest(text, words.iter().copied())) {
+        if let Some(near) = only
+            .or_else(|| nearest(text, words.iter().copied()))
+            .or_else(|| with_same_words(text))
+        {
             return format!("There is no rule `{}`. Did you mean `{near}`?", brief(text));
         }
         format!(
@@ -69,4 +72,14 @@ pub fn any_rule_named(text: &str) -> Result<AnyRule, String> {
             words.join(", ")
         )
     })
+}
+
+/// Returns the first rule whose name shares the most words with a text, if these are at least two.
+fn with_same_words(text: &str) -> Option<&'static str> {
+    let shared = |name: &&str| {
+        let is_typed = |word: &&str| text.split(['-', '_', ' ']).any(|typed| typed == *word);
+        name.split('-').filter(is_typed).count()
+    };
+    let names = AnyRule::all().map(AnyRule::word).filter(|name| shared(name) >= 2);
+    names.min_by_key(|name| std::cmp::Reverse(shared(name)))
 }

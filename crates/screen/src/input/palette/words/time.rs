@@ -3,6 +3,7 @@
 use super::form::required;
 use crate::cluster::speed::parse_speed;
 use crate::input::palette::Scope;
+use crate::language::Wait;
 use crate::state::action::Action;
 use crate::types::VirtualTime;
 
@@ -12,10 +13,24 @@ const LONGEST: f64 = 1e9;
 pub(super) fn go(text: &str, scope: &Scope<'_>) -> Result<Action, String> {
     let is_bookmark = scope.journey.bookmarks.iter().any(|(name, _)| name == text);
     let text = required(text.strip_prefix("to ").filter(|_| !is_bookmark).unwrap_or(text))?;
+
+    let start = VirtualTime::default();
+    let time = |text: &str| match Wait::time(text) {
+        Ok(Wait::For(time)) if !is_bookmark => Some(time),
+        Ok(_) | Err(_) => None,
+    };
+    if let Some(time) = text.strip_prefix("back ").and_then(time) {
+        let since = scope.snapshot.now.since(start).saturating_sub(time);
+        return Ok(Action::GoTo(start.after(since)));
+    }
+    if let Some(since) = time(text).filter(|_| text.ends_with("ms")) {
+        return Ok(Action::GoTo(start.after(since)));
+    }
+
     match text.trim_end_matches('s').trim_end().parse::<f64>() {
         Ok(seconds) if (0.0..=LONGEST).contains(&seconds) => {
             let since = std::time::Duration::from_secs_f64(seconds);
-            Ok(Action::GoTo(VirtualTime::default().after(since)))
+            Ok(Action::GoTo(start.after(since)))
         }
         Ok(_) => Err(format!("`{text}` is not a time")),
         Err(_) => Ok(Action::GoToBookmark(text.to_owned())),

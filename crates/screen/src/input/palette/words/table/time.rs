@@ -34,13 +34,7 @@ pub(super) fn words() -> Vec<Word> {
         })
         .or(&["reset"]),
         word("end", "end", "go to the end", |text, _| bare(text, Action::End)),
-        word(
-            "go",
-            "go TIME",
-            "go to a time in seconds, or a bookmark: 12.4",
-            go,
-        )
-        .with(bookmarks),
+        word("go", "go TIME", "go to a time or a bookmark: 12.4, back 2s", go).with(bookmarks),
         word(
             "bookmark",
             "bookmark NAME",
