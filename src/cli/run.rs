@@ -3,21 +3,20 @@
 mod line;
 mod long_notes;
 mod plan;
+mod playing;
 #[cfg(feature = "tui")]
 mod recorded;
 mod story;
 mod teller;
 
-use std::collections::VecDeque;
 use std::io::{self, IsTerminal, Write};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 pub(super) use self::line::{print_line, terminal_columns};
 use self::plan::{Plan, options, without_files};
+use self::playing::Run;
 use self::teller::Teller;
 use super::progress::ProgressLine;
 use super::report::{Report, hash_text};
@@ -28,15 +27,14 @@ use crate::check::Property;
 use crate::error::CliError;
 use crate::linear::{History, json_text, ron_text};
 use crate::machine::Inspect;
-use crate::playground::{Rewind, Spacetime, TimedCommand, World};
-use crate::programs::{NamedProgram, Programs};
+use crate::playground::{Spacetime, TimedCommand, World};
+use crate::programs::NamedProgram;
 use crate::save::{self, Overwrite, Shelf};
 use crate::types::VirtualTime;
 use crate::words::shell_word;
 use raft_play_files::__private::played_by;
-use raft_play_files::__private::player::{Player, Step, Stop};
+use raft_play_files::__private::player::Player;
 use raft_play_files::possible;
-use raft_play_labs::__private::programs::check_starts;
 use raft_simulator::__private::{Names, Played, diagram_of, error_with_names, history_in};
 
 pub(crate) const EXAMPLES: &str = "\
@@ -131,9 +129,6 @@ pub(crate) struct AddedRunArgs {
     #[command(flatten)]
     rules: RuleArgs,
 }
-
-/// Number of events between two outputs. Limits the memory that long runs need.
-const EVENTS_AT_ONCE: u32 = 1024;
 
 /// Runs the clusters of a start and prints the output. The exit code depends on the expected result.
 pub(super) fn run<M: Inspect + Default>(
@@ -428,13 +423,6 @@ fn write_diagram(
     Ok(())
 }
 
-fn commands_were(count: usize) -> String {
-    match count {
-        1 => "1 command was".to_owned(),
-        count => format!("{count} commands were"),
-    }
-}
-
 /// Writes the client history.
 fn write_history(path: &Path, history: &History, complaints: &mut impl Write) -> Result<(), CliError> {
     let is_json = path
@@ -455,139 +443,6 @@ fn write_history(path: &Path, history: &History, complaints: &mut impl Write) ->
         )?;
     }
     Ok(())
-}
-
-/// The state of the run.
-struct Run<'a, O> {
-    teller: Teller<'a, O>,
-    /// The commands of the save that are still to come. The others are the user's own.
-    scripted: VecDeque<TimedCommand>,
-    /// The times at which commands were executed early, because manual mode stopped time.
-    early: Vec<VirtualTime>,
-    /// The executed commands, with the moments at which they were really executed.
-    done: Vec<TimedCommand>,
-    /// Set by Ctrl-C if there are programs of the user.
-    interrupted: Arc<AtomicBool>,
-    programs: Programs,
-    /// Shows the progress if the run prints nothing.
-    line: ProgressLine,
-}
-
-impl<O: Write> Run<'_, O> {
-    /// Names the commands that were not executed, or before their time.
-    fn complain_of_commands(
-        &self,
-        (left, end): (usize, VirtualTime),
-        path: &Path,
-        complaints: &mut impl Write,
-    ) -> io::Result<()> {
-        if left > 0 {
-            writeln!(
-                complaints,
-                "{}: {} not executed, because the run ended at {end}",
-                path.display(),
-                commands_were(left)
-            )?;
-        }
-        let Some(stopped) = self.early.last() else {
-            return Ok(());
-        };
-        writeln!(
-            complaints,
-            "{}: {} executed before their time, because manual mode stopped time at {stopped}",
-            path.display(),
-            commands_were(self.early.len())
-        )
-    }
-
-    /// Gives the commands, plays to the end, and prints what happens. Returns true if no command is left.
-    fn play<M: Inspect + Default>(
-        &mut self,
-        world: &mut World<M>,
-        player: Player,
-        commands: &[TimedCommand],
-        path: &Path,
-    ) -> Result<bool, CliError> {
-        let now = world.now();
-        if let Some(first) = commands.first().filter(|first| first.at < now) {
-            return Err(CliError::Past {
-                path: path.to_owned(),
-                at: first.at,
-                now,
-            });
-        }
-
-        self.tell(world)?;
-
-        let mut player = player.after(commands.iter().cloned());
-        let mut events: u32 = 0;
-        let mut told = Ok(());
-        let stop = player.play_while(world, |world, step| {
-            told = match step {
-                Step::Event => {
-                    events = events.wrapping_add(1);
-                    self.after_event(world, commands, events)
-                }
-                Step::Command(timed) => self.after_command(world, timed),
-            };
-            told.is_ok()
-        });
-        told?;
-        self.tell(world)?;
-
-        match stop {
-            Stop::Refused(TimedCommand { at, .. }, source) => Err(CliError::Command {
-                path: path.to_owned(),
-                at,
-                source,
-            }),
-            Stop::Goal | Stop::Limit | Stop::Interrupted | Stop::Violation => Ok(player.commands_left() == 0),
-        }
-    }
-
-    fn after_event<M: Inspect + Default>(
-        &mut self,
-        world: &mut World<M>,
-        commands: &[TimedCommand],
-        events: u32,
-    ) -> Result<(), CliError> {
-        // The lines before a command must not be credited to it.
-        let next = commands.get(self.done.len());
-        let is_before_command = next.is_some_and(|next| !Rewind::is_due_before(world, next.at, next.after));
-        if is_before_command || events.is_multiple_of(EVENTS_AT_ONCE) {
-            self.tell(world)?;
-            self.line.show(|| format!("running: {} s", world.now()));
-        }
-        Ok(())
-    }
-
-    fn after_command<M: Inspect + Default>(
-        &mut self,
-        world: &mut World<M>,
-        timed: &TimedCommand,
-    ) -> Result<(), CliError> {
-        self.early.extend((world.now() < timed.at).then(|| world.now()));
-        self.done.push(TimedCommand {
-            at: world.now(),
-            after: world.carried_out(),
-            command: timed.command.clone(),
-        });
-
-        let is_scripted = self.scripted.front() == Some(timed);
-        if is_scripted {
-            self.scripted.pop_front();
-        }
-        Ok(self.teller.tell(world, is_scripted)?)
-    }
-
-    /// Prints what has happened since the last call. Fails if a program of the user was stopped.
-    fn tell<M: Inspect + Default>(&mut self, world: &mut World<M>) -> Result<(), CliError> {
-        if self.interrupted.load(Ordering::Relaxed) {
-            return Err(CliError::Interrupted);
-        }
-        check_starts(&self.programs)?;
-        Ok(self.teller.tell(world, false)?)
-    }
 }
 
 fn sum_up<M: Inspect + Default>(world: &mut World<M>, names: &Names, out: &mut impl Write) -> io::Result<()> {

@@ -62,7 +62,7 @@ pub(super) struct Start {
     solution: Option<Solution>,
     student: Option<String>,
     data_dir: Option<PathBuf>,
-    /// What the user must know about it.
+    /// Warnings for the user.
     pub(super) remarks: Vec<String>,
 }
 

@@ -1,4 +1,4 @@
-//! What a user sees of their own saves: in the list, in the prompt for a name, and in an editor.
+//! A user's own saves: in the list, in the prompt for a name, and in an editor.
 
 use std::fs::{self, File};
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! What all files and typed commands have in common: times, users' texts, and our dialect of RON.
+//! The notation that all files and typed commands share: times, users' texts, and our dialect of RON.
 
 pub mod scalar;
 pub mod seconds;

@@ -18,7 +18,7 @@ use crate::playground::TimedCommand;
 use crate::save::script::Script;
 use crate::save::{SavedRun, Shelf};
 
-/// What a screen shows first.
+/// The first cluster or activity of a screen.
 pub(super) struct First {
     pub(super) opening: Opening,
     pub(super) folder: Option<DataFolder>,

@@ -43,7 +43,7 @@ impl RuleArgs {
     }
 }
 
-// What a run begins with. `ScreenArgs` has the same options as released fields.
+// The subject of a run. `ScreenArgs` has the same options as released fields.
 #[derive(Clone, Debug, Default, Args)]
 pub(crate) struct OpenArgs {
     /// Start from a scene, a save, `last`, or another file

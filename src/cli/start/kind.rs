@@ -8,7 +8,7 @@ use crate::linear;
 use crate::save::{Shelf, place_of};
 use crate::syntax::skip_blank;
 
-/// What a file contains.
+/// The kind of a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
     /// A save or a scene.

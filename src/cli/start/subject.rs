@@ -17,7 +17,7 @@ use crate::save::{SaveError, SavedRun, Shelf};
 use crate::words::shell_word;
 use crate::{experiment, lecture, recording};
 
-/// What a run begins with.
+/// The thing with which a run begins.
 #[derive(Clone, Debug)]
 pub(crate) enum Subject {
     /// New servers, or those of the data folder.
@@ -54,7 +54,7 @@ pub(crate) struct Reader {
     pub(crate) file: String,
     /// The subcommand or the option that comes before the file.
     pub(crate) command: &'static str,
-    /// What the file is.
+    /// The kind of the file, with its article.
     what: &'static str,
 }
 

@@ -138,7 +138,12 @@ impl Condition {
             });
         }
 
-        let has_other_size = |fact: &&Fact| matches!(fact, Fact::NoLeader { up: Some((_, of)), .. } if !nodes.contains(&(*of as u64)));
+        let has_other_size = |fact: &&Fact| match fact {
+            Fact::NoLeader {
+                up: Some((_, of)), ..
+            } => !nodes.contains(&(*of as u64)),
+            _ => false,
+        };
         let fact = self.facts().find(has_other_size)?;
         Some(format!("`{fact}`, but the cluster has {} servers", nodes.start()))
     }

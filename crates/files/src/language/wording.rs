@@ -11,7 +11,7 @@ use super::arguments::Cluster;
 use super::verbs::Verb;
 use crate::types::NodeId;
 
-/// What the arguments of a verb look like.
+/// The shape of a verb's arguments.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Form {
     /// The user's own text, which is never rewritten.

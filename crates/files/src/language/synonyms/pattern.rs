@@ -39,11 +39,11 @@ pub struct Synonym {
 enum Meaning {
     /// Our line, with the placeholders of the pattern.
     Line(&'static str),
-    /// What the user can type instead.
+    /// The advice, with a line that the user can type.
     Unclear(&'static str),
 }
 
-/// What a line that matches a synonym means.
+/// The meaning of a line that matches a synonym.
 pub(in crate::language) enum Reading {
     Line(String),
     Unclear(&'static str),

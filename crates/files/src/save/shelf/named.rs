@@ -1,4 +1,4 @@
-//! What the command line needs to know about a name, before it loads a save.
+//! Checks a name from the command line before its save is loaded.
 
 use std::path::Path;
 

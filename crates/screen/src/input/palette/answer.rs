@@ -1,4 +1,4 @@
-//! What the screen says about a typed line: our own words for it, or what a newcomer may have meant instead.
+//! Answers a typed line with our own words for it, or with the command that a newcomer may have meant.
 
 use super::lookup::understand;
 use super::{Scope, Typed, resolve};

@@ -49,7 +49,7 @@ pub(super) enum Meaning {
 /// Lines with their meanings.
 type Meanings<'a> = Vec<(&'a Line, Meaning)>;
 
-/// What the first lines of a block say about its cluster.
+/// The cluster that the first lines of a block describe.
 #[derive(Debug, Default)]
 pub struct Head {
     /// The meaning of `nodes`, `logs` or `open`.

@@ -15,7 +15,7 @@ use crate::teaching::lessons::{Finding, LINES_MAX, Lesson, Surroundings};
 
 /// A script that has been read, but not played.
 pub struct PlainScript {
-    /// What its first lines say about the cluster.
+    /// The cluster that its first lines describe.
     pub head: Head,
     /// The lines that can't be read.
     pub findings: Vec<Finding>,
