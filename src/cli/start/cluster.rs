@@ -100,7 +100,26 @@ impl Start {
         self.rules.applied_to(rules)
     }
 
+    /// True if the data folder has a cluster already.
+    fn continues_folder(&self, played: &'static Played) -> Result<bool, CliError> {
+        let stored = self
+            .data_dir
+            .as_deref()
+            .map(|folder| stored_nodes_of(played, folder));
+        Ok(stored.transpose()?.flatten().is_some())
+    }
+
     fn new_cluster<M: Inspect + Default>(&self, played: &'static Played) -> Result<Cluster, CliError> {
+        // The released `--figure-2` begins from this scene. The events are the same, but a new cluster records
+        // the starts of its servers, so its hash would be another one.
+        let is_option_alone = self.rules.is_figure_2 && self.rules.broken.is_empty() && !self.has_lines;
+        if is_option_alone && !played.is_own() && !self.continues_folder(played)? {
+            let (nodes, seed) = (self.nodes.unwrap_or(NODES), self.seed.unwrap_or(SEED));
+            let mut run = SavedRun::parse(&format!("(nodes: {nodes}, seed: {seed})"), "the new cluster")?;
+            run.save.image.settings.rules = self.rules_from(run.save.image.settings.rules);
+            return Ok(Source::of(run).into());
+        }
+
         let source = Source::Fresh {
             nodes: self.nodes,
             seed: self.seed.unwrap_or(SEED),
@@ -108,15 +127,6 @@ impl Start {
         };
         if self.rules.is_empty() || self.data_dir.is_some() {
             return Ok(source.into());
-        }
-
-        // The released `--figure-2` begins from this scene. The events are the same, but a new cluster records
-        // the starts of its servers, so its hash would be another one.
-        if self.rules.broken.is_empty() && !self.has_lines && !played.is_own() {
-            let (nodes, seed) = (self.nodes.unwrap_or(NODES), self.seed.unwrap_or(SEED));
-            let mut run = SavedRun::parse(&format!("(nodes: {nodes}, seed: {seed})"), "the new cluster")?;
-            run.save.image.settings.rules = self.rules_from(run.save.image.settings.rules);
-            return Ok(Source::of(run).into());
         }
 
         // The past of a save can name new servers only with the usual rules, so these begin as a state.

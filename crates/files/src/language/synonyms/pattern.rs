@@ -26,7 +26,7 @@ const PHRASE_MAX: usize = 3;
 /// | `[the]` | this part, or nothing |
 /// | `X`, `Y` | at least one word |
 /// | `…` | any number of words |
-/// | another name in capitals | what [`fits`] says |
+/// | another name in capitals | what `fits` says |
 #[derive(Clone, Copy, Debug)]
 pub struct Synonym {
     pattern: &'static str,
