@@ -127,7 +127,9 @@ test("the verbs have the words of the terminal, and say why they can do nothing"
     assert.deepEqual(verbs, ["n Write", "c Crash", "r Restart", "g Timer", "p Cut off", "h Heal", "u Undo"]);
     await page.getByRole("button", { name: "Timer" }).click({ force: true });
     await page.getByText("S5 leads, so it has no election timer").waitFor();
-    await (await person.press("v")).sees(verbs.join("  ").toLowerCase());
+    // The button cuts a server off at once, whereas the key opens the editor. The key also fires a leader's timer.
+    const bar = verbs.join("  ").toLowerCase().replace("cut off", "partition").replace("timer", "fire timer");
+    await (await person.press("v")).sees(bar);
 
     await person.follows("#learn=disk&view=cluster");
     const inCourse = (await person.stage()).verbs.map(({ key, label }) => `${key} ${label}`);

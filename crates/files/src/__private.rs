@@ -32,7 +32,7 @@ pub mod language {
 
 /// The loop that gives commands and lets time run.
 pub mod player {
-    pub use crate::lesson::{is_step_over, watches};
+    pub use crate::lesson::guide::{is_step_over, watches};
     pub use crate::player::*;
     pub use crate::rehearsal::why_unmet;
 }

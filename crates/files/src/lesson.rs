@@ -4,101 +4,19 @@
 //! continues, so that a class can predict what happens. Or it can wait until a [`Condition`] about
 //! the cluster or the user's actions is met. The user can always skip a waiting step.
 
+pub(crate) mod guide;
 mod lecture_note;
 mod short_form;
 mod step;
 
+pub use self::guide::Guide;
 pub use self::lecture_note::LectureNote;
 pub(crate) use self::lecture_note::NEEDS_SCENE;
 pub(crate) use self::short_form::text_or_fields;
 pub use self::step::Step;
 pub(crate) use self::step::StepFile;
 pub use crate::language::command_kind::CommandKind;
-use crate::language::condition::latest_leader;
 pub use crate::language::condition::{Claim, Condition, ConditionError, EntryPlace, Fact, Watch};
-use crate::playground::{Snapshot, TimedCommand};
-use crate::types::{NodeId, Term};
 
 #[expect(deprecated, reason = "released names stay")]
 pub use crate::renamed::Deed;
-
-/// Follows the user through the steps, and decides when a waiting step is done.
-#[derive(Clone, Debug, Default)]
-pub struct Guide {
-    /// The current step, and its condition.
-    at: Option<(usize, Option<Watch>)>,
-    /// True while the condition has been met since before the step was shown.
-    was_met: bool,
-    /// True if an event has ended the step since the last call of `follow`.
-    is_over: bool,
-    /// The last step so far.
-    reached: usize,
-    /// Number of commands before the current step.
-    commands_before: usize,
-    /// Leader of the highest term so far.
-    leader: Option<(Term, NodeId)>,
-}
-
-impl Guide {
-    /// Records the leader, for steps that begin after it was stopped.
-    pub fn look(&mut self, snapshot: &Snapshot) {
-        self.leader = latest_leader(snapshot).max(self.leader);
-    }
-
-    /// Returns true if the current step waits for something that has not happened yet.
-    pub fn is_waiting(&self) -> bool {
-        let waits = self.at.as_ref().is_some_and(|(_, watch)| watch.is_some());
-        waits && !self.was_met
-    }
-
-    /// Checks the current step. Returns true if its condition is met.
-    ///
-    /// If the user returns to a step whose condition is already met, the step stays until the
-    /// condition is met anew, for example after the user went back in time.
-    ///
-    /// Conditions with a duration are only as exact as the interval between calls.
-    pub fn follow(
-        &mut self,
-        steps: &[Step],
-        current: usize,
-        snapshot: &Snapshot,
-        commands: &[TimedCommand],
-    ) -> bool {
-        let Some(step) = steps.get(current) else {
-            return false;
-        };
-        if self.at.as_ref().is_none_or(|(at, _)| *at != current) {
-            let watch = |condition| Watch::new(condition).led_by(self.leader);
-            self.at = Some((current, step.until.clone().map(watch)));
-            self.commands_before = commands.len();
-            self.was_met = current < self.reached;
-            self.is_over = false;
-            self.reached = self.reached.max(current);
-        }
-
-        self.check(snapshot, commands);
-        std::mem::take(&mut self.is_over)
-    }
-
-    fn check(&mut self, snapshot: &Snapshot, commands: &[TimedCommand]) {
-        let since = commands.get(self.commands_before..).unwrap_or_default();
-        let is_met = match &mut self.at {
-            Some((_, Some(watch))) => watch.is_met(snapshot, since),
-            Some((_, None)) | None => false,
-        };
-        self.is_over |= is_met && !self.was_met;
-        self.was_met = is_met;
-    }
-}
-
-/// Returns the condition for which the current step waits, unless an event has met it already.
-pub fn watches(guide: &Guide) -> Option<&Condition> {
-    let (_, watch) = guide.at.as_ref().filter(|_| !guide.is_over)?;
-    watch.as_ref().map(Watch::condition)
-}
-
-/// Checks the current step after an event. If this returns true, so does the next call of [`Guide::follow`].
-pub fn is_step_over(guide: &mut Guide, snapshot: &Snapshot, commands: &[TimedCommand]) -> bool {
-    guide.check(snapshot, commands);
-    guide.is_over
-}

@@ -1,4 +1,4 @@
-//! The row of verbs. The course and the key bar of the terminal have the same words.
+//! The row of verbs. The course has the same words.
 
 use serde::Serialize;
 
