@@ -27,6 +27,8 @@ pub use crate::without::steps::story_as_course;
 pub mod language {
     pub use crate::language::*;
     pub use crate::rehearsal::{Mishap, Rehearsal, Run};
+    #[expect(deprecated, reason = "released names stay")]
+    pub use crate::renamed::SIGNS;
     pub use crate::save::script::written::WrittenScript;
 }
 
