@@ -368,6 +368,7 @@ fn options() {
 }
 
 /// Takes the options out of a help that are `explained` in the same words already, and returns their names.
+#[cfg(all(unix, feature = "serve", feature = "web"))]
 fn without_repeats(help: &str, explained: &mut Vec<String>) -> (String, Vec<String>) {
     // The explanation of an option is indented further than its name.
     let mut items: Vec<String> = Vec::new();
