@@ -1,5 +1,4 @@
-//! What works in one place works in all. Each test takes its cases from the table of the reference, and tries
-//! each one in every place that accepts it.
+//! Tries each command and each condition of the reference in every place that accepts one.
 
 mod commands;
 mod conditions;

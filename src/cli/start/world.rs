@@ -17,7 +17,7 @@ use crate::machine::Inspect;
 use crate::playground::{HostKind, Narrator, ProgramSource, Settings, TimedCommand, World, WorldOptions};
 use crate::save::{Overwrite, Past, Save, SavedRun, Shelf};
 
-/// What a cluster starts from.
+/// The origin of a cluster.
 #[derive(Clone, Debug)]
 pub(crate) enum Source {
     /// Nothing, or the files of its data directory.

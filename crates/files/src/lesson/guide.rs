@@ -37,7 +37,7 @@ impl Guide {
     /// Checks the current step. Returns true if its condition is met.
     ///
     /// If the user returns to a step whose condition is already met, the step stays until the
-    /// condition is met anew, for example after the user went back in time.
+    /// condition is met again, for example after the user went back in time.
     ///
     /// Conditions with a duration are only as exact as the interval between calls.
     pub fn follow(

@@ -251,7 +251,7 @@ fn is_value(text: &str) -> bool {
     matches!(words_of(text)[..], [_, "is", _, "at", _])
 }
 
-/// Parses a server. The number 0 stands for the leader in commands, and has no meaning here.
+/// Parses a server. In commands, the number 0 means the leader, so a condition refuses it.
 pub(super) fn node(text: &str) -> Option<NodeId> {
     server_number(text).filter(|id| *id != NodeId::LEADER)
 }

@@ -10,7 +10,7 @@ use crate::playground::Command;
 /// The commands of one typed line or one key. A task allows all of them, or none.
 #[derive(Clone, Copy, Debug)]
 pub struct Attempt<'a> {
-    /// The name of the typed command, or of the one that the key stands for. `None` if it is unknown.
+    /// The name of the typed command, or of the pressed key's command. `None` if it is unknown.
     pub verb: Option<&'a str>,
     /// The commands that it means now.
     pub commands: &'a [Command],
@@ -112,9 +112,9 @@ impl Task {
     }
 }
 
-/// Returns the commands that stand for a kind in a list.
+/// Returns the commands that represent a kind in a list.
 fn names_of(kind: CommandKind) -> Vec<&'static str> {
-    // No setting stands for the others: `latency` does not tell a student that `loss` works.
+    // No setting implies the others: `latency` does not tell a student that `loss` works.
     if matches!(kind, CommandKind::Link | CommandKind::Protect | CommandKind::Set) {
         verbs()
             .filter(|verb| verb.kind == kind)

@@ -88,11 +88,11 @@ pub const COMBINED: &[(&str, &str)] = &[
     ("not S3 leads", "it is not met"),
     (
         "S3 leads earlier",
-        "it is met now, or was since the waiting began",
+        "it is met now, or was earlier in this wait or task",
     ),
     (
         "S3 leads for the first time",
-        "it is met now, and was not since then",
+        "it is met now, but not earlier in this wait or task",
     ),
     (
         "S1 leads and S2 is up or term 9",
