@@ -28,7 +28,7 @@ pub(crate) use self::arguments::number_of_node;
 pub use self::arguments::{Cluster, LEADER, bare, count, optional, required, server_number};
 pub use self::cluster::switch;
 pub use self::condition::{condition_with_names, decider_of, time_of};
-pub use self::faults::{Disks, is_delayed, remedies};
+pub use self::faults::{Disks, remedies};
 pub(crate) use self::message::empty_link;
 pub use self::message::{message_kind, message_label};
 pub use self::names::Naming;

@@ -28,6 +28,7 @@ mod saving;
 pub(crate) mod start;
 mod time;
 pub(crate) mod travel;
+mod why;
 
 use ratatui::layout::Rect;
 
@@ -51,6 +52,7 @@ use crate::cluster::simulated::LostMessage;
 use crate::cluster::speed;
 use crate::cluster::speed::Speed;
 use crate::describe::request;
+use crate::describe::why::Explanation;
 use crate::draw::draw_frame;
 use crate::input::keymap;
 use crate::input::keymap::KeyHint;
@@ -114,6 +116,8 @@ pub struct App<W: Playable> {
     covered: Option<Overlay>,
     /// The steps that go with the latest [`Overlay::Because`].
     arrival: Option<Arrival>,
+    /// The chain of causes that goes with the latest [`Overlay::Why`], whose line is the chosen step.
+    explanation: Option<Explanation>,
 }
 
 /// A request to the host of the screen.
@@ -218,6 +222,7 @@ impl<W: Playable> App<W> {
             saving: None,
             covered: None,
             arrival: None,
+            explanation: None,
         };
         app.cx().begin_keeping(None);
         app
@@ -256,6 +261,7 @@ impl<W: Playable> App<W> {
         self.view.requests = self.session.requests(request::SHOWN);
         self.view.welcomes &= self.has_first_steps() && self.session.commands().is_empty();
         self.activity.look(self.session.snapshot());
+        self.drop_outdated_toast();
     }
 
     /// Returns the cluster, its story and the view.
@@ -271,6 +277,7 @@ impl<W: Playable> App<W> {
             has_next_scene: self.next_turn() == Some(NextTurn::Scene),
             search: self.search(),
             arrival: self.arrival.as_ref().filter(|_| explains_message),
+            explanation: self.open_explanation(),
             is_unsaved: self.unsaved().is_some(),
             offers_name: self.offers_name(),
             ..Frame::of(&self.session, &self.view)
@@ -643,8 +650,9 @@ impl<W: Playable> App<W> {
             Ok(Intent::Open(opening)) => self.try_open(opening),
             Ok(Intent::Figure2(is_plain)) => self.begin_again(is_plain),
             // These are about the whole run, so its past must be there.
-            Ok(Intent::Wait(_) | Intent::Note(_)) if !self.recover_before(&Action::Run) => {}
+            Ok(Intent::Wait(_) | Intent::Note(_) | Intent::Row(_)) if !self.recover_before(&Action::Run) => {}
             Ok(Intent::Wait(wait)) => self.wait(&wait),
+            Ok(Intent::Row(step)) => self.move_by_row(step),
             Ok(Intent::Seed(seed)) => self.reseed(seed),
             Ok(Intent::Note(text)) => self.note(text.as_deref()),
             Ok(Intent::Possible(text)) => self.ask_in_words(&text),

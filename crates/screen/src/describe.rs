@@ -12,3 +12,4 @@ pub(crate) mod request;
 pub(crate) mod server;
 pub(crate) mod signs;
 pub(crate) mod situation;
+pub(crate) mod why;

@@ -251,6 +251,19 @@ pub fn writes_in_view(scene: &Scene<'_>, area: Rect) -> Option<(u64, u64)> {
     inspector::writes_in_view(scene, pane)
 }
 
+/// Returns the line of the step at a position of the open chain of causes.
+pub(crate) fn step_at(frame: &Frame<'_>, area: Rect, place: Position) -> Option<usize> {
+    let layout = Layout::of(area, &frame.scene)?;
+    why::chain::step_at(&frame.scene, frame.explanation?, &layout, area, place)
+}
+
+/// Returns the row of the Story at a position, unless a window is open.
+pub(crate) fn row_at(scene: &Scene<'_>, area: Rect, place: Position) -> Option<usize> {
+    let is_free = scene.view.overlay.is_none() && scene.view.course.is_none();
+    let pane = Layout::of(area, scene)?.story.filter(|_| is_free)?;
+    story::row_at(scene, pane, place)
+}
+
 /// Returns what a position on a screen of this size shows.
 pub fn hit(scene: &Scene<'_>, area: Rect, place: Position) -> Hit {
     let Some(layout) = Layout::of(area, scene) else {

@@ -10,7 +10,7 @@ pub use crate::playground::names::frozen::{configuration_with_names, detail_with
 pub use crate::playground::names::{Name, Names, is_name};
 pub use crate::playground::narrate::decision::{Check, Checked, Decision};
 pub use crate::playground::narrate::meaning::{
-    Answer, Ask, Cause, Fact, Lifeline, Meaning, NamedEntry, Standing, Stretch,
+    Answer, Ask, Fact, Lifeline, Meaning, NamedEntry, Purpose, Standing, Stretch,
 };
 pub use crate::playground::narrate::{
     by_position, credit_to_script, list_of, plain_meaning, tell_command_with_meaning, tell_with_meanings,
@@ -24,12 +24,20 @@ pub use crate::playground::world::{
     restore_world,
 };
 
+/// The causes of the lines of the Story.
+pub mod cause {
+    pub use crate::playground::cause::{
+        Cause, Failure, FailureKind, Fault, FaultKind, Faults, Misstep, Reach, Reason, Silence, Timeout,
+        Violation, harm_of, is_delayed,
+    };
+}
+
 /// The rows of the Story, and their words.
 pub mod story {
     pub use crate::playground::spacetime::note_in_diagram;
     pub use crate::playground::story::chronicle::{Chronicle, Told};
     pub use crate::playground::story::outcome::{
-        Election, EventKind, Outcome, Request, Status, Winner, verb_and_server,
+        Election, EventKind, Outcome, Repair, Request, RequestLines, Status, Winner, verb_and_server,
     };
     pub use crate::playground::story::row::Row;
     pub use crate::playground::story::rows::Rows;

@@ -20,6 +20,7 @@
 #[cfg(any(test, feature = "proptest"))]
 pub mod any;
 pub(crate) mod caught;
+pub(crate) mod cause;
 mod choice;
 mod clients;
 mod clock;

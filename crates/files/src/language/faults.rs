@@ -2,16 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use crate::playground::{Command, Condition, DiskFault, DiskSettings, LinkSettings, Snapshot, Span};
+use raft_simulator::__private::cause::is_delayed;
+
+use crate::playground::{Command, Condition, DiskFault, DiskSettings, LinkSettings, Snapshot};
 use crate::types::NodeId;
 
 /// The settings of the disks that differ from those of the cluster. A [`Snapshot`] lacks them.
 pub type Disks = BTreeMap<NodeId, DiskSettings>;
-
-/// True if the longest time is more than twice as long as usual.
-pub fn is_delayed(span: Span, usual: Span) -> bool {
-    span.max() > 2 * usual.max()
-}
 
 /// Returns the settings of a link without its faults.
 fn mended(link: LinkSettings) -> LinkSettings {

@@ -36,6 +36,8 @@ pub(crate) struct Messages {
     pub(crate) journal: Option<Vec<String>>,
     /// The parts of the toast, if it says what is possible.
     pub(crate) verdict: Option<Verdict>,
+    /// True if the toast says that there is no leader. It must not outlast an election.
+    pub(crate) misses_leader: bool,
 }
 
 /// An answer to "Can this happen?".
@@ -91,6 +93,7 @@ impl<W: Playable> Context<'_, W> {
             is_error,
         });
         (self.messages.time_left, self.messages.verdict) = (TOAST, None);
+        self.messages.misses_leader = false;
     }
 
     /// Moves the new lines of the story to the journal.

@@ -4,7 +4,6 @@ use std::slice;
 
 use super::App;
 use crate::cluster::session::Playable;
-use crate::describe::situation::can_elect;
 use crate::input::palette;
 use crate::language::verb_of;
 use crate::meaning::error_with_names;
@@ -28,11 +27,27 @@ impl<W: Playable> App<W> {
         let is_done = done.is_ok();
         match done {
             Ok(()) => self.tell_of_branch(),
+            Err(error @ CommandError::NoLeader) => self.complain_of_no_leader(error.to_string()),
             Err(error) => self.complain(error_with_names(&error, self.names())),
         }
         self.session.pass_side_effect();
         self.view.violation = self.session.violation();
         is_done
+    }
+
+    /// Says that there is no leader. `usual` advises to wait, so it is shown only if that can help.
+    pub(super) fn complain_of_no_leader(&mut self, usual: String) {
+        match self.scene().why_no_winner() {
+            Some(reason) => self.complain(format!("There is no leader. {reason}")),
+            None => self.complain(usual),
+        }
+        self.messages.misses_leader = true;
+    }
+
+    pub(super) fn drop_outdated_toast(&mut self) {
+        if self.messages.misses_leader && !self.session.snapshot().leaders().is_empty() {
+            (self.view.toast, self.messages.misses_leader) = (None, false);
+        }
     }
 
     /// Executes the commands of one line at the same moment, unless the task refuses one.
@@ -149,6 +164,7 @@ impl<W: Playable> App<W> {
         let (snapshot, names) = (self.session.snapshot(), self.names());
         let selected = self.view.selected(snapshot);
         let goal = to.or(self.view.proposal_goal(snapshot));
+        let goal = goal.or_else(|| self.scene().receiver_without_leader());
         let told = goal
             .and_then(|id| snapshot.node(id))
             .filter(|node| Some(node.id) != selected);
@@ -187,14 +203,12 @@ impl<W: Playable> App<W> {
                 self.tell_of_branch();
                 true
             }
-            Err(CommandError::NoLeader) if !can_elect(self.session.snapshot()) => {
-                self.complain("There is no leader, and none can win. Restart servers, or heal the network");
-                false
-            }
             Err(error @ CommandError::NoLeader) => {
-                self.complain(format!("{error}: :propose 3 {}", (self.played().example)(1)));
-                self.cx()
-                    .reword_for_buttons("There is no leader now. Press ▶ until there is one.".to_owned());
+                self.complain_of_no_leader(format!("{error}: :propose 3 {}", (self.played().example)(1)));
+                if self.scene().why_no_winner().is_none() {
+                    self.cx()
+                        .reword_for_buttons("There is no leader now. Press ▶ until there is one.".to_owned());
+                }
                 false
             }
             Err(error) => {

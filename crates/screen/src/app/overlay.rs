@@ -10,10 +10,11 @@ use crate::cluster::story::Step;
 use crate::draw;
 use crate::input::palette::{self, Entered};
 use crate::lesson::CommandKind;
-use crate::playground::{Command, Weight};
+use crate::playground::Command;
 use crate::state::action::{Action, Question};
-use crate::state::explanation::{self, Arrival, AskedIn, Because, Explainable};
+use crate::state::explanation::AskedIn;
 use crate::state::opening::Opening;
+use crate::state::overlay::Mode;
 use crate::state::prompt;
 use crate::state::sliders::Slider;
 use crate::state::view::{OpenDialog, Overlay, SaveDialog};
@@ -144,55 +145,6 @@ impl<W: Playable> App<W> {
         }
     }
 
-    /// Explains the current line of the story. While time runs, the user can't choose a line, so
-    /// the last important event since the last command is explained instead, if there is one.
-    pub(super) fn why(&mut self) {
-        let mut here = self.session.here();
-        if let Some(newest) = here.filter(|_| self.runs()) {
-            let story = &self.session.story()[..=newest];
-            let last = story.iter().rposition(|line| line.weight >= Weight::Act);
-            here = last.filter(|last| story[*last].weight == Weight::Turn).or(here);
-        }
-        match here.and_then(|here| self.session.story().shown_next(here + 1, Step::Back)) {
-            Some(line) => self.view.overlay = Some(Overlay::Why(line)),
-            None if here.is_some() => self.tell_keys(
-                "The filter shows no events yet. Esc shows all",
-                "The filter shows no events yet.",
-            ),
-            None => self.tell("Nothing has happened yet"),
-        }
-    }
-
-    pub(super) fn why_line(&mut self, line: usize) {
-        if line < self.session.story().len() {
-            self.view.overlay = Some(Overlay::Why(line));
-        }
-    }
-
-    /// Opens the explanation of a thing. `asked_in` is the view to return to.
-    pub(super) fn why_of(&mut self, thing: Explainable, asked_in: Option<AskedIn>) {
-        let story = self.session.story();
-        let passed = &story[..self.session.journey().passed(story.len())];
-        match explanation::explain(thing, self.session.snapshot(), story.names(), passed) {
-            Ok(because) => {
-                self.arrival = Arrival::of(thing, self.session.snapshot());
-                self.view.overlay = Some(Overlay::Because(Box::new(Because { asked_in, ..because })));
-            }
-            Err(sentence) => self.complain(sentence),
-        }
-    }
-
-    /// Explains the next or the previous line that the filter shows.
-    fn explain_next(&mut self, line: usize, step: Step) {
-        let place = match step {
-            Step::Back => line,
-            Step::Forward => line + 1,
-        };
-        if let Some(line) = self.session.story().shown_next(place, step) {
-            self.view.overlay = Some(Overlay::Why(line));
-        }
-    }
-
     /// Closes the overlay. Returns to the view in which the user asked for an explanation, if there
     /// is one. Returns false if no overlay was open.
     pub(super) fn leave_overlay(&mut self) -> bool {
@@ -226,8 +178,10 @@ impl<W: Playable> App<W> {
 
     /// Handles input for the open overlay. Overlays ignore input that they don't need.
     pub(super) fn touch(&mut self, touch: Touch<'_>) {
-        if let (Some(line), Touch::Choose(step)) = (self.view.explained(), &touch) {
-            return self.explain_next(line, *step);
+        match (self.mode(), &touch) {
+            (Mode::Why, Touch::Choose(step)) => return self.explain_next(*step),
+            (Mode::Why, Touch::Confirm) => return self.go_to_explained(),
+            _ => {}
         }
 
         let overlay = self.view.overlay.as_ref();

@@ -53,7 +53,7 @@ impl<W: Playable> App<W> {
         let next = at.map_or(0, |at| (at + 1) % leaders.len());
         match leaders.get(next).map(|leader| leader.id) {
             Some(id) => self.view.selection = Selection::Node(id),
-            None => self.complain("There is no leader now. Wait for an election."),
+            None => self.complain_of_no_leader("There is no leader now. Wait for an election.".to_owned()),
         }
     }
 

@@ -58,6 +58,17 @@ impl<W: Playable> App<W> {
         if let Some(action) = self.key_at(place) {
             return self.carry_out(action);
         }
+        let position = Position::new(place.column, place.row);
+        if let Some(line) = draw::step_at(&self.frame(), self.area(), position) {
+            // The second click goes there.
+            if self.view.explained() == Some(line) {
+                return self.go_to_explained();
+            }
+            return self.why_line(line);
+        }
+        if let Some(row) = draw::row_at(&self.scene(), self.area(), position) {
+            return self.why_row(row);
+        }
         match self.hit(place) {
             Hit::Node(id) => self.press_node(id, Explainable::Node(id)),
             Hit::Entry { node, index } => self.press_node(node, Explainable::Entry { node, index }),

@@ -1,4 +1,5 @@
 mod because;
+mod causes;
 mod clients;
 mod deciding;
 mod disk;
@@ -23,6 +24,7 @@ mod sharing;
 mod story;
 mod time;
 mod travel;
+mod why;
 
 use super::time::FRAME;
 use std::time::Duration;

@@ -3,9 +3,11 @@
 use super::App;
 use crate::cluster::session::{Playable, Undone};
 use crate::cluster::story::Step;
+use crate::describe::why::subject;
 use crate::state::action::Action;
+use crate::state::overlay::Mode;
 use crate::state::servers::Servers;
-use crate::state::view::{Overlay, Pace};
+use crate::state::view::{Overlay, Pace, Scene};
 use crate::types::VirtualTime;
 
 /// The message for a moment that is no longer stored.
@@ -16,9 +18,52 @@ pub fn visit<W: Playable>(app: &mut App<W>, line: usize) {
     app.visit(line);
 }
 
+/// The place to which `↑` or `↓` leads.
+enum Goal {
+    Row(usize),
+    Event(usize),
+    /// The beginning or the end of the run.
+    Edge,
+}
+
+/// Returns `None` if the key steps by one event.
+fn goal_of(scene: &Scene<'_>, step: Step) -> Option<Goal> {
+    let (story, journey) = (scene.story, scene.journey);
+    let rows = story.rows().all();
+    let passed = journey.passed(story.len());
+    let row_or_edge = |row: Option<usize>| row.filter(|row| *row < rows.len()).map_or(Goal::Edge, Goal::Row);
+
+    let open = journey.cursor.filter(|_| story.chosen_row().is_none());
+    let current = story.chosen_row().or_else(|| Some(story.row_at(open?)));
+    let events = open.and(current).map_or(&[][..], |row| &rows[row].lines);
+    match step {
+        Step::Back => {
+            journey.here(story.len())?;
+            if let Some(line) = events.iter().rfind(|line| Some(**line) < open) {
+                return Some(Goal::Event(*line));
+            }
+            let next = current.unwrap_or_else(|| story.chronicle().begun(passed));
+            Some(row_or_edge(next.checked_sub(1)))
+        }
+        Step::Forward => {
+            if let Some(line) = events.iter().find(|line| Some(**line) > open) {
+                return Some(Goal::Event(*line));
+            }
+            let first_undecided = || (0..rows.len()).find(|row| subject::stop_of(story, *row) >= passed);
+            let next = current.map(|row| row + 1).or_else(first_undecided);
+            match row_or_edge(next) {
+                Goal::Edge if journey.past.is_none() => None,
+                // The user steps through what happens, and stays at the present.
+                Goal::Row(_) if journey.past.is_none() && story.chosen_row().is_none() => None,
+                goal => Some(goal),
+            }
+        }
+    }
+}
+
 impl<W: Playable> App<W> {
     /// Updates the view after a jump in time, and pauses.
-    fn arrive(&mut self, has_arrived: bool) -> bool {
+    pub(super) fn arrive(&mut self, has_arrived: bool) -> bool {
         self.view.pace = Pace::Paused;
         self.view.story_scroll = None;
         self.view.violation = self.session.violation();
@@ -43,6 +88,31 @@ impl<W: Playable> App<W> {
             Some(line) => self.session.go_to_line(line),
         };
         self.arrive(arrived);
+    }
+
+    /// Goes to the previous or the next row of the Story. A row that is open is stepped through first.
+    pub(super) fn move_by_row(&mut self, step: Step) {
+        if self.mode() == Mode::Why {
+            return self.explain_neighbour(step);
+        }
+
+        let goal = Some(self.scene())
+            .filter(Scene::steps_by_rows)
+            .and_then(|scene| goal_of(&scene, step));
+        let has_arrived = match (goal, step) {
+            (Some(Goal::Row(row)), _) => {
+                let line = subject::stop_of(self.session.story(), row);
+                self.session.go_to_row(row, line)
+            }
+            (Some(Goal::Event(line)), _) => self.session.go_to_line(line),
+            (Some(Goal::Edge), Step::Back) => self.session.go_home(),
+            (Some(Goal::Edge), Step::Forward) => self.session.go_to_end(),
+            (None, Step::Back) => return self.carry_out(Action::PreviousLine),
+            // The next row is not known before it has happened, so time runs to the next event.
+            (None, Step::Forward) => return self.carry_out(Action::NextLine),
+        };
+        self.trail.actions += 1;
+        self.arrive(has_arrived);
     }
 
     /// Goes to the next line if it is known already. Returns false if it is not.
@@ -114,7 +184,10 @@ impl<W: Playable> App<W> {
     }
 
     fn visit(&mut self, line: usize) {
-        self.view.overlay = None;
+        // The steps of an open chain lead to their moments, and the chain stays.
+        self.view
+            .overlay
+            .take_if(|overlay| !matches!(overlay, Overlay::Why(_)));
         self.view.toast = None;
         let has_arrived = self.session.go_to_line(line);
         if self.arrive(has_arrived) {

@@ -24,6 +24,8 @@ pub struct Story {
     /// The names of the servers. `None` for the usual ones.
     names: Option<Names>,
     played: &'static Played,
+    /// The row that has the cursor, if the user has moved by rows. One line can decide several rows.
+    chosen: Option<usize>,
 }
 
 /// The lines that match the filter.
@@ -51,6 +53,7 @@ impl Story {
             labels: None,
             names: None,
             played: Played::key_value(),
+            chosen: None,
         }
     }
 
@@ -78,6 +81,15 @@ impl Story {
         self.names.as_ref().unwrap_or(Names::usual())
     }
 
+    /// Returns the row that has the cursor. `None` if an event has it.
+    pub(crate) const fn chosen_row(&self) -> Option<usize> {
+        self.chosen
+    }
+
+    pub(super) const fn choose_row(&mut self, row: Option<usize>) {
+        self.chosen = row;
+    }
+
     /// Returns the filter. `None` means that all lines are shown.
     pub fn filter(&self) -> Option<&Filter> {
         self.only.as_ref().map(|only| &only.filter)
@@ -85,6 +97,7 @@ impl Story {
 
     /// Sets the filter. `None` shows all lines.
     pub fn show_only(&mut self, filter: Option<Filter>) {
+        self.chosen = None;
         self.only = filter.map(|filter| {
             let mut only = Only {
                 filter: filter.with_names(self.names()),
@@ -198,6 +211,7 @@ impl Story {
     }
 
     fn keep(&mut self, lines: impl RangeBounds<usize>) {
+        self.chosen = None;
         if let Some(chronicle) = &mut self.chronicle {
             chronicle.keep(lines);
         }

@@ -4,8 +4,8 @@
 use serde::Serialize;
 
 pub(crate) use crate::language::Disks;
-use crate::language::is_delayed;
 use crate::meaning::Names;
+use crate::meaning::cause::is_delayed;
 use crate::playground::{DiskSettings, LinkSettings, NodeView, Snapshot, Span};
 use crate::types::NodeId;
 

@@ -6,22 +6,28 @@ use super::content;
 use super::prediction::Count;
 use super::server::Standing;
 use crate::cluster::story::Story;
+use crate::meaning::cause::{Failure, FailureKind};
 use crate::meaning::{Names, list_of};
-use crate::playground::{NodeView, Snapshot};
-use crate::story::{Piece, Sentence, Status, Tone, piece, plain};
+use crate::playground::{NodeView, Place, RoleView, Snapshot};
+use crate::story::{Outcome, Piece, Sentence, Status, Tone, piece, plain};
 use crate::types::{LogPosition, NodeId};
 
 /// Returns what the Story says about the write with this entry.
 type StatusOf<'a> = &'a dyn Fn(LogPosition) -> Option<Status>;
 
 /// Says who leads, whether that helps, and what waits because of it.
-pub(crate) fn situation(snapshot: &Snapshot, story: &Story, status_of: StatusOf<'_>) -> Sentence {
+pub(crate) fn situation(
+    snapshot: &Snapshot,
+    story: &Story,
+    passed: usize,
+    status_of: StatusOf<'_>,
+) -> Sentence {
     if snapshot.nodes.iter().all(|node| node.unknown.role) {
         return Vec::new();
     }
 
     match snapshot.leaders()[..] {
-        [] => vec![plain(without_leader(snapshot, story.names()))],
+        [] => vec![plain(without_leader(snapshot, story, passed))],
         [leader] => with_leader(leader, snapshot, story, status_of),
         ref leaders => with_leaders(leaders, snapshot, story, status_of),
     }
@@ -107,23 +113,79 @@ fn so_it_waits(reason: &str, (entry, status): (Piece, Status)) -> Sentence {
 }
 
 /// True if some server reaches a majority.
-pub(crate) fn can_elect(snapshot: &Snapshot) -> bool {
+fn can_elect(snapshot: &Snapshot) -> bool {
     let mut nodes = snapshot.nodes.iter();
     nodes.any(|node| reach(node, snapshot).is_enough())
 }
 
-fn without_leader(snapshot: &Snapshot, names: &Names) -> String {
-    let nodes = || snapshot.nodes.iter();
-    let is_candidate = |node: &&NodeView| Standing::of(node, snapshot).is_active();
-    let candidates: Vec<NodeId> = nodes().filter(is_candidate).map(|node| node.id).collect();
+/// Names a running server that the others have removed without its knowledge, and the harm that it does.
+fn of_outsider(snapshot: &Snapshot, names: &Names) -> Option<String> {
+    let protections = snapshot.settings.protections;
+    if protections.check_quorum || protections.pre_vote || snapshot.is_observed {
+        return None;
+    }
 
-    let reason = match candidates[..] {
-        _ if !nodes().any(NodeView::is_up) => "No server runs".to_owned(),
-        _ if !can_elect(snapshot) => "No server reaches a majority, so none can win".to_owned(),
+    let is_unaware = |node: &&NodeView| {
+        snapshot.place(node.id) == Place::Outsider && snapshot.place_in(node.id, node) == Place::Voter
+    };
+    // A server that still hears its leader will learn of its removal.
+    let has_timed_out = |node: &&NodeView| {
+        let is_without_leader = matches!(
+            node.role,
+            RoleView::Candidate { .. } | RoleView::Follower { leader: None }
+        );
+        node.is_up() && is_without_leader
+    };
+    let mut outsiders = snapshot.nodes.iter().filter(has_timed_out).filter(is_unaware);
+    let outsider = outsiders.find(|node| reach(node, snapshot).is_enough())?;
+    Some(format!(
+        "{} was removed and doesn't know it, so it forces elections",
+        names.of(outsider.id)
+    ))
+}
+
+/// Says why waiting will bring no leader after `passed` lines, as a sentence without a full stop.
+pub(crate) fn obstacle(snapshot: &Snapshot, story: &Story, passed: usize) -> Option<String> {
+    const SEARCHED_ROWS: usize = 8;
+
+    if !snapshot.nodes.iter().any(NodeView::is_up) {
+        return Some("No server runs".to_owned());
+    }
+    if !can_elect(snapshot) {
+        return Some("No server reaches a majority, so none can win".to_owned());
+    }
+    if let Some(outsider) = of_outsider(snapshot, story.names()) {
+        return Some(outsider);
+    }
+
+    // A command can have ended the reason of an earlier row.
+    let rows = story.rows().all()[..story.chronicle().begun(passed)].iter().rev();
+    let outcomes = rows.take(SEARCHED_ROWS).map(|row| row.after(passed));
+    let mut since_command = outcomes.take_while(|outcome| !matches!(outcome, Outcome::Actions(_)));
+    let election = since_command.find_map(|outcome| match outcome {
+        Outcome::Election(election) => Some(election),
+        _ => None,
+    })?;
+
+    // Other candidates can win, although this one can't.
+    let is_general = |failure: &Failure| matches!(failure.kind, FailureKind::TooSlow(_) | FailureKind::Lost);
+    let failure = election.failure.filter(is_general)?;
+    let has_failed_often = election.last > election.first.next() || !election.is_real;
+    (election.winner.is_none() && has_failed_often)
+        .then(|| format!("Elections keep failing: {}", failure.words(story.names())))
+}
+
+fn without_leader(snapshot: &Snapshot, story: &Story, passed: usize) -> String {
+    let names = story.names();
+    let is_candidate = |node: &&NodeView| Standing::of(node, snapshot).is_active();
+    let candidates = snapshot.nodes.iter().filter(is_candidate);
+    let candidates: Vec<NodeId> = candidates.map(|node| node.id).collect();
+
+    let reason = obstacle(snapshot, story, passed).unwrap_or_else(|| match candidates[..] {
         [] => "The first timer to expire starts an election".to_owned(),
         [one] => format!("{} asks for votes", names.of(one)),
         _ => format!("{} ask for votes", list_of(names, &candidates)),
-    };
+    });
     format!("No leader. {reason}.")
 }
 
@@ -132,6 +194,9 @@ fn with_leader(leader: &NodeView, snapshot: &Snapshot, story: &Story, status_of:
     let term = leader.term;
     let reach = reach(leader, snapshot);
 
+    if let Some(outsider) = of_outsider(snapshot, story.names()).filter(|_| reach.is_enough()) {
+        return vec![plain(format!("{name} leads term {term}. {outsider}."))];
+    }
     let text = match Standing::of(leader, snapshot) {
         Standing::Frozen => format!("{name} leads term {term}, but it is frozen."),
         Standing::StaleLeader => {

@@ -22,7 +22,11 @@ pub(super) fn rows(scene: &Scene<'_>, columns: u16) -> u16 {
 }
 
 fn message(scene: &Scene<'_>, banner: &Banner) -> String {
-    let harm = scene.harm().map(|harm| format!("{harm}. ")).unwrap_or_default();
+    let harm = match (scene.harm(), scene.misstep()) {
+        (Some(harm), Some(misstep)) => format!("{harm}: {misstep}. "),
+        (Some(harm), None) => format!("{harm}. "),
+        (None, _) => String::new(),
+    };
     format!(
         "{} {harm}Violated: {}. {}",
         glyph::DOWN,

@@ -241,7 +241,7 @@ fn stories(
             }
             draw_item(
                 scene,
-                Item::Row(row),
+                &Item::Row(row),
                 lifelines.as_ref(),
                 theme,
                 &mut Pen::new(buffer, area, y),

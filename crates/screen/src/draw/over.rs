@@ -28,7 +28,10 @@ pub fn draw(
     };
     match scene.view.overlay.as_ref()? {
         Overlay::Help(page) => help::draw(theme, (keys, frame.search), *page, screen, buffer),
-        Overlay::Why(line) => why::draw(scene, theme, *line, layout, buffer),
+        Overlay::Why(line) => match frame.explanation {
+            Some(explanation) => why::chain::draw(scene, theme, explanation, layout, buffer),
+            None => why::draw(scene, theme, *line, layout, buffer),
+        },
         Overlay::Because(because) => why::draw_of(scene, theme, (because, frame.arrival), layout, buffer),
         Overlay::Palette(palette) => return palette::draw(palette, theme, screen, buffer),
         Overlay::Open(dialog) => return open::draw(dialog, theme, screen, buffer),

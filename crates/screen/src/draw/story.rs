@@ -12,7 +12,7 @@ use ratatui::style::{Modifier, Style};
 
 pub(super) use self::lifelines::Lifelines;
 pub(super) use self::window::Item;
-use self::window::{cursor, has_cursor, visible};
+use self::window::{chosen_row, cursor, has_cursor, visible};
 use super::layout::take_top;
 use super::text::{Pen, fit, width, wrap};
 use super::{Hit, pane};
@@ -23,12 +23,14 @@ use crate::meaning::Lifeline;
 use crate::playground::{Mark, Weight};
 use crate::state::first_steps::PURPOSE;
 use crate::state::view::{Pane, Scene};
-use crate::story::{Piece, Row, Sentence, Tone, of_event};
+use crate::story::{Outcome, Piece, Row, Sentence, Tone, of_event};
 
 /// Width of the sentences from which they leave room for their times.
 const TIME_FROM: u16 = 46;
 /// Height from which the Story can spare a row for the numbers of the servers.
 const LIFELINES_FROM: u16 = 12;
+/// The columns before the reason beneath a row.
+const REASON_INDENT: u16 = 3;
 
 /// Returns the text for an empty story.
 fn empty(scene: &Scene<'_>) -> &'static str {
@@ -47,11 +49,7 @@ pub(super) fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Bu
     let has_hint = !scene.story.is_empty() && scene.story.filter().is_none();
     let inner = pane::draw(
         "Story",
-        &theme.spelled(if has_hint {
-            "↑ unfolds · Enter: why?"
-        } else {
-            ""
-        }),
+        &theme.spelled(if has_hint { ", . events · Enter: why?" } else { "" }),
         theme,
         area,
         buffer,
@@ -82,10 +80,10 @@ pub(super) fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Bu
     if let Some(lifelines) = &lifelines {
         lifelines.draw_numbers(theme, &mut Pen::new(buffer, inner, 0));
     }
-    for (y, item) in (0..).zip(visible(scene, list.height)) {
+    for (y, item) in (0..).zip(shown(scene, area)) {
         draw_item(
             scene,
-            item,
+            &item,
             lifelines.as_ref(),
             theme,
             &mut Pen::new(buffer, list, y),
@@ -109,19 +107,26 @@ fn parts(scene: &Scene<'_>, area: Rect) -> (Option<Lifelines>, Rect) {
     (lifelines, inner)
 }
 
+/// Returns the visible items of the pane.
+fn shown(scene: &Scene<'_>, area: Rect) -> Vec<Item> {
+    let (lifelines, list) = parts(scene, area);
+    let indent = lifelines.as_ref().map_or(0, Lifelines::width) + REASON_INDENT;
+    visible(scene, list.height, list.width.saturating_sub(indent + 1))
+}
+
 /// Returns the line of an item. For a row, that is its first line.
-fn line_of(scene: &Scene<'_>, item: Item) -> usize {
-    match item {
-        Item::Row(row) | Item::Gap(row) => scene.story.rows().all()[row].first,
+fn line_of(scene: &Scene<'_>, item: &Item) -> usize {
+    match *item {
+        Item::Row(row) | Item::Gap(row) | Item::Reason(row, _) => scene.story.rows().all()[row].first,
         Item::Event(line) | Item::Match(line) => line,
     }
 }
 
 /// Returns the servers as an item shows them.
-fn servers_at<'a>(scene: &Scene<'a>, item: Item, passed: usize) -> &'a [Lifeline] {
+fn servers_at<'a>(scene: &Scene<'a>, item: &Item, passed: usize) -> &'a [Lifeline] {
     let story = scene.story;
-    match item {
-        Item::Row(row) => story.chronicle().lifelines(row, passed),
+    match *item {
+        Item::Row(row) | Item::Reason(row, _) => story.chronicle().lifelines(row, passed),
         Item::Gap(_) => &story.meaning(line_of(scene, item) - 1).lifelines,
         Item::Event(line) | Item::Match(line) => &story.meaning(line).lifelines,
     }
@@ -130,7 +135,7 @@ fn servers_at<'a>(scene: &Scene<'a>, item: Item, passed: usize) -> &'a [Lifeline
 /// Draws a line of the pane.
 pub(super) fn draw_item(
     scene: &Scene<'_>,
-    item: Item,
+    item: &Item,
     lifelines: Option<&Lifelines>,
     theme: &Theme,
     pen: &mut Pen<'_>,
@@ -140,12 +145,12 @@ pub(super) fn draw_item(
     let index = line_of(scene, item);
     let line = &story[index];
     let is_future = index >= passed;
-    let row = match item {
+    let row = match *item {
         Item::Row(row) => Some(&story.rows().all()[row]),
-        Item::Event(_) | Item::Match(_) | Item::Gap(_) => None,
+        Item::Event(_) | Item::Match(_) | Item::Gap(_) | Item::Reason(..) => None,
     };
 
-    let (signs, forms) = match item {
+    let (signs, forms) = match *item {
         Item::Row(row) => (
             Signs::of(story.chronicle(), row, passed),
             story.rows().all()[row].sentences(passed),
@@ -154,11 +159,15 @@ pub(super) fn draw_item(
             let forms = of_event(line, story.meaning(index));
             (Signs::of_event(line.node), forms)
         }
-        Item::Gap(_) => (Signs::default(), Vec::new()),
+        Item::Gap(_) | Item::Reason(..) => (Signs::default(), Vec::new()),
     };
     if let Some(lifelines) = lifelines {
         let only = is_future.then_some(theme.faint);
         lifelines.draw(servers_at(scene, item, passed), &signs, only, theme, pen);
+    }
+    if let Item::Reason(_, text) = item {
+        pen.skip(REASON_INDENT)
+            .write(text, theme.base.add_modifier(Modifier::ITALIC));
     }
     if forms.is_empty() {
         return;
@@ -166,7 +175,10 @@ pub(super) fn draw_item(
 
     // The first line of a row is the first of its events, unless it is the only one.
     let is_alone = row.is_none_or(|row| row.lines == [index]);
-    let is_here = is_alone && has_cursor(scene) && cursor(scene) == Some(index);
+    let is_here = match chosen_row(scene) {
+        Some(chosen) => *item == Item::Row(chosen),
+        None => is_alone && has_cursor(scene) && cursor(scene) == Some(index),
+    };
     pen.skip(matches!(item, Item::Event(_)).into());
     pen.put(if is_here { glyph::HERE } else { ' ' }, theme.accent);
 
@@ -175,6 +187,12 @@ pub(super) fn draw_item(
         (Item::Event(_), _) if is_here => theme.strong,
         (Item::Event(_), _) => theme.faint,
         (_, Weight::Act) => theme.accent.remove_modifier(Modifier::BOLD),
+        _ if row.is_some_and(
+            |row| matches!(row.after(passed), Outcome::Violation(own) if own.is_side_effect),
+        ) =>
+        {
+            theme.warn
+        }
         _ if line.mark == Some(Mark::Violation) => theme.bad,
         (_, Weight::Turn) => theme.strong,
         (_, Weight::Step | Weight::Routine) => theme.base,
@@ -236,29 +254,36 @@ fn write(forms: &[Sentence], room: u16, style: Style, is_future: bool, theme: &T
 pub(super) fn cursor_row(scene: &Scene<'_>, area: Rect) -> Option<u16> {
     let (_, list) = parts(scene, area);
     let here = cursor(scene)?;
-    let items = visible(scene, list.height);
-    let row = items.iter().rposition(|item| line_of(scene, *item) == here)?;
+    let items = shown(scene, area);
+    let row = items.iter().rposition(|item| line_of(scene, item) == here)?;
     Some(list.y + u16::try_from(row).ok()?)
 }
 
 /// Returns the range from the first line of the top row to that of the bottom row, by index.
 pub(super) fn in_view(scene: &Scene<'_>, area: Rect) -> Range<usize> {
-    let (_, list) = parts(scene, area);
-    let mut items = visible(scene, list.height);
+    let mut items = shown(scene, area);
     items.retain(|item| matches!(item, Item::Row(_) | Item::Match(_)));
 
-    let line = |item: Option<&Item>| item.map_or(0, |item| line_of(scene, *item));
+    let line = |item: Option<&Item>| item.map_or(0, |item| line_of(scene, item));
     line(items.first())..line(items.last()) + 1
 }
 
-pub(super) fn hit(scene: &Scene<'_>, area: Rect, place: Position) -> Hit {
+fn item_at(scene: &Scene<'_>, area: Rect, place: Position) -> Option<Item> {
     let (_, list) = parts(scene, area);
-    if !list.contains(place) {
-        return Hit::Pane(Pane::Story);
-    }
+    let y = list.contains(place).then(|| place.y - list.y)?;
+    shown(scene, area).into_iter().nth(y.into())
+}
 
-    match visible(scene, list.height).get(usize::from(place.y - list.y)) {
+pub(super) fn row_at(scene: &Scene<'_>, area: Rect, place: Position) -> Option<usize> {
+    match item_at(scene, area, place)? {
+        Item::Row(row) | Item::Reason(row, _) => Some(row),
+        Item::Event(_) | Item::Match(_) | Item::Gap(_) => None,
+    }
+}
+
+pub(super) fn hit(scene: &Scene<'_>, area: Rect, place: Position) -> Hit {
+    match item_at(scene, area, place) {
         Some(Item::Gap(_)) | None => Hit::Pane(Pane::Story),
-        Some(item) => Hit::Line(line_of(scene, *item)),
+        Some(item) => Hit::Line(line_of(scene, &item)),
     }
 }

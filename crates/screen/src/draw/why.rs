@@ -1,5 +1,7 @@
 //! Explanations of events: the rule, the values that decided, and the section of the paper.
 
+pub(super) mod chain;
+
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
@@ -105,12 +107,18 @@ fn draw_lines(
 }
 
 fn lines(line: &StoryLine, theme: &Theme, columns: u16) -> Vec<(String, Style)> {
+    let event = wrap(&format!("{} s  {}", line.at, line.long), columns);
+    let event = event.into_iter().map(|text| (text, theme.strong));
+    event.chain(details(line, theme, columns)).collect()
+}
+
+/// Returns the rule of an event, its values, and what would have changed it.
+fn details(line: &StoryLine, theme: &Theme, columns: u16) -> Vec<(String, Style)> {
     let why = &line.why;
     let mut lines = Vec::new();
     let mut add = |text: &str, style: Style| {
         lines.extend(wrap(text, columns).into_iter().map(|line| (line, style)));
     };
-    add(&format!("{} s  {}", line.at, line.long), theme.strong);
     if !why.rule.is_empty() || !why.section.is_empty() {
         let gap = if why.section.is_empty() { "" } else { "  " };
         add(&format!("{}{gap}{}", why.rule, why.section), theme.accent);

@@ -5,6 +5,7 @@ use super::view::{Scene, Tab, View};
 use crate::cluster::compare::Compared;
 use crate::cluster::session::{Playable, Session};
 use crate::describe::faults::{Disks, Fault, faults};
+use crate::describe::why::Explanation;
 
 /// The content of one picture. A new fact that a pane shows is a field here.
 #[derive(Clone, Copy)]
@@ -26,6 +27,8 @@ pub(crate) struct Frame<'a> {
     pub(crate) search: Option<&'a str>,
     /// The steps of Figure 2, if the open explanation is that of a message.
     pub(crate) arrival: Option<&'a Arrival>,
+    /// The chain of causes, if the open explanation is that of a row.
+    pub(crate) explanation: Option<&'a Explanation>,
     /// True if the user's work is in no save, because saving fails.
     pub(crate) is_unsaved: bool,
     /// True if the prompt for a save shows the earlier name, which typing replaces.
@@ -64,6 +67,7 @@ impl<'a> Frame<'a> {
             has_next_scene: false,
             search: None,
             arrival: None,
+            explanation: None,
             is_unsaved: false,
             offers_name: false,
         }

@@ -5,6 +5,7 @@
 
 use super::action::Action;
 use super::opening::Opening;
+use crate::cluster::story::Step;
 use crate::language::Wait;
 use crate::playground::Command;
 
@@ -31,6 +32,8 @@ pub(crate) enum Intent {
     Seed(u64),
     /// Puts a slide at this moment, or deletes the last one.
     Note(Option<String>),
+    /// Goes to the previous or the next row of the Story.
+    Row(Step),
 }
 
 impl Intent {
@@ -46,7 +49,8 @@ impl Intent {
             | Self::Help(_)
             | Self::Wait(_)
             | Self::Seed(_)
-            | Self::Note(_) => Action::Words(line.to_owned()),
+            | Self::Note(_)
+            | Self::Row(_) => Action::Words(line.to_owned()),
         }
     }
 }

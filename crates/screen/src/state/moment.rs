@@ -2,6 +2,7 @@
 
 use super::view::{Overlay, Pace, Scene};
 use crate::describe::deciding::Deciding;
+use crate::describe::why::subject;
 use crate::story::{Sentence, of_event, plain};
 
 impl Scene<'_> {
@@ -25,6 +26,33 @@ impl Scene<'_> {
     pub(crate) fn is_stepping(&self) -> bool {
         let has_stepped = self.journey.cursor.is_some() && self.view.pace == Pace::Paused;
         (has_stepped || self.view.pace == Pace::ToNextLine) && !self.hides_events()
+    }
+
+    /// True if `↑` and `↓` move by rows. On a blackboard each decision matters, and a presenter has no Story.
+    pub(crate) fn steps_by_rows(&self) -> bool {
+        let is_by_events =
+            self.story.labels().is_some() || self.view.presents || self.snapshot.settings.manual;
+        !is_by_events && self.story.filter().is_none()
+    }
+
+    /// Returns the row that `Enter` explains. `None` if it explains a single event.
+    pub(crate) fn subject(&self) -> Option<usize> {
+        let story = self.story;
+        let passed = self.journey.passed(story.len());
+        if story.filter().is_some() {
+            return None;
+        }
+
+        let violation = self
+            .view
+            .violation
+            .as_ref()
+            .and_then(|_| subject::violation(story, passed));
+        if let Some(row) = story.chosen_row().or(violation) {
+            return Some(row);
+        }
+        let is_at_event = self.journey.cursor.is_some() || self.event().is_some();
+        subject::latest(story, passed).filter(|_| !is_at_event)
     }
 
     /// Returns the line of the Story at which time stands.

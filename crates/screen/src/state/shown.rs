@@ -2,6 +2,7 @@
 //! it has introduced.
 
 use super::overlay::Overlay;
+use super::servers::Servers;
 use super::view::{Scene, Selection};
 use crate::check::Property;
 use crate::cluster::harm;
@@ -12,13 +13,15 @@ use crate::describe::beginner::Vocabulary;
 use crate::describe::face::Face;
 use crate::describe::groups::{Cut, Group, cut_links, groups};
 use crate::describe::request;
+use crate::describe::why::subject;
 use crate::describe::{content, message, server, situation};
+use crate::meaning::cause::Misstep;
 use crate::meaning::detail_with_names;
 use crate::playground::{
     BarEnd, ClientBar, Condition, MessageId, MessageView, NodeView, RoleView, Whereabouts,
 };
-use crate::story::{Request, Sentence, Status, Winner};
-use crate::types::{Entries, LogIndex, Message, Payload, VirtualTime};
+use crate::story::{Outcome, Request, Sentence, Status, Winner};
+use crate::types::{Entries, LogIndex, Message, NodeId, Payload, VirtualTime};
 
 impl<'a> Scene<'a> {
     /// Returns the groups of the partition, or of the one that the user is drafting.
@@ -185,10 +188,46 @@ impl<'a> Scene<'a> {
 
     /// States the situation in one sentence.
     pub(crate) fn situation(&self) -> Sentence {
-        situation::situation(self.snapshot, self.story, &|position| {
+        let passed = self.journey.passed(self.story.len());
+        situation::situation(self.snapshot, self.story, passed, &|position| {
             let has_it = |own: &&Request| own.entry.as_ref().is_some_and(|entry| entry.position == position);
             self.told_requests().find(has_it).map(Request::status)
         })
+    }
+
+    /// Says why waiting will bring no leader, as a sentence without a full stop.
+    pub(crate) fn why_no_winner(&self) -> Option<String> {
+        situation::obstacle(self.snapshot, self.story, self.journey.passed(self.story.len()))
+    }
+
+    /// Returns the server that gets a write while none leads, and refuses it as it would a real client. In a
+    /// task that would cost a move.
+    pub(crate) fn receiver_without_leader(&self) -> Option<NodeId> {
+        let is_free = self.view.servers == Servers::Simulated && self.view.assignment.is_none();
+        let selected = self
+            .view
+            .selected(self.snapshot)
+            .and_then(|id| self.snapshot.node(id));
+        let running = selected
+            .into_iter()
+            .chain(&self.snapshot.nodes)
+            .find(|node| node.is_up());
+        running
+            .filter(|_| is_free && self.view.course.is_none())
+            .map(|node| node.id)
+    }
+
+    /// Returns the step that the broken rule has allowed, if it has a name.
+    pub(crate) fn misstep(&self) -> Option<String> {
+        let row = subject::violation(self.story, self.journey.passed(self.story.len()))?;
+        let Outcome::Violation(violation) = self.story.rows().all()[row].latest() else {
+            return None;
+        };
+        let misstep = violation
+            .misstep
+            .as_ref()
+            .filter(|own| !matches!(own, Misstep::Other(_)));
+        misstep.map(|own| own.words(self.story.names()))
     }
 
     /// Returns why the answer to a request is wrong, or `None` if it is not known to be.

@@ -14,6 +14,7 @@
 //! for the servers need no second pass over the finished text, which could not tell them from values.
 
 mod act;
+mod causes;
 mod client;
 pub(crate) mod decision;
 mod election;
@@ -43,14 +44,17 @@ pub use words::{list_of, node_names};
 
 use std::sync::Arc;
 
+use self::causes::{Causes, Line};
 use self::facts::Facts;
 use self::meaning::{Fact, Lifeline, Meaning};
 use self::memory::Memory;
 use self::telling::Telling;
+use super::cause::{Cause, Faults};
 use super::command::Command;
 use super::names::{Name, Names};
 use super::played::Played;
 use super::record::{Record, Stop, Timer, TraceEvent};
+use super::settings::Settings;
 use super::snapshot::Snapshot;
 #[cfg(doc)]
 use super::story::Weight;
@@ -93,6 +97,8 @@ pub struct Narrator {
     /// The meanings of all lines share them.
     names: Arc<Names>,
     memory: Memory,
+    /// Only the Story needs them, so [`tell`](Self::tell) does not keep them up to date.
+    causes: Causes,
     /// Those of the last line. Lines share them until a server changes.
     lifelines: Arc<[Lifeline]>,
 }
@@ -108,6 +114,7 @@ impl Narrator {
             played: Played::key_value(),
             names: Arc::default(),
             memory: Memory::default(),
+            causes: Causes::default(),
             lifelines: Arc::default(),
         }
     }
@@ -120,6 +127,7 @@ impl Narrator {
     pub fn from_here<M: Inspect>(snapshot: &Snapshot) -> Self {
         Self {
             memory: Memory::of(snapshot),
+            causes: Causes::of(snapshot),
             ..Self::new(M::describe)
         }
     }
@@ -130,6 +138,11 @@ impl Narrator {
 
     pub(super) fn names(&self) -> &Names {
         &self.names
+    }
+
+    pub(super) fn knowing_settings(mut self, settings: &Settings) -> Self {
+        self.causes.assume(settings);
+        self
     }
 
     pub(super) fn knowing_disks(mut self, knows: bool) -> Self {
@@ -295,6 +308,7 @@ pub fn tell_with_meanings(
             told_answer = Some((*proposal, told));
         }
 
+        let rule = line.as_ref().and_then(Telling::quoted_rule);
         let line = line.map(|line| {
             let request = requests.binary_search_by_key(&record.ordinal, |(ordinal, _)| *ordinal);
             let request = request.ok().map(|place| requests[place].1);
@@ -304,12 +318,18 @@ pub fn tell_with_meanings(
                 decision::of(&narrator.memory, &record.what),
             )
         });
+        let own = line.as_ref().map(|(words, fact, _)| Line { words, fact, rule });
+        let cause = narrator
+            .causes
+            .note(record, own, &narrator.memory, &narrator.names);
         narrator.memory.note(record);
 
-        if let Some((line, fact, decision)) = line {
+        if let Some((mut line, fact, decision)) = line {
+            tell_what_is_left(&mut line, &fact, narrator.causes.faults());
             let meaning = Meaning {
                 fact,
                 decision,
+                cause,
                 answer: told_answer,
                 ..plain_meaning(narrator)
             };
@@ -340,7 +360,6 @@ fn for_story(mut line: StoryLine, record: &Record, names: &Names) -> StoryLine {
         TraceEvent::Commanded(Command::Join) => (". It joins", ""),
         // The check counts one vote of each voter in a term. The leader has counted all that it got.
         TraceEvent::Violated { property, .. } if property == Property::ElectedByMajority.name() => {
-            "Violated: no majority at one vote each".clone_into(&mut line.short);
             (" votes", " votes, not counting second votes")
         }
         TraceEvent::Stopped {
@@ -360,6 +379,17 @@ fn for_story(mut line: StoryLine, record: &Record, names: &Names) -> StoryLine {
         *text = text.replace(old, new);
     }
     line
+}
+
+/// Keeps the line of a repair from promising too much.
+fn tell_what_is_left(line: &mut StoryLine, fact: &Fact, faults: &Faults) {
+    let Fact::Action(command) = fact else {
+        return;
+    };
+    if let Some(left) = faults.left_by(command) {
+        line.short = format!("{}; {left}", line.short);
+        line.long = format!("{}, but {left}", line.long);
+    }
 }
 
 /// Shortens the error of a disk for a narrow place, where the name of the file would hide the cause.
@@ -396,6 +426,8 @@ pub fn plain_meaning(narrator: &mut Narrator) -> Meaning {
         lifelines: narrator.lifelines(),
         fact: Fact::default(),
         decision: None,
+        cause: Cause::default(),
+        faults: Arc::clone(narrator.causes.faults()),
         answer: None,
         names: Arc::clone(&narrator.names),
         is_scripted: false,

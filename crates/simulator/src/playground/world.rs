@@ -127,6 +127,7 @@ pub fn played_in<M>(world: &World<M>) -> &'static Played {
 pub fn narrator_for<M>(world: &World<M>, narrator: super::Narrator) -> super::Narrator {
     narrator
         .playing(world.played)
+        .knowing_settings(&world.settings)
         .knowing_disks(world.replay.is_none())
 }
 

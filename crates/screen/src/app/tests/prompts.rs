@@ -14,11 +14,9 @@ fn a_refused_command_stays_in_its_prompt_to_be_corrected() {
     assert_eq!(typed(&keyboard), "restart 2");
     assert!(keyboard.toast().contains("S2 is"), "{}", keyboard.toast());
 
-    // Without a leader, a write is refused.
-    keyboard
-        .press("Backspace Backspace Esc c N")
-        .type_in("x=1")
-        .press("Enter");
+    // Without a running server, a write is refused.
+    keyboard.press("Backspace Backspace Esc").type_in(":crash all");
+    keyboard.press("Enter N").type_in("x=1").press("Enter");
     assert_eq!(typed(&keyboard), "x=1");
     keyboard.press("Esc").type_in(":restart 4").press("Enter");
     assert_eq!(typed(&keyboard), "restart 4");

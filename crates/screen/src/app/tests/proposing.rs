@@ -26,18 +26,14 @@ fn n_at_a_follower_goes_to_the_leader_and_says_so() {
 }
 
 #[test]
-fn n_without_a_leader_says_what_to_do() {
+fn a_write_without_a_leader_is_refused_in_a_row() {
     let mut keyboard = Keyboard::new(3, 1);
     keyboard.press("n");
-    assert_eq!(
-        keyboard.toast(),
-        "There is no leader now. Run time until there is one, or name a server: :propose 3 x=1"
-    );
 
-    keyboard.type_in(":crash 2,3").press("Enter n");
+    let rows = keyboard.app.scene().story.rows().all();
     assert_eq!(
-        keyboard.toast(),
-        "There is no leader, and none can win. Restart servers, or heal the network"
+        rows[0].text(),
+        "You write x=1 at S1: refused (S1 knows no leader)"
     );
 }
 

@@ -8,7 +8,7 @@ use crate::testing::Keyboard;
 const LIFELINES: usize = 12;
 
 /// Returns the rows of the Story beside the cluster, without their lifelines and times.
-fn rows(keyboard: &mut Keyboard) -> Vec<String> {
+pub(super) fn rows(keyboard: &mut Keyboard) -> Vec<String> {
     let screen = screen(keyboard, 120, 36);
     let lines: Vec<Vec<char>> = screen.lines().map(|line| line.chars().collect()).collect();
     let is_title = |signs: &[char]| signs.iter().copied().eq("╭ Story".chars());
@@ -22,7 +22,7 @@ fn rows(keyboard: &mut Keyboard) -> Vec<String> {
     rows.filter(|row| !row.is_empty()).collect()
 }
 
-fn after(lines: &[&str]) -> Keyboard {
+pub(super) fn after(lines: &[&str]) -> Keyboard {
     let mut keyboard = Keyboard::with_leader(5, 42);
     keyboard.app.update(Action::Words("speed 1".to_owned()));
     for line in lines {
@@ -64,10 +64,10 @@ fn a_command_is_told_as_it_was_typed() {
 }
 
 #[test]
-fn the_arrows_reach_each_event_of_a_row() {
+fn the_comma_reaches_each_event_of_a_row() {
     let mut keyboard = after(&["x=1"]);
     for _ in 0..12 {
-        let scene = keyboard.press("↑").app.scene();
+        let scene = keyboard.press(",").app.scene();
         let line = scene.story[scene.journey.here(scene.story.len()).unwrap()].clone();
         let rows = rows(&mut keyboard);
         let here = rows.iter().find(|row| row.starts_with('▸')).unwrap();
@@ -130,7 +130,14 @@ fn ending_all_faults_is_one_row() {
 #[test]
 fn a_read_is_refused_when_its_stale_leader_gives_up() {
     let rows = rows(&mut after(&["isolate 5", "read 5 x"]));
-    assert_eq!(rows.last().unwrap(), "You read x at S5: refused");
+    let read = rows
+        .iter()
+        .position(|row| row == "You read x at S5: refused")
+        .unwrap();
+    assert_eq!(
+        rows[read + 1..].join(" "),
+        "S5 can't confirm in time that it still leads"
+    );
 }
 
 #[test]
@@ -169,14 +176,20 @@ fn a_win_counts_the_failed_terms_of_earlier_rows() {
 }
 
 #[test]
-fn a_win_with_second_votes_is_not_called_a_win_without_votes() {
+fn a_violation_is_one_row_that_names_the_second_vote() {
     let mut keyboard = Keyboard::with_leader(5, 42);
     keyboard.type_in(":break one-vote-per-term").press("Enter c t");
     keyboard.app.update(Action::Run);
 
-    let rows = rows(keyboard.wait(20_000));
-    assert!(
-        rows.contains(&"Violated: no majority at one vote each".to_owned()),
-        "{rows:#?}"
+    assert_eq!(
+        rows(keyboard.wait(20_000))[3..],
+        [
+            "You tie all election timers",
+            "S3 wins term 2, but S2 voted twice",
+            "S4 wins term 2",
+            "▸Violated: Election Safety",
+            "S3 voted for both itself and S4 in",
+            "term 2"
+        ]
     );
 }

@@ -95,7 +95,7 @@ fn why_walks_through_the_story() {
         Some(Overlay::Why(line)) => Some(line),
         _ => None,
     };
-    keyboard.press("Enter");
+    keyboard.press(", . Enter");
     assert_eq!(line(&keyboard), Some(newest));
     keyboard.press("↑ ↑ ↓");
     assert_eq!(line(&keyboard), Some(newest - 1));

@@ -223,7 +223,7 @@ fn a_named_moment_and_a_time_are_gone_to() {
 #[test]
 fn who_asks_why_in_the_past_is_told_of_the_past() {
     let mut keyboard = Keyboard::with_leader(3, 1);
-    keyboard.press("↑ ↑");
+    keyboard.press(", ,");
     let line = here(&keyboard).unwrap();
     keyboard.press("Enter");
     assert!(matches!(keyboard.app.scene().view.overlay, Some(Overlay::Why(shown)) if shown == line));
@@ -263,7 +263,7 @@ fn the_past_is_seen_to_be_past() {
     keyboard
         .press("Esc Esc n Space")
         .wait(2_000)
-        .press("Space < < ↑ Esc");
+        .press("Space < < , Esc");
     insta::assert_snapshot!("the_past_80x24", screen(&mut keyboard, 80, 24));
     insta::assert_snapshot!("the_past_120x34", screen(&mut keyboard, 120, 34));
     keyboard.press("f");

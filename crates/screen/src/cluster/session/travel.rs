@@ -157,6 +157,14 @@ impl<W: Playable> Session<W> {
     /// Forgets the line that the user went to, because time continues.
     pub(super) fn leave_cursor(&mut self) {
         self.travels.cursor = None;
+        self.story.choose_row(None);
+    }
+
+    /// Goes to the moment after this line, and puts the cursor on a row that it decides.
+    pub(crate) fn go_to_row(&mut self, row: usize, line: usize) -> bool {
+        let has_arrived = self.go_to_line(line);
+        self.story.choose_row(has_arrived.then_some(row));
+        has_arrived
     }
 
     /// Puts the cursor on a line after the first `told` ones. One event can have several lines, such as a
@@ -184,6 +192,7 @@ impl<W: Playable> Session<W> {
 
         if let Some(line) = recent.find(is_it).filter(|_| server.is_some()) {
             self.travels.cursor = Some(line);
+            self.story.choose_row(None);
             self.look();
         }
     }
@@ -256,6 +265,7 @@ impl<W: Playable> Session<W> {
         self.unspent = std::time::Duration::ZERO;
         self.harvest();
         self.travels.cursor = cursor;
+        self.story.choose_row(None);
         self.look();
     }
 

@@ -48,6 +48,12 @@ impl Lifelines {
         fits.then_some(Self { servers, has_gaps })
     }
 
+    /// Returns the number of columns that a row of them takes.
+    pub(in crate::draw) fn width(&self) -> u16 {
+        let count = u16::try_from(self.servers.len()).unwrap_or(u16::MAX);
+        1 + count * (1 + u16::from(self.has_gaps))
+    }
+
     pub(in crate::draw) fn draw_numbers(&self, theme: &Theme, pen: &mut Pen<'_>) {
         pen.skip(1);
         for id in &self.servers {

@@ -2,14 +2,18 @@
 
 use std::collections::VecDeque;
 
+use crate::describe::why::{self, Explanation, subject};
+use crate::draw::text::wrap_rows;
 use crate::playground::Weight;
 use crate::state::view::{Pace, Scene};
 
 /// Number of events that a row unfolds while time is paused at the present.
 const LATEST_EVENTS: usize = 2;
+/// Maximum number of lines for the reason beneath a row.
+const REASON_LINES: u16 = 2;
 
 /// A line on the screen.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(in crate::draw) enum Item {
     /// An outcome, by the index of its row.
     Row(usize),
@@ -19,6 +23,8 @@ pub(in crate::draw) enum Item {
     Match(usize),
     /// The space before this row, which is an action of the user.
     Gap(usize),
+    /// A line of the reason beneath this row.
+    Reason(usize, String),
 }
 
 /// Returns the highlighted line: the explained one, or else the last line up to now.
@@ -26,6 +32,14 @@ pub(super) fn cursor(scene: &Scene<'_>) -> Option<usize> {
     let newest = scene.story.len().checked_sub(1)?;
     let explained = scene.view.explained().map(|line| line.min(newest));
     explained.or(scene.journey.here(scene.story.len()))
+}
+
+/// Returns the row with the cursor, unless an event has it.
+pub(super) fn chosen_row(scene: &Scene<'_>) -> Option<usize> {
+    scene
+        .story
+        .chosen_row()
+        .filter(|_| scene.view.explained().is_none())
 }
 
 /// True if the user has gone to a line, or asks about one.
@@ -38,18 +52,83 @@ pub(super) fn has_cursor(scene: &Scene<'_>) -> bool {
     is_browsing(scene) || scene.view.pace != Pace::Running
 }
 
-/// Returns the visible items, from top to bottom.
-pub(super) fn visible(scene: &Scene<'_>, height: u16) -> Vec<Item> {
+/// Returns the visible items, from top to bottom. The reason beneath a row has up to `columns` columns.
+pub(super) fn visible(scene: &Scene<'_>, height: u16, columns: u16) -> Vec<Item> {
     let (story, room) = (scene.story, usize::from(height));
-    let count = story.row_count();
-    if count == 0 || room == 0 {
+    if story.row_count() == 0 || room == 0 {
         return Vec::new();
     }
 
+    // One reason always has its room: that of the row with the cursor, or else that of the latest outcome.
+    let passed = scene.journey.passed(story.len());
+    let has_reasons = story.filter().is_none() && !scene.view.notes.ask() && height > 2 * REASON_LINES;
+    let main = chosen_row(scene).or_else(|| subject::latest(story, passed).filter(|_| !is_browsing(scene)));
+    let main = main
+        .filter(|_| has_reasons)
+        .map(|row| (row, reason(scene, row, columns)));
+    let main = main.filter(|(_, lines)| !lines.is_empty());
+
+    let left = room - main.as_ref().map_or(0, |(_, lines)| lines.len());
     let is_searching = is_browsing(scene) || scene.view.story_scroll.is_some() || story.filter().is_some();
-    if !is_searching {
-        return with_gaps(scene, present(scene, room), room);
+    let mut items = if is_searching {
+        around_cursor(scene, left)
+    } else {
+        present(scene, left)
+    };
+    if has_reasons {
+        add_reasons(scene, &mut items, main, (room, columns));
     }
+    with_gaps(scene, items, room)
+}
+
+/// Returns the lines that say why a row is stuck or has gone wrong. The row with the cursor names its cause.
+fn reason(scene: &Scene<'_>, row: usize, columns: u16) -> Vec<Item> {
+    let story = scene.story;
+    let passed = scene.journey.passed(story.len());
+    let cause = || {
+        chosen_row(scene).filter(|chosen| *chosen == row)?;
+        Explanation::of(story, row, passed).brief(story)
+    };
+
+    let text = why::reason(story, row, passed).or_else(cause);
+    let lines = text
+        .into_iter()
+        .flat_map(|text| wrap_rows(&text, columns, REASON_LINES));
+    lines.map(|line| Item::Reason(row, line)).collect()
+}
+
+/// Puts reasons beneath their rows: the main one, and then those of the newest rows while there is room.
+fn add_reasons(
+    scene: &Scene<'_>,
+    items: &mut Vec<Item>,
+    mut main: Option<(usize, Vec<Item>)>,
+    (room, columns): (usize, u16),
+) {
+    let mut spare = room - items.len() - main.as_ref().map_or(0, |(_, lines)| lines.len());
+    for place in (0..items.len()).rev() {
+        let Item::Row(row) = items[place] else {
+            continue;
+        };
+        let lines = match main.take_if(|(own, _)| *own == row) {
+            Some((_, lines)) => lines,
+            None if spare == 0 => continue,
+            None => {
+                let lines = reason(scene, row, columns);
+                let Some(left) = spare.checked_sub(lines.len()) else {
+                    continue;
+                };
+                spare = left;
+                lines
+            }
+        };
+        items.splice(place + 1..place + 1, lines);
+    }
+}
+
+/// Returns the items while the user looks for something.
+fn around_cursor(scene: &Scene<'_>, room: usize) -> Vec<Item> {
+    let story = scene.story;
+    let count = story.row_count();
 
     // The line that must be visible, and the number of items below it.
     let (line, below) = match (scene.view.explained(), scene.view.story_scroll) {
@@ -58,7 +137,8 @@ pub(super) fn visible(scene: &Scene<'_>, height: u16) -> Vec<Item> {
         (None, None) if is_browsing(scene) => (cursor(scene).or(Some(0)), room / 3),
         (None, None) => (cursor(scene).filter(|_| has_cursor(scene)), room),
     };
-    let anchor = line.map_or(count - 1, |line| story.row_at(line));
+    let chosen = chosen_row(scene).filter(|_| scene.view.story_scroll.is_none());
+    let anchor = chosen.unwrap_or_else(|| line.map_or(count - 1, |line| story.row_at(line)));
 
     let mut shown = VecDeque::from(items(scene, anchor, room));
     let mut later = (anchor + 1..count).flat_map(|row| items(scene, row, room));
@@ -73,8 +153,7 @@ pub(super) fn visible(scene: &Scene<'_>, height: u16) -> Vec<Item> {
         }
     }
     shown.extend(later.take(room - shown.len()));
-
-    with_gaps(scene, shown.into(), room)
+    shown.into()
 }
 
 /// Returns the items while the user looks for nothing. If they are too many, the less important give way.
@@ -117,7 +196,7 @@ fn items(scene: &Scene<'_>, row: usize, room: usize) -> Vec<Item> {
     }
 
     let lines = &story.rows().all()[row].lines;
-    let here = cursor(scene).filter(|_| has_cursor(scene) && lines.len() > 1);
+    let here = cursor(scene).filter(|_| has_cursor(scene) && chosen_row(scene).is_none() && lines.len() > 1);
     let Some(place) = here.and_then(|line| lines.binary_search(&line).ok()) else {
         return vec![Item::Row(row)];
     };
@@ -139,13 +218,13 @@ fn with_gaps(scene: &Scene<'_>, items: Vec<Item>, room: usize) -> Vec<Item> {
     let is_action = |row: usize| story.rows().all()[row].weight() == Weight::Act;
 
     let mut spaced = Vec::new();
-    for &item in &items {
-        if let Item::Row(row @ 1..) = item
+    for item in &items {
+        if let Item::Row(row @ 1..) = *item
             && is_action(row)
         {
             spaced.push(Item::Gap(row));
         }
-        spaced.push(item);
+        spaced.push(item.clone());
     }
     if spaced.len() <= room && items.first() == Some(&Item::Row(0)) {
         spaced

@@ -6,11 +6,12 @@ use super::Millis;
 use crate::cluster::compare::Compared;
 use crate::cluster::story::Story;
 use crate::describe::signs::Signs;
+use crate::describe::why::{self, Explanation};
 use crate::meaning::{Lifeline, Standing};
 use crate::playground::{Mark, StoryLine, Weight};
 use crate::state::frame::Frame;
 use crate::state::view::{Overlay, Scene};
-use crate::story::{Outcome, Sentence, of_event, text_of};
+use crate::story::{Outcome, Sentence, of_event, plain, text_of};
 use crate::types::{NodeId, Term};
 
 /// Maximum number of rows that have begun, and of known later ones.
@@ -32,6 +33,45 @@ pub(super) struct Outcomes {
     wins: Vec<(Millis, Term)>,
     /// The rows of both branches, while they are compared.
     compared: Option<[Vec<Row>; 2]>,
+    /// The open explanation of a row.
+    chain: Option<Chain>,
+}
+
+/// The steps from a command to an outcome.
+#[derive(Serialize)]
+struct Chain {
+    title: String,
+    steps: Vec<ChainStep>,
+    verdict: Option<String>,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct ChainStep {
+    /// The position of its event in the trace.
+    id: u64,
+    at: Millis,
+    text: String,
+    section: String,
+    is_action: bool,
+}
+
+impl Chain {
+    fn of(explanation: &Explanation, story: &Story) -> Self {
+        let step = |step: &why::ChainStep| ChainStep {
+            id: story[step.line].ordinal,
+            at: story[step.line].at.into(),
+            text: step.text.clone(),
+            section: step.section.clone(),
+            is_action: story[step.line].weight == Weight::Act,
+        };
+        let titles = explanation.titles.iter().map(|title| vec![plain(title)]);
+        Self {
+            title: text_of(&choose(titles.collect(), false)),
+            steps: explanation.steps.iter().map(step).collect(),
+            verdict: explanation.verdict.clone(),
+        }
+    }
 }
 
 #[derive(Serialize)]
@@ -44,6 +84,8 @@ struct Row {
     /// The position of the event that explains it.
     decided_by: u64,
     sentence: Sentence,
+    /// Why it is stuck, or has gone wrong.
+    reason: Option<String>,
     weight: &'static str,
     is_future: bool,
     /// True if the explained event belongs to it.
@@ -73,14 +115,23 @@ impl Outcomes {
             lines.map(|line| Row::of_event(scene, line, passed)).collect()
         } else {
             let rows = shown(scene, passed).into_iter();
-            rows.map(|row| Row::of_outcome(story, row, passed, scene.view.explained()))
-                .collect()
+            let chosen = frame.explanation.map(|own| own.row).or(story.chosen_row());
+            let row = |place| {
+                let row = Row::of_outcome(story, place, passed, scene.view.explained());
+                Row {
+                    reason: why::reason(story, place, passed).filter(|_| !scene.view.notes.ask()),
+                    is_explained: chosen.map_or(row.is_explained, |chosen| chosen == place),
+                    ..row
+                }
+            };
+            rows.map(row).collect()
         };
 
         Self {
             rows,
             filter: story.filter().map(|filter| filter.text().to_owned()),
             wins: wins(story),
+            chain: frame.explanation.map(|explanation| Chain::of(explanation, story)),
             compared: frame.compared.and_then(|compared| compared_rows(scene, compared)),
         }
     }
@@ -90,8 +141,9 @@ impl Outcomes {
         let passed = scene.story.len();
         let rows = scene.story.rows().all().iter().enumerate();
         // Single events have words that the course does not explain.
-        let shown =
-            rows.filter(|(_, row)| row.first >= prepared && !matches!(row.after(passed), Outcome::Event(..)));
+        let shown = rows.filter(|(_, row)| {
+            row.first >= prepared && !matches!(row.after(passed), Outcome::Event(..) | Outcome::Violation(_))
+        });
         Self {
             rows: shown
                 .map(|(place, _)| Row::of_outcome(scene.story, place, passed, None))
@@ -154,6 +206,7 @@ impl Row {
             part: place - chronicle.begun(row.first),
             decided_by: story[deciding].ordinal,
             sentence: choose(row.sentences(passed), is_single),
+            reason: None,
             weight: weight(row.weight(), &row.head),
             is_future,
             is_explained: explained.is_some_and(is_its),
@@ -170,6 +223,7 @@ impl Row {
             id: line.ordinal,
             decided_by: line.ordinal,
             sentence: choose(of_event(line, meaning), true),
+            reason: None,
             weight: weight(line.weight, line),
             part: 0,
             is_shared: false,

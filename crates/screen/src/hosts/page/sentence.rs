@@ -4,6 +4,7 @@ use serde::Serialize;
 
 use super::Millis;
 use crate::cluster::story::Story;
+use crate::describe::why::without_section;
 use crate::playground::{Mark, StoryLine, Weight};
 use crate::state::explanation::Cause;
 use crate::state::view::{Overlay, Scene};
@@ -63,12 +64,6 @@ pub(super) fn around(story: &Story, here: Option<usize>) -> (Vec<Sentence>, Opti
     let lines = story.shown(first..before.saturating_add(AFTER));
     let lines: Vec<Sentence> = lines.map(|line| sentence(&story[line])).collect();
     (lines, (before - first).checked_sub(1))
-}
-
-/// Leaves out the section of the paper at the end. The answer to "why" names it.
-fn without_section(text: &str) -> &str {
-    let section = text.strip_suffix(')').and_then(|text| text.rsplit_once(" (§"));
-    section.map_or(text, |(text, _)| text)
 }
 
 fn sentence(line: &StoryLine) -> Sentence {

@@ -78,17 +78,26 @@ fn time() -> Vec<Row> {
         .bar(0, "Space", "pause", runs)
         .bar(0, "Space", "run", stands),
         key(
-            "↓ j .",
-            "next event",
-            &[DOWN, Key::Char('j'), Key::Char('.')],
-            Action::NextLine,
-            "next",
+            "↓ j",
+            "next row of the Story",
+            &[DOWN, Key::Char('j')],
+            words_of("next-row"),
+            "next-row",
         )
-        .bar(5, "↑↓", "events", always),
+        .bar(5, "↑↓", "events", steps_by_events)
+        .bar(5, "↑↓", "rows", steps_by_rows),
         key(
-            "↑ k ,",
+            "↑ k",
+            "previous row",
+            &[UP, Key::Char('k')],
+            words_of("previous-row"),
+            "previous-row",
+        ),
+        key(".", "next event", &[Key::Char('.')], Action::NextLine, "next"),
+        key(
+            ",",
             "previous event",
-            &[UP, Key::Char('k'), Key::Char(',')],
+            &[Key::Char(',')],
             Action::PreviousLine,
             "previous",
         ),
@@ -469,8 +478,12 @@ fn overlays() -> Vec<Row> {
             Action::Back,
             "",
         ),
-        walked(Mode::Why, "previous, next event"),
-        over(Mode::Why, "Esc", "back").key(&[ESC, ENTER, Key::Char('q'), Key::Char(' ')], Action::Back, ""),
+        walked(Mode::Why, "choose"),
+        over(Mode::Why, "Enter", "go there").key(&[ENTER], Action::Confirm, ""),
+        over(Mode::Why, "←→", "other outcomes")
+            .key(&[LEFT], words_of("previous-row"), "")
+            .key(&[RIGHT], words_of("next-row"), ""),
+        over(Mode::Why, "Esc", "back").key(&[ESC, Key::Char('q'), Key::Char(' ')], Action::Back, ""),
         over(Mode::Links, "←↑↓→", "choose")
             .key(&[UP, Key::Char('k')], Action::MoveLink(Direction::Up), "")
             .key(&[DOWN, Key::Char('j')], Action::MoveLink(Direction::Down), "")
@@ -618,6 +631,11 @@ fn number_of(digit: NodeId) -> usize {
     usize::try_from(digit.number()).unwrap_or(usize::MAX)
 }
 
+/// Returns the action for a typed command that no released action can name.
+fn words_of(command: &str) -> Action {
+    Action::Words(command.to_owned())
+}
+
 fn does(keys: &'static [Key], action: Action, words: &'static str) -> Binding {
     Binding {
         keys,
@@ -708,6 +726,14 @@ impl Row {
 
 fn is_filtered(scene: &Scene<'_>) -> bool {
     scene.story.filter().is_some()
+}
+
+fn steps_by_events(scene: &Scene<'_>) -> bool {
+    !scene.steps_by_rows()
+}
+
+fn steps_by_rows(scene: &Scene<'_>) -> bool {
+    scene.steps_by_rows()
 }
 
 fn is_zoomed(scene: &Scene<'_>) -> bool {

@@ -1,7 +1,9 @@
 //! Finds the fact of a record. Like the texts, it reads the memory before that has noted the record.
 
+use std::sync::Arc;
+
 use super::Describe;
-use super::meaning::{Answer, Ask, Cause, Fact, NamedEntry, Stretch};
+use super::meaning::{Answer, Ask, Fact, NamedEntry, Purpose, Stretch};
 use super::memory::Memory;
 use super::naming::{NAMED_MAX, answer_for, named_entry};
 use super::words::{label, last_label};
@@ -123,27 +125,15 @@ impl Facts<'_> {
     #[expect(clippy::too_many_lines, reason = "one arm for each kind of event")]
     fn of_event(&self, own: NodeId, event: &Event) -> Fact {
         let node = self.memory.node(own);
-        let appended = |index, name: Option<String>, cause| {
-            let position = LogPosition {
-                term: node.term,
-                index,
-            };
-            let name = name.unwrap_or_else(|| format!("entry {index}"));
-            let entry = NamedEntry {
-                position,
-                name,
-                is_empty: false,
-            };
-            Fact::Appended {
-                entry,
-                cause,
-                needs: node.needs,
-            }
+        let named = |index, name: Option<String>| NamedEntry {
+            position: LogPosition::new(index, node.term),
+            name: name.unwrap_or_else(|| format!("entry {index}")),
+            is_empty: false,
         };
-        let noop = |index, cause| Fact::Appended {
+        let noop = |index, purpose| Fact::Appended {
             entry: named_entry(self.describe, index, &Entry::noop(node.term)),
-            cause,
-            needs: node.needs,
+            purpose,
+            members: node.members.clone(),
         };
 
         match event {
@@ -186,7 +176,7 @@ impl Facts<'_> {
             Event::Proposed {
                 index,
                 proposal: None,
-            } => noop(*index, Cause::Election),
+            } => noop(*index, Purpose::Election),
             Event::Proposed {
                 index,
                 proposal: Some(id),
@@ -195,21 +185,26 @@ impl Facts<'_> {
                 let request = self.memory.request_at(own, *index);
                 let request = request.or_else(|| self.memory.proposal_for(own));
                 let name = request.map(|request| label(&request.brief(self.describe.command)));
-                appended(*index, name, Cause::Request(*id))
+                Fact::Appended {
+                    entry: named(*index, name),
+                    purpose: Purpose::Request(*id),
+                    members: node.members.clone(),
+                }
             }
-            Event::ReadAppended { index } => noop(*index, Cause::Read),
+            Event::ReadAppended { index } => noop(*index, Purpose::Read),
             Event::ConfigurationAppended {
                 index, after, cause, ..
             } => {
-                let cause = match cause {
-                    ChangeCause::Proposal(id) => Cause::Members(Some(*id)),
-                    ChangeCause::LeaveJoint | ChangeCause::CaughtUp(_) => Cause::Members(None),
+                let purpose = match cause {
+                    ChangeCause::Proposal(id) => Purpose::Members(Some(*id)),
+                    ChangeCause::LeaveJoint | ChangeCause::CaughtUp(_) => Purpose::Members(None),
                 };
-                appended(
-                    *index,
-                    Some(configuration_with_names(after, self.describe.names)),
-                    cause,
-                )
+                let name = configuration_with_names(after, self.describe.names);
+                Fact::Appended {
+                    entry: named(*index, Some(name)),
+                    purpose,
+                    members: Some(Arc::clone(after)),
+                }
             }
             Event::Flushed { through, .. } => Fact::Saved {
                 entries: self.stretch(own, node.durable.next(), *through),

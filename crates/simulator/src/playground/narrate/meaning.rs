@@ -5,8 +5,9 @@ use std::sync::Arc;
 
 use super::decision::Decision;
 use crate::playground::Command;
+use crate::playground::cause::{Cause, Faults};
 use crate::playground::names::Names;
-use crate::types::{LogIndex, LogPosition, NodeId, ProposalId, Term};
+use crate::types::{Configuration, LogIndex, LogPosition, NodeId, ProposalId, Term};
 
 /// The content of a line of the story.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -15,6 +16,10 @@ pub struct Meaning {
     pub fact: Fact,
     /// The server's decision, if a rule of Figure 2 gave it a choice.
     pub decision: Option<Decision>,
+    /// The earlier lines that led to it.
+    pub cause: Cause,
+    /// The faults after it.
+    pub faults: Arc<Faults>,
     /// The answer that a client got with it.
     pub answer: Option<(ProposalId, Answer)>,
     /// All servers after it, by ID.
@@ -76,9 +81,9 @@ pub enum Fact {
         /// The entry.
         entry: NamedEntry,
         /// Its reason.
-        cause: Cause,
-        /// The size of a majority. `None` if it is unknown, or if not all copies count alike.
-        needs: Option<usize>,
+        purpose: Purpose,
+        /// The leader's configuration from this entry on, if it is known.
+        members: Option<Arc<Configuration>>,
     },
     /// A majority has these entries, but they are of an earlier term than the leader's.
     Withheld(Stretch),
@@ -147,7 +152,7 @@ pub enum Answer {
 
 /// Why a leader appends an entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Cause {
+pub enum Purpose {
     /// It is the no-op of a new leader.
     Election,
     /// A client has asked for it.

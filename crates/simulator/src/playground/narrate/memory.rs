@@ -326,6 +326,7 @@ impl Memory {
             durable: last,
             commit: snapshot,
             has_no_vote: node.has_no_vote,
+            members: node.members.take(),
             entries,
             ..NodeMemory::default()
         };

@@ -16,6 +16,7 @@ pub(super) struct Telling {
     long: String,
     mark: Option<Mark>,
     why: Why,
+    rule: Option<Rule>,
     made: Option<Made>,
 }
 
@@ -28,6 +29,7 @@ impl Telling {
             short,
             mark: None,
             why: Why::default(),
+            rule: None,
             made: None,
         }
     }
@@ -111,7 +113,14 @@ impl Telling {
 
     /// Sets the rule, from the list of rules that can be broken.
     pub(super) fn rule(self, rule: Rule) -> Self {
-        self.because(rule.sentence(), rule.section())
+        Self {
+            rule: Some(rule),
+            ..self.because(rule.sentence(), rule.section())
+        }
+    }
+
+    pub(super) fn quoted_rule(&self) -> Option<Rule> {
+        self.rule
     }
 
     /// Sets the rule, as a sentence without a full stop, and its section.

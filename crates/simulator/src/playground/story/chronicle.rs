@@ -43,6 +43,13 @@ impl Chronicle {
         self.row_of_line.get(line).copied()
     }
 
+    /// Returns the line of a position in the trace, unless it is forgotten.
+    pub fn line_of(&self, ordinal: u64) -> Option<usize> {
+        let line = self.lines.partition_point(|line| line.ordinal < ordinal);
+        self.lines.get(line).filter(|own| own.ordinal == ordinal)?;
+        Some(line)
+    }
+
     /// Returns the number of rows that have begun after `passed` lines.
     pub fn begun(&self, passed: usize) -> usize {
         self.rows.all().partition_point(|row| row.first < passed)

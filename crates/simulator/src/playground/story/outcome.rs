@@ -1,10 +1,12 @@
 //! An outcome: how an election, a request or a repair has ended, or what it waits for.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
+use crate::playground::cause::{Failure, Violation};
 use crate::playground::narrate::meaning::{Answer, Ask, NamedEntry, Stretch};
 use crate::playground::{Command, DiskFault, DiskSettings, LinkSettings};
-use crate::types::{NodeId, ProposalId, Term, VirtualTime};
+use crate::types::{Configuration, NodeId, ProposalId, Term, VirtualTime};
 
 /// The state of a row of the Story at one moment.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,6 +29,8 @@ pub enum Outcome {
     Repair(Repair),
     /// The servers that have taken snapshots.
     Snapshots(BTreeSet<NodeId>),
+    /// A violated guarantee. Those that only lead to it, or come with it, are its events.
+    Violation(Violation),
 }
 
 /// The kind of a single event.
@@ -38,8 +42,6 @@ pub enum EventKind {
     Failure,
     /// This server gets its lifeline.
     NewServer(NodeId),
-    /// A guarantee is violated.
-    Violation,
     /// Any other.
     Other,
 }
@@ -59,6 +61,12 @@ pub struct Election {
     pub is_pending: bool,
     /// The new leader.
     pub winner: Option<Winner>,
+    /// Why the latest attempt that is over had no winner.
+    pub failure: Option<Failure>,
+    /// A candidate that was removed, and does not know it.
+    pub outsider: Option<NodeId>,
+    /// A server that has voted twice in a term, because a rule is off.
+    pub double_voter: Option<NodeId>,
 }
 
 /// The winner of an election.
@@ -93,8 +101,12 @@ pub struct Request {
     pub entry: Option<NamedEntry>,
     /// The servers that have its entry on disk.
     pub holders: BTreeSet<NodeId>,
-    /// The number of copies that were a majority when it was appended, if one number says that.
-    pub needs: Option<usize>,
+    /// The configuration that decides about its entry, if it is known.
+    pub members: Option<Arc<Configuration>>,
+    /// The reason that its server has given for a refusal.
+    pub refusal: Option<String>,
+    /// The lines of its steps.
+    pub lines: RequestLines,
     /// The leader that has committed its entry.
     pub committer: Option<NodeId>,
     pub(super) fate: Fate,
@@ -102,6 +114,21 @@ pub struct Request {
     pub(super) is_repeated: bool,
     /// The leader that has appended its entry, until that copy is on disk or gone.
     pub(super) saving: Option<NodeId>,
+    /// The time at which its server has taken it. `None` while that is frozen.
+    pub(super) taken_at: Option<VirtualTime>,
+}
+
+/// The lines at which a request has changed, by their positions in the trace.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct RequestLines {
+    /// Its command.
+    pub sent: u64,
+    /// A leader has appended its entry.
+    pub appended: Option<u64>,
+    /// Its entry was committed, or can no longer be.
+    pub decided: Option<u64>,
+    /// Its client has got the answer.
+    pub answered: Option<u64>,
 }
 
 /// The state of an entry.
@@ -140,6 +167,23 @@ impl Request {
     /// True if its entry is committed. A session can refuse the command all the same.
     pub fn is_committed(&self) -> bool {
         self.fate == Fate::Committed
+    }
+
+    /// True if a majority has its entry, but the leader must not count copies of an earlier term (§5.4.2).
+    pub fn is_withheld(&self) -> bool {
+        self.fate == Fate::Withheld
+    }
+
+    /// Returns the servers whose copies count. Those of learners and of removed servers don't.
+    pub fn counted_holders(&self) -> impl Iterator<Item = NodeId> {
+        let is_voter = |id: &NodeId| self.members.as_ref().is_none_or(|members| members.is_voter(*id));
+        self.holders.iter().copied().filter(is_voter)
+    }
+
+    /// Returns the number of copies that are a majority, if one number says that.
+    pub fn needs(&self) -> Option<usize> {
+        let members = self.members.as_ref().filter(|members| !members.is_joint());
+        members.map(|members| members.majority())
     }
 
     /// Returns what has become of it.

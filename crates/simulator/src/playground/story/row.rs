@@ -49,9 +49,11 @@ impl Row {
 
     /// Returns the time and the server at which it stands after `passed` lines.
     pub fn place(&self, passed: usize) -> (VirtualTime, Option<NodeId>) {
-        match self.after(passed).winner() {
-            Some(winner) => (winner.at, Some(winner.id)),
-            None => (self.head.at, self.head.node),
+        let outcome = self.after(passed);
+        match (outcome, outcome.winner()) {
+            (Outcome::Violation(violation), _) => (violation.at, None),
+            (_, Some(winner)) => (winner.at, Some(winner.id)),
+            (_, None) => (self.head.at, self.head.node),
         }
     }
 
@@ -77,7 +79,8 @@ impl Row {
             Outcome::Repair(repair) if !repair.deleted.named.is_empty() => {
                 first_with(&|state| matches!(state, Outcome::Repair(own) if !own.deleted.named.is_empty()))
             }
-            Outcome::Actions(_) | Outcome::Event(..) | Outcome::Results(_) => Some(self.first),
+            outcome @ (Outcome::Violation(_) | Outcome::Actions(_)) => first_with(&|state| state == outcome),
+            Outcome::Event(..) | Outcome::Results(_) => Some(self.first),
             _ => None,
         };
 

@@ -11,6 +11,7 @@ mod entries;
 mod repairs;
 mod requests;
 mod selection;
+mod violations;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::discriminant;
@@ -19,9 +20,10 @@ use std::sync::Arc;
 use self::requests::Requests;
 use super::outcome::{EventKind, Outcome, repaired_by, verb_and_server};
 use super::row::Row;
-use super::{Mark, StoryLine, Weight};
+use super::{StoryLine, Weight};
 use crate::playground::Command;
-use crate::playground::narrate::meaning::{Ask, Cause, Fact, Lifeline, Meaning, NamedEntry, Standing};
+use crate::playground::cause::Reason;
+use crate::playground::narrate::meaning::{Ask, Fact, Lifeline, Meaning, NamedEntry, Purpose, Standing};
 use crate::types::{LogIndex, LogPosition, NodeId, ProposalId, Term, VirtualTime};
 
 /// Maximum number of open rows. It bounds the memory of a long run in which nothing closes them.
@@ -50,6 +52,8 @@ struct Joinable {
     entries: BTreeMap<Option<NodeId>, usize>,
     snapshots: Option<usize>,
     repairs: BTreeMap<NodeId, usize>,
+    /// The row that has told a step on the way to a harm. Later steps get none, even if it is closed.
+    side_effect: Option<usize>,
 }
 
 /// The rows of a run, in the order of their first lines. The maps lead to rows by their numbers.
@@ -176,7 +180,7 @@ impl Rows {
     fn close_above(&mut self, now: Now<'_>) {
         let is_turning_point = match &now.meaning.fact {
             Fact::Action(_) | Fact::Failed | Fact::Won { .. } => true,
-            Fact::Appended { cause, .. } => matches!(cause, Cause::Members(_)),
+            Fact::Appended { purpose, .. } => matches!(purpose, Purpose::Members(_)),
             _ => false,
         };
         if is_turning_point || self.has_changed_servers(now) {
@@ -229,8 +233,8 @@ impl Rows {
             }
             // The old leader steps down when it is asked for its vote.
             (Outcome::Election(election), Fact::OfElection(_)) => election.winner.is_none(),
-            (Outcome::Request(request), Fact::Appended { cause, .. }) => {
-                *cause == Cause::Members(Some(request.id))
+            (Outcome::Request(request), Fact::Appended { purpose, .. }) => {
+                *purpose == Purpose::Members(Some(request.id))
             }
             (outcome, _) => {
                 let is_change = outcome
@@ -244,6 +248,10 @@ impl Rows {
 
     /// Applies a fact to all that it concerns. Returns the row that it belongs to, which can be closed.
     fn row_for(&mut self, now: Now<'_>) -> Option<usize> {
+        if let Some(Reason::Violation(violation)) = now.meaning.cause.reason.as_deref() {
+            return Some(self.violation(now, violation));
+        }
+
         let node = now.line.node;
         match &now.meaning.fact {
             Fact::Detail => None,
@@ -258,7 +266,11 @@ impl Rows {
             Fact::Vote { candidate, term } => self.vote(node?, *candidate, *term),
             Fact::Won { term, votes } => Some(self.win(now, node?, *term, votes)),
 
-            Fact::Appended { entry, cause, needs } => Some(self.append(now, node?, entry, *cause, *needs)),
+            Fact::Appended {
+                entry,
+                purpose,
+                members,
+            } => Some(self.append(now, node?, entry, *purpose, members.as_ref())),
             Fact::OfEntries(entries) => self.row_of_copy(None, entries),
             Fact::Withheld(entries) => {
                 self.requests.withhold(entries);
@@ -343,7 +355,6 @@ impl Rows {
         let is_deposed = self.lifelines.iter().any(leads) && !now.meaning.lifelines.iter().any(leads);
         let kind = match now.meaning.fact {
             Fact::Failed => EventKind::Failure,
-            _ if now.line.mark == Some(Mark::Violation) => EventKind::Violation,
             _ if is_deposed => EventKind::Deposed,
             Fact::Other | Fact::Started { .. } => EventKind::Other,
             _ => self

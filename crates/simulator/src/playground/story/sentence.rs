@@ -6,11 +6,12 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 
-use self::request::{of_request, of_results};
+use self::request::{heads, of_request, of_results};
 use super::outcome::{
     Election, Entries, EventKind, Outcome, Repair, Status, Workload, repaired_by, verb_and_server,
 };
 use super::row::Row;
+use crate::playground::cause::Violation;
 use crate::playground::names::Names;
 use crate::playground::narrate::meaning::{Fact, Meaning, NamedEntry};
 use crate::playground::narrate::{by_position, list_of};
@@ -88,6 +89,7 @@ impl Row {
             Outcome::Election(election) => of_election(election, names),
             Outcome::Workload(workload) => of_workload(*workload),
             Outcome::Snapshots(nodes) => vec![subject(names, nodes, "takes a snapshot", "take snapshots")],
+            Outcome::Violation(violation) => of_violation(violation),
             Outcome::Request(request) => return of_request(request, self),
             Outcome::Results(requests) => return of_results(requests, self),
             Outcome::Entries(entries) => return of_entries(entries, names),
@@ -96,9 +98,47 @@ impl Row {
         texts.into_iter().map(|text| vec![plain(text)]).collect()
     }
 
+    /// Returns why it has gone wrong after `passed` lines, if the row itself knows that.
+    pub fn reason(&self, passed: usize) -> Option<String> {
+        let names = &*self.names;
+        match self.after(passed) {
+            Outcome::Election(election) => match (&election.winner, election.outsider) {
+                (Some(_), Some(outsider)) => Some(format!(
+                    "{} was removed and doesn't know it, so it forced this election",
+                    names.of(outsider)
+                )),
+                (Some(_), None) => None,
+                (None, _) => Some(election.failure?.words(names)),
+            },
+            Outcome::Violation(violation) if !violation.is_side_effect => Some(match &violation.misstep {
+                Some(misstep) => misstep.words(names),
+                None => violation.detail.clone(),
+            }),
+            outcome => outcome.requests().last()?.refusal.clone(),
+        }
+    }
+
+    /// Describes the command that has begun it.
+    pub fn action(&self) -> String {
+        match self.latest() {
+            Outcome::Request(request) => text_of(&heads(request, self)[0]),
+            _ => text_of(&self.sentences(usize::MAX)[0]),
+        }
+    }
+
     /// Describes its last state in full.
     pub fn text(&self) -> String {
-        text_of(&self.sentences(usize::MAX)[0])
+        let text = text_of(&self.sentences(usize::MAX)[0]);
+        match (self.latest(), self.reason(usize::MAX)) {
+            (Outcome::Violation(violation), _) if !violation.is_side_effect => {
+                let misstep = violation.misstep.iter().map(|own| own.words(&self.names));
+                let rule = violation.rule.map(|rule| format!("The rule {rule} was off"));
+                let parts: Vec<String> = [text].into_iter().chain(misstep).chain(rule).collect();
+                parts.join(". ")
+            }
+            (_, Some(reason)) => format!("{text} ({reason})"),
+            (_, None) => text,
+        }
     }
 }
 
@@ -116,11 +156,13 @@ fn listed(names: Vec<Piece>) -> Sentence {
 }
 
 fn of_actions(commands: &[Command], row: &Row) -> Vec<String> {
-    if commands.len() == 1 {
-        return forms(&row.head, &row.names).to_vec();
+    let who = if row.is_scripted { "Script:" } else { "You" };
+    match commands {
+        [Command::Partition(groups)] => return of_partition(who, groups, row),
+        [_] => return forms(&row.head, &row.names).to_vec(),
+        _ => {}
     }
 
-    let who = if row.is_scripted { "Script:" } else { "You" };
     let (verbs, servers): (BTreeSet<&str>, Vec<NodeId>) = commands.iter().filter_map(verb_and_server).unzip();
     let Some(verb) = verbs
         .first()
@@ -144,6 +186,60 @@ fn of_actions(commands: &[Command], row: &Row) -> Vec<String> {
         format!("{} servers", servers.len()),
     ];
     objects.map(|object| format!("{who} {verb} {object}")).to_vec()
+}
+
+fn of_partition(who: &str, groups: &[Vec<NodeId>], row: &Row) -> Vec<String> {
+    let is_named = |id: NodeId| groups.iter().any(|group| group.contains(&id));
+    let unnamed = row.lifelines.iter().filter(|own| !is_named(own.id));
+    let alone: Vec<Vec<NodeId>> = unnamed.map(|own| vec![own.id]).collect();
+    let groups: Vec<_> = groups
+        .iter()
+        .chain(&alone)
+        .filter(|group| !group.is_empty())
+        .collect();
+
+    let joined = |name: &dyn Fn(&Vec<NodeId>) -> String| {
+        let names: Vec<String> = groups.iter().copied().map(name).collect();
+        names.join(" | ")
+    };
+    let by_names = format!("{who} partition {}", joined(&|group| list_of(&row.names, group)));
+    match groups[..] {
+        [one, other] => {
+            let (small, large) = if one.len() <= other.len() {
+                (one, other)
+            } else {
+                (other, one)
+            };
+            let cut_off = format!("{who} cut {} off", list_of(&row.names, small));
+            if small.len() == 1 && large.len() > 1 {
+                return vec![cut_off];
+            }
+            vec![
+                by_names,
+                cut_off,
+                format!("{who} cut {} servers off", small.len()),
+            ]
+        }
+        _ => vec![
+            by_names,
+            format!(
+                "{who} make groups of {}",
+                joined(&|group| group.len().to_string())
+            ),
+            format!("{who} make {} groups", groups.len()),
+        ],
+    }
+}
+
+fn of_violation(violation: &Violation) -> Vec<String> {
+    let Violation { title, detail, .. } = violation;
+    if violation.is_side_effect {
+        return vec![format!("Unsafe: {detail}")];
+    }
+    vec![
+        format!("Violated: {title}. {detail}"),
+        format!("Violated: {title}"),
+    ]
 }
 
 /// Describes a single event in several lengths, and marks the entries that it names.
@@ -215,16 +311,27 @@ fn counted(count: usize, singular: &str, plural: &str) -> String {
 }
 
 fn of_election(election: &Election, names: &Names) -> Vec<String> {
-    let Election { first, last, .. } = *election;
     if let Some(winner) = &election.winner {
         let wins = format!("{} wins term {}", names.of(winner.id), winner.term);
-        return match winner.failed_terms {
-            0 => vec![wins],
-            1 => vec![format!("{wins}, after 1 failed term"), wins],
-            failed => vec![format!("{wins}, after {failed} failed terms"), wins],
+        let remark = match (election.double_voter, winner.failed_terms) {
+            (Some(voter), _) => format!(", but {} voted twice", names.of(voter)),
+            (None, 0) => return vec![wins],
+            (None, 1) => ", after 1 failed term".to_owned(),
+            (None, failed) => format!(", after {failed} failed terms"),
         };
+        return vec![format!("{wins}{remark}"), wins];
     }
 
+    let mut forms = of_attempts(election, names);
+    if let Some(voter) = election.double_voter {
+        forms.insert(0, format!("{}, and {} votes twice", forms[0], names.of(voter)));
+    }
+    forms
+}
+
+/// Describes an election without a winner.
+fn of_attempts(election: &Election, names: &Names) -> Vec<String> {
+    let Election { first, last, .. } = *election;
     let who = |singular, plural| subject(names, election.candidates.keys(), singular, plural);
     let many = counted(election.candidates.len(), "candidate loses", "candidates lose");
     let fail = who("fails", "fail");

@@ -1,6 +1,7 @@
 //! The narrator's memory of a server.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use crate::consensus::{Event, IgnoreReason, IgnoredInput, RoleName};
@@ -23,8 +24,8 @@ pub(in crate::playground::narrate) struct NodeMemory {
     pub(in crate::playground::narrate) standing: Standing,
     pub(in crate::playground::narrate) is_down: bool,
     pub(super) is_frozen: bool,
-    /// The number of copies that it needs as the leader, see [`needs`].
-    pub(in crate::playground::narrate) needs: Option<usize>,
+    /// Its configuration as the leader. `None` if that is unknown.
+    pub(in crate::playground::narrate) members: Option<Arc<Configuration>>,
     pub(in crate::playground::narrate) commit: LogIndex,
     pub(in crate::playground::narrate) durable: LogIndex,
     /// The last index of a snapshot that the server is writing to its disk.
@@ -81,9 +82,9 @@ pub(in crate::playground::narrate) enum Standing {
     },
 }
 
-/// Returns the number of copies that are a majority, or `None` if not all copies count alike.
-fn needs(configuration: &Configuration) -> Option<usize> {
-    (configuration.learners.is_empty() && !configuration.is_joint()).then(|| configuration.majority())
+/// Returns `None` for the empty configuration of a foreign log.
+fn if_known(configuration: Arc<Configuration>) -> Option<Arc<Configuration>> {
+    (!configuration.voters.is_empty()).then_some(configuration)
 }
 
 impl NodeMemory {
@@ -102,7 +103,7 @@ impl NodeMemory {
             standing,
             is_down: view.condition == Condition::Down,
             is_frozen: view.condition == Condition::Frozen,
-            needs: needs(view.log.configuration()),
+            members: if_known(Arc::clone(view.log.configuration())),
             commit: view.commit,
             durable: view.durable,
             has_no_vote: !view.log.configuration().is_voter(view.id),
@@ -232,7 +233,7 @@ impl NodeMemory {
                 (self.waited, self.is_forced) = (None, false);
             }
             Event::BecameLeader { tally, .. } => {
-                self.needs = needs(&tally.configuration);
+                self.members = if_known(Arc::new(tally.configuration.clone()));
                 self.standing = Standing::Leader {
                     matched: BTreeMap::new(),
                     withheld: None,
@@ -253,7 +254,7 @@ impl NodeMemory {
                 self.keep(*index, Entry { term, payload });
             }
             Event::ConfigurationAppended { index, after, .. } => {
-                self.needs = needs(after);
+                self.members = if_known(Arc::clone(after));
                 let entry = Entry::configuration(self.term, after.clone());
                 self.keep(*index, entry);
             }

@@ -3,12 +3,13 @@
 use std::collections::BTreeSet;
 
 use super::{Now, Rows};
+use crate::playground::cause::{Failure, FailureKind, Silence};
 use crate::playground::narrate::meaning::{Lifeline, Standing};
 use crate::playground::story::outcome::{Election, Outcome, Winner};
 use crate::types::{NodeId, Term};
 
 impl Rows {
-    fn change_election(&mut self, row: usize, change: impl FnOnce(&mut Election)) {
+    pub(super) fn change_election(&mut self, row: usize, change: impl FnOnce(&mut Election)) {
         self.change(row, |outcome| {
             if let Outcome::Election(election) = outcome {
                 change(election);
@@ -45,6 +46,18 @@ impl Rows {
             .filter(|row| self.open_outcome(*row).is_some_and(fits));
         let row = row.unwrap_or_else(|| self.begin_election(now, term));
 
+        // An attempt of an earlier row can have failed for a fault that is over.
+        let timeout = now.meaning.cause.timeout();
+        let failure = timeout.and_then(|timeout| timeout.failure);
+        let failure = failure.filter(|failure| self.of_candidate.get(&failure.candidate) == Some(&row));
+        let is_outsider = timeout.is_some_and(|timeout| {
+            let removed = Failure {
+                candidate,
+                kind: FailureKind::Removed,
+            };
+            timeout.silence == Some(Silence::Removed) || timeout.failure == Some(removed)
+        });
+
         self.of_candidate.insert(candidate, row);
         self.votes.insert(candidate, (term, BTreeSet::new()));
         self.change_election(row, |election| {
@@ -53,6 +66,8 @@ impl Rows {
             election.is_real |= !is_pre_vote;
             election.is_pending = true;
             election.candidates.insert(candidate, term);
+            election.failure = failure.or(election.failure);
+            election.outsider = election.outsider.or(is_outsider.then_some(candidate));
         });
         row
     }

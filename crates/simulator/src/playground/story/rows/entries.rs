@@ -1,19 +1,22 @@
 //! The rows of requests and entries.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use super::requests::fate_after;
 use super::{Now, Rows, key};
-use crate::playground::Mark;
-use crate::playground::narrate::meaning::{Answer, Ask, Cause, NamedEntry, Stretch};
-use crate::playground::story::outcome::{Entries, Fate, Outcome, Request, Workload};
-use crate::types::{NodeId, ProposalId};
+use crate::playground::cause::Reason;
+use crate::playground::narrate::meaning::{Answer, Ask, Fact, Lifeline, NamedEntry, Purpose, Stretch};
+use crate::playground::story::outcome::{Entries, Fate, Outcome, Request, RequestLines, Workload};
+use crate::playground::{Command, Mark};
+use crate::types::{Configuration, NodeId, ProposalId};
 
 /// Maximum number of entries whose later lines find their row. It is more than the narrator remembers.
 const ENTRIES_MAX: usize = 4096;
 
 impl Rows {
     pub(super) fn request(&mut self, now: Now<'_>, id: ProposalId, ask: &Ask) -> usize {
+        let is_frozen = |own: &Lifeline| Some(own.id) == now.line.node && own.is_frozen;
         let request = Request {
             id,
             at: now.line.at,
@@ -22,11 +25,17 @@ impl Rows {
             answer: None,
             entry: None,
             holders: BTreeSet::new(),
-            needs: None,
+            members: self.requests.newest_members(),
+            refusal: None,
+            lines: RequestLines {
+                sent: now.line.ordinal,
+                ..RequestLines::default()
+            },
             committer: None,
             fate: Fate::Open,
             is_repeated: false,
             saving: None,
+            taken_at: (!now.meaning.lifelines.iter().any(is_frozen)).then_some(now.line.at),
         };
         let row = self.begin(now, Outcome::Request(request.clone()));
         self.requests.insert(request, row);
@@ -63,7 +72,11 @@ impl Rows {
             return;
         };
         if self.of_workload.remove(id).is_none() {
-            return self.requests.answer(*id, answer);
+            let refusal = match now.meaning.cause.reason.as_deref() {
+                Some(Reason::Refusal(words)) => Some(words.as_str()),
+                _ => None,
+            };
+            return self.requests.answer(*id, answer, refusal);
         }
 
         self.change_workload(now, |workload| match answer {
@@ -78,9 +91,17 @@ impl Rows {
         if self.has_changed_servers(now) {
             self.requests.note_stops(&now.meaning.lifelines);
         }
+        match (&now.meaning.fact, now.line.node) {
+            (Fact::Action(Command::Thaw(node)), _) => self.requests.thaw(*node, now.line.at),
+            (Fact::Failed, Some(node)) => self.requests.drop_untaken(node, Some(now.line.at)),
+            (Fact::Action(Command::Crash(node) | Command::CutPower(node) | Command::Tear(node)), _) => {
+                self.requests.drop_untaken(*node, None);
+            }
+            _ => {}
+        }
 
         let mut results = Vec::new();
-        for before in self.requests.take_touched() {
+        for before in self.requests.take_touched(now.line.ordinal) {
             let (request, row) = self
                 .requests
                 .get(before.id)
@@ -108,21 +129,22 @@ impl Rows {
         now: Now<'_>,
         leader: NodeId,
         entry: &NamedEntry,
-        cause: Cause,
-        needs: Option<usize>,
+        purpose: Purpose,
+        members: Option<&Arc<Configuration>>,
     ) -> usize {
-        let row = match cause {
-            Cause::Election => self.of_candidate.get(&leader).copied(),
-            Cause::Request(id) | Cause::Members(Some(id)) => {
-                self.requests.append(id, leader, entry, needs);
+        self.requests.set_members(entry.position.term, members);
+        let row = match purpose {
+            Purpose::Election => self.of_candidate.get(&leader).copied(),
+            Purpose::Request(id) | Purpose::Members(Some(id)) => {
+                self.requests.append(id, leader, entry, members);
                 self.row_of_request(id)
             }
-            Cause::Read => self.latest_request,
-            Cause::Members(None) => None,
+            Purpose::Read => self.latest_request,
+            Purpose::Members(None) => None,
         };
 
         // A forwarded change of the members can have closed its own row, and all others.
-        let is_untold = matches!(cause, Cause::Members(_)) && self.last_open().is_none();
+        let is_untold = matches!(purpose, Purpose::Members(_)) && self.last_open().is_none();
         let row = match row {
             Some(_) if is_untold => self.event(now),
             Some(row) => row,

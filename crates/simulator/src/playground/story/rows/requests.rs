@@ -2,11 +2,12 @@
 //! that decides the fate of a write.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use super::{Key, key};
 use crate::playground::narrate::meaning::{Answer, Ask, Lifeline, NamedEntry, Standing, Stretch};
-use crate::playground::story::outcome::{Fate, Request};
-use crate::types::{LogIndex, LogPosition, NodeId, ProposalId, Term};
+use crate::playground::story::outcome::{Fate, Request, Status};
+use crate::types::{Configuration, LogIndex, LogPosition, NodeId, ProposalId, Term, VirtualTime};
 
 /// All requests, except those of the workload.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -18,6 +19,8 @@ pub(super) struct Requests {
     before: BTreeMap<ProposalId, Request>,
     /// The last committed entry. A new entry of an earlier term can't be committed.
     committed: Option<LogPosition>,
+    /// The term and the configuration of the newest leader.
+    members: (Term, Option<Arc<Configuration>>),
     /// The request that a retry would repeat.
     last_write: Option<ProposalId>,
 }
@@ -36,6 +39,21 @@ pub(super) fn fate_after(committed: &Stretch, (index, term): Key) -> Option<Fate
 }
 
 impl Request {
+    fn note_line(&mut self, before: &Self, line: u64) {
+        if self.entry != before.entry {
+            (self.lines.appended, self.lines.decided) = (Some(line), None);
+        }
+        if self.answer != before.answer {
+            self.lines.answered = Some(line);
+        }
+
+        let is_decided = !matches!(self.fate, Fate::Open | Fate::Withheld);
+        let is_overruled = self.is_committed() != before.is_committed();
+        if is_decided && (self.lines.decided.is_none() || is_overruled) {
+            self.lines.decided = Some(line);
+        }
+    }
+
     fn set_copy(&mut self, node: NodeId, has_copy: bool) {
         self.saving.take_if(|leader| *leader == node);
         if has_copy {
@@ -67,9 +85,16 @@ impl Requests {
         self.all.insert(request.id, (request, row));
     }
 
-    /// Returns the requests that were touched since the last call, as they were before.
-    pub(super) fn take_touched(&mut self) -> Vec<Request> {
-        std::mem::take(&mut self.before).into_values().collect()
+    /// Returns the requests that were touched since the last call, as they were before. `line` has
+    /// changed them.
+    pub(super) fn take_touched(&mut self, line: u64) -> Vec<Request> {
+        let touched: Vec<Request> = std::mem::take(&mut self.before).into_values().collect();
+        for before in &touched {
+            if let Some((request, _)) = self.all.get_mut(&before.id) {
+                request.note_line(before, line);
+            }
+        }
+        touched
     }
 
     fn change(&mut self, id: ProposalId, change: impl FnOnce(&mut Request)) {
@@ -117,8 +142,55 @@ impl Requests {
         }
     }
 
-    pub(super) fn answer(&mut self, id: ProposalId, answer: &Answer) {
-        self.change(id, |request| request.answer = Some(answer.clone()));
+    pub(super) fn answer(&mut self, id: ProposalId, answer: &Answer, refusal: Option<&str>) {
+        self.change(id, |request| {
+            request.answer = Some(answer.clone());
+            request.refusal = refusal.map(str::to_owned);
+        });
+    }
+
+    pub(super) fn newest_members(&self) -> Option<Arc<Configuration>> {
+        self.members.1.clone()
+    }
+
+    /// The configuration of the newest leader decides which copies of an open entry count.
+    pub(super) fn set_members(&mut self, term: Term, members: Option<&Arc<Configuration>>) {
+        if term < self.members.0 {
+            return;
+        }
+        let (_, before) = std::mem::replace(&mut self.members, (term, members.cloned()));
+        if before.as_ref() != members {
+            let is_open = |_, request: &Request| matches!(request.fate, Fate::Open | Fate::Withheld);
+            self.change_from(LogIndex::GENESIS, is_open, |_, request| {
+                request.members = members.cloned()
+            });
+        }
+    }
+
+    /// Returns the writes that a server has got, but has neither appended nor answered.
+    fn without_entry_at(&self, node: NodeId) -> impl Iterator<Item = &Request> {
+        let requests = self.all.values().map(|(request, _)| request);
+        requests.filter(move |request| {
+            let is_write = matches!(request.ask, Ask::Write(_) | Ask::InSession(_) | Ask::Retry(_));
+            let is_open = matches!(request.status(), Status::Waits | Status::Unanswered);
+            is_write && is_open && request.node == Some(node) && request.entry.is_none()
+        })
+    }
+
+    pub(super) fn thaw(&mut self, node: NodeId, now: VirtualTime) {
+        let queued = self.without_entry_at(node).filter(|own| own.taken_at.is_none());
+        for id in queued.map(|own| own.id).collect::<Vec<_>>() {
+            self.change(id, |request| request.taken_at = Some(now));
+        }
+    }
+
+    /// A server stops. The writes that it has not taken yet are lost, and so is one on which it has failed.
+    pub(super) fn drop_untaken(&mut self, node: NodeId, failed_at: Option<VirtualTime>) {
+        let is_lost = |own: &&Request| own.taken_at.is_none() || own.taken_at == failed_at;
+        let lost = self.without_entry_at(node).filter(is_lost);
+        for id in lost.map(|own| own.id).collect::<Vec<_>>() {
+            self.change(id, |request| request.fate = Fate::Lost);
+        }
     }
 
     pub(super) fn append(
@@ -126,7 +198,7 @@ impl Requests {
         id: ProposalId,
         leader: NodeId,
         entry: &NamedEntry,
-        needs: Option<usize>,
+        members: Option<&Arc<Configuration>>,
     ) {
         let Some((request, _)) = self.all.get(&id) else {
             return;
@@ -150,7 +222,7 @@ impl Requests {
             }
             request.fate = if is_doomed { Fate::Doomed } else { Fate::Open };
             request.holders.clear();
-            request.needs = needs;
+            request.members = members.cloned();
             request.saving = Some(leader);
         });
     }

@@ -70,6 +70,7 @@ impl Rows {
                 Rank::Routine
             }
             Outcome::Results(requests) if requests.iter().all(is_outdated) => Rank::Reason,
+            Outcome::Violation(violation) if violation.is_side_effect => Rank::Reason,
             Outcome::Repair(_)
             | Outcome::Workload(_)
             | Outcome::Entries(_)
@@ -78,7 +79,8 @@ impl Rows {
             | Outcome::Actions(_)
             | Outcome::Request(_)
             | Outcome::Results(_)
-            | Outcome::Event(EventKind::Failure | EventKind::Violation, _) => Rank::Essential,
+            | Outcome::Violation(_)
+            | Outcome::Event(EventKind::Failure, _) => Rank::Essential,
         }
     }
 }

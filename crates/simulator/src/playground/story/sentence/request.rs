@@ -2,7 +2,7 @@
 
 use super::{Piece, Sentence, Tone, counted, entry, forms, listed, piece, plain};
 use crate::playground::narrate::meaning::{Answer, Ask, Standing};
-use crate::playground::story::outcome::{Fate, Request, Status};
+use crate::playground::story::outcome::{Request, Status};
 use crate::playground::story::row::Row;
 
 /// Maximum number of writes that one row names.
@@ -61,8 +61,9 @@ fn found(request: &Request) -> Option<Piece> {
 fn details(request: &Request, row: &Row) -> Vec<String> {
     // A lifeline that is down has no sign for its copy.
     let down = row.lifelines.iter().filter(|own| own.standing == Standing::Down);
-    let count = request.holders.len();
-    let copies = match down.filter(|own| request.holders.contains(&own.id)).count() {
+    let holders: Vec<_> = request.counted_holders().collect();
+    let count = holders.len();
+    let copies = match down.filter(|own| holders.contains(&own.id)).count() {
         _ if count == 0 || !matches!(request.ask, Ask::Write(_)) => String::new(),
         0 => format!(", {}", counted(count, "copy", "copies")),
         down => format!(", {} ({down} down)", counted(count, "copy", "copies")),
@@ -74,10 +75,13 @@ fn details(request: &Request, row: &Row) -> Vec<String> {
     }
 
     let mut details = match (request.status(), &request.answer) {
-        (Status::Waits, _) if request.fate == Fate::Withheld => {
+        (Status::Waits, _) if request.is_withheld() => {
             vec![format!("{copies}, but of an old term"), copies]
         }
-        (Status::Waits, _) => match request.needs.filter(|needs| count < *needs && !copies.is_empty()) {
+        (Status::Waits, _) => match request
+            .needs()
+            .filter(|needs| count < *needs && !copies.is_empty())
+        {
             Some(needs) => vec![format!("{copies}, needs {needs}"), copies],
             None => vec![copies],
         },
@@ -113,7 +117,8 @@ fn combined(heads: &[Sentence], joint: &str, result: &Piece, details: &[String])
     sentences
 }
 
-pub(super) fn of_request(request: &Request, row: &Row) -> Vec<Sentence> {
+/// Returns the words for its command, longest first.
+pub(super) fn heads(request: &Request, row: &Row) -> Vec<Sentence> {
     let at = request
         .node
         .map(|node| format!(" at {}", row.names.of(node)))
@@ -123,7 +128,7 @@ pub(super) fn of_request(request: &Request, row: &Row) -> Vec<Sentence> {
     } else {
         ["You write ", "You read "]
     };
-    let heads = match &request.ask {
+    match &request.ask {
         Ask::Write(_) => vec![
             vec![plain(writes), name(request), plain(&at)],
             vec![name(request), plain(&at)],
@@ -136,10 +141,12 @@ pub(super) fn of_request(request: &Request, row: &Row) -> Vec<Sentence> {
             let [long, short] = forms(&row.head, &row.names).map(plain);
             vec![vec![long], vec![short], vec![name(request)]]
         }
-    };
+    }
+}
 
+pub(super) fn of_request(request: &Request, row: &Row) -> Vec<Sentence> {
     let result = found(request).unwrap_or_else(|| request.status().word());
-    combined(&heads, ": ", &result, &details(request, row))
+    combined(&heads(request, row), ": ", &result, &details(request, row))
 }
 
 pub(super) fn of_results(requests: &[Request], row: &Row) -> Vec<Sentence> {

@@ -20,6 +20,18 @@ pub(super) fn words() -> Vec<Word> {
             bare(text, Action::PreviousLine)
         })
         .or(&["back"]),
+        intent(
+            "next-row",
+            "next-row",
+            "go to the next row of the Story",
+            |text, _| bare(text, Intent::Row(Step::Forward)),
+        ),
+        intent(
+            "previous-row",
+            "previous-row",
+            "go to the previous row of the Story",
+            |text, _| bare(text, Intent::Row(Step::Back)),
+        ),
         word(
             "previous-mark",
             "previous-mark",

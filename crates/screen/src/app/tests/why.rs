@@ -1,0 +1,273 @@
+//! `Enter` traces a row back to a command, and whatever is stuck says why.
+
+use super::screen;
+use super::story::{after, rows};
+use crate::state::action::{Action, Place};
+use crate::story::text_of;
+use crate::testing::Keyboard;
+
+/// Returns the open explanation: its title, its steps, and its verdict. The blamed step has a star.
+fn chain(keyboard: &Keyboard) -> String {
+    let explanation = keyboard.app.frame().explanation.expect("a chain is open");
+    let mut lines = vec![explanation.titles[0].clone()];
+    for step in &explanation.steps {
+        let sign = if explanation.blamed == Some(step.line) {
+            '*'
+        } else {
+            '-'
+        };
+        lines.push(format!("{sign} {}", step.text));
+    }
+    lines.extend(explanation.verdict.clone());
+    lines.join("\n")
+}
+
+fn headline(keyboard: &Keyboard) -> String {
+    text_of(&keyboard.app.scene().situation())
+}
+
+/// Gives commands without any time between them, except for `wait` and `until`.
+fn played(lines: &[&str]) -> Keyboard {
+    let mut keyboard = Keyboard::with_leader(5, 42);
+    for line in lines {
+        let toast = keyboard.app.scene().view.toast.as_ref();
+        assert!(
+            toast.is_none_or(|toast| !toast.is_error),
+            "before {line}: {toast:?}"
+        );
+        keyboard.app.update(Action::Words((*line).to_owned()));
+    }
+    keyboard
+}
+
+#[test]
+fn each_kind_of_outcome_is_traced_to_its_command() {
+    let runs: &[&[&str]] = &[
+        &[],
+        &["x=1", "wait 1s"],
+        &["read x", "wait 1s"],
+        &["crash 5", "wait 1s"],
+        &["crash 5", "tie-timers", "wait 1s"],
+        &["freeze 5", "wait 1s"],
+        &["transfer 2", "wait 1s"],
+        &["remove 5", "wait 1s"],
+        &["heartbeat 400", "wait 700ms"],
+        &["isolate 1", "wait 1s", "heal", "wait 500ms"],
+        &["checkquorum on", "isolate 5", "wait 1s"],
+        &["prevote on", "crash 3,4,5", "wait 1s"],
+        &["crash 3,4,5", "wait 1s", "restart 3", "wait 1s"],
+        &["timeout 3", "wait 300ms"],
+        &["latency 400", "wait 2s"],
+        &["crash 2", "remove 2", "wait 200ms", "restart 2", "wait 1500ms"],
+        &["crash 1,2,3", "x=1", "wait 1s"],
+        &[
+            "crash 1,2,3",
+            "x=1",
+            "wait 1s",
+            "restart 1",
+            "until entry x=1 committed",
+            "wait 1ms",
+        ],
+        &["disk 500", "x=1", "wait 200ms"],
+        &["freeze 5", "propose 5 x=1", "wait 10ms"],
+        &["isolate 5", "x=1", "wait 1s"],
+        &["isolate 5", "x=1", "wait 1s", "heal", "wait 1s"],
+        &["disk 5 full", "x=1", "wait 10ms"],
+        &["freeze 5", "propose 5 x=1", "wait 10ms", "crash 5", "wait 1ms"],
+        &["crash 1,2,3", "remove 4", "wait 10ms", "remove 1", "wait 1ms"],
+        &["crash 5", "wait 220ms", "propose 4 x=1", "wait 1ms"],
+        &["break one-vote-per-term", "crash 5", "tie-timers", "wait 1s"],
+        &[
+            "break up-to-date-check",
+            "isolate 1",
+            "x=1",
+            "wait 1s",
+            "heal",
+            "elect 1",
+            "wait 1s",
+        ],
+    ];
+    let explained = runs.iter().map(|lines| {
+        let mut keyboard = played(lines);
+        keyboard.press("Enter");
+        format!("> {}\n{}\n", lines.join("; "), chain(&keyboard))
+    });
+    insta::assert_snapshot!(explained.collect::<Vec<_>>().join("\n"));
+}
+
+#[test]
+fn a_step_leads_to_its_moment() {
+    let mut keyboard = after(&["crash 5"]);
+    keyboard.press("Enter");
+    insta::assert_snapshot!("chain_80x24", screen(&mut keyboard, 80, 24));
+
+    let crashed_at = keyboard.app.session.commands()[0].at;
+    keyboard.press("↑ ↑ ↑ Enter");
+    assert!(keyboard.app.scene().view.overlay.is_none());
+    assert_eq!(keyboard.app.scene().snapshot.now, crashed_at);
+    assert_eq!(text_of(&keyboard.app.scene().headlines()[0]), "You crash S5.");
+}
+
+#[test]
+fn a_click_explains_a_row_and_two_more_go_to_a_step() {
+    let mut keyboard = after(&["crash 5", "x=1"]);
+    let click = |keyboard: &mut Keyboard, words: &str| {
+        let screen = screen(keyboard, 120, 36);
+        let (row, line) = (0..)
+            .zip(screen.lines())
+            .find(|(_, line)| line.contains(words))
+            .unwrap();
+        let column = line[..line.find(words).unwrap()]
+            .chars()
+            .count()
+            .try_into()
+            .unwrap();
+        keyboard.app.update(Action::Press(Place { column, row }));
+    };
+
+    click(&mut keyboard, "wins term 2");
+    assert!(chain(&keyboard).contains("* You crash S5"));
+    click(&mut keyboard, "times out");
+    click(&mut keyboard, "times out");
+    assert!(headline(&keyboard).ends_with("asks for votes."));
+}
+
+#[test]
+fn the_window_turns_to_the_other_outcomes_that_went_wrong() {
+    let mut keyboard = after(&["x=1", "isolate 5", "propose 5 x=2", "heal", "x=3", "x=4"]);
+    keyboard.press("Enter");
+
+    let titles = [(); 4].map(|()| chain(keyboard.press("←")).lines().next().unwrap().to_owned());
+    assert_eq!(titles[0], "x=2 is lost");
+    assert!(titles[1].starts_with("S5 steps down"), "{titles:?}");
+    assert_eq!(titles[2..], ["S4 wins term 2", "S5 wins term 1"]);
+}
+
+#[test]
+fn the_arrows_move_by_rows_and_name_the_cause() {
+    let mut keyboard = after(&["x=1", "crash 5", "x=2"]);
+    let end = keyboard.app.scene().snapshot.now;
+    let mut press = |key: &str| {
+        let rows = rows(keyboard.press(key));
+        let here = rows.iter().position(|row| row.starts_with('▸')).unwrap();
+        rows[here..].iter().take(2).cloned().collect::<Vec<_>>()
+    };
+
+    assert!(press("↑")[0].starts_with("▸You write x=2 at S4: committed"));
+    assert_eq!(press("↑"), ["▸S4 wins term 2", "cause: You crash S5"]);
+    assert_eq!(press("↑")[0], "▸You crash S5");
+    assert_eq!(press("↓")[0], "▸S4 wins term 2");
+
+    // An open row is stepped through, up to its first event.
+    assert!(press(",")[0].contains("votes for S4"));
+    assert!(press("↑")[0].contains("votes for S4"));
+
+    keyboard.press("End ↑ ↓");
+    assert_eq!(keyboard.app.scene().snapshot.now, end);
+}
+
+#[test]
+fn next_and_previous_still_go_by_events() {
+    let mut keyboard = after(&["x=1"]);
+    let newest = keyboard.app.scene().story.len() - 1;
+    for (words, line) in [
+        ("previous", newest - 1),
+        ("previous", newest - 2),
+        ("next", newest - 1),
+    ] {
+        keyboard.app.update(Action::Words(words.to_owned()));
+        assert_eq!(keyboard.app.session.here(), Some(line));
+    }
+}
+
+#[test]
+fn the_arrows_step_through_each_event_of_typed_logs() {
+    let mut keyboard = played(&["logs 1,1;1;1", "elect 1", "wait 200ms"]);
+    let newest = keyboard.app.scene().story.len() - 1;
+    keyboard.press("↑ ↑");
+    assert_eq!(keyboard.app.session.here(), Some(newest - 2));
+}
+
+#[test]
+fn the_headline_says_why_no_leader_lasts() {
+    let mut keyboard = played(&["timeout 3", "wait 300ms"]);
+    let reason = "Elections keep failing: a timeout of 3 ms is shorter than a round trip";
+    assert_eq!(headline(&keyboard), format!("No leader. {reason}."));
+    assert_eq!(
+        keyboard.press("0").toast(),
+        format!("There is no leader. {reason}")
+    );
+
+    keyboard.app.update(Action::Words("timeout 150..300".to_owned()));
+    assert!(!headline(&keyboard).contains("failing"));
+
+    let keyboard = played(&["crash 2", "remove 2", "wait 200ms", "restart 2", "wait 1500ms"]);
+    assert!(headline(&keyboard).contains("S2 was removed and doesn't know it"));
+}
+
+#[test]
+fn a_stuck_row_has_its_reason_beneath_it() {
+    for (lines, row, reason) in [
+        (&["crash 1,2,3", "x=1"][..], "waits", "S5 can reach only S4"),
+        (&["crash 3,4,5"], "terms 2 to", "reaches only 2 of 5 voters"),
+        (
+            &["crash 1,2,3", "remove 4", "remove 1"],
+            "refused",
+            "the previous change, entry 2, is not",
+        ),
+    ] {
+        let rows = rows(&mut after(lines));
+        let place = rows.iter().rposition(|own| own.contains(row)).unwrap();
+        assert!(rows[place + 1].contains(reason), "{rows:#?}");
+    }
+}
+
+#[test]
+fn the_message_that_there_is_no_leader_ends_with_the_election() {
+    let mut keyboard = played(&["speed 1", "crash 5", "run", "remove 1"]);
+    assert!(keyboard.toast().starts_with("There is no leader now"));
+
+    keyboard.wait(1_000);
+    assert_eq!(keyboard.app.scene().snapshot.leaders().len(), 1);
+    assert_eq!(keyboard.toast(), "");
+}
+
+#[test]
+fn a_row_says_what_a_repair_leaves() {
+    for (lines, row) in [
+        (
+            ["disk 1 50..200", "disk 1 repaired"],
+            "You repair S1's disk, but it stays slow",
+        ),
+        (["disk 1 fails", "disk 1 repaired"], "You repair S1's disk"),
+        (["loss 10%", "heal"], "You heal the network, but loss stays"),
+        (
+            ["isolate 1", "restore 1-2"],
+            "You restore S1 – S2, but the partition stays",
+        ),
+        (["heal", "partition 1|2"], "You partition S1 | S2 | S3 | S4 | S5"),
+    ] {
+        let keyboard = played(&[lines[0], "wait 1ms", lines[1]]);
+        let rows = keyboard.app.scene().story.rows().all();
+        assert_eq!(rows.last().unwrap().text(), row);
+    }
+}
+
+#[test]
+fn each_form_of_a_large_partition_is_a_whole_sentence() {
+    let mut keyboard = Keyboard::with_leader(9, 1);
+    keyboard
+        .app
+        .update(Action::Words("partition 1,3,5,7|2,4,6,8,9".to_owned()));
+    assert!(screen(&mut keyboard, 80, 24).contains("You cut S1 S3 S5 S7 off"));
+}
+
+#[test]
+fn the_copies_of_learners_are_not_counted() {
+    let keyboard = played(&["demote 1", "wait 200ms", "crash 2,3", "x=1", "wait 100ms"]);
+    let rows = keyboard.app.scene().story.rows().all();
+    assert_eq!(
+        rows.last().unwrap().text(),
+        "You write x=1 at S5: waits, 2 copies, needs 3"
+    );
+}

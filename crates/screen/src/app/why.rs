@@ -1,0 +1,145 @@
+//! The window that answers "Why?": for a row of the Story, a single event, or a thing in the picture.
+
+use super::App;
+use crate::cluster::session::Playable;
+use crate::cluster::story::Step;
+use crate::describe::why::{Explanation, subject};
+use crate::playground::Weight;
+use crate::state::explanation::{self, Arrival, AskedIn, Because, Explainable};
+use crate::state::prompt;
+use crate::state::view::Overlay;
+
+impl<W: Playable> App<W> {
+    fn passed(&self) -> usize {
+        self.session.journey().passed(self.session.story().len())
+    }
+
+    /// Returns the chain of causes, if the open window shows one.
+    pub(super) fn open_explanation(&self) -> Option<&Explanation> {
+        let Some(Overlay::Why(line)) = self.view.overlay else {
+            return None;
+        };
+        self.explanation
+            .as_ref()
+            .filter(|own| own.place_of(line).is_some())
+    }
+
+    /// Explains the row with the cursor, or the last one that was not routine, or the event at which time
+    /// stands.
+    pub(super) fn why(&mut self) {
+        if let Some(row) = self.scene().subject() {
+            return self.why_row(row);
+        }
+
+        // While time runs, the user can't choose a line. So the last important one is meant.
+        let mut here = self.session.here();
+        if let Some(newest) = here.filter(|_| self.runs()) {
+            let story = &self.session.story()[..=newest];
+            let last = story.iter().rposition(|line| line.weight >= Weight::Act);
+            here = last.filter(|last| story[*last].weight == Weight::Turn).or(here);
+        }
+        match here.and_then(|here| self.session.story().shown_next(here + 1, Step::Back)) {
+            Some(line) => self.why_event(line),
+            None if here.is_some() => self.tell_keys(
+                "The filter shows no events yet. Esc shows all",
+                "The filter shows no events yet.",
+            ),
+            None => self.tell("Nothing has happened yet"),
+        }
+    }
+
+    pub(super) fn why_row(&mut self, row: usize) {
+        let explanation = Explanation::of(self.session.story(), row, self.passed());
+        self.view.overlay = Some(Overlay::Why(explanation.last_line()));
+        self.explanation = Some(explanation);
+    }
+
+    fn why_event(&mut self, line: usize) {
+        self.explanation = None;
+        self.view.overlay = Some(Overlay::Why(line));
+    }
+
+    /// Explains a line. If it is a step of the open chain, or of a row that it decides, it is chosen there.
+    pub(super) fn why_line(&mut self, line: usize) {
+        let story = self.session.story();
+        if line >= story.len() {
+            return;
+        }
+
+        let has_it = |own: &Explanation| own.place_of(line).is_some();
+        if !self.open_explanation().is_some_and(has_it) {
+            let rows = subject::rows_of(story, line).into_iter();
+            let rows = rows.filter(|_| story.filter().is_none());
+            let passed = self.passed().max(line + 1);
+            self.explanation = rows.map(|row| Explanation::of(story, row, passed)).find(has_it);
+        }
+        self.view.overlay = Some(Overlay::Why(line));
+    }
+
+    /// Opens the explanation of a thing. `asked_in` is the view to return to.
+    pub(super) fn why_of(&mut self, thing: Explainable, asked_in: Option<AskedIn>) {
+        let story = self.session.story();
+        match explanation::explain(
+            thing,
+            self.session.snapshot(),
+            story.names(),
+            &story[..self.passed()],
+        ) {
+            Ok(because) => {
+                self.arrival = Arrival::of(thing, self.session.snapshot());
+                self.view.overlay = Some(Overlay::Because(Box::new(Because { asked_in, ..because })));
+            }
+            Err(sentence) => self.complain(sentence),
+        }
+    }
+
+    /// Chooses the next or the previous step of a chain. For a single event, explains the next or the
+    /// previous one that the filter shows.
+    pub(super) fn explain_next(&mut self, step: Step) {
+        let Some(line) = self.view.explained() else {
+            return;
+        };
+        if let Some(explanation) = self.open_explanation() {
+            let mut place = explanation.place_of(line).unwrap_or(0);
+            prompt::choose(&mut place, explanation.steps.len(), step);
+            self.view.overlay = Some(Overlay::Why(explanation.steps[place].line));
+            return;
+        }
+
+        let place = match step {
+            Step::Back => line,
+            Step::Forward => line + 1,
+        };
+        if let Some(line) = self.session.story().shown_next(place, step) {
+            self.why_event(line);
+        }
+    }
+
+    /// Explains the previous or the next outcome that is neither a command nor a plain success.
+    pub(super) fn explain_neighbour(&mut self, step: Step) {
+        let story = self.session.story();
+        let of_line = || story.chronicle().row_of_line(self.view.explained()?);
+        let Some(row) = self.open_explanation().map(|own| own.row).or_else(of_line) else {
+            return;
+        };
+        match (subject::neighbour(story, row, step, self.passed()), step) {
+            (Some(row), _) => self.why_row(row),
+            (None, Step::Back) => self.tell("Nothing earlier needs an explanation"),
+            (None, Step::Forward) => self.tell("Nothing later needs an explanation"),
+        }
+    }
+
+    /// Closes the window, and goes to the moment of the chosen step.
+    pub(super) fn go_to_explained(&mut self) {
+        let Some(Overlay::Why(line)) = self.view.overlay else {
+            self.leave_overlay();
+            return;
+        };
+
+        self.view.overlay = None;
+        if self.session.journey().cursor != Some(line) {
+            let has_arrived = self.session.go_to_line(line);
+            self.arrive(has_arrived);
+        }
+    }
+}

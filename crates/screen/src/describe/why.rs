@@ -1,0 +1,200 @@
+//! Why a row of the Story is as it is: a few steps from a command to the outcome.
+//!
+//! Each step is a line of the Story, so the user can go to its moment. The steps come from the causes of
+//! the lines, and never from their sentences.
+
+mod chain;
+mod requests;
+pub(crate) mod subject;
+mod waiting;
+
+use self::chain::Chain;
+use self::waiting::Wait;
+use crate::cluster::story::Story;
+use crate::meaning::cause::{FailureKind, Violation};
+use crate::meaning::{Ask, Fact};
+use crate::story::{Election, EventKind, Outcome, Repair, Row, Status, text_of};
+
+/// The cause of a row.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Explanation {
+    /// The index of the row.
+    pub(crate) row: usize,
+    /// The words of the row, longest first.
+    pub(crate) titles: Vec<String>,
+    /// In the order of time. There is at least one.
+    pub(crate) steps: Vec<ChainStep>,
+    /// The line of the command without which it would not have happened.
+    pub(crate) blamed: Option<usize>,
+    /// The sentence after the steps, for something that does not happen.
+    pub(crate) verdict: Option<String>,
+}
+
+/// A step towards an outcome.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct ChainStep {
+    /// The index of its line.
+    pub(crate) line: usize,
+    /// A sentence without a full stop.
+    pub(crate) text: String,
+    /// The first source of its rule, such as `§5.2`. A command follows no rule.
+    pub(crate) section: String,
+}
+
+impl Explanation {
+    /// Explains a row as it is after `passed` lines. A later row is explained as it will end.
+    pub(crate) fn of(story: &Story, place: usize, passed: usize) -> Self {
+        let is_later = story.rows().all()[place].first >= passed;
+        let passed = if is_later {
+            subject::stop_of(story, place) + 1
+        } else {
+            passed
+        };
+        let place = subject::latest_word(story, place, passed);
+        let row = &story.rows().all()[place];
+        let deciding = row.deciding_line(passed);
+
+        let mut chain = Chain::new(story);
+        let mut verdict = None;
+        match row.after(passed) {
+            Outcome::Election(election) => verdict = of_election(&mut chain, row, election, passed),
+            Outcome::Violation(violation) => of_violation(&mut chain, violation, deciding),
+            Outcome::Repair(repair) => of_repair(&mut chain, row, repair, deciding),
+            Outcome::Event(EventKind::NewServer(_), _) => of_new_server(&mut chain, place, deciding),
+            outcome => match outcome.requests().last() {
+                Some(request) => verdict = requests::explain(&mut chain, row, request, passed),
+                None => chain.follow(deciding),
+            },
+        }
+
+        let (steps, blamed) = chain.finish(deciding);
+        Self {
+            row: place,
+            titles: row.sentences(passed).iter().map(|form| text_of(form)).collect(),
+            steps,
+            blamed,
+            verdict,
+        }
+    }
+
+    /// Returns the place of a line among the steps.
+    pub(crate) fn place_of(&self, line: usize) -> Option<usize> {
+        self.steps.iter().position(|step| step.line == line)
+    }
+
+    /// Returns the line of the last step.
+    pub(crate) fn last_line(&self) -> usize {
+        self.steps[self.steps.len() - 1].line
+    }
+
+    /// Names the blamed command, unless it is the row's own.
+    pub(crate) fn brief(&self, story: &Story) -> Option<String> {
+        let blamed = self.blamed?;
+        let step = &self.steps[self.place_of(blamed)?];
+        (story.row_at(blamed) != self.row).then(|| format!("cause: {}", step.text))
+    }
+}
+
+/// Leaves out the section of the paper at the end of a line. An explanation shows it apart.
+pub(crate) fn without_section(text: &str) -> &str {
+    let section = text.strip_suffix(')').and_then(|text| text.rsplit_once(" (§"));
+    section.map_or(text, |(text, _)| text)
+}
+
+/// Says why a row is stuck, or has gone wrong, after `passed` lines.
+pub(crate) fn reason(story: &Story, place: usize, passed: usize) -> Option<String> {
+    let row = &story.rows().all()[place];
+    if row.first >= passed {
+        return None;
+    }
+    let waiting = row.after(passed).requests().last();
+    let Some(request) = waiting.filter(|request| request.status() == Status::Waits) else {
+        return row.reason(passed);
+    };
+
+    // A fault closes the row, so all its lines have the same faults.
+    let wait = Wait::of(story, request, row.deciding_line(passed));
+    wait.is_stuck.then_some(wait.words)
+}
+
+fn of_election(chain: &mut Chain<'_>, row: &Row, election: &Election, passed: usize) -> Option<String> {
+    let story = chain.story;
+    let names = story.names();
+    let of_outsider = election.outsider.map(|id| {
+        format!(
+            "{} was removed and doesn't know it, so it keeps forcing elections. CheckQuorum would stop that.",
+            names.of(id)
+        )
+    });
+    if election.winner.is_some() {
+        chain.follow(row.deciding_line(passed));
+        return of_outsider;
+    }
+
+    // The attempt after a failed one knows why that has failed.
+    let lines = row.lines.iter().rev().copied().filter(|line| *line < passed);
+    let mut campaigns = lines.filter(|line| matches!(story.meaning(*line).fact, Fact::Campaign { .. }));
+    let latest = campaigns.clone().next();
+    let has_failure = |line: &usize| {
+        let timeout = story.meaning(*line).cause.timeout();
+        timeout.is_some_and(|timeout| timeout.failure == election.failure)
+    };
+    let campaign = campaigns.find(has_failure).or(latest).unwrap_or(row.first);
+    chain.follow(campaign);
+
+    let failure = election.failure?;
+    let timeout = story.meaning(campaign).cause.timeout();
+    let is_told = timeout.is_some_and(|timeout| timeout.silence.is_none());
+    match failure.kind {
+        FailureKind::Removed => of_outsider,
+        _ if !is_told => Some(format!("There is no winner, because {}.", failure.words(names))),
+        FailureKind::Split => Some("Random timeouts make another split vote unlikely.".to_owned()),
+        FailureKind::TooSlow(_) => Some("A timeout must be much longer than a round trip (§5.6).".to_owned()),
+        FailureKind::TooFew { .. } | FailureKind::OldLog | FailureKind::Ignored | FailureKind::Lost => None,
+    }
+}
+
+fn of_violation(chain: &mut Chain<'_>, violation: &Violation, deciding: usize) {
+    let story = chain.story;
+    chain.add(deciding);
+    match (chain.line(violation.line), &violation.misstep) {
+        (Some(line), Some(misstep)) => chain.add_as(line, misstep.words(story.names())),
+        (Some(line), None) => drop(chain.add(line)),
+        (None, _) => {}
+    }
+    chain.follow_all(story.meaning(deciding).cause.after.iter().copied().map(Some));
+}
+
+fn of_repair(chain: &mut Chain<'_>, row: &Row, repair: &Repair, deciding: usize) {
+    let story = chain.story;
+    let first = story.meaning(row.first);
+    let leader = waiting::newest_leader(&first.lifelines);
+
+    // The follower has fallen behind during a fault, or else it loses messages.
+    if let Some(leader) = leader {
+        let ended = first.faults.repair(leader.id, repair.follower, 0);
+        let slowing = first.faults.slowing(leader.id, repair.follower).next();
+        match ended {
+            Some((fault, end)) => chain.follow_all([fault.origin, Some(end)]),
+            None => chain.follow_all([slowing.and_then(|fault| fault.origin)]),
+        }
+    }
+
+    let has_deleted = !repair.deleted.named.is_empty();
+    let wins = subject::wins_before(story, row.first + 1).next();
+    if let Some((_, line)) = wins.filter(|_| has_deleted) {
+        chain.follow_briefly(line);
+    }
+    chain.follow(row.first);
+    chain.follow(deciding);
+}
+
+fn of_new_server(chain: &mut Chain<'_>, place: usize, deciding: usize) {
+    let rows = &chain.story.rows().all()[..place];
+    let requests = rows.iter().rev().flat_map(|row| row.latest().requests());
+    let mut changes = requests.filter(|request| matches!(request.ask, Ask::Members(_)));
+
+    let request = changes.find(|request| request.is_committed());
+    chain.follow_all([request.map(|request| request.lines.sent)]);
+    chain.follow(deciding);
+}

@@ -1,0 +1,207 @@
+//! Collects the steps of an explanation, by following the causes of lines.
+
+use super::{ChainStep, without_section};
+use crate::cluster::story::Story;
+use crate::meaning::cause::{FaultKind, Reason};
+use crate::meaning::{Fact, Purpose, list_of};
+use crate::playground::Command;
+use crate::story::{Outcome, of_event, text_of};
+use crate::types::NodeId;
+
+/// Maximum number of steps. More would not be read.
+const STEPS_MAX: usize = 7;
+/// From this distance to the outcome on, only the command at the beginning is a step.
+const DEPTH_MAX: usize = 4;
+
+/// The steps so far.
+pub(super) struct Chain<'a> {
+    pub(super) story: &'a Story,
+    /// In the order in which they were found, each with its words if those are not the usual ones.
+    found: Vec<(usize, Option<String>)>,
+    /// The first command that a cause has led to.
+    blamed: Option<usize>,
+}
+
+impl<'a> Chain<'a> {
+    pub(super) const fn new(story: &'a Story) -> Self {
+        Self {
+            story,
+            found: Vec::new(),
+            blamed: None,
+        }
+    }
+
+    /// Returns the line of a position in the trace.
+    pub(super) fn line(&self, ordinal: Option<u64>) -> Option<usize> {
+        self.story.chronicle().line_of(ordinal?)
+    }
+
+    fn is_command(&self, line: usize) -> bool {
+        matches!(
+            self.story.meaning(line).fact,
+            Fact::Action(_) | Fact::Request { .. }
+        )
+    }
+
+    /// Adds a step without its causes. Returns false if the chain has it. Commands of one row are one step.
+    pub(super) fn add(&mut self, line: usize) -> bool {
+        let is_action = |line| matches!(self.story.meaning(line).fact, Fact::Action(_));
+        let is_same = |own: usize| {
+            own == line
+                || (is_action(own) && is_action(line) && self.story.row_at(own) == self.story.row_at(line))
+        };
+
+        let is_new = !self.found.iter().any(|(own, _)| is_same(*own));
+        if is_new {
+            self.found.push((line, None));
+        }
+        is_new
+    }
+
+    /// Adds a step with these words.
+    pub(super) fn add_as(&mut self, line: usize, text: String) {
+        self.add(line);
+        if let Some((_, own)) = self.found.iter_mut().find(|(own, _)| *own == line) {
+            *own = Some(text);
+        }
+    }
+
+    /// Adds a step and its causes.
+    pub(super) fn follow(&mut self, line: usize) {
+        self.visit(line, 0);
+    }
+
+    /// Like [`follow`](Self::follow), for positions in the trace that are only causes of the outcome.
+    pub(super) fn follow_all(&mut self, ordinals: impl IntoIterator<Item = Option<u64>>) {
+        for ordinal in ordinals {
+            if let Some(line) = self.line(ordinal) {
+                self.visit(line, 1);
+            }
+        }
+    }
+
+    /// Adds a step, and the command at the beginning of its main causes.
+    pub(super) fn follow_briefly(&mut self, line: usize) {
+        self.add(line);
+        self.add_root(line);
+    }
+
+    pub(super) fn add_root(&mut self, mut line: usize) {
+        while !self.is_command(line) {
+            let Some(cause) = self.causes(line).next() else {
+                return;
+            };
+            line = cause;
+        }
+        self.visit(line, 0);
+    }
+
+    /// Returns the causes of a line that the Story still has, the main one first.
+    fn causes(&self, line: usize) -> impl Iterator<Item = usize> + use<'a> {
+        let story = self.story;
+        let causes = story.meaning(line).cause.after.iter();
+        // The lines of a real server can share a position.
+        causes.filter_map(move |cause| story.chronicle().line_of(*cause).filter(|cause| *cause < line))
+    }
+
+    fn visit(&mut self, line: usize, depth: usize) {
+        let is_new = self.add(line);
+        if self.is_command(line) {
+            self.blamed = self.blamed.or(is_new.then_some(line));
+            return;
+        }
+
+        // An election on the way to the outcome has an explanation of its own.
+        let is_other_win = depth > 0 && matches!(self.story.meaning(line).fact, Fact::Won { .. });
+        if is_other_win || depth >= DEPTH_MAX {
+            self.add_root(line);
+        } else if is_new {
+            for cause in self.causes(line) {
+                self.visit(cause, depth + 1);
+            }
+        }
+    }
+
+    /// Returns the steps in the order of time, and the blamed command. Without steps, `fallback` is one.
+    pub(super) fn finish(mut self, fallback: usize) -> (Vec<ChainStep>, Option<usize>) {
+        if self.found.is_empty() {
+            self.add(fallback);
+        }
+
+        // The causes that were found last matter least.
+        let last = self.found.iter().map(|(line, _)| *line).max();
+        let mut found = std::mem::take(&mut self.found);
+        found.sort_by_key(|(line, _)| ![last, self.blamed].contains(&Some(*line)));
+        found.truncate(STEPS_MAX);
+        found.sort_by_key(|(line, _)| *line);
+
+        let step = |(line, text): (usize, Option<String>)| ChainStep {
+            line,
+            text: text.unwrap_or_else(|| self.words(line)),
+            section: self.section(line).to_owned(),
+        };
+        (found.into_iter().map(step).collect(), self.blamed)
+    }
+
+    fn section(&self, line: usize) -> &str {
+        let first = self.story[line].why.section.split(',').next();
+        first.filter(|_| !self.is_command(line)).unwrap_or_default()
+    }
+
+    fn words(&self, line: usize) -> String {
+        let story = self.story;
+        let (meaning, names) = (story.meaning(line), story.names());
+        let row = story
+            .chronicle()
+            .row_of_line(line)
+            .map(|row| &story.rows().all()[row]);
+        let own_row = row.filter(|row| matches!(row.latest(), Outcome::Actions(_)) || row.first == line);
+
+        if let Some(row) = own_row.filter(|_| self.is_command(line)) {
+            let mut ended = meaning.faults.ended_after(story[line].ordinal.saturating_sub(1));
+            let replaces = matches!(meaning.fact, Fact::Action(Command::Partition(_)))
+                && ended.any(|(fault, _)| matches!(fault.kind, FaultKind::Partition(_)));
+            let remark = if replaces {
+                ", instead of the earlier partition"
+            } else {
+                ""
+            };
+            return format!("{}{remark}", row.action());
+        }
+        match (&meaning.fact, meaning.cause.reason.as_deref(), story[line].node) {
+            (_, Some(Reason::Timeout(timeout)), Some(own)) => timeout.words(own, names),
+            (_, Some(Reason::Refusal(reason)), Some(own)) => format!("{} refuses: {reason}", names.of(own)),
+            (_, Some(Reason::Violation(violation)), _) if violation.is_side_effect => {
+                violation.detail.clone()
+            }
+            (Fact::Won { term, votes }, _, Some(own)) if votes.iter().any(|id| *id != own) => {
+                let others: Vec<NodeId> = votes.iter().copied().filter(|id| *id != own).collect();
+                let voters = match others[..] {
+                    [one] => format!("the vote of {}", names.of(one)),
+                    [one, other] => format!("the votes of {} and {}", names.of(one), names.of(other)),
+                    _ => format!("the votes of {}", list_of(names, &others)),
+                };
+                let besides = if votes.contains(&own) { ", and its own" } else { "" };
+                format!("{} wins term {term} with {voters}{besides}", names.of(own))
+            }
+            (
+                Fact::Appended {
+                    entry,
+                    purpose: Purpose::Request(_),
+                    ..
+                },
+                _,
+                Some(own),
+            ) => {
+                format!(
+                    "{} appends {} to its log, and sends it",
+                    names.of(own),
+                    entry.name
+                )
+            }
+            // The name of the file would hide the reason.
+            (Fact::Failed, ..) => story[line].short.clone(),
+            _ => without_section(&text_of(&of_event(&story[line], meaning)[0])).to_owned(),
+        }
+    }
+}

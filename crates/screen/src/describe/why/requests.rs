@@ -1,0 +1,182 @@
+//! The steps that have decided a request.
+
+use super::chain::Chain;
+use super::subject::wins_before;
+use super::waiting::{Wait, members_of, server_of};
+use crate::meaning::cause::FaultKind;
+use crate::meaning::{Answer, Fact, NamedEntry};
+use crate::playground::Mark;
+use crate::story::{Outcome, Request, Row, Status, Winner};
+
+/// Adds the steps of a request after `passed` lines. Returns the verdict if it still waits.
+pub(super) fn explain(chain: &mut Chain<'_>, row: &Row, request: &Request, passed: usize) -> Option<String> {
+    let story = chain.story;
+    let own_steps = [Some(request.lines.sent), request.lines.appended];
+    for line in own_steps.map(|ordinal| chain.line(ordinal)).into_iter().flatten() {
+        chain.add(line);
+    }
+
+    let deciding = row.deciding_line(passed);
+    match (request.status(), &request.entry) {
+        (Status::Waits, _) => {
+            let wait = Wait::of(story, request, passed - 1);
+            chain.follow_all(wait.causes.into_iter().map(Some));
+            return Some(format!("It waits, because {}.", wait.words));
+        }
+        (Status::Committed | Status::Done, _) => succeed(chain, row, request, deciding),
+        (Status::Refused, _) => refuse(chain, row, request, deciding),
+        (Status::Doomed | Status::Lost, Some(entry)) => {
+            lose(chain, request, entry, deciding);
+            let is_doomed = request.status() == Status::Doomed;
+            return is_doomed.then(|| "The log of the new leader lacks it, and will replace it.".to_owned());
+        }
+        (Status::Unanswered | Status::Doomed | Status::Lost, _) => {
+            give_up(chain, request, deciding, passed);
+            let is_lost = request.status() == Status::Lost;
+            return is_lost.then(|| "Its server stopped before it could store or send it.".to_owned());
+        }
+    }
+    None
+}
+
+fn succeed(chain: &mut Chain<'_>, row: &Row, request: &Request, deciding: usize) {
+    let story = chain.story;
+    let now = story.meaning(deciding);
+
+    // It has waited for the end of a fault, or for the next leader.
+    if let Some(leader) = request.committer {
+        let voters = request.counted_holders();
+        let repairs = voters.filter_map(|voter| now.faults.repair(leader, voter, request.lines.sent));
+        let end = chain.line(repairs.map(|(_, end)| end).max());
+        let term = request.entry.as_ref().map(|entry| entry.position.term);
+        let win = wins_before(story, deciding).find(|(winner, _)| winner.id == leader);
+        let win = win.filter(|(winner, _)| Some(winner.term) > term);
+        for line in end.into_iter().chain(win.map(|(_, line)| line)) {
+            chain.add(line);
+        }
+    }
+
+    // The step before the answer to a read tells how the leader has made sure.
+    let is_its = |line: &&usize| **line < deciding && story.meaning(**line).fact == Fact::OfRequest(None);
+    if let Some(line) = row.lines.iter().rfind(is_its).filter(|_| request.entry.is_none()) {
+        chain.add(*line);
+    }
+    chain.add(deciding);
+}
+
+fn refuse(chain: &mut Chain<'_>, row: &Row, request: &Request, deciding: usize) {
+    let story = chain.story;
+    let Some(answer) = chain.line(request.lines.answered) else {
+        return;
+    };
+
+    // The line of the server's decision has the rule, and that of its answer has the cause.
+    let is_own_row = matches!(row.latest(), Outcome::Request(_));
+    let is_decision = is_own_row && deciding != row.first && story[deciding].at == story[answer].at;
+    if is_decision {
+        chain.add(deciding);
+        chain.follow_all(story.meaning(answer).cause.after.iter().copied().map(Some));
+    } else {
+        chain.follow(answer);
+    }
+
+    // The change before it, or the leader's first entry, may be stuck.
+    let now = story.meaning(answer);
+    if let Some(server) = story[answer].node.filter(|_| !now.cause.after.is_empty()) {
+        let reach = now.faults.reach(server, &members_of(request, &now.lifelines));
+        let origins = reach.origins.into_iter().filter(|_| !reach.is_enough);
+        chain.follow_all(origins.map(Some));
+    }
+}
+
+fn lose(chain: &mut Chain<'_>, request: &Request, entry: &NamedEntry, deciding: usize) {
+    let story = chain.story;
+    let names = story.names();
+    let decided = chain.line(request.lines.decided).unwrap_or(deciding);
+    let appended = chain.line(request.lines.appended);
+    let now = story.meaning(deciding);
+
+    let is_later = |(winner, _): &(&Winner, usize)| winner.term > entry.position.term;
+    let wins: Vec<_> = wins_before(story, decided + 1).take_while(is_later).collect();
+    if let Some(&(winner, line)) = wins.first() {
+        let wins = format!("{} wins term {}", names.of(winner.id), winner.term);
+        if appended < Some(line) {
+            chain.add_as(line, format!("{wins} without {}", entry.name));
+        } else {
+            chain.add_as(line, format!("{wins}, but the old leader doesn't learn of it"));
+        }
+    }
+    if let (Some(Mark::Commit), Some(leader)) = (story[decided].mark, story[decided].node) {
+        let (leader, name) = (names.of(leader), &entry.name);
+        chain.add_as(
+            decided,
+            format!("{leader} commits an entry of its own, so {name} can never be committed"),
+        );
+    }
+    chain.add(deciding);
+
+    // Only a broken rule loses a confirmed write.
+    if matches!(request.answer, Some(Answer::Done(_))) {
+        let rules = now
+            .faults
+            .on()
+            .filter(|fault| matches!(fault.kind, FaultKind::RuleOff(_)));
+        chain.follow_all(rules.map(|fault| fault.origin));
+    }
+
+    // A leader that was replaced already can't commit anything.
+    if let Some(&(_, line)) = wins.last().filter(|(_, line)| Some(*line) < appended) {
+        chain.add_root(line);
+    }
+
+    // The entry has missed a majority for a fault that was on already, or for the end of its leader.
+    let server = server_of(story, request);
+    let mut slowing = None;
+    if let Some((line, server)) = appended.zip(server) {
+        let then = story.meaning(line);
+        let reach = then.faults.reach(server, &members_of(request, &then.lifelines));
+        if !reach.is_enough {
+            chain.follow_all(reach.origins.into_iter().take(2).map(Some));
+        }
+        slowing = reach
+            .reached
+            .iter()
+            .find_map(|voter| then.faults.slowing(server, *voter).next());
+    }
+    if let Some(&(_, line)) = wins.last() {
+        chain.add_root(line);
+    }
+    chain.follow_all([slowing.and_then(|fault| fault.origin)]);
+
+    // Its last copy is deleted when the new leader reaches it.
+    if let (Some(own), Some((winner, _))) = (story[deciding].node, wins.first())
+        && deciding != decided
+    {
+        let repair = now.faults.repair(winner.id, own, request.lines.sent);
+        chain.follow_all([repair.map(|(_, end)| end)]);
+    }
+    if deciding != decided {
+        chain.follow_all(now.cause.after.iter().copied().map(Some));
+    }
+}
+
+/// Adds the steps of a request whose server has neither appended it nor got an answer from the leader.
+fn give_up(chain: &mut Chain<'_>, request: &Request, deciding: usize, passed: usize) {
+    let story = chain.story;
+    let (Some(server), Some(sent)) = (server_of(story, request), chain.line(Some(request.lines.sent))) else {
+        return;
+    };
+
+    // A server answers its clients before the line that says that it has stopped.
+    let same_time = (deciding..passed).take_while(|line| story[*line].at == story[deciding].at);
+    let now = story.meaning(same_time.last().unwrap_or(deciding));
+    let frozen = story.meaning(sent).faults.find(&FaultKind::Frozen(server));
+    match now.faults.find(&FaultKind::Down(server)) {
+        Some(stop) => chain.follow_all([stop.origin, frozen.and_then(|fault| fault.origin)]),
+        None => {
+            let wait = Wait::of(story, request, deciding);
+            chain.follow_all(wait.causes.into_iter().map(Some));
+            chain.add(deciding);
+        }
+    }
+}
