@@ -1,5 +1,6 @@
 // What is known of a server or a message, under the names of the paper, and what can be done to it.
 
+import { chainOf } from "chain";
 import { make, perform, show } from "dom";
 import { serverName } from "names";
 import { wordsOfPage } from "notes";
@@ -98,6 +99,7 @@ export class Details {
     #draw(title, facts, actions, asks = []) {
         show(this.#title, title, () => [title]);
         show(this.#facts, facts, () => [
+            ...(facts.chain ? [chainOf(facts.chain, facts.chosen)] : []),
             make(
                 "dl",
                 {},
@@ -174,14 +176,16 @@ export class Details {
     }
 
     /** `entry` is the explained entry, if the user may ask about it. */
-    why({ thing, sentence, rule, section, values, otherwise }, entry) {
+    why({ id, thing, sentence, rule, section, values, otherwise }, entry, chain) {
         const source = section.replace("thesis", "Ongaro's thesis").replace(/^(?=§|Figure)/, "Raft paper, ");
         this.#draw(
-            thing ? `Why? ${thing}` : "Why?",
+            thing || chain ? `Why? ${thing || chain.title}` : "Why?",
             {
+                chain,
+                chosen: id,
                 fields: [],
                 questions: [
-                    [section ? sentence.replace(` (${section})`, "") : sentence, ""],
+                    [chain ? "" : sentence.replace(` (${section})`, ""), ""],
                     ["", source ? `${rule} (${source})` : rule],
                     ...values.map((value) => ["", value]),
                     ["", otherwise],

@@ -78,11 +78,9 @@ export class Inspector {
         });
     }
 
-    /** Explains the violation, or else the event at which time stands. */
+    /** Explains the violation, the event at which time stands, or else the latest outcome. */
     explainEvent() {
-        const { violation, story, here } = this.#stage();
-        const event = (violation && story.findLast(({ mark }) => mark === "!")) || story[here ?? -1];
-        this.#host.act((lab) => (event ? lab.why(event.id) : lab.command("why")));
+        this.#host.act((lab) => lab.command("why"));
     }
 
     /** @param {number} id */
@@ -212,7 +210,7 @@ export class Inspector {
 
         if (isWhy) {
             const isEntry = stage.mayAsk && why.thing && why.thing === this.#explained?.thing;
-            this.#details.why(why, isEntry && this.#explained?.entry);
+            this.#details.why(why, isEntry && this.#explained?.entry, stage.outcomes.chain);
         } else if (open?.link) {
             this.#details.link(open.link);
         } else if (open?.messages) {

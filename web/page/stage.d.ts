@@ -96,11 +96,18 @@ export interface Row {
     isShared: boolean;
     decidedBy: number;
     sentence: Piece[];
+    reason: string | null;
     weight: "action" | "violation" | "turn" | "step";
     isFuture: boolean;
     isExplained: boolean;
     lifelines: [id: number, term: number, leads: boolean][];
     signs: { ofServer: Record<number, string>; joinedBy: number | null };
+}
+
+export interface Chain {
+    title: string;
+    steps: { id: number; at: number; text: string; section: string; isAction: boolean }[];
+    verdict: string | null;
 }
 
 export type Shown = string | { terms: number[]; commit: number | null };
@@ -173,7 +180,7 @@ export interface Stage {
     offersName: boolean;
     verdict: { headline: string; reason: string; isBad: boolean } | null;
     picture: Picture;
-    outcomes: { rows: Row[]; filter: string | null; wins: [at: number, term: number][]; compared: Row[][] | null };
+    outcomes: { rows: Row[]; filter: string | null; wins: [at: number, term: number][]; compared: Row[][] | null; chain: Chain | null };
     verbs: Verb[];
     now: number;
     end: number;

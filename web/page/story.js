@@ -158,6 +158,7 @@ export class Story {
         const look = `${row.weight}${row.isFuture ? " later" : ""}${row.isShared ? " shared" : ""}`;
         set(own.button, { class: look, style: `--lines:${width}`, "data-visit": row.decidedBy, "aria-current": row.isExplained && "true" });
         own.lines.replaceChildren(...lifelinesOf(row, before, ids, hues));
-        show(own.words, [row.sentence, colours], () => sentenceOf(row.sentence, hues));
+        const reason = row.reason ? [make("small", { class: "reason" }, row.reason)] : [];
+        show(own.words, [row.sentence, row.reason, colours], () => [...sentenceOf(row.sentence, hues), ...reason]);
     }
 }
