@@ -249,3 +249,27 @@ test("“:export” saves the view on the screen, and the picture stands by itse
     assert.equal(texts.filter((text) => text === "<b>&=1").length, 6);
     await person.leaves();
 });
+
+test("Enter traces a new leader back to the crash, and each step leads to its moment", async () => {
+    const person = await withLeader();
+    const { page } = await person.runs("crash 5", 500);
+    await page.keyboard.press("Enter");
+    await page.getByRole("heading", { name: "Why? S4 wins term 2" }).waitFor();
+
+    const steps = page.locator(".chain button");
+    const texts = await steps.locator("span").allTextContents();
+    [/^You crash S5$/, /^S4 times out .*S5 has stopped/, /^S4 wins term 2 with/].forEach((words, place) => assert.match(texts[place], words));
+
+    await steps.nth(1).click();
+    const { now, outcomes } = await (await person.frame()).stage();
+    assert.equal(now, outcomes.chain.steps[1].at);
+    assert.equal(await steps.nth(1).getAttribute("aria-current"), "step");
+    await person.leaves();
+});
+
+test("a write that waits says why in its row", async () => {
+    const person = await withLeader();
+    const { page } = await person.runs("crash 1,2,3", "propose x=1", 200);
+    assert.equal(await page.locator(".rows .reason").textContent(), "S5 can reach only S4");
+    await person.leaves();
+});
