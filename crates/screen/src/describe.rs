@@ -3,6 +3,7 @@
 pub(crate) mod beginner;
 pub(crate) mod content;
 pub(crate) mod deciding;
+pub(crate) mod election;
 pub(crate) mod face;
 pub(crate) mod faults;
 pub(crate) mod groups;
@@ -12,3 +13,4 @@ pub(crate) mod request;
 pub(crate) mod server;
 pub(crate) mod signs;
 pub(crate) mod situation;
+pub(crate) mod verdict;

@@ -134,7 +134,11 @@ fn read_screen(course: &Course, learner: &Learner, read: &mut BTreeSet<String>) 
         learner.screen()
     );
     for (_, wrong) in learner.panel().wrong {
-        assert!(words.contains(&format!("✗ {wrong}")), "{}", learner.screen());
+        assert!(
+            words.contains(&format!("(wrong: {wrong})")),
+            "{}",
+            learner.screen()
+        );
     }
 }
 

@@ -80,10 +80,10 @@ fn thursday_plays_as_it_stands() {
     turn(&mut teacher, true);
     teacher.sees(&["B) No. Two of five", "S1 is a stale leader", "x=1 waits"]);
     turn(&mut teacher, true);
-    teacher.sees(&["It was never committed", "x=1 lost"]);
+    teacher.sees(&["It was never committed", "(x=1 is lost)"]);
     turn(&mut teacher, true);
     turn(&mut teacher, true);
-    teacher.sees(&["The last term counts first", "1 of 3 votes"]);
+    teacher.sees(&["The last term counts first", "1 of 3: S"]);
 
     // The story has its choices and its harm, and no message of the checker.
     let mut screens = String::new();
@@ -212,10 +212,10 @@ fn until_stops_at_what_a_teacher_says_about_a_slide() {
             "S2 ● follower 6 0 13 3 3 5",
         ),
         (REPAIR, "write x=1\nuntil logs match", "S1 ● follower 6"),
-        (VOTES, "elect 1\nuntil a candidate", "1 of 5 votes"),
+        (VOTES, "elect 1\nuntil a candidate", "1 of 5: S1"),
         (VOTES, "elect 1\nuntil S2 refuses", "S2 denies"),
         (VOTES, "elect 1\nuntil S4 votes for S1", "voted for S1"),
-        (VOTES, "elect 1\nuntil S1 has 2 votes", "2 of 5 votes"),
+        (VOTES, "elect 1\nuntil S1 has 2 votes", "2 of 5: S1 S"),
         (
             VOTES,
             "elect 2\nisolate 2\nuntil a new leader",
@@ -257,7 +257,7 @@ fn the_manuals_split_vote_is_one_and_each_part_but_the_last_says_that_more_follo
         folder.path(),
         format!("## A\n```raft\n{split}\n```\nTie\n## B\nEnd"),
     );
-    assert_eq!(teacher.screen().matches("2 of 4 votes").count(), 2);
+    assert_eq!(teacher.screen().matches("2 of 4: S").count(), 2);
 
     let slide = |teacher: &mut Learner| teacher.screen().lines().nth(1).unwrap().to_owned();
     assert!(slide(&mut teacher).contains("PgDn next"));

@@ -8,7 +8,7 @@ impl Learner {
         let screen = self.screen();
         let rows = screen.lines().take_while(|row| !row.contains("╭ Logs"));
         let cells = rows.flat_map(|row| row.split(['│', '┃']));
-        let texts = cells.map(|text| text.trim_matches([' ', '★', '☆', '●']));
+        let texts = cells.map(|text| text.trim_matches([' ', '★', '●']));
         let mut values: Vec<String> = texts
             .map(|text| text.trim_end_matches(" slow disk"))
             .filter(|text| text.starts_with("x=") && !text.contains(' '))

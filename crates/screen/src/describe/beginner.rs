@@ -44,7 +44,7 @@ impl Vocabulary {
         if self.has(role) { role } else { "" }
     }
 
-    /// Returns what a server is doing: `2 votes`, `voted for S1`, `saving…`.
+    /// Returns what a server is doing: `2 votes: S1 S3`, `voted for S1`, `saving…`.
     pub(crate) fn activity(&self, node: &NodeView, snapshot: &Snapshot) -> String {
         let is_saving = self.has("disk") && node.is_up() && server::is_saving(node, snapshot);
         // The first part of the course is about nothing but an election.
@@ -69,9 +69,11 @@ impl Vocabulary {
             _ if is_saving => "disk is busy".to_owned(),
             // The candidate's own vote counts here while it is still being saved.
             (RoleView::Candidate { granted, .. }, _) if node.is_up() && self.has("vote") => {
-                match granted.iter().filter(|id| **id != node.id).count() {
-                    0 => "own vote".to_owned(),
-                    others => format!("{} votes", others + 1),
+                let voters = granted | &BTreeSet::from([node.id]);
+                let names: Vec<String> = voters.iter().map(ToString::to_string).collect();
+                match names.len() {
+                    1 => "own vote".to_owned(),
+                    count => format!("{count} votes: {}", names.join(" ")),
                 }
             }
             _ => String::new(),

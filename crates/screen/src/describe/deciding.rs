@@ -401,18 +401,27 @@ impl<'a> Finger<'a> {
     }
 
     fn count(&mut self, entry: LogPosition, term: Term, holders: &BTreeSet<NodeId>, is_committed: bool) {
-        let configuration = self.node.log.configuration();
-        for &holder in holders.iter().filter(|id| configuration.is_voter(**id)) {
+        // A leader that commits a joint configuration appends the new one at once. It has counted by the
+        // joint one.
+        let configuration = match self.node.log.entry(entry.index).map(|own| &own.payload) {
+            Some(Payload::Configuration(joint)) if is_committed && joint.outgoing.is_some() => Some(&**joint),
+            _ => self.snapshot.configuration_of(self.node),
+        };
+        let votes = |id: &&NodeId| configuration.is_none_or(|own| own.is_voter(**id));
+        for &holder in holders.iter().filter(votes) {
             self.mark_sent(holder, entry);
         }
 
-        let count = Count::of(holders, self.node, self.snapshot);
+        let count = match configuration {
+            Some(configuration) => Count::within(configuration, holders),
+            None => Count::of(holders, self.node, self.snapshot),
+        };
         let shares = count.shares();
         let (verb, reason, terms) = match (is_committed, entry.term == term) {
             (true, true) => (
                 "commits",
                 "and it has the current term",
-                format!("term {term} = leader's term"),
+                format!("current term {term}"),
             ),
             (true, false) => (
                 "commits",
@@ -427,7 +436,7 @@ impl<'a> Finger<'a> {
         };
         self.shown.pointer = Some(Pointer {
             index: entry.index,
-            text: format!("{shares}, {terms}"),
+            text: format!("{shares} confirmed, {terms}"),
         });
 
         let server = self.server(self.node.id);

@@ -1,4 +1,5 @@
-//! The texts of a server in the picture. In the course, they use only words that were introduced.
+//! The texts on the card of a server. They say only what that server knows. In the course, they use only
+//! words that were introduced.
 
 use super::beginner::{Vocabulary, refused_by};
 use super::server::{self, Standing};
@@ -17,7 +18,7 @@ pub(crate) struct Face {
 
 impl Face {
     pub(crate) fn of(node: &NodeView, snapshot: &Snapshot, details: Vec<String>) -> Self {
-        let standing = Standing::of(node, snapshot);
+        let standing = Standing::own(node, snapshot);
         let term = if node.unknown.term {
             "?".to_owned()
         } else {
@@ -44,7 +45,8 @@ impl Face {
             .to_owned();
         let brief = activity.replace("voted ", "").replace("own vote", "1 vote");
         let refusal = refused_by(node, snapshot).map(|_| "“no”".to_owned());
-        let mut details = vec![both, activity, brief];
+        let count = brief.split(':').next().unwrap_or_default().to_owned();
+        let mut details = vec![both, activity, brief, count];
         details.extend(refusal);
         let is_elected = snapshot.leaders().iter().any(|leader| leader.term == node.term);
         if knows.has("vote") && server::is_saving_vote(node, snapshot) && !is_elected {
@@ -58,8 +60,6 @@ impl Face {
         Self {
             standing: match whole.standing {
                 _ if matches!(word, "" | "follower") => Standing::Follower,
-                // A learner of the course must find out which leader is stale.
-                Standing::StaleLeader => Standing::Leader,
                 Standing::Frozen => Standing::Down,
                 standing => standing,
             },

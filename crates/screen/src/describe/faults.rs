@@ -20,11 +20,14 @@ pub(crate) enum Site {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
 pub(crate) struct Fault {
     #[serde(flatten)]
     pub(crate) site: Site,
     /// Its name in several lengths, longest first.
     pub(crate) words: Vec<String>,
+    /// True if its server can't notice it. Then a verdict names it, and the card does not.
+    pub(crate) is_hidden: bool,
 }
 
 impl Fault {
@@ -32,6 +35,7 @@ impl Fault {
         Self {
             site,
             words: words.map(str::to_owned).to_vec(),
+            is_hidden: false,
         }
     }
 
@@ -114,7 +118,10 @@ fn of_server(node: &NodeView) -> impl Iterator<Item = Fault> {
     let drift = (ppm != 0).then(|| {
         let pace = if ppm < 0 { "slow" } else { "fast" };
         let whole = format!("clock {} {pace}", percent(ppm.unsigned_abs()));
-        Fault::new(site, [&whole, &format!("{pace} clock"), "clock!"])
+        Fault {
+            is_hidden: true,
+            ..Fault::new(site, [&whole, &format!("{pace} clock"), "clock!"])
+        }
     });
     fails.into_iter().chain(full).chain(drift)
 }

@@ -152,6 +152,25 @@ pub fn counted(leader: &NodeView, snapshot: &Snapshot) -> Option<Counted> {
     Some(own.map_or_else(|| counted(first, true), |own| counted(own, false)))
 }
 
+/// Counts the voters that have an entry of `node` on disk. This is the picture's one count of copies.
+///
+/// Servers can disagree about the voters (§6). A leader that has the entry decides, because it would
+/// commit it.
+pub(crate) fn copies(node: &NodeView, index: LogIndex, snapshot: &Snapshot) -> Count {
+    let has_entry = |leader: &&NodeView| leader.log.term_at(index) == node.log.term_at(index);
+    let counter = match node.role {
+        RoleView::Leader { .. } => node,
+        _ => snapshot.leaders().into_iter().find(has_entry).unwrap_or(node),
+    };
+
+    let mut holders = snapshot.holders(node, index);
+    // If the disks can't be seen, or only with a delay, an acknowledgement proves a copy.
+    if snapshot.is_observed || snapshot.nodes.iter().any(|other| other.unknown.log) {
+        holders.extend(acknowledged(counter, index));
+    }
+    Count::of(&holders, counter, snapshot)
+}
+
 /// Returns true if a leader commits this entry as soon as a majority has it.
 fn counts_copies(leader: &NodeView, index: LogIndex, snapshot: &Snapshot) -> bool {
     let is_own = leader.log.term_at(index) == Some(leader.term);

@@ -2,7 +2,7 @@
 
 use crate::meaning::Ask;
 use crate::playground::{BarEnd, ClientBar};
-use crate::story::{Request, Status};
+use crate::story::Request;
 use crate::types::NodeId;
 
 /// Number of requests in the picture. Two show a write with its retry, or with a later read.
@@ -37,26 +37,6 @@ pub(crate) fn outcome(request: &ClientBar) -> String {
         (BarEnd::Answered { answer, .. }, None) => answer.clone(),
         (BarEnd::Answered { answer, .. }, Some(key)) if answer.is_empty() => format!("{key} is empty"),
         (BarEnd::Answered { answer, .. }, Some(key)) => format!("{key} is {answer}"),
-    }
-}
-
-/// Describes what has become of a request in the words of the Story, in several lengths. The longer one also
-/// says if the client knows less. Returns nothing if its [`outcome`] says it all.
-pub(crate) fn fate(request: &ClientBar, status: Option<Status>) -> Vec<String> {
-    let Some(status) = status else {
-        return Vec::new();
-    };
-    let word = status.word().text;
-    match (&request.end, status) {
-        (BarEnd::Answered { .. }, Status::Lost) => vec![format!("{}, but {word}", outcome(request)), word],
-        // Alone, this word would look like an answer.
-        (BarEnd::Waiting | BarEnd::Unknown(_), Status::Committed) => {
-            vec![format!("{word}, no answer"), "no answer".to_owned()]
-        }
-        (BarEnd::Waiting | BarEnd::Unknown(_), Status::Doomed | Status::Lost)
-        | (BarEnd::Unknown(_), Status::Waits) => vec![format!("{word}, no answer"), word],
-        (BarEnd::Refused(_), Status::Doomed | Status::Lost) => vec![word],
-        _ => Vec::new(),
     }
 }
 

@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-use super::prediction::{Count, counted};
+use super::election::Tally;
+use super::prediction::{copies, counted};
 use raft_simulator::__private::without_log_file;
 
 use crate::cluster::story::Story;
@@ -51,6 +52,14 @@ impl Standing {
         }
     }
 
+    /// Returns the status as the server itself knows it. Its card and its row of the logs show this one.
+    pub(crate) fn own(node: &NodeView, snapshot: &Snapshot) -> Self {
+        match Self::of(node, snapshot) {
+            Self::StaleLeader => Self::Leader,
+            standing => standing,
+        }
+    }
+
     /// Returns its name, and a form of up to nine letters.
     pub(crate) const fn words(self) -> [&'static str; 2] {
         match self {
@@ -90,20 +99,14 @@ pub(crate) fn activity(node: &NodeView, snapshot: &Snapshot, names: &Names) -> V
     }
     match (node.condition, &node.role) {
         (Condition::Down, _) => vec![format!("{} on disk", node.durable), "down".to_owned()],
-        (Condition::Frozen, role) => {
-            let waiting = format!("{} waiting", node.backlog);
-            let leads = matches!(role, RoleView::Leader { .. }).then(|| format!("leader, {waiting}"));
-            leads.into_iter().chain([waiting, "frozen".to_owned()]).collect()
-        }
+        (Condition::Frozen, RoleView::Leader { .. }) => vec!["as leader".to_owned(), "leader".to_owned()],
+        (Condition::Frozen, _) => Vec::new(),
         (_, RoleView::Leader { transfer, .. }) => {
             let forms = |target| ["transfers to", "transfer:", "to"].map(|words| format!("{words} {target}"));
             transfer.iter().map(|id| names.of(*id)).flat_map(forms).collect()
         }
-        (_, RoleView::Candidate { granted, .. } | RoleView::PreCandidate { granted, .. }) => {
-            let count = Count::of(granted, node, snapshot);
-            let of_all = (!count.is_joint()).then(|| format!("{} votes", count.shares()));
-            let others = [count.counted("vote", "votes"), count.short()];
-            of_all.into_iter().chain(others).collect()
+        (_, RoleView::Candidate { .. } | RoleView::PreCandidate { .. }) => {
+            Tally::of(node, snapshot).map_or_else(Vec::new, |tally| tally.forms(names))
         }
         (_, RoleView::Follower { .. }) => node.incoming.map_or_else(Vec::new, |(incoming, received)| {
             let pieces = pieces(received, incoming.bytes, snapshot);
@@ -163,30 +166,49 @@ pub(crate) fn time_left(node: &NodeView, snapshot: &Snapshot) -> Option<u64> {
     u64::try_from(left.min(1000)).ok()
 }
 
-/// Describes the copies that a leader counts, or else its lease.
+/// Describes the copies of the entry that a leader waits for, or else its lease. The longest form is first.
+///
+/// The number of copies is that of the row below the logs. The leader's own number follows if it differs.
 pub(crate) fn progress(
     leader: &NodeView,
     snapshot: &Snapshot,
     story: &Story,
     is_asked: bool,
-) -> Option<String> {
+) -> Option<Vec<String>> {
     let RoleView::Leader { lease_end, .. } = &leader.role else {
         return None;
     };
     let name = story.names().of(leader.id);
     let Some(counted) = counted(leader, snapshot) else {
         let left = lease_end.filter(|end| *end > snapshot.now)?.since(snapshot.now);
-        return Some(format!("{name}'s lease: {} ms left", left.as_millis()));
+        return Some(vec![format!("{name}'s lease: {} ms left", left.as_millis())]);
     };
-    let (entry, known) = (leader.log.entry(counted.index)?, &counted.known);
-    let copies = known.counted("copy", "copies");
+
+    let entry = leader.log.entry(counted.index)?;
+    let (real, known) = (copies(leader, counted.index, snapshot), counted.known);
+    let fact = match real.has() {
+        _ if real.is_joint() => format!("copies at {}", real.shares()),
+        // "0 copies" would contradict the entry in the leader's log.
+        0 => "no copy on disk".to_owned(),
+        _ => real.counted("copy", "copies"),
+    };
+    let knowledge = match known.has() {
+        _ if known == real => String::new(),
+        _ if known.is_joint() => format!(", but {name} knows of {}", known.short()),
+        0 => format!(", but {name} knows of none"),
+        // A disk can lose what it has acknowledged, and a broken rule acknowledges too early.
+        more if more > real.has() => format!(", but {name} counts {more}"),
+        fewer => format!(", but {name} knows of {fewer}"),
+    };
     let rest = match counted.is_of_earlier_term {
         _ if is_asked || known.is_joint() => String::new(),
-        true => format!(", but it has term {}", entry.term),
+        true if known == real => format!(", but it is of term {}", entry.term),
+        true => format!(", and it is of term {}", entry.term),
         false => format!(", and {}", known.needed()),
     };
-    Some(format!(
-        "{}: {name} knows of {copies}{rest}",
-        counted.name(entry, story.played(), story.names())
-    ))
+
+    let entry = counted.name(entry, story.played(), story.names());
+    let short = format!("{entry} has {fact}{knowledge}");
+    let shortest = format!("{entry}: {fact}{}", knowledge.replace(" but", ""));
+    Some(vec![format!("{short}{rest}"), short, shortest])
 }

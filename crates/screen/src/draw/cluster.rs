@@ -1,7 +1,9 @@
 //! The picture of the cluster: cards for the servers, islands for the groups, and the messages between.
 
+mod beside;
 mod card;
 mod client;
+mod lines;
 mod route;
 mod seating;
 mod wires;
@@ -14,9 +16,11 @@ use self::client::Corner;
 pub(super) use self::seating::Seating;
 use super::text::{Pen, longest};
 use super::{Hit, pane};
+use crate::describe::election;
 use crate::describe::faults::{Fault, Site};
 use crate::describe::groups::Group;
 use crate::draw::theme::{Theme, glyph};
+use crate::playground::Snapshot;
 use crate::state::view::{Pane, Scene};
 
 /// Height from which the pane keeps its frame around islands.
@@ -87,10 +91,14 @@ pub(super) fn draw(
 /// Explains the signs that stay on the screen for a while. A message explains itself.
 fn legend(scene: &Scene<'_>) -> String {
     let snapshot = scene.snapshot;
-    if wires::few_working_links(scene).is_some() {
+    if lines::few_working_links(scene).is_some() {
         "only these links work".to_owned()
     } else if !scene.cut_links().is_empty() {
         format!("{} cut link", glyph::DOWN)
+    } else if has_verdict(scene) {
+        "( ) only you know this".to_owned()
+    } else if is_tied(snapshot) {
+        "line: a vote".to_owned()
     } else if snapshot.is_observed {
         String::new()
     } else if snapshot.leaders().is_empty() {
@@ -98,6 +106,20 @@ fn legend(scene: &Scene<'_>) -> String {
     } else {
         format!("{} heartbeat", glyph::HEARTBEAT)
     }
+}
+
+/// True if a verdict on a role or a request is in the picture.
+fn has_verdict(scene: &Scene<'_>) -> bool {
+    let mut nodes = scene.snapshot.nodes.iter();
+    let mut requests = scene.view.shown_requests().iter();
+    nodes.any(|node| scene.verdict_on_role(node).is_some())
+        || requests.any(|bar| scene.verdict_on_request(bar).is_some())
+}
+
+/// True if several candidates have votes of other servers.
+fn is_tied(snapshot: &Snapshot) -> bool {
+    let votes = election::votes(snapshot);
+    votes.iter().any(|vote| vote.candidate != votes[0].candidate)
 }
 
 /// Draws the islands with their servers and messages.
@@ -116,6 +138,7 @@ pub(super) fn draw_seating(
             if let Some(node) = scene.snapshot.node(*id) {
                 let fault = faults
                     .iter()
+                    .filter(|fault| !fault.is_hidden)
                     .find(|fault| [Site::Server(*id), Site::AllDisks].contains(&fault.site));
                 card::draw(scene, node, fault, theme, *area, buffer);
             }

@@ -13,7 +13,7 @@ use super::{label, logs, pane, status};
 use crate::cluster::compare::{Compared, Comparison};
 use crate::cluster::position::PRESENT;
 use crate::describe::server::Standing;
-use crate::describe::server::is_stale;
+use crate::describe::verdict::Verdict;
 use crate::draw::theme::{Theme, glyph};
 use crate::meaning::Names;
 use crate::playground::{NodeView, Snapshot};
@@ -192,12 +192,12 @@ fn titles(comparison: &Comparison, names: &Names, theme: &Theme, columns: &Colum
         let leads: Vec<String> = leaders
             .iter()
             .map(|leader| {
-                let sign = if is_stale(leader, &side.snapshot) {
-                    glyph::STALE_LEADER
-                } else {
-                    glyph::LEADER
-                };
-                format!("{sign} {} t{}", names.of(leader.id), leader.term)
+                let name = names.of(leader.id);
+                let title = format!("{} {name} t{}", glyph::LEADER, leader.term);
+                match Verdict::of_leader(leader, &side.snapshot, name) {
+                    Some(verdict) => format!("{title} {}", verdict.brief()),
+                    None => title,
+                }
             })
             .collect();
         let leads = if leads.is_empty() {

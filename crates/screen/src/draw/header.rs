@@ -10,7 +10,7 @@ use crate::cluster::speed::Speed;
 use crate::consensus::__private::{AnyRule, is_plain_figure_2};
 use crate::describe::faults::Fault;
 use crate::describe::groups::Cut;
-use crate::describe::server::{Standing, is_stale};
+use crate::describe::server::is_stale;
 use crate::draw::theme::{Theme, glyph};
 use crate::input::key::KeyCode;
 use crate::meaning::Names;
@@ -288,12 +288,11 @@ fn leaders(scene: &Scene<'_>, theme: &Theme) -> Vec<Part> {
             ""
         };
         if is_stale(leader, scene.snapshot) {
-            let sign = label::symbol(Standing::StaleLeader);
             let forms = [
-                format!(" {sign} {name} is a stale leader "),
-                format!(" {sign} {brief} stale "),
+                format!(" ({name} is a stale leader) "),
+                format!(" ({brief}: stale) "),
             ];
-            return Part::optional(6, on_ground(theme.term(term), theme), forms);
+            return Part::optional(6, on_ground(theme.verdict(), theme), forms);
         }
         let sign = glyph::LEADER;
         let forms = [

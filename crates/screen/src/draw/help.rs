@@ -15,13 +15,13 @@ const LEGEND: [(&str, &[&str]); 3] = [
         "  ",
         &[
             "★ leader",
-            "☆ stale leader",
             "◆ candidate",
             "◇ pre-candidate",
             "● follower",
             "○ learner",
             "✗ down",
             "‖ frozen",
+            "(stale): only you know",
         ],
     ),
     (

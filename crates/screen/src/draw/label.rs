@@ -99,8 +99,7 @@ impl NameColumn {
 /// Returns the symbol of a role or a condition.
 pub(super) const fn symbol(standing: Standing) -> char {
     match standing {
-        Standing::Leader => glyph::LEADER,
-        Standing::StaleLeader => glyph::STALE_LEADER,
+        Standing::Leader | Standing::StaleLeader => glyph::LEADER,
         Standing::Candidate => glyph::CANDIDATE,
         Standing::PreCandidate => glyph::PRE_CANDIDATE,
         Standing::Follower => glyph::FOLLOWER,

@@ -24,7 +24,7 @@ use self::table::{Lane, Table};
 use super::text::{Pen, longest, width};
 use super::{Hit, pane};
 use crate::describe::deciding::Deciding;
-use crate::describe::prediction::Count;
+use crate::describe::prediction::copies;
 use crate::draw::theme::{Theme, glyph};
 use crate::playground::Condition;
 use crate::state::servers::Servers;
@@ -266,7 +266,7 @@ fn draw_copies(scene: &Scene<'_>, table: &Table<'_>, theme: &Theme, row: Rect, b
         if node.log.entry(index).is_none() {
             continue;
         }
-        let count = Count::of(&snapshot.holders(node, index), node, snapshot);
+        let count = copies(node, index, snapshot);
         let style = match count.is_enough() {
             _ if is_asked => theme.base,
             true => theme.good,

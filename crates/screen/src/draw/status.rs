@@ -4,13 +4,12 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 
-use super::text::{Pen, fit, width};
+use super::text::{Pen, fit, longest, width};
 use crate::describe::prediction::counted;
 use crate::describe::{request, server};
-use crate::draw::theme::{Theme, glyph};
+use crate::draw::theme::Theme;
 use crate::playground::{BarEnd, ClientBar};
 use crate::state::view::Scene;
-use crate::story::Status;
 
 /// Height with a row for each part.
 pub(super) const ROWS: u16 = 2;
@@ -41,7 +40,14 @@ pub(super) fn draw_on_edge(scene: &Scene<'_>, theme: &Theme, edge: Rect, buffer:
     let mut parts = parts(scene, theme, edge.width.saturating_sub(2));
     let columns = |part: &Part| part.iter().map(|(text, _)| width(text)).sum::<u16>() + 3;
     if parts.len() > 1 && parts.iter().map(columns).sum::<u16>() > edge.width + 1 {
-        parts.remove(0);
+        // The count gets shorter to make room for the request. If that is not enough, the later part stays.
+        let left = edge.width.saturating_sub(columns(&parts[0]) + 2);
+        let mut forms = progress(scene).unwrap_or_default().into_iter();
+        if let Some(form) = forms.find(|form| width(form) <= left) {
+            parts[1] = vec![(form, theme.base)];
+        } else {
+            parts.remove(0);
+        }
     }
     for part in &parts {
         write(part, pen.put(' ', theme.base));
@@ -58,12 +64,12 @@ fn write(part: &Part, pen: &mut Pen<'_>) {
 fn parts(scene: &Scene<'_>, theme: &Theme, room: u16) -> Vec<Part> {
     let requests = scene.view.shown_requests().iter();
     let mut parts: Vec<Part> = requests.map(|bar| of_request(bar, scene, theme, room)).collect();
-    parts.extend(progress(scene).map(|text| vec![(fit(&text, room).into_owned(), theme.base)]));
+    parts.extend(progress(scene).map(|forms| vec![(longest(&forms, room), theme.base)]));
     parts.split_off(parts.len().saturating_sub(usize::from(ROWS)))
 }
 
-/// Describes the copies that the leader still waits for, or else its lease.
-pub(super) fn progress(scene: &Scene<'_>) -> Option<String> {
+/// Describes the copies that the leader still waits for, or else its lease, in several lengths.
+pub(super) fn progress(scene: &Scene<'_>) -> Option<Vec<String>> {
     let (view, snapshot) = (scene.view, scene.snapshot);
     let leader = snapshot.node(view.proposal_goal(snapshot)?)?;
     let would_distract = view.presents && scene.deciding().is_some();
@@ -72,36 +78,37 @@ pub(super) fn progress(scene: &Scene<'_>) -> Option<String> {
     server::progress(leader, snapshot, scene.story, view.notes.ask()).filter(|_| is_shown)
 }
 
-/// Describes the result of a request, in up to `room` columns before a mark for a wrong answer.
-pub(super) fn outcome(bar: &ClientBar, scene: &Scene<'_>, theme: &Theme, room: u16) -> (String, Style) {
-    let status = scene.status_of(bar);
-    let forms = request::fate(bar, status);
-    if let Some(fate) = forms.iter().find(|form| width(form) <= room).or(forms.last()) {
-        let is_lost = matches!(status, Some(Status::Doomed | Status::Lost));
-        return (fate.clone(), if is_lost { theme.bad } else { theme.warn });
-    }
-
-    let outcome = fit(&request::outcome(bar), room).into_owned();
-    match (scene.mistake(bar), &bar.end) {
-        (Some(wrong), _) => (format!("{outcome} {} {wrong}", glyph::DOWN), theme.bad),
-        (None, BarEnd::Waiting) => (outcome, theme.warn),
-        (None, BarEnd::Answered { .. }) => (outcome, theme.good),
-        (None, BarEnd::Refused(_) | BarEnd::Unknown(_)) => (outcome, theme.bad),
-    }
+/// Describes what the client was told, in up to `room` columns.
+pub(super) fn outcome(bar: &ClientBar, theme: &Theme, room: u16) -> (String, Style) {
+    let style = match bar.end {
+        BarEnd::Waiting => theme.warn,
+        BarEnd::Answered { .. } => theme.good,
+        BarEnd::Refused(_) | BarEnd::Unknown(_) => theme.bad,
+    };
+    (fit(&request::outcome(bar), room).into_owned(), style)
 }
 
-/// Describes a request: `client x=1 → S2: waits`.
+/// Describes a request: `client x=1 → S2: waits (will be lost)`.
 fn of_request(bar: &ClientBar, scene: &Scene<'_>, theme: &Theme, room: u16) -> Part {
-    const NAME: &str = "client ";
     let receiver = request::receiver(bar).map(|id| scene.story.names().of(id));
     let to = receiver.map_or_else(|| ": ".to_owned(), |to| format!(" → {to}: "));
-    let (outcome, style) = outcome(bar, scene, theme, room / 3);
+    let (outcome, style) = outcome(bar, theme, room / 3);
+    let verdict = scene.verdict_on_request(bar);
+    let verdict = verdict.map(|own| format!(" {}", own.brief())).unwrap_or_default();
 
-    let left = room.saturating_sub(width(NAME) + width(&to) + width(&outcome));
+    // The name gives way to a verdict before the request does.
+    let sent = request::sent(bar);
+    let left = room.saturating_sub(width(&to) + width(&outcome) + width(&verdict));
+    let is_tight = !verdict.is_empty() && width("client ") + width(&sent) > left;
+    let name = if is_tight { "" } else { "client " };
     vec![
-        (NAME.to_owned(), theme.faint),
-        (fit(&request::sent(bar), left).into_owned(), theme.strong),
+        (name.to_owned(), theme.faint),
+        (
+            fit(&sent, left.saturating_sub(width(name))).into_owned(),
+            theme.strong,
+        ),
         (to, theme.base),
         (outcome, style),
+        (verdict, theme.verdict()),
     ]
 }

@@ -257,6 +257,11 @@ impl Theme {
         }
     }
 
+    /// Returns the style for a fact that only the user can see. Nothing else is in italics.
+    pub(crate) const fn verdict(&self) -> Style {
+        self.strong.add_modifier(Modifier::ITALIC)
+    }
+
     /// Returns the style for text that belongs to a term.
     pub fn term(&self, term: Term) -> Style {
         match self.palette {
@@ -366,8 +371,6 @@ fn latest_terms(snapshot: &Snapshot, most: usize) -> BTreeSet<Term> {
 pub mod glyph {
     /// A leader.
     pub const LEADER: char = '★';
-    /// A leader whose term is over.
-    pub(crate) const STALE_LEADER: char = '☆';
     /// The edge of a group.
     pub(crate) const DASH: char = '╌';
     /// A server that has voted for the winner of an election.

@@ -1,6 +1,8 @@
 //! The facts that the picture may show. A note can hide its answer, and the course shows only what
 //! it has introduced.
 
+use std::collections::BTreeSet;
+
 use super::overlay::Overlay;
 use super::view::{Scene, Selection};
 use crate::check::Property;
@@ -9,16 +11,18 @@ use crate::cluster::session::Banner;
 use crate::cluster::speed::is_routine;
 use crate::consensus::__private::is_plain_figure_2;
 use crate::describe::beginner::Vocabulary;
+use crate::describe::election::{self, Contest};
 use crate::describe::face::Face;
 use crate::describe::groups::{Cut, Group, cut_links, groups};
 use crate::describe::request;
+use crate::describe::verdict::Verdict;
 use crate::describe::{content, message, server, situation};
 use crate::meaning::detail_with_names;
 use crate::playground::{
     BarEnd, ClientBar, Condition, MessageId, MessageView, NodeView, RoleView, Whereabouts,
 };
 use crate::story::{Request, Sentence, Status, Winner};
-use crate::types::{Entries, LogIndex, Message, Payload, VirtualTime};
+use crate::types::{Entries, LogIndex, Message, NodeId, Payload, VirtualTime};
 
 impl<'a> Scene<'a> {
     /// Returns the groups of the partition, or of the one that the user is drafting.
@@ -110,13 +114,7 @@ impl<'a> Scene<'a> {
         let mut details = server::activity(node, self.snapshot, names);
         let is_idle = details.is_empty() || (node.condition == Condition::Down && node.failure.is_none());
 
-        // Once a follower knows its leader, its values say more than its vote.
-        let is_settled =
-            matches!(node.role, RoleView::Follower { leader: Some(_) }) && !node.contents.is_empty();
-        if is_idle
-            && !is_settled
-            && let Some(vote) = server::deciding_vote(node, self.snapshot)
-        {
+        if is_idle && let Some(vote) = self.shown_vote(node) {
             let name = names.of(vote);
             let mut forms = vec![
                 format!("voted for {name}"),
@@ -131,6 +129,47 @@ impl<'a> Scene<'a> {
             details.push(content::values(node));
         }
         details
+    }
+
+    /// Returns the vote of a server while its card shows it.
+    pub(crate) fn shown_vote(&self, node: &NodeView) -> Option<NodeId> {
+        // Once a follower knows its leader, its values say more than its vote.
+        let is_settled =
+            matches!(node.role, RoleView::Follower { leader: Some(_) }) && !node.contents.is_empty();
+        server::deciding_vote(node, self.snapshot).filter(|_| !is_settled)
+    }
+
+    /// Returns what a server does not know about its own role. A learner of the course must find that out,
+    /// and a note can ask who votes.
+    pub(crate) fn verdict_on_role(&self, node: &NodeView) -> Option<Verdict> {
+        if self.view.course.is_some() {
+            return None;
+        }
+        let name = || self.story.names().of(node.id);
+        let of_member = Verdict::of_member(node, self.snapshot, name()).filter(|_| !self.view.notes.ask());
+        Verdict::of_leader(node, self.snapshot, name()).or(of_member)
+    }
+
+    /// Returns all that a server does not know about itself, the most important first.
+    pub(crate) fn verdicts(&self, node: &NodeView) -> Vec<Verdict> {
+        if self.view.course.is_some() {
+            return Vec::new();
+        }
+        let name = || self.story.names().of(node.id);
+        let all = [
+            self.verdict_on_role(node),
+            Verdict::of_clock(node, name()),
+            Verdict::of_backlog(node, name()),
+        ];
+        all.into_iter().flatten().collect()
+    }
+
+    /// Returns what the client does not know about a request.
+    pub(crate) fn verdict_on_request(&self, bar: &ClientBar) -> Option<Verdict> {
+        match self.mistake(bar) {
+            Some(mistake) => Some(Verdict::of_answer(bar, mistake)),
+            None => Verdict::of_write(bar, self.status_of(bar)?),
+        }
     }
 
     /// Returns the texts of a server in the picture.
@@ -265,6 +304,32 @@ impl<'a> Scene<'a> {
     /// True if the message is selected in the list of messages.
     pub(crate) fn is_chosen(&self, message: &MessageView) -> bool {
         self.chosen() == Some(message.id)
+    }
+
+    /// Returns how many of these servers ask for votes. The texts of the course speak of single messages, so
+    /// it draws all of them.
+    pub(crate) fn contest(&self, servers: &BTreeSet<NodeId>) -> Contest {
+        match self.view.course {
+            Some(_) => Contest::None,
+            None => Contest::of(servers, self.snapshot),
+        }
+    }
+
+    /// Returns the messages among these servers that get no label, because of an election. The moves of a
+    /// level name held messages, so the course keeps their labels.
+    pub(crate) fn yielding(&self, servers: &BTreeSet<NodeId>) -> BTreeSet<MessageId> {
+        let all = &self.snapshot.messages;
+        if !all.iter().any(election::is_about_votes) {
+            return BTreeSet::new();
+        }
+
+        let competes = |message: &&MessageView| {
+            let is_here = servers.contains(&message.envelope.from) && servers.contains(&message.envelope.to);
+            let is_stuck = self.view.course.is_some() && message.whereabouts != Whereabouts::OnTheWire;
+            is_here && !is_stuck && (!self.is_dot(message) || self.is_chosen(message))
+        };
+        let messages: Vec<&MessageView> = all.iter().filter(competes).collect();
+        election::yielding(&messages, self.chosen(), self.contest(servers))
     }
 
     /// True if a message is drawn as a dot, without words.

@@ -59,18 +59,16 @@ fn numbers_on_one_screen_agree() {
     let mut keyboard = Keyboard::with_leader(5, 1);
     keyboard.press("0 n");
     let mut seen = BTreeSet::new();
+    // If the leader knows of fewer copies than there are, its number is the last one.
+    let is_count = |word: &str| word.parse::<u8>().is_ok() || word == "no" || word == "none";
     // A write needs fewer events, but there can be heartbeats in between.
     for _ in 0..100 {
         let screen = super::screen(&mut keyboard, 200, 50);
-        let phrases = [
-            " ack, needs 3",
-            " acks, needs 3",
-            " copy, and needs 3",
-            " copies, and needs 3",
-        ];
+        let phrases = [" ack, needs 3", " acks, needs 3", ", and needs 3"];
         let phrases = phrases.iter().flat_map(|phrase| screen.match_indices(phrase));
         let counts: Vec<&str> = phrases
-            .filter_map(|(at, _)| screen[..at].rsplit(' ').next())
+            .filter_map(|(at, _)| screen[..at].rsplit(' ').find(|word| is_count(word)))
+            .map(|count| if count.starts_with("no") { "0" } else { count })
             .collect();
         assert!(matches!(counts[..], [] | [_, _]), "{screen}");
         assert!(counts.windows(2).all(|pair| pair[0] == pair[1]), "{screen}");

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use serde::Serialize;
 
 use crate::playground::{NodeView, Snapshot};
-use crate::types::{NodeId, majority_of};
+use crate::types::{Configuration, NodeId, majority_of};
 
 /// The number of voters in a set of servers, and the number needed for a majority.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -47,6 +47,11 @@ impl Count {
                 outgoing: None,
             };
         };
+        Self::within(configuration, nodes)
+    }
+
+    /// Counts the voters of a configuration among `nodes`.
+    pub(crate) fn within(configuration: &Configuration, nodes: &BTreeSet<NodeId>) -> Self {
         Self {
             voters: Share::of(&configuration.voters, nodes),
             outgoing: configuration.outgoing.as_ref().map(|old| Share::of(old, nodes)),

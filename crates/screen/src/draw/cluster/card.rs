@@ -1,9 +1,11 @@
-//! A server as a card: name and term in its upper edge, and its election timer as its lower edge.
+//! A server as a card: name and term in its upper edge, and its election timer as its lower edge. It
+//! says only what its server knows.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Rect, Size};
 use ratatui::style::{Modifier, Style};
 
+use crate::describe::election::campaigns;
 use crate::describe::face::Face;
 use crate::describe::faults::{Fault, Site};
 use crate::describe::server::Standing;
@@ -83,14 +85,14 @@ pub(super) fn draw(
         _ => (theme.strong, theme.term(node.term)),
     };
     if area.height == 1 {
-        let term = face.term.map(|term| format!(" t{term}")).unwrap_or_default();
-        Pen::new(buffer, area, 0)
-            .put(marker, theme.accent)
+        let mut pen = Pen::new(buffer, area, 0);
+        pen.put(marker, theme.accent)
             .write(&number, theme.faint)
             .write(&name, name_style)
             .put(' ', Style::new())
-            .put(symbol, role)
-            .write(&term, term_style);
+            .put(symbol, role);
+        let end = vote_in_line(scene, node, pen.left()).or(face.term.map(|term| format!(" t{term}")));
+        pen.write(&end.unwrap_or_default(), term_style);
         return;
     }
 
@@ -139,6 +141,22 @@ pub(super) fn draw(
     draw_inside(node, &face, fault, role, theme, pane::inner(area), buffer);
 }
 
+/// Returns the vote of a server for a card of one line. It takes the place of the term while its candidate
+/// campaigns.
+fn vote_in_line(scene: &Scene<'_>, node: &NodeView, room: u16) -> Option<String> {
+    let vote = scene.shown_vote(node)?;
+    scene
+        .snapshot
+        .node(vote)
+        .filter(|candidate| campaigns(candidate))?;
+
+    let forms = [
+        format!("→{}", scene.story.names().of(vote)),
+        format!("→{}", vote.number()),
+    ];
+    forms.into_iter().find(|form| width(form) <= room)
+}
+
 /// Draws the role, and the details or a fault. `role` is the style of the role.
 fn draw_inside(
     node: &NodeView,
@@ -181,7 +199,8 @@ fn draw_inside(
     }
 
     let word = face.words.iter().find(|word| width(word) <= pen.left());
-    match word.filter(|_| details.is_empty() && inner.height == 1) {
+    let word_matters = details.is_empty() || face.standing == Standing::Frozen;
+    match word.filter(|_| word_matters && inner.height == 1) {
         Some(word) => pen.write(word, role),
         None => pen.write(&details, plain),
     };

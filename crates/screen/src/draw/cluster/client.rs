@@ -1,4 +1,5 @@
-//! The client as a card. Its latest request travels to a server, and the answer returns.
+//! The client as a card, with what it was told. Its latest request travels to a server, and the answer
+//! returns.
 //!
 //! In the simulator, a request takes no time. So its way is only drawn, in the moments after it.
 
@@ -6,12 +7,12 @@ use std::time::Duration;
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
-use ratatui::style::Modifier;
+use ratatui::style::{Modifier, Style};
 
 use super::route::{self, Stop};
 use super::seating::Seating;
 use crate::describe::request;
-use crate::draw::layout::{take_bottom, take_left};
+use crate::draw::layout::{take_bottom, take_left, take_top};
 use crate::draw::text::{Pen, fit, width, wrap};
 use crate::draw::theme::{Theme, glyph};
 use crate::draw::{pane, status};
@@ -36,7 +37,9 @@ const SPACIOUS: u16 = 16;
 /// The place of the client.
 pub(super) struct Corner {
     card: Rect,
-    /// For the copies that the leader counts.
+    /// For what the client does not know.
+    verdicts: Rect,
+    /// For the copies that the leader waits for. If this is the area of the verdicts, it gets their rest.
     remark: Rect,
 }
 
@@ -50,7 +53,11 @@ impl Corner {
             let card = Rect::new(side.x, side.y + (side.height - 4) / 2, COLUMNS, 4);
             let below = Rect::new(side.x, card.bottom(), COLUMNS, side.bottom() - card.bottom());
             let remark = own_row.unwrap_or(below);
-            return Some(Self { card, remark });
+            return Some(Self {
+                card,
+                verdicts: below,
+                remark,
+            });
         }
 
         let spare = area.height.checked_sub(SERVER_ROWS).filter(|rows| *rows >= 3)?;
@@ -58,7 +65,27 @@ impl Corner {
         take_bottom(area, (spare - remark.height).min(1));
         let card = take_left(&mut remark, COLUMNS_BELOW);
         let remark = take_bottom(&mut remark, card.height - 1);
-        Some(Self { card, remark })
+        Some(Self {
+            card,
+            verdicts: remark,
+            remark,
+        })
+    }
+
+    /// Draws the verdicts on the requests, and then the remark.
+    fn draw_texts(&self, scene: &Scene<'_>, theme: &Theme, buffer: &mut Buffer) {
+        let mut rest = self.verdicts;
+        for bar in scene.view.shown_requests() {
+            if let Some(verdict) = scene.verdict_on_request(bar) {
+                write_whole(verdict.forms(), theme.verdict(), &mut rest, buffer);
+            }
+        }
+
+        if self.remark != self.verdicts {
+            rest = self.remark;
+        }
+        let remark = status::progress(scene).unwrap_or_default();
+        write_whole(&remark, theme.base, &mut rest, buffer);
     }
 
     /// Draws the client. The servers must be drawn before, because its link uses the cells that they leave.
@@ -70,12 +97,7 @@ impl Corner {
         theme: &Theme,
         buffer: &mut Buffer,
     ) {
-        let remark = status::progress(scene).unwrap_or_default();
-        for (row, line) in (0..).zip(wrap(&remark, self.remark.width.saturating_sub(2))) {
-            Pen::new(buffer, self.remark, row)
-                .skip(1)
-                .write(&line, theme.base);
-        }
+        self.draw_texts(scene, theme, buffer);
 
         let requests = scene.view.shown_requests();
         if requests.is_empty() {
@@ -94,7 +116,7 @@ impl Corner {
         let shown = &requests[requests.len().saturating_sub(inner.height.into())..];
         for (row, bar) in (0..).zip(shown) {
             let left = inner.width.saturating_sub(width(&request::sent(bar)) + 3);
-            let (outcome, style) = status::outcome(bar, scene, theme, left.max(inner.width / 2 + 4));
+            let (outcome, style) = status::outcome(bar, theme, left.max(inner.width / 2 + 4));
             let room = inner.width.saturating_sub(width(&outcome) + 3);
             Pen::new(buffer, inner, row)
                 .skip(1)
@@ -110,8 +132,17 @@ impl Corner {
                 self.card.contains(cell) || self.remark.contains(cell) || seating.node_at(cell).is_some()
             };
             let way = route::between([self.card, seat], area, is_card);
-            draw_link(latest, scene.snapshot.now, &way, (area, seating), theme, buffer);
+            draw_link(latest, scene.snapshot.now, &way, area, theme, buffer);
         }
+    }
+}
+
+/// Writes the first form that fits into the area, and takes its rows. Half a sentence could be false.
+fn write_whole(forms: &[String], style: Style, area: &mut Rect, buffer: &mut Buffer) {
+    let mut wrapped = forms.iter().map(|form| wrap(form, area.width.saturating_sub(2)));
+    let lines = wrapped.find(|lines| lines.len() <= usize::from(area.height));
+    for line in lines.unwrap_or_default() {
+        Pen::new(buffer, take_top(area, 1), 0).skip(1).write(&line, style);
     }
 }
 
@@ -119,7 +150,7 @@ fn draw_link(
     bar: &ClientBar,
     now: VirtualTime,
     way: &[Stop],
-    (area, seating): (Rect, &Seating),
+    area: Rect,
     theme: &Theme,
     buffer: &mut Buffer,
 ) {
@@ -136,13 +167,10 @@ fn draw_link(
         return;
     }
 
-    // The spaces in the title of a group are not free.
-    let is_title = |cell: Position| {
-        let mut frames = seating.islands.iter().filter_map(|island| island.frame);
-        frames.any(|frame| frame.contains(cell) && frame.y == cell.y)
-    };
+    // The spaces in a title, a label or a verdict are not free.
     let is_free = |buffer: &Buffer, cell: Position| {
-        area.contains(cell) && !is_title(cell) && buffer[cell].symbol() == " "
+        let is_in_text = |modifier: Modifier| modifier.intersects(Modifier::BOLD | Modifier::ITALIC);
+        area.contains(cell) && buffer[cell].symbol() == " " && !is_in_text(buffer[cell].modifier)
     };
 
     let mut label = Rect::ZERO;

@@ -53,6 +53,14 @@ pub(super) fn between(ends: [Rect; 2], area: Rect, is_card: impl Fn(Position) ->
     best.1
 }
 
+/// True if no other card hides a part of this way.
+pub(super) fn is_unbroken(way: &[Stop]) -> bool {
+    let are_adjacent =
+        |one: Position, other: Position| one.x.abs_diff(other.x).max(one.y.abs_diff(other.y)) <= 1;
+    way.windows(2)
+        .all(|pair| are_adjacent(pair[0].cell, pair[1].cell))
+}
+
 fn centre(area: Rect) -> Dot {
     let [x, y, width, height] = [area.x, area.y, area.width, area.height].map(i32::from);
     (2 * x + width, 4 * y + 2 * height - 1)

@@ -7,24 +7,23 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use ratatui::style::{Modifier, Style};
 
+use super::beside;
+use super::lines::{Link, faint, few_working_links, is_plain, lines_of_roles};
 use super::route::{self, Stop};
 use super::seating::Island;
+use crate::describe::election::{Contest, Part, Tally, campaigns, is_about_votes, link_of};
 use crate::describe::faults::{Fault, Site};
-use crate::describe::server::Standing;
 use crate::draw::text::{Pen, width};
 use crate::draw::theme::{Theme, glyph};
-use crate::playground::{MessageView, Place};
-use crate::state::view::{Host, Motion, Scene};
+use crate::playground::MessageView;
+use crate::state::view::{Motion, Scene};
 use crate::types::NodeId;
 
 /// Position of messages if motion is reduced, in thousandths of their way.
 const STANDS_AT: u64 = 700;
 
-/// So many cut links are still easy to tell apart.
-const FEW_CUTS: usize = 4;
-
-/// A link, with the lower ID first. Both directions share its cells.
-type Link = (NodeId, NodeId);
+/// Length of the line behind a message that has no link drawn, in cells.
+const TRAIL: usize = 5;
 
 /// The free cells of an island.
 struct Wires<'a> {
@@ -32,62 +31,29 @@ struct Wires<'a> {
     routes: BTreeMap<Link, Vec<Stop>>,
     /// The cells of the signs that are drawn.
     signs: BTreeSet<Position>,
+    /// The cells behind the messages whose links are not drawn.
+    trails: Vec<(Stop, Style)>,
     /// The rows by which a sign may stand above a link that is too short for it.
     rise: u16,
     buffer: &'a mut Buffer,
 }
 
-/// Returns the links that work in at least one direction, if at least half of the links of an undivided
-/// cluster are cut.
-pub(super) fn few_working_links(scene: &Scene<'_>) -> Option<Vec<Link>> {
-    let snapshot = scene.snapshot;
-    let ids = || snapshot.nodes.iter().map(|node| node.id);
-    let links = ids().flat_map(|one| {
-        ids()
-            .filter(move |other| one < *other)
-            .map(move |other| (one, other))
-    });
-    let (cut, working): (Vec<Link>, Vec<Link>) = links.partition(|&(one, other)| {
-        snapshot.cut.contains(&(one, other)) && snapshot.cut.contains(&(other, one))
-    });
-    (cut.len() > FEW_CUTS && cut.len() >= working.len() && scene.groups().len() < 2).then_some(working)
-}
-
 pub(super) fn draw(scene: &Scene<'_>, island: &Island, faults: &[Fault], theme: &Theme, buffer: &mut Buffer) {
     let snapshot = scene.snapshot;
-    let is_here = |from, to| island.group.servers.contains(&from) && island.group.servers.contains(&to);
+    let is_here = |from, to| island.has_link((from, to));
+    let is_course = scene.view.course.is_some();
     let mut wires = Wires {
         island,
         routes: BTreeMap::new(),
         signs: BTreeSet::new(),
+        trails: Vec::new(),
         // The texts of the course speak of what messages carry.
-        rise: if scene.view.course.is_some() { 2 } else { 0 },
+        rise: if is_course { 2 } else { 0 },
         buffer,
     };
-    let mut lines: BTreeMap<Link, Style> = BTreeMap::new();
-    // The font of the page has no Braille patterns. Single dots are faint enough.
-    let is_plain = theme.is_ascii || scene.view.host == Host::Page;
-    let dim = if is_plain {
-        Modifier::empty()
-    } else {
-        Modifier::DIM
-    };
-    let faint = |term| theme.term(term).add_modifier(dim);
+    wires.put_beside_cards(scene, theme);
 
-    for node in snapshot
-        .nodes
-        .iter()
-        .filter(|node| Standing::of(node, snapshot).is_active())
-    {
-        let is_member = |id| snapshot.place_in(id, node) != Place::Outsider;
-        let others = snapshot
-            .nodes
-            .iter()
-            .filter(|other| other.id != node.id && other.is_up() && is_member(other.id));
-        for other in others.filter(|other| is_here(node.id, other.id)) {
-            lines.insert((node.id.min(other.id), node.id.max(other.id)), faint(node.term));
-        }
-    }
+    let mut lines = lines_of_roles(scene, island, theme);
     let mut cuts = scene.cut_links();
     let working = few_working_links(scene);
     let shows_working = working.is_some();
@@ -96,28 +62,34 @@ pub(super) fn draw(scene: &Scene<'_>, island: &Island, faults: &[Fault], theme: 
         cuts.retain(|cut| !cut.is_both_ways);
         lines = working.into_iter().map(|link| (link, theme.good)).collect();
     }
-    let mut line = |from: NodeId, to: NodeId, style| lines.insert((from.min(to), from.max(to)), style);
+
     let mut messages = scene.messages();
-    messages.retain(|message| is_here(message.envelope.from, message.envelope.to));
-    let has_line = |from, to| {
-        let is_open = |ends| !snapshot.cut.contains(&ends);
-        !shows_working || is_open((from, to)) || is_open((to, from))
-    };
-    for message in messages
-        .iter()
-        .rev()
-        .filter(|message| has_line(message.envelope.from, message.envelope.to))
-    {
-        let is_chosen = scene.is_chosen(message);
-        let style = if is_chosen {
-            theme.accent
-        } else {
-            faint(message.envelope.term)
-        };
-        line(message.envelope.from, message.envelope.to, style);
+    messages.retain(|message| island.has_link(link_of(message)));
+    // The requests of several candidates would join all servers, and hide the lines of the votes.
+    let is_contested = scene.contest(&island.group.servers) != Contest::None;
+    if is_contested && !shows_working {
+        // A line that passes behind a card would look like a vote of that server.
+        lines.retain(|link, _| route::is_unbroken(&wires.way(link.0, link.1)));
     }
+    let has_line = |message: &MessageView| {
+        let (from, to) = link_of(message);
+        let is_open = |ends| !snapshot.cut.contains(&ends);
+        let is_left_out = is_contested && is_about_votes(message) && !scene.is_chosen(message);
+        !is_left_out && (!shows_working || is_open((from, to)) || is_open((to, from)))
+    };
+    for message in messages.iter().rev().filter(|message| has_line(message)) {
+        let style = faint(message.envelope.term, scene, theme);
+        if scene.is_chosen(message) {
+            lines.insert(link_of(message), theme.accent);
+        } else if is_about_votes(message) {
+            lines.entry(link_of(message)).or_insert(style);
+        } else {
+            lines.insert(link_of(message), style);
+        }
+    }
+
     for cut in cuts.into_iter().filter(|cut| is_here(cut.from, cut.to)) {
-        line(cut.from, cut.to, theme.wall);
+        lines.insert((cut.from.min(cut.to), cut.from.max(cut.to)), theme.wall);
         let way = wires.way(cut.from, cut.to);
         let sign = match wires.arrow(cut.from, cut.to, ['→', '←', '↓', '↑']) {
             _ if cut.is_both_ways => glyph::DOWN.to_string(),
@@ -126,16 +98,38 @@ pub(super) fn draw(scene: &Scene<'_>, island: &Island, faults: &[Fault], theme: 
         };
         wires.put(&way, 500, &[sign], theme.wall.add_modifier(Modifier::BOLD));
     }
-    wires.put_faults(faults, &mut lines, theme);
+    // In an election, the one label of a link is that of its message. The header still names the fault.
+    let of_election = messages.iter().filter(|message| is_about_votes(message));
+    let busy: BTreeSet<Link> = of_election.map(|message| link_of(message)).collect();
+    wires.put_faults(faults, &mut lines, &busy, theme);
 
-    // A broadcast has one label, and the other copies are only arrows. A beginner can't know that.
-    let mut labelled = BTreeSet::new();
-    for message in messages {
-        let is_first = labelled.insert((message.envelope.from, scene.carried(message)));
-        let has_label = is_first || scene.is_chosen(message) || scene.view.course.is_some();
-        wires.put_message(scene, message, has_label, theme);
+    wires.put_messages(scene, &messages, &lines, is_contested, theme);
+    wires.draw_lines(&lines, is_plain(scene, theme));
+}
+
+/// How much a message says.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Look {
+    /// What it carries, and its direction.
+    Label,
+    /// The same after the name of its sender, for a request of one of several candidates.
+    Signed,
+    /// One sign.
+    Brief,
+    /// Only its direction, because another message has the label of its link.
+    Arrow,
+}
+
+/// Returns the share of its way at which a message is drawn, in thousandths.
+fn share_of(message: &MessageView, scene: &Scene<'_>, theme: &Theme) -> u64 {
+    match theme.motion {
+        Motion::Smooth => {
+            let mut drawn = message.clone();
+            drawn.sent = scene.departure(message);
+            drawn.travelled_permille(scene.snapshot.now)
+        }
+        Motion::Reduced => STANDS_AT,
     }
-    wires.draw_lines(&lines, is_plain);
 }
 
 impl Wires<'_> {
@@ -179,8 +173,93 @@ impl Wires<'_> {
         way
     }
 
-    /// Names the faults of links. A fault of all links is written on the longest one.
-    fn put_faults(&mut self, faults: &[Fault], lines: &mut BTreeMap<Link, Style>, theme: &Theme) {
+    /// Writes the verdicts, and the votes of each candidate whose card is too small for them.
+    fn put_beside_cards(&mut self, scene: &Scene<'_>, theme: &Theme) {
+        for &(id, card) in &self.island.seats {
+            let Some(node) = scene.snapshot.node(id) else {
+                continue;
+            };
+            for verdict in scene.verdicts(node) {
+                self.put_beside(id, verdict.forms(), true, theme.verdict());
+            }
+
+            if card.height == 1
+                && campaigns(node)
+                && let Some(tally) = Tally::of(node, scene.snapshot)
+            {
+                let forms = tally.lists(scene.story.names());
+                let style = theme.term(node.term).add_modifier(Modifier::BOLD);
+                self.put_beside(id, &forms, false, style);
+            }
+        }
+    }
+
+    /// `has_name` is true if all forms but the last one name their server.
+    fn put_beside(&mut self, id: NodeId, forms: &[String], has_name: bool, style: Style) {
+        let others = self.island.seats.iter().filter(|(other, _)| *other != id);
+        let ways = others.flat_map(|(other, _)| self.way(id, *other));
+        let links: BTreeSet<Position> = ways.map(|stop| stop.cell).collect();
+
+        let surroundings = beside::Surroundings {
+            island: self.island,
+            card: self.card(id),
+            links: &links,
+            signs: &self.signs,
+        };
+        if let Some((area, form)) = surroundings.place(forms, has_name) {
+            self.signs.extend(area.positions());
+            Pen::new(self.buffer, area, 0).write(form, style);
+        }
+    }
+
+    fn put_messages(
+        &mut self,
+        scene: &Scene<'_>,
+        messages: &[&MessageView],
+        lines: &BTreeMap<Link, Style>,
+        is_contested: bool,
+        theme: &Theme,
+    ) {
+        let yielding = scene.yielding(&self.island.group.servers);
+        let mut labelled = BTreeSet::new();
+        for message in messages {
+            let yields = yielding.contains(&message.id);
+            if yields && is_contested && is_about_votes(message) {
+                continue;
+            }
+
+            // A broadcast has one label, and the other copies are only arrows. A beginner can't know that.
+            let is_first = !yields && labelled.insert((message.envelope.from, scene.carried(message)));
+            let look = match Part::of(message) {
+                _ if yields => Look::Arrow,
+                _ if !(is_first || scene.is_chosen(message) || scene.view.course.is_some()) => Look::Brief,
+                Part::Request if is_contested => Look::Signed,
+                Part::Request | Part::Vote | Part::Refusal | Part::Other => Look::Label,
+            };
+            self.put_message(scene, message, look, theme);
+
+            if is_contested && !lines.contains_key(&link_of(message)) {
+                self.add_trail(scene, message, theme);
+            }
+        }
+    }
+
+    fn add_trail(&mut self, scene: &Scene<'_>, message: &MessageView, theme: &Theme) {
+        let way = self.way(message.envelope.from, message.envelope.to);
+        let at = place(&way, share_of(message, scene, theme));
+        let style = faint(message.envelope.term, scene, theme);
+        let behind = way.into_iter().take(at).skip(at.saturating_sub(TRAIL));
+        self.trails.extend(behind.map(|stop| (stop, style)));
+    }
+
+    /// Names the faults of links that are not `busy`. A fault of all links is written on the longest one.
+    fn put_faults(
+        &mut self,
+        faults: &[Fault],
+        lines: &mut BTreeMap<Link, Style>,
+        busy: &BTreeSet<Link>,
+        theme: &Theme,
+    ) {
         let servers = &self.island.group.servers;
         for fault in faults {
             let link = match fault.site {
@@ -194,7 +273,7 @@ impl Wires<'_> {
                 Site::Link(..) | Site::AllDisks | Site::Server(_) => None,
             };
 
-            if let Some(link) = link {
+            if let Some(link) = link.filter(|link| !busy.contains(link)) {
                 lines.entry(link).or_insert(theme.faint);
                 let way = self.way(link.0, link.1);
                 self.put(&way, 500, &fault.words, theme.bad);
@@ -202,17 +281,10 @@ impl Wires<'_> {
         }
     }
 
-    fn put_message(&mut self, scene: &Scene<'_>, message: &MessageView, has_label: bool, theme: &Theme) {
+    fn put_message(&mut self, scene: &Scene<'_>, message: &MessageView, look: Look, theme: &Theme) {
         let envelope = &message.envelope;
         let way = self.way(envelope.from, envelope.to);
-        let share = match theme.motion {
-            Motion::Smooth => {
-                let mut drawn = message.clone();
-                drawn.sent = scene.departure(message);
-                drawn.travelled_permille(scene.snapshot.now)
-            }
-            Motion::Reduced => STANDS_AT,
-        };
+        let share = share_of(message, scene, theme);
         let is_chosen = scene.is_chosen(message);
         if scene.is_dot(message) {
             let is_answer = envelope.message.result().is_some();
@@ -237,23 +309,36 @@ impl Wires<'_> {
         }
         let text = scene.carried(message);
         let arrow = self.arrow(envelope.from, envelope.to, ['▸', '◂', '▾', '▴']);
-        let forms = match arrow {
+        if look == Look::Arrow {
+            return self.put(&way, share, &[arrow.to_string()], theme.term(envelope.term));
+        }
+
+        let pointed = |text: &str| match arrow {
             '◂' => [format!("{arrow} {text} "), format!("{arrow}{text}")],
             _ => [format!(" {text} {arrow}"), format!("{text}{arrow}")],
         };
-        let shortest = if width(&text) == 1 {
+        let mut forms = Vec::new();
+        if look == Look::Signed {
+            forms.extend(pointed(&format!(
+                "{}: {text}",
+                scene.story.names().of(envelope.from)
+            )));
+        }
+        if look != Look::Brief {
+            let is_response = envelope.message.result().is_some();
+            forms.extend(pointed(&text).into_iter().skip(usize::from(is_response)));
+        }
+        forms.push(if width(&text) == 1 {
             text
         } else {
             arrow.to_string()
-        };
-        let forms: Vec<String> = forms
-            .into_iter()
-            .skip(usize::from(envelope.message.result().is_some()))
-            .filter(|_| has_label)
-            .chain([shortest])
-            .collect();
+        });
+
         let style = if is_chosen {
             theme.chosen
+        } else if Part::of(message) == Part::Refusal {
+            // Only the votes decide, so a refusal must not stand out like one.
+            theme.term(envelope.term)
         } else {
             theme.term_block(envelope.term)
         };
@@ -293,6 +378,9 @@ impl Wires<'_> {
             for Stop { cell, dots } in self.way(from, to) {
                 cells.entry(cell).or_insert((0, style)).0 |= dots;
             }
+        }
+        for &(Stop { cell, dots }, style) in &self.trails {
+            cells.entry(cell).or_insert((dots, style));
         }
         for (cell, (dots, style)) in cells.into_iter().filter(|(cell, _)| !self.signs.contains(cell)) {
             let pattern = char::from_u32(0x2800 + u32::from(dots)).filter(|_| !is_plain);

@@ -174,7 +174,7 @@ impl Heading {
 
     pub(super) fn draw(&self, scene: &Scene<'_>, lane: &Lane<'_>, theme: &Theme, buffer: &mut Buffer) {
         let node = lane.node;
-        let standing = Standing::of(node, scene.snapshot);
+        let standing = Standing::own(node, scene.snapshot);
         let is_selected = scene.view.selected(scene.snapshot) == Some(node.id);
         let group = if lane.group.is_multiple_of(2) {
             theme.wall
@@ -198,7 +198,14 @@ impl Heading {
         let mut pen = Pen::new(buffer, take_left(&mut rest, self.role), 0);
         pen.put(label::symbol(standing), role).put(' ', role);
         let word = longest(&standing.words(), pen.left());
-        pen.write(&word, role);
+        // The symbol is enough for what the server takes itself to be.
+        match scene
+            .verdict_on_role(node)
+            .filter(|own| width(own.brief()) <= pen.left())
+        {
+            Some(verdict) => pen.write(verdict.brief(), theme.verdict()),
+            None => pen.write(&word, role),
+        };
 
         for (number, area) in self.places(lane.area) {
             let text = number.of(scene, node);

@@ -14,7 +14,7 @@ use crate::course::Course;
 use crate::describe::beginner::Vocabulary;
 use crate::draw::theme::ascii;
 use crate::export::picture;
-use crate::playground::{Condition, NodeView, Place, RoleView, Snapshot};
+use crate::playground::{Condition, NodeView, RoleView, Snapshot};
 use crate::save::shipped_names;
 use crate::state::action::Action;
 use crate::state::course::Panel;
@@ -39,19 +39,15 @@ pub fn claim(buffer: &Buffer, area: Rect) {
     }
 }
 
-fn role(node: &NodeView, snapshot: &Snapshot) -> char {
-    let is_later = |other: &NodeView| {
-        let leads = other.condition != Condition::Down && matches!(other.role, RoleView::Leader { .. });
-        (leads && other.term > node.term) || other.log.last_position().term > node.term
-    };
+/// Returns the sign of a role, from nothing but the server's own state.
+fn role(node: &NodeView) -> char {
     match (node.condition, &node.role) {
         (Condition::Down, _) => '✗',
         (Condition::Frozen, _) => '‖',
-        (_, RoleView::Leader { .. }) if snapshot.nodes.iter().any(is_later) => '☆',
         (_, RoleView::Leader { .. }) => '★',
         (_, RoleView::Candidate { .. }) => '◆',
         (_, RoleView::PreCandidate { .. }) => '◇',
-        (_, RoleView::Follower { .. }) if snapshot.place_in(node.id, node) == Place::Voter => '●',
+        (_, RoleView::Follower { .. }) if node.log.configuration().is_voter(node.id) => '●',
         (_, RoleView::Follower { .. }) => '○',
     }
 }
@@ -116,14 +112,17 @@ fn assert_true(scene: &Scene<'_>, view: &View, size: (u16, u16)) -> bool {
             let card = cards
                 .get(&node.id.number())
                 .unwrap_or_else(|| panic!("no {}\n{text}", node.id));
-            let role = match role(node, snapshot) {
-                '☆' if is_course => '★',
+            let role = match role(node) {
                 '‖' if is_course => '✗',
                 role => sign(role),
             };
+            let expected = match node.vote.filter(|_| card.shows_vote) {
+                Some(vote) => vote.number(),
+                None => node.term.number(),
+            };
             assert_eq!(
-                (card.role, &card.term),
-                (role, &node.term.to_string()),
+                (card.role, &card.number),
+                (role, &expected.to_string()),
                 "{}\n{text}",
                 node.id
             );
@@ -164,7 +163,7 @@ fn assert_true(scene: &Scene<'_>, view: &View, size: (u16, u16)) -> bool {
     assert!(ends.into_iter().all(is_seen), "\n{text}");
 
     let row = |node: &NodeView| Row {
-        role: sign(role(node, snapshot)),
+        role: sign(role(node)),
         term: node.term.to_string(),
         commit: if node.condition == Condition::Down {
             "-".to_owned()

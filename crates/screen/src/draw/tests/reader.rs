@@ -36,7 +36,9 @@ pub struct Logs {
 #[derive(Debug)]
 pub struct Card {
     pub role: char,
-    pub term: String,
+    /// Its term, or the server that it has voted for.
+    pub number: String,
+    pub shows_vote: bool,
     /// The frame around it, by index.
     pub island: Option<usize>,
 }
@@ -158,7 +160,7 @@ impl Screen {
                 return None;
             }
             let bottom = (y + 1..self.0.len()).find(|y| !"╎:".contains(self.at(x, *y)))?;
-            let right = (x + 1..self.0[y].len()).find(|x| !"╌.".contains(self.at(*x, bottom)))?;
+            let right = (x + 1..self.0[y].len()).find(|x| "╯+".contains(self.at(*x, bottom)))?;
             let title: String = self.0[y][x + 1..right].iter().collect();
             Some((
                 title.trim_matches([' ', '╌', '.']).to_owned(),
@@ -168,7 +170,7 @@ impl Screen {
         self.places().filter_map(island).collect()
     }
 
-    /// Reads the cards: `╭▸S1 ─ term 2 ╮` with the role below, or `S1 ★ t2` in one line.
+    /// Reads the cards: `╭▸S1 ─ term 2 ╮` with the role below, or `S1 ★ t2` or `S2 ●→S1` in one line.
     pub fn cards(&self) -> BTreeMap<u64, Card> {
         let islands = self.islands();
         let mut cards = BTreeMap::new();
@@ -178,9 +180,9 @@ impl Screen {
             };
             let has_frame =
                 x > 1 && "╭┏+#".contains(self.at(x - 2, y)) && "│┃|".contains(self.at(x - 2, y + 1));
-            let is_line = self.begins((after + 2, y), " t")
-                && self.at(after + 4, y).is_ascii_digit()
-                && "★☆◆◇●○✗‖*%CPoOx=".contains(self.at(after + 1, y));
+            let shows_vote = !has_frame && "→>".contains(self.at(after + 2, y));
+            let has_term = self.begins((after + 2, y), " t") && self.at(after + 4, y).is_ascii_digit();
+            let is_line = (has_term || shows_vote) && "★◆◇●○✗‖*CPoOx=".contains(self.at(after + 1, y));
             let rest = self.from(after, y);
             let (role, rest) = match (has_frame, is_line) {
                 // The pane of a server has its name, too.
@@ -197,11 +199,12 @@ impl Screen {
                 (false, true) => (self.at(after + 1, y), &rest[..]),
                 (false, false) => continue,
             };
-            let Some((_, term)) = rest.split_once('t') else {
+            let Some((_, term)) = rest.split_once(['t', '→', '>']) else {
                 continue;
             };
-            let term = term
+            let number = term
                 .trim_start_matches("erm ")
+                .trim_start_matches('S')
                 .chars()
                 .take_while(char::is_ascii_digit)
                 .collect();
@@ -209,7 +212,17 @@ impl Screen {
                 .iter()
                 .position(|(_, [across, down])| across.contains(&x) && down.contains(&y));
             assert!(
-                cards.insert(id, Card { role, term, island }).is_none(),
+                cards
+                    .insert(
+                        id,
+                        Card {
+                            role,
+                            number,
+                            shows_vote,
+                            island
+                        }
+                    )
+                    .is_none(),
                 "S{id} has two cards\n{}",
                 self.text()
             );

@@ -1,16 +1,18 @@
 //! The words in a page's picture. They leave out what the course has not introduced, and what would
 //! answer the question of a note.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 
 use crate::describe::deciding::Deciding;
+use crate::describe::election::{self, Vote};
 use crate::describe::faults::Fault;
 use crate::describe::prediction::{self, Count};
 use crate::describe::server::{self, Standing};
+use crate::describe::verdict::Verdict;
 use crate::describe::{content, request, situation};
-use crate::playground::{BarEnd, ClientBar, NodeView, RoleView};
+use crate::playground::{BarEnd, ClientBar, MessageId, NodeView, RoleView};
 use crate::state::view::Scene;
 use crate::story::{Sentence, Status, Tone, piece, plain};
 use crate::types::{LogIndex, NodeId, Term};
@@ -25,6 +27,10 @@ pub(super) struct Picture {
     islands: Vec<Island>,
     /// What each message of the stage carries. Empty for a heartbeat and its answer.
     labels: Vec<String>,
+    /// The messages that get no label, because of an election.
+    yielding: BTreeSet<MessageId>,
+    /// The votes for the servers that campaign.
+    votes: Vec<Vote>,
     /// The requests of the stage. `None` if the picture has no client.
     client: Option<Vec<Card>>,
     faults: Vec<Fault>,
@@ -54,6 +60,12 @@ struct Figure {
     standing: Standing,
     /// The word for it in several lengths, longest first.
     words: Vec<&'static str>,
+    /// The same two as the server itself knows them. The page draws these.
+    role: Role,
+    /// What the server does not know about its role.
+    role_verdict: Option<Verdict>,
+    /// All that the server does not know.
+    verdicts: Vec<Verdict>,
     has_term: bool,
     has_timer: bool,
     /// `None` if it has none, or if it is hidden.
@@ -64,6 +76,21 @@ struct Figure {
     tally: Option<Tally>,
     /// What it has applied, if that matters.
     values: String,
+}
+
+#[derive(Serialize)]
+struct Role {
+    standing: Standing,
+    words: Vec<&'static str>,
+}
+
+/// What a server counts.
+struct Counting {
+    /// In several lengths.
+    remark: Vec<String>,
+    tally: Option<Tally>,
+    /// The real number, if the server knows another one.
+    verdict: Option<Verdict>,
 }
 
 /// The votes or copies that a server counts.
@@ -94,6 +121,8 @@ struct Card {
     fate: Vec<String>,
     /// Why its answer is wrong.
     mistake: Option<String>,
+    /// The fate or the mistake, as the page writes it outside the card.
+    verdict: Option<Verdict>,
 }
 
 impl Picture {
@@ -102,7 +131,12 @@ impl Picture {
         let knows = scene.view.vocabulary();
         let is_quiz = knows.is_some_and(|knows| knows.has_only_terms);
 
-        let islands = scene.groups().into_iter().map(|group| Island {
+        let groups = scene.groups();
+        let yielding = groups
+            .iter()
+            .flat_map(|group| scene.yielding(&group.servers))
+            .collect();
+        let islands = groups.into_iter().map(|group| Island {
             titles: group.titles(),
             servers: group.servers.into_iter().collect(),
         });
@@ -127,6 +161,8 @@ impl Picture {
                 .collect(),
             islands: islands.collect(),
             labels: labels.collect(),
+            yielding,
+            votes: election::votes(snapshot),
             client: (scene.has_client() && !is_quiz).then(|| cards.collect()),
             // The course tells its faults in its own words.
             faults: if knows.is_some() { Vec::new() } else { faults },
@@ -178,9 +214,16 @@ impl Figure {
     fn of(node: &NodeView, scene: &Scene<'_>) -> Self {
         let face = scene.face(node);
         let view = scene.view;
-        let (remark, tally) = match count(node, scene) {
-            Some((remark, tally)) => (remark, tally),
-            None => (remark(node, scene), None),
+        let counting = count(node, scene).unwrap_or_else(|| Counting {
+            remark: remark(node, scene),
+            tally: None,
+            verdict: None,
+        });
+        let mut verdicts = scene.verdicts(node);
+        verdicts.extend(counting.verdict);
+        let (standing, words) = match Standing::of(node, scene.snapshot) {
+            _ if view.course.is_some() => (face.standing, face.words.clone()),
+            standing => (standing, standing.words().to_vec()),
         };
 
         // In the playground, the logs say enough until the user reads.
@@ -194,21 +237,27 @@ impl Figure {
 
         Self {
             id: node.id,
-            standing: face.standing,
-            words: face.words,
+            standing,
+            words,
+            role: Role {
+                standing: face.standing,
+                words: face.words,
+            },
+            role_verdict: scene.verdict_on_role(node),
+            verdicts,
             has_term: face.term.is_some(),
             has_timer: face.time_left.is_some(),
             commit: scene.commit(node),
             is_saving: server::is_saving(node, scene.snapshot),
-            remark,
-            tally,
+            remark: counting.remark,
+            tally: counting.tally,
             values,
         }
     }
 }
 
 /// Describes the votes or the copies that a server waits for.
-fn count(node: &NodeView, scene: &Scene<'_>) -> Option<(Vec<String>, Option<Tally>)> {
+fn count(node: &NodeView, scene: &Scene<'_>) -> Option<Counting> {
     let (view, snapshot) = (scene.view, scene.snapshot);
     let tells_majority = match &view.course {
         Some(panel) => panel.knows.has("majority") && panel.choices.is_empty(),
@@ -229,20 +278,30 @@ fn count(node: &NodeView, scene: &Scene<'_>) -> Option<(Vec<String>, Option<Tall
             of: count.voters(),
             needs: tells_majority.then(|| count.needs()),
         });
-        (texts, tally)
+        Counting {
+            remark: texts,
+            tally,
+            verdict: None,
+        }
     };
 
     match &node.role {
         _ if !node.is_up() => None,
-        RoleView::Candidate { granted, .. } if view.course.is_none() && !granted.contains(&node.id) => {
-            Some((vec!["saves its own vote".to_owned(), "saving…".to_owned()], None))
+        RoleView::Candidate { granted, .. } if view.course.is_none() && granted.is_empty() => {
+            Some(Counting {
+                remark: vec!["saves its own vote".to_owned(), "saving…".to_owned()],
+                tally: None,
+                verdict: None,
+            })
         }
-        RoleView::Candidate { granted, .. } | RoleView::PreCandidate { granted, .. }
-            if view.course.is_none() =>
-        {
-            let count = Count::of(granted, node, snapshot);
-            let votes = count.counted("vote", "votes");
-            Some(forms(count, [votes.clone(), votes], None))
+        RoleView::Candidate { .. } | RoleView::PreCandidate { .. } if view.course.is_none() => {
+            let tally = election::Tally::of(node, snapshot)?;
+            let votes = tally.count.counted("vote", "votes");
+            let subjects = match tally.names(scene.story.names()) {
+                Some(voters) => [format!("{votes}: {voters}"), format!("✓ {voters}")],
+                None => [votes.clone(), votes],
+            };
+            Some(forms(tally.count, subjects, None))
         }
         RoleView::Leader { .. } if !view.notes.hide_answer() && scene.deciding().is_none() => {
             let knows = view.vocabulary();
@@ -281,7 +340,12 @@ fn count(node: &NodeView, scene: &Scene<'_>) -> Option<(Vec<String>, Option<Tall
             let objection = counted
                 .is_of_earlier_term
                 .then(|| format!("but of term {}", entry.term));
-            Some(forms(counted.known, [long, copies], objection))
+            let real = prediction::copies(node, counted.index, snapshot);
+            let differs = knows.is_none() && real != counted.known;
+            Some(Counting {
+                verdict: differs.then(|| Verdict::of_copies(&name, &real.counted("copy", "copies"))),
+                ..forms(counted.known, [long, copies], objection)
+            })
         }
         _ => None,
     }
@@ -295,7 +359,11 @@ fn remark(node: &NodeView, scene: &Scene<'_>) -> Vec<String> {
         return if activity.is_empty() {
             Vec::new()
         } else {
-            let short = activity.replace("voted ", "");
+            let short = activity
+                .split(':')
+                .next()
+                .unwrap_or_default()
+                .replace("voted ", "");
             vec![activity, short]
         };
     }
@@ -324,8 +392,30 @@ impl Card {
             term: entry.map(|entry| entry.position.term),
             is_committed: status == Some(Status::Committed),
             is_lost: matches!(status, Some(Status::Doomed | Status::Lost)),
-            fate: request::fate(bar, status),
+            fate: fate(bar, status),
             mistake: scene.mistake(bar).map(str::to_owned),
+            verdict: scene.verdict_on_request(bar),
         }
+    }
+}
+
+/// Describes the result of a request together with its answer, in several lengths.
+fn fate(bar: &ClientBar, status: Option<Status>) -> Vec<String> {
+    let Some(status) = status else {
+        return Vec::new();
+    };
+    let word = status.word().text;
+    match (&bar.end, status) {
+        (BarEnd::Answered { .. }, Status::Lost) => {
+            vec![format!("{}, but {word}", request::outcome(bar)), word]
+        }
+        // Alone, this word would look like an answer.
+        (BarEnd::Waiting | BarEnd::Unknown(_), Status::Committed) => {
+            vec![format!("{word}, no answer"), "no answer".to_owned()]
+        }
+        (BarEnd::Waiting | BarEnd::Unknown(_), Status::Doomed | Status::Lost)
+        | (BarEnd::Unknown(_), Status::Waits) => vec![format!("{word}, no answer"), word],
+        (BarEnd::Refused(_), Status::Doomed | Status::Lost) => vec![word],
+        _ => Vec::new(),
     }
 }

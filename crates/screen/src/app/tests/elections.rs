@@ -1,0 +1,144 @@
+//! An election can be read: who asks, and who has voted for whom.
+
+use std::collections::BTreeSet;
+
+use super::knowledge::{card, cells, does};
+use super::screen;
+use crate::describe::election::{is_about_votes, link_of};
+use crate::export::picture::text;
+use crate::playground::{RoleView, Snapshot};
+use crate::testing::Keyboard;
+use crate::types::NodeId;
+
+/// Starts a cluster in which these servers time out together.
+fn tie(nodes: u64, before: &[&str], candidates: &[u64]) -> Keyboard {
+    let mut keyboard = Keyboard::new(nodes, 3);
+    does(&mut keyboard, &["notes hide"]);
+    does(&mut keyboard, before);
+    for id in candidates {
+        does(&mut keyboard, &[&format!("elect {id}")]);
+    }
+    keyboard
+}
+
+/// Calls a function for each frame of several ties.
+fn for_each_frame(mut check: impl FnMut(&mut Keyboard)) {
+    let ties: [(u64, &[&str], &[u64]); 8] = [
+        (4, &[], &[1, 2]),
+        (4, &[], &[1, 2, 3]),
+        (5, &[], &[1, 3]),
+        (5, &["prevote on"], &[1, 3, 4]),
+        (7, &[], &[1, 3, 6]),
+        (7, &["partition 1,2,3"], &[1, 2, 6]),
+        (9, &[], &[1, 5]),
+        (9, &["loss 10%"], &[1, 4, 7]),
+    ];
+    for (nodes, before, candidates) in ties {
+        let mut keyboard = tie(nodes, before, candidates);
+        for _ in 0..12 {
+            does(&mut keyboard, &["wait 3ms"]);
+            check(&mut keyboard);
+        }
+    }
+}
+
+/// Returns the servers that a text names: `S1 S3`, or `S1,3`.
+fn named(text: &str) -> BTreeSet<u64> {
+    let (_, list) = text.split_once('S').unwrap_or_default();
+    list.split([' ', ',', 'S'])
+        .filter_map(|word| word.parse().ok())
+        .collect()
+}
+
+#[test]
+fn candidates_list_their_voters_and_voters_name_their_candidate() {
+    let (mut lists, mut votes) = (0, 0);
+    for_each_frame(|keyboard| {
+        let buffer = cells(keyboard, (200, 50));
+        for node in &keyboard.app.scene().snapshot.nodes {
+            let expected: BTreeSet<u64> = match &node.role {
+                RoleView::Candidate { granted, .. } | RoleView::PreCandidate { granted, .. } => {
+                    lists += usize::from(granted.len() > 1);
+                    granted.iter().map(|id| id.number()).collect()
+                }
+                RoleView::Follower { leader: None } => {
+                    let vote = node.vote.filter(|vote| *vote != node.id);
+                    votes += usize::from(vote.is_some());
+                    vote.iter().map(|id| id.number()).collect()
+                }
+                RoleView::Follower { .. } | RoleView::Leader { .. } => continue,
+            };
+            let inside = card(&buffer, &node.id.to_string());
+            assert_eq!(named(&inside), expected, "{}\n{}", node.id, text(&buffer));
+        }
+    });
+    assert!(lists > 20 && votes > 20, "{lists} {votes}");
+}
+
+fn links_of_election(snapshot: &Snapshot) -> BTreeSet<(NodeId, NodeId)> {
+    let messages = snapshot.messages.iter().filter(|message| is_about_votes(message));
+    messages.map(link_of).collect()
+}
+
+#[test]
+fn a_link_of_an_election_has_at_most_one_label() {
+    let mut shared_links = 0;
+    for_each_frame(|keyboard| {
+        let scene = keyboard.app.scene();
+        let groups = scene.groups();
+        let yielding: BTreeSet<_> = groups
+            .iter()
+            .flat_map(|group| scene.yielding(&group.servers))
+            .collect();
+        for link in links_of_election(scene.snapshot) {
+            let mut messages = scene.messages();
+            messages.retain(|message| link_of(message) == link && !scene.is_dot(message));
+            shared_links += usize::from(messages.len() > 1);
+
+            messages.retain(|message| !yielding.contains(&message.id));
+            assert!(messages.len() <= 1, "{messages:?}");
+        }
+    });
+    assert!(shared_links > 20, "{shared_links}");
+}
+
+#[test]
+fn a_crowded_election_shows_one_request_of_each_candidate_and_no_refusal() {
+    let mut keyboard = tie(7, &[], &[1, 3, 6]);
+    does(&mut keyboard, &["wait 5ms", "zoom cluster"]);
+    let asking = screen(&mut keyboard, 200, 50);
+    for label in ["S1: vote?", "S3: vote?", "S6: vote?"] {
+        assert_eq!(asking.matches(label).count(), 1, "{asking}");
+    }
+    assert_eq!(asking.matches("vote?").count(), 3, "{asking}");
+
+    does(&mut keyboard, &["wait 13ms"]);
+    let answering = screen(&mut keyboard, 200, 50);
+    let results = keyboard.app.scene().snapshot.messages.iter();
+    let results: Vec<_> = results
+        .filter_map(|message| message.envelope.message.result())
+        .collect();
+    assert!(
+        results.contains(&false) && !answering.contains('✗'),
+        "{answering}"
+    );
+
+    // The header has one more check.
+    let votes = results.iter().filter(|is_granted| **is_granted).count();
+    assert_eq!(answering.matches('✓').count(), votes + 1, "{answering}");
+}
+
+#[test]
+fn a_card_of_one_line_names_its_candidate() {
+    let mut keyboard = tie(9, &[], &[1, 4, 7]);
+    does(&mut keyboard, &["wait 18ms"]);
+    let screen = screen(&mut keyboard, 80, 24);
+
+    let nodes = keyboard.app.scene().snapshot.nodes.iter();
+    let votes: Vec<String> = nodes
+        .filter(|node| node.vote != Some(node.id))
+        .map(|node| format!("{} ●→{}", node.id, node.vote.unwrap()))
+        .collect();
+    assert_eq!(votes.len(), 6);
+    assert!(votes.iter().all(|vote| screen.contains(vote)), "{screen}");
+}

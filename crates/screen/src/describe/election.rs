@@ -1,0 +1,238 @@
+//! An election in the picture: who has voted for whom, and which messages get a label.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+use serde::Serialize;
+
+use super::prediction::Count;
+use crate::meaning::Names;
+use crate::playground::{MessageId, MessageView, NodeView, Place, RoleView, Snapshot, Whereabouts};
+use crate::types::{Message, NodeId};
+
+/// The most requests for votes that a reader can follow at once: those of two candidates among five servers.
+const FEW_REQUESTS: usize = 8;
+
+/// How many servers of a group ask for votes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Contest {
+    /// At most one does.
+    None,
+    /// Several do, and each of their messages can be followed.
+    Small,
+    /// Their messages are too many for that.
+    Crowded,
+}
+
+impl Contest {
+    pub(crate) fn of(servers: &BTreeSet<NodeId>, snapshot: &Snapshot) -> Self {
+        // A server that has won or given up counts until its last message has arrived.
+        let of_election = snapshot.messages.iter().filter(|message| is_about_votes(message));
+        let asked = of_election.map(|message| match message.envelope.message.result() {
+            Some(_) => message.envelope.to,
+            None => message.envelope.from,
+        });
+        let candidates = snapshot.nodes.iter().filter(|node| campaigns(node));
+        let rivals: BTreeSet<NodeId> = candidates.map(|node| node.id).chain(asked).collect();
+
+        match rivals.intersection(servers).count() {
+            0 | 1 => Self::None,
+            count if count * (servers.len() - 1) <= FEW_REQUESTS => Self::Small,
+            _ => Self::Crowded,
+        }
+    }
+}
+
+/// A vote for a server that is still a candidate.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+pub(crate) struct Vote {
+    pub(crate) voter: NodeId,
+    pub(crate) candidate: NodeId,
+}
+
+/// True for a running candidate or pre-candidate.
+pub(crate) fn campaigns(node: &NodeView) -> bool {
+    node.is_up()
+        && matches!(
+            node.role,
+            RoleView::Candidate { .. } | RoleView::PreCandidate { .. }
+        )
+}
+
+/// Returns the votes that running servers have given to other servers, also those still on their way.
+pub(crate) fn votes(snapshot: &Snapshot) -> Vec<Vote> {
+    let mut votes = Vec::new();
+    for candidate in snapshot.nodes.iter().filter(|node| campaigns(node)) {
+        let has_voted = |voter: &&NodeView| match &candidate.role {
+            // A voter keeps no record of a pre-vote.
+            RoleView::PreCandidate { granted, .. } => granted.contains(&voter.id),
+            _ => voter.term == candidate.term && voter.vote == Some(candidate.id),
+        };
+        let others = snapshot.nodes.iter();
+        let voters = others.filter(|voter| voter.id != candidate.id && voter.is_up());
+        votes.extend(voters.filter(has_voted).map(|voter| Vote {
+            voter: voter.id,
+            candidate: candidate.id,
+        }));
+    }
+    votes
+}
+
+/// The votes that a candidate has received.
+pub(crate) struct Tally {
+    pub(crate) count: Count,
+    voters: Vec<NodeId>,
+}
+
+impl Tally {
+    /// Returns `None` if the server is no candidate or pre-candidate.
+    pub(crate) fn of(node: &NodeView, snapshot: &Snapshot) -> Option<Self> {
+        let (RoleView::Candidate { granted, .. } | RoleView::PreCandidate { granted, .. }) = &node.role
+        else {
+            return None;
+        };
+        let counts = |id: &NodeId| snapshot.place_in(*id, node) == Place::Voter;
+        Some(Self {
+            count: Count::of(granted, node, snapshot),
+            voters: granted.iter().copied().filter(counts).collect(),
+        })
+    }
+
+    /// Names the voters: `S1 S3`. Returns `None` if there are none yet.
+    pub(crate) fn names(&self, names: &Names) -> Option<String> {
+        let each: Vec<String> = self.voters.iter().map(|id| names.of(*id).to_string()).collect();
+        (!each.is_empty()).then(|| each.join(" "))
+    }
+
+    fn numbers(&self) -> String {
+        let each: Vec<String> = self.voters.iter().map(|id| id.number().to_string()).collect();
+        each.join(",")
+    }
+
+    /// Names the voters for a place beside the card, in two lengths. A single vote is not worth that.
+    pub(crate) fn lists(&self, names: &Names) -> Vec<String> {
+        let voters = self.names(names).filter(|_| self.voters.len() > 1);
+        voters.map_or_else(Vec::new, |voters| {
+            vec![format!("✓{voters}"), format!("✓{}", self.numbers())]
+        })
+    }
+
+    /// Describes the votes in several lengths, longest first. The count gives way before the voters do.
+    pub(crate) fn forms(&self, names: &Names) -> Vec<String> {
+        let (shares, short) = (self.count.shares(), self.count.short());
+        let long = if self.count.is_joint() {
+            shares.clone()
+        } else {
+            format!("{shares} votes")
+        };
+        let Some(voters) = self.names(names) else {
+            return vec![long, self.count.counted("vote", "votes"), short];
+        };
+
+        // With names of their own, the servers still show their numbers.
+        let numbers = self.numbers();
+        let (counted, alone) = if names.is_empty() {
+            (format!("{short}: S{numbers}"), format!("S{numbers}"))
+        } else {
+            (format!("{short}: {numbers}"), format!("✓{numbers}"))
+        };
+        vec![
+            format!("{long}: {voters}"),
+            format!("{shares}: {voters}"),
+            format!("{short}: {voters}"),
+            format!("✓{voters}"),
+            counted,
+            alone,
+            short,
+        ]
+    }
+}
+
+/// The part that a message has in an election. An earlier one says more.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Part {
+    Vote,
+    /// It is no message of an election.
+    Other,
+    Request,
+    Refusal,
+}
+
+impl Part {
+    pub(crate) fn of(message: &MessageView) -> Self {
+        match &message.envelope.message {
+            Message::RequestVote(_) | Message::RequestPreVote(_) => Self::Request,
+            response @ (Message::RequestVoteResponse(_) | Message::RequestPreVoteResponse(_)) => {
+                if response.result() == Some(true) {
+                    Self::Vote
+                } else {
+                    Self::Refusal
+                }
+            }
+            _ => Self::Other,
+        }
+    }
+}
+
+/// True for a request for a vote or a pre-vote, and for its response.
+pub(crate) fn is_about_votes(message: &MessageView) -> bool {
+    Part::of(message) != Part::Other
+}
+
+/// Returns the link of a message, with the lower ID first.
+pub(crate) fn link_of(message: &MessageView) -> (NodeId, NodeId) {
+    let (from, to) = (message.envelope.from, message.envelope.to);
+    (from.min(to), from.max(to))
+}
+
+/// Returns the messages that get no label. A link of an election has one: for the chosen message, or else
+/// for the one that says most. In a crowded election, only the votes and one request of each candidate have
+/// one.
+pub(crate) fn yielding(
+    messages: &[&MessageView],
+    chosen: Option<MessageId>,
+    contest: Contest,
+) -> BTreeSet<MessageId> {
+    let of_election = messages.iter().filter(|message| is_about_votes(message));
+    let links: BTreeSet<_> = of_election.map(|message| link_of(message)).collect();
+    let is_marked = |message: &MessageView| {
+        Some(message.id) == chosen || matches!(message.whereabouts, Whereabouts::Held { .. })
+    };
+
+    // The request that arrives last keeps its label for the longest time, so the label does not jump.
+    let mut rivals = messages.to_vec();
+    rivals.retain(|message| links.contains(&link_of(message)));
+    rivals.sort_by_key(|message| {
+        let is_chosen = Some(message.id) == chosen;
+        (
+            !is_chosen,
+            !is_marked(message),
+            Part::of(message),
+            Reverse(message.due),
+            message.id,
+        )
+    });
+
+    let mut labelled_links = BTreeSet::new();
+    let mut labelled_candidates = BTreeSet::new();
+    let mut yielding = BTreeSet::new();
+    for message in rivals {
+        let part = Part::of(message);
+        let is_spare = match part {
+            _ if contest != Contest::Crowded || is_marked(message) => false,
+            Part::Vote | Part::Other => false,
+            Part::Request => labelled_candidates.contains(&message.envelope.from),
+            Part::Refusal => true,
+        };
+        if is_spare || labelled_links.contains(&link_of(message)) {
+            yielding.insert(message.id);
+            continue;
+        }
+
+        labelled_links.insert(link_of(message));
+        if part == Part::Request {
+            labelled_candidates.insert(message.envelope.from);
+        }
+    }
+    yielding
+}
