@@ -12,7 +12,7 @@ import { drawLinks, drawLost, drawMessages, waysOf } from "links";
 import { Logs } from "logs";
 import { Motion } from "motion";
 import { TITLE, divide, seatingOf } from "seating";
-import { drawRemarks, drawServers } from "servers";
+import { drawLegend, drawRemarks, drawServers } from "servers";
 import { Layer, SMALLEST, widthOf } from "sheet";
 
 /** A step of more virtual milliseconds is a jump, after which nothing flies. */
@@ -122,6 +122,7 @@ export class Board {
             if (isHeld) {
                 drawRemarks(frame, stage);
             }
+            drawLegend(frame, stage, areas.cluster);
         }
         if (areas.logs) {
             const moment = {

@@ -25,7 +25,7 @@ const seconds = (milliseconds) => `${(milliseconds / 1000).toFixed(3)} s`;
 function figureOf({ id, role, commitIndex }) {
     const isDown = role === "crashed";
     const standing = isDown ? "down" : role;
-    return { id, standing, words: [standing], hasTerm: true, commit: isDown ? null : commitIndex, isSaving: false };
+    return { id, standing, role: { standing, words: [standing] }, roleVerdict: null, hasTerm: true, commit: isDown ? null : commitIndex, isSaving: false };
 }
 
 export class Branches {

@@ -1,28 +1,21 @@
-// The client: its latest requests with their answers, and the way to the server that it asks.
+// The client: its latest requests with their answers, and the way to the server that it asks. What the client
+// does not know stands outside its card, as a verdict.
 
 /** @import { Frame } from "./frame.js" */
-/** @import { Box, Card, Point, Request, Stage } from "./stage.js" */
+/** @import { Box, Point, Request, Stage } from "./stage.js" */
 
 import { chipOf } from "chip";
 import { around, centreOf, wayOf } from "geometry";
-import { shortened, widthOf } from "sheet";
+import { LINE, shortened, verdictLetters, widthOf } from "sheet";
 
 /** The milliseconds of the screen for one way. Requests take no time of the cluster. */
 const TRAVEL = 450;
 
 /**
- * Returns the result of a request, and its colour.
+ * Returns what the client was told, and its colour.
  * @param {Request} request
- * @param {Card} card
- * @param {(text: string) => boolean} fits
  */
-export function answerOf({ state, outcome }, { mistake, isLost, fate }, fits = () => true) {
-    if (mistake) {
-        return { text: `${outcome} ✗ ${mistake}`, fill: "var(--bad)" };
-    }
-    if (fate.length > 0) {
-        return { text: fate.find(fits) ?? fate[fate.length - 1], fill: isLost ? "var(--bad)" : "var(--dim)" };
-    }
+export function answerOf({ state, outcome }) {
     if (state === "answered") {
         return { text: `${outcome} ✓`, fill: "var(--good)" };
     }
@@ -84,9 +77,9 @@ export class Client {
  * @param {Stage} stage
  * @param {number} place
  */
-function widthOfRequest({ small }, { requests, picture }, place) {
+function widthOfRequest({ small }, { requests }, place) {
     const letters = { size: small, weight: 700 };
-    const answer = answerOf(requests[place], (picture.client ?? [])[place]);
+    const answer = answerOf(requests[place]);
     return widthOf(requests[place].sent, letters) + widthOf(answer.text, letters) + 1.7 * small;
 }
 
@@ -101,14 +94,14 @@ function drawRequest(frame, stage, place, box) {
     const letters = { size: small, weight: 700 };
     const height = small * 1.6;
     const hasTwoLines = box.height > 1.8 * height;
-    const answer = answerOf(request, card, (text) => widthOf(text, letters) <= box.width * (hasTwoLines ? 1 : 0.62));
+    const answer = answerOf(request);
 
     // In one line, the answer matters more than the end of the request.
     const wanted = Math.min(widthOf(answer.text, letters), box.width * 0.62);
     const sent = shortened(request.sent, letters, box.width - small - (hasTwoLines ? 0 : wanted + 0.6 * small));
     const y = hasTwoLines ? box.y + box.height / 4 + 1 : centreOf(box).y;
     const chip = { x: box.x, y: y - height / 2, width: widthOf(sent, letters) + small, height };
-    const isFilled = card.isCommitted || (request.state === "answered" && !card.isLost);
+    const isFilled = request.state === "answered";
     const look = card.term === null ? { box: { fill: "var(--soft)" }, ink: "var(--ink)" } : chipOf(hues(card.term), isFilled);
     layers.labels.put(`request${place}`, "rect", { ...chip, rx: small * 0.4, ...look.box });
     layers.labels.write(`request${place}sent`, centreOf(chip), sent, { ...letters, fill: look.ink });
@@ -116,6 +109,22 @@ function drawRequest(frame, stage, place, box) {
     const start = hasTwoLines ? { x: box.x, y: y + box.height / 2 } : { x: chip.x + chip.width + 0.6 * small, y };
     const text = shortened(answer.text, letters, box.x + box.width - start.x + 0.1);
     layers.labels.write(`request${place}answer`, start, text, { ...letters, fill: answer.fill, anchor: "start" });
+}
+
+/** @param {Stage} stage */
+const verdictsOf = ({ picture }) => (picture.client ?? []).flatMap(({ verdict }) => (verdict ? [verdict] : []));
+
+/**
+ * Writes a verdict in the longest form that fits into a line, and returns the width that it takes.
+ * @type {(frame: Frame, name: string, forms: string[], start: Point, width: number) => number}
+ */
+function drawVerdict({ layers, room, small }, name, forms, { x, y }, width) {
+    const letters = verdictLetters(small);
+    const text = forms.find((form) => widthOf(form, letters) <= width) ?? shortened(forms[forms.length - 1], letters, width);
+    const box = { x, y: y - (small * LINE) / 2, width: widthOf(text, letters), height: small * LINE };
+    room.take(box);
+    layers.labels.write(name, { x, y }, text, { ...letters, anchor: "start" });
+    return box.width;
 }
 
 /**
@@ -142,6 +151,9 @@ function drawCard(frame, stage, area) {
         drawRequest(frame, stage, place, { x, y, width, height: own });
         y += own;
     });
+    verdictsOf(stage).forEach((forms, row) => {
+        drawVerdict(frame, `clientVerdict${row}`, forms, { x, y: card.y + card.height + (row + 0.7) * 1.4 * small }, area.x + area.width - x);
+    });
     return { x: card.x + card.width, y: centreOf(card).y };
 }
 
@@ -153,7 +165,10 @@ function drawStrip(frame, stage, area) {
     const { layers, room, unit, small } = frame;
     const letters = { size: small, weight: 700, fill: "var(--you)" };
     const name = widthOf("client", letters) + 1.3 * unit;
-    const available = area.width - name - 2;
+    // The strip has room for the verdict on one request.
+    const verdict = verdictsOf(stage).at(-1);
+    const beside = verdict ? Math.min(widthOf(verdict[1], verdictLetters(small)) + 0.5 * unit, area.width * 0.45) : 0;
+    const available = area.width - name - 2 - beside;
 
     // The older request gives way.
     const widths = stage.requests.map((_, place) => Math.min(widthOfRequest(frame, stage, place) + 0.6 * unit, available));
@@ -167,6 +182,10 @@ function drawStrip(frame, stage, area) {
     for (let place = first; place < widths.length; place += 1) {
         drawRequest(frame, stage, place, { ...card, x, width: widths[place] - 0.6 * unit });
         x += widths[place];
+    }
+    if (verdict) {
+        const start = { x: x + 0.4 * unit, y: centreOf(card).y };
+        drawVerdict(frame, "clientVerdict0", verdict, start, area.x + area.width - start.x);
     }
     return { x: card.x + name / 2, y: card.y + card.height };
 }

@@ -29,11 +29,20 @@ function clientOf({ picture: { client, showsClient }, requests }) {
     if (!client || !showsClient) {
         return [];
     }
-    const sentences = requests.map((request, place) => {
+    const sentences = requests.map((request) => {
         const receiver = request.to === null ? "" : ` to ${serverName(request.to)}`;
-        return `The client has sent ${request.sent}${receiver}: ${answerOf(request, client[place]).text}`;
+        return `The client has sent ${request.sent}${receiver}: ${answerOf(request).text}`;
     });
     return sentences.length ? sentences : ["The client has sent no request"];
+}
+
+/**
+ * A listener can't hear the style of a verdict, so words take its place.
+ * @param {Stage} stage
+ */
+function verdictsOf({ picture: { servers, client, showsClient } }) {
+    const ofClient = showsClient ? (client ?? []).flatMap(({ verdict }) => (verdict ? [verdict] : [])) : [];
+    return [...servers.flatMap(({ verdicts }) => verdicts), ...ofClient].map(([whole]) => `Only you know this: ${whole.slice(1, -1)}`);
 }
 
 /** @param {Stage} stage */
@@ -63,14 +72,14 @@ function marksOf({ picture: { deciding } }) {
  * Returns what a move in a level can change.
  * @param {Stage} stage
  */
-export const effectsOf = (stage) => [...networkOf(stage), ...clientOf(stage)].map((sentence) => `${sentence}.`).join(" ");
+export const effectsOf = (stage) => [...networkOf(stage), ...clientOf(stage), ...verdictsOf(stage)].map((sentence) => `${sentence}.`).join(" ");
 
 /**
  * @param {HTMLElement} element a list
  * @param {Stage} stage
  */
 export function drawDescription(element, stage) {
-    const sentences = [networkOf, clientOf, messagesOf, marksOf].flatMap((describe) => describe(stage));
+    const sentences = [networkOf, clientOf, verdictsOf, messagesOf, marksOf].flatMap((describe) => describe(stage));
     element.hidden = sentences.length === 0;
     show(element, sentences, () => sentences.map((sentence) => make("li", {}, `${sentence}.`)));
 }

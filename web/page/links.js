@@ -5,7 +5,7 @@
 
 import { around, clamp, contains, wayOf } from "geometry";
 import { serverName } from "names";
-import { isActive } from "servers";
+import { campaigns, isActive } from "servers";
 import { widthOf } from "sheet";
 
 /** The most messages that are drawn on one direction of a link. */
@@ -14,6 +14,15 @@ const PER_LINK = 2;
 const GAP = 0.08;
 /** The virtual milliseconds in which a lost message fades. */
 const FADE = 12;
+
+/** @param {Message} message */
+const isAboutVotes = ({ kind }) => kind === "requestVote" || kind === "voteGranted" || kind === "voteDenied";
+
+/**
+ * Returns the messages that are drawn. A refusal without a label would only hide the votes.
+ * @param {Stage} stage
+ */
+const shownOf = ({ messages, picture, course }) => messages.filter(({ id, kind }) => course || kind !== "voteDenied" || !picture.yielding.includes(id));
 
 /**
  * Returns a function that gives the way between two servers. Both directions share one curve.
@@ -51,7 +60,9 @@ const cross = ({ x, y }, size) => ({
  * @param {Stage} stage
  * @param {ReturnType<typeof waysOf>} ways
  */
-export function drawLinks(frame, { picture, servers, cut, open, course }, ways) {
+export function drawLinks(frame, stage, ways) {
+    const { picture, servers, cut, open, course } = stage;
+    const ofElection = shownOf(stage).filter(isAboutVotes);
     const { layers, hues, room, small, unit } = frame;
     /** @type {(from: number, to: number) => boolean} */
     const isCut = (from, to) => cut.some((link) => link[0] === from && link[1] === to);
@@ -62,7 +73,12 @@ export function drawLinks(frame, { picture, servers, cut, open, course }, ways) 
     for (const ends of pairs) {
         const [low, high] = ends;
         const name = `${low}-${high}`;
-        const sender = ends.map(placeOf).find((place) => isActive(picture.servers[place]));
+        // The lines of a candidate lead to its voters, and to the servers that it is asking.
+        const vote = picture.votes.find(({ voter, candidate }) => ends.includes(voter) && ends.includes(candidate));
+        const isAsking = ofElection.some(({ from, to }) => ends.includes(from) && ends.includes(to));
+        /** @param {number} place */
+        const uses = (place) => isActive(picture.servers[place]) && (Boolean(course) || isAsking || !campaigns(picture.servers[place]));
+        const sender = vote ? placeOf(vote.candidate) : ends.map(placeOf).find(uses);
         const cuts = [ends, [high, low]].filter(([from, to]) => isCut(from, to));
         const fault = picture.faults.find((own) => own.site === "link" && own.at.every((id) => ends.includes(id)));
         const isChosen = Boolean(open?.link && ends.includes(open.link.from) && ends.includes(open.link.to));
@@ -71,18 +87,18 @@ export function drawLinks(frame, { picture, servers, cut, open, course }, ways) 
         // A beginner takes the lines for cables, so they must not come and go.
         const isCable = Boolean(course) && servers.length < 4;
         const isOffered = Boolean(open?.link) || isCable || isCompared || ends.includes(frame.server ?? 0);
-        const way = (sender !== undefined || cuts.length || fault || isOffered) && ways(low, high);
+        const way = (sender !== undefined || isAsking || cuts.length || fault || isOffered) && ways(low, high);
         if (!way) {
             continue;
         }
 
-        const colour = sender === undefined || cuts.length === 2 ? "var(--line)" : hues(servers[sender].currentTerm).pale;
-        const look = { stroke: isChosen ? "var(--you)" : colour, "stroke-width": 2, "stroke-dasharray": cuts.length ? "4 5" : undefined };
+        const colour = sender === undefined || cuts.length === 2 ? "var(--line)" : hues(servers[sender].currentTerm)[vote ? "full" : "pale"];
+        const look = { stroke: isChosen ? "var(--you)" : colour, "stroke-width": vote ? 4 : 2, "stroke-dasharray": cuts.length ? "4 5" : undefined };
         layers.links.put(`link${name}`, "path", { d: way.d, fill: "none", ...look });
         layers.links.put(`grip${name}`, "path", { d: way.d, "stroke-width": unit * 1.3, "data-link": name });
 
         // The links of a selected server come and go, and must not move any words.
-        if (sender !== undefined || isCable) {
+        if (ends.some((id) => isActive(picture.servers[placeOf(id)])) || isCable) {
             room.note(way.at);
         }
 
@@ -91,7 +107,8 @@ export function drawLinks(frame, { picture, servers, cut, open, course }, ways) 
             room.take(around(middle, unit * 0.8, unit * 0.8));
             layers.messages.put(`cut${name}`, "path", cross(middle, unit * 0.35));
         }
-        const texts = cuts.length === 1 ? [`${serverName(cuts[0][0])}→${serverName(cuts[0][1])}`] : cuts.length ? [] : (fault?.words ?? []);
+        // In an election, the one label of a link is that of its message.
+        const texts = isAsking ? [] : cuts.length === 1 ? [`${serverName(cuts[0][0])}→${serverName(cuts[0][1])}`] : cuts.length ? [] : (fault?.words ?? []);
         const letters = { size: small, weight: 600, fill: "var(--bad)" };
         const centre = { x: middle.x, y: middle.y - small * (cuts.length ? 1.2 : 0.8) };
         const text = texts.find((form) => room.take(around(centre, widthOf(form, letters), small * 1.2)));
@@ -115,15 +132,20 @@ export const travelled = ({ sent, arrives, held }, now) => clamp(((held ?? now) 
  * @param {Stage} stage
  * @param {ReturnType<typeof waysOf>} ways
  */
-export function drawMessages(frame, { messages, picture, now, course }, ways) {
+export function drawMessages(frame, stage, ways) {
+    const { messages, picture, now, course } = stage;
     const { layers, hues, room, small, unit } = frame;
     /** @param {Message & { label: string }} message */
-    const rankOf = ({ id, held, label }) => (id === frame.message ? 0 : held !== null ? 1 : label ? 2 : 3);
-    const all = messages.map((message, place) => ({ ...message, label: picture.labels[place] }));
+    const rankOf = ({ id, held, label }) => (id === frame.message ? 0 : held !== null ? 1 : label && !picture.yielding.includes(id) ? 2 : 3);
+    const shown = new Set(shownOf(stage).map(({ id }) => id));
+    const all = messages.map((message, place) => ({ ...message, label: picture.labels[place] })).filter(({ id }) => shown.has(id));
     all.sort((one, other) => rankOf(one) - rankOf(other));
 
     /** @type {Map<string, number>} */
     const counts = new Map();
+    /** The candidates whose requests have their one label. @type {Set<number>} */
+    const asking = new Set();
+    const hasRivals = picture.servers.filter(campaigns).length > 1;
     const signs = all.flatMap((message) => {
         const { from, to, held } = message;
         const count = counts.get(`${from}>${to}`) ?? 0;
@@ -134,22 +156,33 @@ export function drawMessages(frame, { messages, picture, now, course }, ways) {
         }
         counts.set(`${from}>${to}`, count + 1);
 
-        const text = held === null || (course && message.label) ? message.label : `‖ ${message.label || "heartbeat"}`;
+        // A link of an election has one label, and so has the broadcast of a candidate.
+        const isRequest = message.kind === "requestVote" && !course;
+        const yields = picture.yielding.includes(message.id) || (isRequest && !isMarked && asking.has(from));
+        const isSigned = isRequest && hasRivals;
+        const label = isSigned ? `${serverName(from)}: ${message.label}` : message.label;
+        const words = held === null || (course && label) ? label : `‖ ${label || "heartbeat"}`;
+        const text = yields ? "" : words;
         const height = small * 1.5;
         const width = Math.max(height, widthOf(text, { size: small, weight: 700 }) + small * (text.length > 1 ? 1 : 0));
 
         // A message that the user has chosen or holds must be seen, even if it has hardly left.
+        // So must the request that names one of several candidates.
         const share = travelled(message, now);
-        const shares = isMarked ? [share, (share + 0.5) / 2, 0.5, 0.35, 0.65] : count === 0 ? [share] : [];
+        const shares = isMarked || isSigned ? [share, (share + 0.5) / 2, 0.5, 0.35, 0.65] : count === 0 ? [share] : [];
         const place = text ? shares.map(way.at).find((centre) => room.take(around(centre, width, height))) : undefined;
         if (place) {
+            if (isRequest) {
+                asking.add(from);
+            }
             return { message, isMarked, centre: place, width, height, text };
         }
         const size = unit * (text ? 0.85 : 0.55);
         const dot = way.at(clamp(share, GAP, 1 - GAP));
         const home = /** @type {Box} */ (frame.homes.get(from));
-        const aside = course && text ? room.takeNear(around(dot, width, height), home) : undefined;
+        const aside = (course || isSigned) && text ? room.takeNear(around(dot, width, height), home) : undefined;
         if (aside) {
+            asking.add(from);
             const colour = hues(message.term).full;
             layers.links.put(`stem${message.id}`, "line", { x1: dot.x, y1: dot.y, x2: aside.x, y2: aside.y, stroke: colour, "stroke-width": 1.5 });
             layers.links.put(`foot${message.id}`, "circle", { cx: dot.x, cy: dot.y, r: unit * 0.3, fill: colour });
@@ -160,15 +193,17 @@ export function drawMessages(frame, { messages, picture, now, course }, ways) {
 
     // Dots pass below the words. A transform moves a shape without laying out its text again.
     signs.sort((one, other) => Number(Boolean(one.text)) - Number(Boolean(other.text)));
-    for (const { message: { id, term }, isMarked, centre, width, height, text } of signs) {
+    for (const { message: { id, term, kind }, isMarked, centre, width, height, text } of signs) {
         const hue = hues(term);
         const transform = `translate(${centre.x.toFixed(1)} ${centre.y.toFixed(1)})`;
         const box = around({ x: 0, y: 0 }, width, height);
         // An invisible edge makes a small message easier to hit.
         const edge = isMarked ? { stroke: "var(--you)", "stroke-width": 3 } : { stroke: "transparent", "stroke-width": unit * 0.7 };
-        layers.messages.put(`m${id}`, "rect", { ...box, rx: height / 2, fill: hue.full, ...edge, transform, "data-message": id });
+        // Only the votes decide, so a refusal must not stand out like one.
+        const [fill, ink] = kind === "voteDenied" ? [hue.pale, "var(--ink)"] : [hue.full, hue.on];
+        layers.messages.put(`m${id}`, "rect", { ...box, rx: height / 2, fill, ...edge, transform, "data-message": id });
         if (text) {
-            layers.messages.write(`m${id}text`, { x: 0, y: 0 }, text, { size: small, weight: 700, fill: hue.on }, { transform });
+            layers.messages.write(`m${id}text`, { x: 0, y: 0 }, text, { size: small, weight: 700, fill: ink }, { transform });
         }
     }
 }

@@ -28,7 +28,7 @@ import { POINTER, drawMarks } from "marks";
 import { hasOwnName, numberedName } from "names";
 import { LOGS_GAPS, LOGS_HEAD } from "seating";
 import { isActive, rolesOf } from "servers";
-import { SMALLEST, shortened, widthOf } from "sheet";
+import { SMALLEST, shortened, verdictLetters, widthOf } from "sheet";
 
 /** The milliseconds of the screen in which an entry lands in its cell, and in which one falls out. */
 const LAND = 450;
@@ -266,7 +266,7 @@ export class Logs {
         for (const entry of log.filter(isInView)) {
             const name = `${id}-${entry.index}-${entry.term}`;
             // A server that is down knows nothing, so its row shows the facts.
-            const isKnown = figure.commit === null ? entry.isCommitted && !moment.isPlain : entry.index <= figure.commit;
+            const isKnown = figure.commit !== null && entry.index <= figure.commit;
             const isCommitted = moment.hasCommits ? isKnown : null;
             const cell = cellOf(entry.index);
             const seat = seats.get(id);
@@ -381,8 +381,15 @@ function drawHeading({ layers: { logs }, hues, unit, small, server: selected }, 
 
     if (heading.role !== null) {
         const letters = isActive(figure) ? { size: small, weight: 700, fill: hue.text } : { size: small, fill: "var(--dim)" };
-        const role = rolesOf(figure).find((text) => widthOf(text, letters) < 7.6 * small) ?? "";
+        // The sign is enough for what the server takes itself to be.
+        const verdict = figure.roleVerdict?.[2] ?? "";
+        const left = 7.6 * small - widthOf(verdict && ` ${verdict}`, verdictLetters(small));
+        const role = rolesOf(figure).find((text) => widthOf(text, letters) < left) ?? "";
         logs.write(`row${id}role`, { x: heading.role, y }, role, { ...letters, anchor: "start" });
+        if (verdict) {
+            const x = heading.role + widthOf(role && `${role} `, letters);
+            logs.write(`row${id}verdict`, { x, y }, verdict, { ...verdictLetters(small), anchor: "start" });
+        }
     }
     if (heading.term !== null) {
         logs.write(`row${id}term`, { x: heading.term, y }, `${currentTerm}`, { ...bold, fill: hue.text });

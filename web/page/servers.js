@@ -1,4 +1,5 @@
-// The servers: name, term, timer and role, and what each one waits for.
+// The servers: name, term, timer and role, and what each one waits for. A server says only what it
+// knows. What only the user can see stands beside it, as a verdict.
 
 /** @import { Frame } from "./frame.js" */
 /** @import { Box, Figure, Seat, Server, Stage } from "./stage.js" */
@@ -6,27 +7,30 @@
 import { around, centreOf, clamp, encloses } from "geometry";
 import { hasOwnName, serverName } from "names";
 import { PILL, overhangOf } from "seating";
-import { LINE, SMALLEST, shortened, widthOf } from "sheet";
+import { LINE, SMALLEST, shortened, verdictLetters, widthOf } from "sheet";
 
 /** @type {Record<string, string>} */
-const SIGNS = { leader: "★", staleLeader: "☆", candidate: "◆", preCandidate: "◇", learner: "○", outsider: "–", frozen: "‖" };
+const SIGNS = { leader: "★", candidate: "◆", preCandidate: "◇", learner: "○", outsider: "–", frozen: "‖" };
 
 /** @param {Figure} figure */
-export const leads = ({ standing }) => standing === "leader" || standing === "staleLeader";
+export const leads = ({ role }) => role.standing === "leader";
+
+/** @param {Figure} figure */
+export const campaigns = ({ role }) => role.standing === "candidate" || role.standing === "preCandidate";
 
 /**
  * True if a server sends requests to the others.
  * @param {Figure} figure
  */
-export const isActive = (figure) => leads(figure) || figure.standing === "candidate" || figure.standing === "preCandidate";
+export const isActive = (figure) => leads(figure) || campaigns(figure);
 
 /**
  * Returns the role of a server in several lengths, longest first.
  * @param {Figure} figure
  */
-export function rolesOf({ standing, words }) {
+export function rolesOf({ role: { standing, words } }) {
     const sign = SIGNS[standing];
-    const named = standing.endsWith("eader") ? words.map((word) => `${sign} ${word}`) : words;
+    const named = standing === "leader" ? words.map((word) => `${sign} ${word}`) : words;
     return sign ? [...named, sign] : named;
 }
 
@@ -57,14 +61,37 @@ export function drawServers(frame, stage) {
 }
 
 /**
- * Writes what each server waits for, and its faults. The links must be drawn before.
+ * Writes what each server waits for, its faults, and the verdicts on it. The links must be drawn before.
  * @param {Frame} frame
  * @param {Stage} stage
  */
 export function drawRemarks(frame, stage) {
     for (const { figure, server, seat } of activeFirst(frame, stage)) {
-        const fault = stage.picture.faults.find((own) => own.site === "server" && own.at === figure.id);
+        const fault = stage.picture.faults.find((own) => own.site === "server" && own.at === figure.id && !own.isHidden);
         drawRemark(frame, figure, server, seat, fault?.words ?? []);
+    }
+}
+
+/**
+ * Explains the style of the verdicts in a free corner, while one stays in the picture.
+ * @param {Frame} frame
+ * @param {Stage} stage
+ * @param {Box} area
+ */
+export function drawLegend({ layers: { labels }, room, small, unit }, { picture, course }, area) {
+    const hasVerdict = picture.servers.some(({ roleVerdict }) => roleVerdict) || picture.client?.some(({ verdict }) => verdict);
+    if (!hasVerdict || course) {
+        return;
+    }
+
+    const text = "( ) only you know this";
+    const letters = { size: small, fill: "var(--dim)" };
+    const width = widthOf(text, letters);
+    const y = area.y + area.height - 0.8 * unit;
+    const corners = [area.x + unit + width / 2, area.x + area.width - unit - width / 2].map((x) => ({ x, y }));
+    const place = corners.find((centre) => room.take(around(centre, width, small * LINE)));
+    if (place) {
+        labels.write("legend", place, text, letters);
     }
 }
 
@@ -113,7 +140,7 @@ function drawBody(frame, { now, longestTimeout }, figure, { id, currentTerm, tim
         layer.write(`s${id}term`, { x, y: y + (name.size * LINE) / 2 }, below, second);
     }
 
-    const facts = [serverName(id), figure.words[0], figure.hasTerm && `term ${currentTerm}`, figure.remark[0], figure.values];
+    const facts = [serverName(id), figure.role.words[0], figure.hasTerm && `term ${currentTerm}`, figure.remark[0], figure.values];
     buttons.put(`s${id}button`, "circle", {
         cx: x,
         cy: y,
@@ -128,7 +155,7 @@ function drawBody(frame, { now, longestTimeout }, figure, { id, currentTerm, tim
 
 /** @type {(frame: Frame, figure: Figure, server: Server, seat: Seat) => void} */
 function drawRole({ layers: { labels }, hues, room, unit, small, homes }, figure, { id, currentTerm }, seat) {
-    if (figure.standing === "follower" || figure.standing === "down") {
+    if (figure.role.standing === "follower" || figure.standing === "down") {
         return;
     }
 
@@ -195,7 +222,7 @@ function breaksOf(text) {
 }
 
 /** @type {(frame: Frame, figure: Figure, server: Server, seat: Seat, fault: string[]) => void} */
-function drawRemark(frame, { remark, tally }, { id, currentTerm }, seat, fault) {
+function drawRemark(frame, { remark, tally, verdicts }, { id, currentTerm }, seat, fault) {
     const { layers, room, small, homes } = frame;
     const home = /** @type {Box} */ (homes.get(id));
     const pip = small * 1.25;
@@ -207,8 +234,9 @@ function drawRemark(frame, { remark, tally }, { id, currentTerm }, seat, fault) 
         [
             ...remarks.map((text, row) => ({ name: `remark${row}`, text, size: small, fill: "var(--ink)" })),
             { name: "fault", text: formOf(fault, form), size: small, weight: 600, fill: "var(--bad)" },
+            ...verdicts.map((verdict, row) => ({ name: `verdict${row}`, text: verdict[form === 0 ? 0 : 2], ...verdictLetters(small) })),
         ].filter(({ text }) => text);
-    const blocks = Array.from({ length: Math.max(remark.length, fault.length) }, (_, form) =>
+    const blocks = Array.from({ length: Math.max(remark.length, fault.length, verdicts.length > 0 ? 2 : 0) }, (_, form) =>
         (tally && tally.of < 10 ? [tally, null] : [null]).flatMap((pips) =>
             breaksOf(formOf(remark, form)).map((remarks) => ({ lines: linesOf(form, remarks), pips, isShortest: form > 1 })),
         ),
@@ -248,5 +276,17 @@ function drawRemark(frame, { remark, tally }, { id, currentTerm }, seat, fault) 
             layers.labels.write(`s${id}${line.name}`, { x, y }, line.text, line);
         });
         return;
+    }
+
+    // Without room for all words, the first verdict stands alone. It can cover the edge of its server.
+    if (verdicts.length > 0) {
+        const letters = verdictLetters(small);
+        const text = verdicts[0][2];
+        const boxes = [1.05, 1.5].map((radii) => around({ x: seat.x, y: seat.y + radii * seat.r }, widthOf(text, letters) + 4, small * LINE));
+        const box = boxes.find((place) => room.take(place, seat));
+        if (box) {
+            layers.labels.put(`s${id}clearing`, "rect", { ...box, rx: small * 0.3, fill: "var(--pane)" });
+            layers.labels.write(`s${id}verdict0`, centreOf(box), text, letters);
+        }
     }
 }

@@ -2,7 +2,7 @@
 
 /** @import { Box, Point } from "./stage.js" */
 /** @typedef {Record<string, string | number | undefined>} Attributes */
-/** @typedef {{ size: number, weight?: number, fill?: string, anchor?: "start" | "middle" | "end" }} Letters */
+/** @typedef {{ size: number, weight?: number, fill?: string, anchor?: "start" | "middle" | "end", isItalic?: boolean }} Letters */
 /** @typedef {{ element: SVGElement, attributes: Attributes, text: string }} Shape */
 
 export const SVG = "http://www.w3.org/2000/svg";
@@ -12,6 +12,12 @@ export const FONT = '-apple-system, BlinkMacSystemFont, "Segoe UI", Roboto, "Lib
 export const SMALLEST = 12;
 /** The height of a line of text, in units of its size. */
 export const LINE = 1.2;
+
+/**
+ * Returns the letters of a verdict: a fact that only the user can see. Nothing else is in italics.
+ * @param {number} size
+ */
+export const verdictLetters = (size) => ({ size, weight: 700, fill: "var(--ink)", isItalic: true });
 
 /** The most texts whose widths are remembered. */
 const MEASURED = 2000;
@@ -126,8 +132,8 @@ export class Layer {
      * @param {Letters} letters
      * @param {Attributes} [more]
      */
-    write(name, { x, y }, text, { size, weight = 400, fill = "var(--ink)", anchor = "middle" }, more) {
-        const look = { "font-size": size, "font-weight": weight, "text-anchor": anchor, fill };
+    write(name, { x, y }, text, { size, weight = 400, fill = "var(--ink)", anchor = "middle", isItalic = false }, more) {
+        const look = { "font-size": size, "font-weight": weight, "font-style": isItalic ? "italic" : undefined, "text-anchor": anchor, fill };
         this.put(name, "text", { x, y: y + size * 0.35, ...look, ...more }, text);
     }
 

@@ -13,9 +13,11 @@ export type Button = { key: string; label: string };
 export type Verb = Button & { presses: string; refusal: string | null };
 export type Question = { text: string; expects: string; choices: string[]; is_number: boolean; answer: string };
 export type Piece = { text: string; tone: string; term?: number; isCommitted?: boolean };
-export type Card = { term: number | null; isCommitted: boolean; isLost: boolean; fate: string[]; mistake: string | null };
+/** A fact that only the user can see, in three lengths. The last one lacks its subject. */
+export type Verdict = [string, string, string];
+export type Card = { term: number | null; verdict: Verdict | null };
 export type Island = { servers: number[]; titles: string[] };
-export type Fault = { words: string[] } & (
+export type Fault = { words: string[]; isHidden: boolean } & (
     | { site: "allLinks" | "allDisks" }
     | { site: "link"; at: [number, number] }
     | { site: "server"; at: number }
@@ -41,7 +43,9 @@ export interface Server {
 export interface Figure {
     id: number;
     standing: string;
-    words: string[];
+    role: { standing: string; words: string[] };
+    roleVerdict: Verdict | null;
+    verdicts: Verdict[];
     hasTerm: boolean;
     hasTimer: boolean;
     commit: number | null;
@@ -56,6 +60,8 @@ export interface Picture {
     servers: Figure[];
     islands: Island[];
     labels: string[];
+    yielding: number[];
+    votes: { voter: number; candidate: number }[];
     client: Card[] | null;
     faults: Fault[];
     hasLogs: boolean;

@@ -16,18 +16,18 @@ export function drawTable(element, { servers, picture, course, activity }) {
     const hasCommitColumn = picture.hasCommits && !course;
     const indices = [...new Set(servers.flatMap(({ log }) => log.map(({ index }) => index)))].sort((a, b) => a - b);
     const rows = servers.map(({ id, log, snapshot, onDisk }, place) => {
-        const { words, hasTerm, commit } = picture.servers[place];
+        const { role, roleVerdict, hasTerm, commit } = picture.servers[place];
         const entries = new Map(log.map((entry) => [entry.index, entry]));
         const cells = indices.map((index) => {
             const entry = entries.get(index);
             if (!entry) {
                 return index <= snapshot ? "in the snapshot" : "none";
             }
-            const isCommitted = picture.hasCommits && (commit === null ? entry.isCommitted && !isPlain : index <= commit);
+            const isCommitted = picture.hasCommits && commit !== null && index <= commit;
             const facts = [entry.value, hasTerm && `term ${entry.term}`, isCommitted && "committed", index > onDisk && !isPlain && "not on disk yet"];
             return facts.filter(Boolean).join(", ");
         });
-        return [[serverName(id), words[0]].filter(Boolean).join(", "), ...cells, ...(hasCommitColumn ? [`${commit ?? "unknown"}`] : [])];
+        return [[serverName(id), role.words[0], roleVerdict?.[2]].filter(Boolean).join(", "), ...cells, ...(hasCommitColumn ? [`${commit ?? "unknown"}`] : [])];
     });
     const isPart = indices[0] > 1 || servers.some(({ lastIndex }) => lastIndex > (indices.at(-1) ?? 0));
     const heads = ["Server", ...indices.map((index) => `Entry ${index}`), ...(hasCommitColumn ? ["Commit index"] : [])];

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { createRequire } from "node:module";
 import { test } from "node:test";
 
-import { open } from "./browser.mjs";
+import { LAPTOP, open } from "./browser.mjs";
 
 const AXE = createRequire(import.meta.url).resolve("axe-core/axe.min.js");
 const PHONE = { hasTouch: true, isMobile: true, viewport: { width: 390, height: 844 } };
@@ -196,7 +196,8 @@ test("an entry of a superseded leader does not become committed when its success
     await close.click();
     await page.locator('[data-entry="1-5"]').waitFor();
     const fill = (entry) => page.locator(`[data-entry="${entry}"]`).getAttribute("fill");
-    for (const [entry, isCommitted] of [["1-4", true], ["1-5", false], ["2-5", false], ["3-5", true]]) {
+    // S3 is down, so it no longer knows what it has committed.
+    for (const [entry, isCommitted] of [["1-4", true], ["1-5", false], ["2-5", false], ["3-5", false]]) {
         assert.equal(isFull(await fill(entry)), isCommitted, entry);
     }
     await person.leaves();
@@ -380,3 +381,47 @@ for (const [colorScheme, size] of [["light", {}], ["dark", PHONE]]) {
         await person.leaves();
     });
 }
+
+/** Returns the texts of the picture whose names match. */
+async function written(page, names) {
+    const all = await page.locator(".board text").evaluateAll((texts) => texts.map(({ dataset, textContent }) => [dataset.name, textContent]));
+    return all.filter(([name]) => names.test(name)).map(([, text]) => text);
+}
+
+test("a server and the client say only what they know, and verdicts stand beside them", async () => {
+    const person = await open("#seed=42", LAPTOP);
+    const { page } = person;
+    await person.runs("notes hide", 1000, "partition 4,5", 1000, "propose 5 x=2", 1);
+    // S4 gets the entry, but its answer is lost.
+    await person.runs("cut 4>5", 30);
+
+    assert.deepEqual(await written(page, /^(s5role|request0answer)$/), ["waits …", "★ leader"]);
+    const verdicts = await page.locator(".board text[font-style=italic]").allTextContents();
+    assert.deepEqual(verdicts, ["(x=2 will be lost)", "(S5 is stale)", "(x=2 has 2 copies on disk)", "(stale)"]);
+
+    const tree = await page.getByRole("region", { name: "Cluster" }).ariaSnapshot();
+    assert.match(tree, /button "S5, leader, term 1, knows of 1 copy of x=2, needs 3"/);
+    assert.match(tree, /Only you know this: S5 is stale/);
+    assert.match(tree, /Only you know this: x=2 will be lost/);
+    await person.leaves();
+});
+
+test("a tied election shows who asks, and who has voted for whom", async () => {
+    const person = await open("#seed=3&nodes=7", { ...LAPTOP, reducedMotion: "reduce" });
+    const { page } = person;
+    await person.runs("notes hide");
+    await person.lab((lab) => lab.seek(0));
+    await person.runs("elect 1", "elect 3", "elect 6", 6);
+    assert.deepEqual((await written(page, /^m\d+text$/)).sort(), ["S1: vote?", "S3: vote?", "S6: vote?"]);
+
+    await person.runs(27);
+    for (const { id, votedFor } of (await person.stage()).servers) {
+        const words = (await written(page, new RegExp(`^s${votedFor}remark`))).join(" ");
+        assert.ok(words.includes(`S${id}`), `S${votedFor} says “${words}”, and lacks S${id}`);
+        if (votedFor !== id) {
+            assert.match((await written(page, new RegExp(`^s${id}remark`))).join(" "), new RegExp(`for S${votedFor}$`));
+        }
+    }
+    assert.equal(await page.locator(".board [data-name^=link]").count(), 4, "each line is a vote");
+    await person.leaves();
+});

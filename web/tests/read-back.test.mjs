@@ -54,7 +54,7 @@ function compare({ servers, indices, client, headline }, stage, seen) {
         assert.equal(read.term, `${currentTerm}`);
         assert.ok([undefined, isDown ? "–" : `${commitIndex}`].includes(read.commit), `commit of S${id}`);
         assert.ok(read.inside.every((text) => (isDown ? ["down"] : [`term ${currentTerm}`, `t${currentTerm}`]).includes(text)), `${read.inside}`);
-        assert.equal(/[★☆]/.test(read.role), role === "leader", `S${id} is a ${role}, not “${read.role}”`);
+        assert.equal(/★/.test(read.role), role === "leader", `S${id} is a ${role}, not “${read.role}”`);
         assert.equal(/^(candidate|◆)/.test(read.role), role === "candidate", `S${id} is a ${role}, not “${read.role}”`);
 
         const groupOf = (own) => stage.partition.findIndex((group) => group.includes(own));
@@ -62,11 +62,11 @@ function compare({ servers, indices, client, headline }, stage, seen) {
 
         const entries = log.filter(({ index }) => indices.includes(index));
         assert.deepEqual(read.log.map(({ index }) => index).filter(Boolean), entries.map(({ index }) => index), `log of S${id}`);
-        for (const { index, term, value, isCommitted } of entries) {
+        for (const { index, term, value } of entries) {
             const { texts, isFilled, colour } = read.log.find((cell) => cell.index === index);
             assert.equal(texts[0], `${term}`);
             assert.ok(value.startsWith((texts[1] ?? "no-op").replace(/…$/, "")), `${value} is not ${texts[1]}`);
-            assert.equal(isFilled, isDown ? isCommitted : index <= commitIndex, `entry ${index} of S${id}`);
+            assert.equal(isFilled, !isDown && index <= commitIndex, `entry ${index} of S${id}`);
             assert.ok(!isFilled || (colours.get(colour) ?? term) === term, "two terms have one colour");
             colours.set(colour, term);
             seen.add(isFilled ? "filled" : "open");
@@ -85,9 +85,7 @@ function compare({ servers, indices, client, headline }, stage, seen) {
     const request = stage.requests.at(-1);
     if (request) {
         const [sent, answer] = client.slice(-2).map((text) => text.replace(/ ?[…✓✗]$/, ""));
-        const { fate } = stage.picture.client.at(-1);
-        const results = fate.length > 0 ? fate : [request.outcome];
-        assert.ok(request.sent.startsWith(sent) && results.some((result) => result.startsWith(answer)), `${client}`);
+        assert.ok(request.sent.startsWith(sent) && request.outcome.startsWith(answer), `${client}`);
         seen.add(request.state);
     }
 }
@@ -100,7 +98,7 @@ async function listen(person, { servers, client }, stage) {
     // The picture shortens its texts if it lacks room.
     const texts = await person.page.locator(".board text").evaluateAll((all) => all.map(({ dataset, textContent }) => [dataset.name, textContent]));
     const spoken = new Set(tree.toLowerCase().match(/[a-z]+|\d+/g));
-    for (const [, text] of texts.filter(([name]) => /^(island|request|comparison|pointer|m\d+text)/.test(name))) {
+    for (const [, text] of texts.filter(([name]) => /^(island|request|s\d+verdict|clientVerdict|comparison|pointer|m\d+text)/.test(name))) {
         const words = text.toLowerCase().replace(/\w*…$/, "").match(/[a-z]+|\d+/g) ?? [];
         assert.ok(words.every((word) => spoken.has(word)) || tree.includes("Further messages"), `“${text}” is missing in\n${tree}`);
     }
