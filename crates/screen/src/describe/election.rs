@@ -129,22 +129,19 @@ impl Tally {
             return vec![long, self.count.counted("vote", "votes"), short];
         };
 
-        // With names of their own, the servers still show their numbers.
-        let numbers = self.numbers();
-        let (counted, alone) = if names.is_empty() {
-            (format!("{short}: S{numbers}"), format!("S{numbers}"))
-        } else {
-            (format!("{short}: {numbers}"), format!("✓{numbers}"))
-        };
-        vec![
+        let mut forms = vec![
             format!("{long}: {voters}"),
             format!("{shares}: {voters}"),
             format!("{short}: {voters}"),
             format!("✓{voters}"),
-            counted,
-            alone,
-            short,
-        ]
+        ];
+        // If the servers have names of their own, a bare number would look like a count.
+        if names.is_empty() {
+            let numbers = self.numbers();
+            forms.extend([format!("{short}: S{numbers}"), format!("S{numbers}")]);
+        }
+        forms.push(short);
+        forms
     }
 }
 
