@@ -149,7 +149,7 @@ fn what_clients_see() {
     person
         .types("n")
         .sees("linearizable so far: one order explains all answers");
-    person.sees("client 1: x=1 at").sees("ok, at");
+    person.sees("Client 1 sends x=1 to").sees(" s: ok");
     person.types(" ").sees("PAUSED");
     person
         .types("0c")
@@ -168,7 +168,9 @@ fn a_load_in_a_lecture_hall() {
     person.sees("leads term 1");
     person.types(":workload ").sees("5 requests per second");
     person.types("20 keys 2 skew 80\r").sees("Clients");
-    person.types(":tab clients\r:zoom inspector\r").sees("; 20/s)");
+    person
+        .types(":tab clients\r:zoom inspector\r")
+        .sees("; 20 a second)");
     person.sees("linearizable so far");
     person.types("w").types("z");
     person.types("\x1b[15~").sees("F5 exit");
@@ -237,13 +239,13 @@ fn what_stands_on_a_disk() {
     person
         .types(":tab disk\r")
         .sees("wal-0000000001.log")
-        .sees("ballot   term 1, vote for")
+        .sees("vote     term 1, vote for")
         .sees("synced above. A power failure now can lose");
     let screen = person.screen();
     let line = |text: &str| screen.lines().position(|line| line.contains(text));
-    assert!(line("ballot") < line("synced above."), "{screen}");
+    assert!(line("term 1, vote for") < line("synced above."), "{screen}");
     assert!(
-        line("synced above.") < line("append   2 x=1 (term 1)"),
+        line("synced above.") < line("append   entry 2: x=1 (term 1)"),
         "{screen}"
     );
     person

@@ -93,7 +93,7 @@ fn every_step_of_the_tour_does_what_the_readme_says() {
         .press("h")
         .sees_not("stale")
         .sees("x=2 is lost")
-        .sees_not("1 x=2");
+        .sees_not("1│x=2");
 
     reader.step("Break a rule");
     reader.press(":break one-vote-per-term");

@@ -8,13 +8,13 @@ import { askButton, mayAsk, questionsOnEntry, questionsOnServer } from "possible
 
 const NAMES = {
     requestVote: "RequestVote",
-    voteGranted: "Vote: yes",
-    voteDenied: "Vote: no",
+    voteGranted: "Vote granted",
+    voteDenied: "Vote denied",
     appendEntries: "AppendEntries",
-    stored: "Accepted",
-    rejected: "Rejected",
+    stored: "AppendEntries accepted",
+    rejected: "AppendEntries rejected",
     snapshot: "InstallSnapshot",
-    snapshotReceived: "Snapshot: received",
+    snapshotReceived: "Snapshot received",
     timeoutNow: "TimeoutNow",
     client: "Client request",
     gossip: "Addresses",
@@ -28,7 +28,7 @@ function fieldsOf(server, hidesCommits) {
     const { currentTerm, votedFor, commitIndex, lastApplied, lastIndex, onDisk, values } = server;
     const fields = [
         ["currentTerm", currentTerm],
-        ["votedFor", votedFor ? serverName(votedFor) : "null"],
+        ["votedFor", votedFor ? serverName(votedFor) : "none"],
         ["commitIndex", hidesCommits ? "?" : commitIndex],
         ["lastApplied", hidesCommits ? "?" : lastApplied],
     ];
@@ -132,7 +132,7 @@ export class Details {
     /** The chosen link. */
     link({ from, to, what }) {
         const hint = "Click a link to choose it, and again for its other direction.";
-        this.#draw(`Link ${serverName(from)} → ${serverName(to)}`, { fields: [], questions: [[what.replace(/^.*?: /, ""), ""], ["", hint]] }, LINK_ACTIONS);
+        this.#draw(`Link ${serverName(from)} → ${serverName(to)}`, { fields: [], questions: [[what.replace(/^.*?: (.)/, (_, first) => first.toUpperCase()), ""], ["", hint]] }, LINK_ACTIONS);
     }
 
     /** The messages in flight, or all that can happen next. */

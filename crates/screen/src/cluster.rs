@@ -12,4 +12,5 @@ pub mod progress;
 pub mod session;
 pub mod simulated;
 pub mod speed;
+pub(crate) mod start;
 pub mod story;

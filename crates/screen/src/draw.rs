@@ -32,6 +32,7 @@ mod over;
 mod palette;
 mod pane;
 mod prompt;
+mod rules;
 pub(crate) mod sliders;
 mod small;
 mod status;
@@ -231,11 +232,8 @@ pub fn indices_in_view(scene: &Scene<'_>, area: Rect) -> Option<RangeInclusive<u
 /// Returns the table of the logs, if they are visible.
 fn table<'a>(scene: &Scene<'a>, layout: &Layout) -> Option<Table<'a>> {
     let area = layout.logs.filter(|_| !scene.view.shows_fields)?;
-    Some(if layout.is_large {
-        Table::of(scene, area, true)
-    } else {
-        Table::of(scene, pane::inner(area), false)
-    })
+    let inner = if layout.is_large { area } else { pane::inner(area) };
+    Some(Table::of(scene, inner, true))
 }
 
 /// Returns the lines of the story that are visible on a screen of this size, by index.

@@ -42,7 +42,7 @@ fn the_picture_shows_a_command_that_is_applied_twice() {
     let mut learner = Learner::new(folder.path());
     learner
         .command("open duplicate-command")
-        .sees(&["client x+a → S2: waits"]);
+        .sees(&["╭ client", "x+a", "waits"]);
     learner
         .command("crash 2")
         .run(50)

@@ -24,6 +24,8 @@ pub(super) enum Press {
     Node {
         /// The server.
         from: NodeId,
+        /// The position of the mouse.
+        at: Place,
         /// The thing to explain on release, if the server was selected already.
         again: Option<Explainable>,
     },
@@ -59,8 +61,8 @@ impl<W: Playable> App<W> {
             return self.carry_out(action);
         }
         match self.hit(place) {
-            Hit::Node(id) => self.press_node(id, Explainable::Node(id)),
-            Hit::Entry { node, index } => self.press_node(node, Explainable::Entry { node, index }),
+            Hit::Node(id) => self.press_node(id, Explainable::Node(id), place),
+            Hit::Entry { node, index } => self.press_node(node, Explainable::Entry { node, index }, place),
             Hit::Line(line) => self.why_line(line),
             Hit::Row(row) => self.touch(Touch::Row(row)),
             Hit::Time(at) => {
@@ -76,7 +78,7 @@ impl<W: Playable> App<W> {
         }
     }
 
-    fn press_node(&mut self, id: NodeId, thing: Explainable) {
+    fn press_node(&mut self, id: NodeId, thing: Explainable, at: Place) {
         if self.view.course.is_some() {
             return self.pick(id);
         }
@@ -89,7 +91,7 @@ impl<W: Playable> App<W> {
         } else {
             let again = (self.view.selection == Selection::Node(id)).then_some(thing);
             self.pick(id);
-            self.pressed = Some(Press::Node { from: id, again });
+            self.pressed = Some(Press::Node { from: id, at, again });
         }
     }
 
@@ -112,7 +114,7 @@ impl<W: Playable> App<W> {
     }
 
     pub(super) fn release(&mut self, place: Place) {
-        let Some(Press::Node { from, again }) = self.pressed.take() else {
+        let Some(Press::Node { from, at, again }) = self.pressed.take() else {
             return;
         };
         let hit = self.hit(place);
@@ -120,6 +122,8 @@ impl<W: Playable> App<W> {
             return self.why_of(thing, None);
         }
         let to = match hit {
+            // The pane of the selected server can have moved another card under the mouse.
+            _ if place == at => return,
             Hit::Node(to) | Hit::Entry { node: to, .. } if to != from => to,
             _ => return,
         };

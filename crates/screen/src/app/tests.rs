@@ -18,6 +18,7 @@ mod point;
 mod presenter;
 mod prompts;
 mod proposing;
+mod room;
 mod scenes;
 mod sharing;
 mod story;

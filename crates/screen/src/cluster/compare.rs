@@ -40,6 +40,7 @@ impl Compared {
     pub(crate) fn of(side: &Side, shown: &Story) -> Self {
         let passed = side.story.partition_point(|line| line.at <= side.snapshot.now);
         let mut story = Story::of(shown.played(), shown.labels());
+        story.start = shown.start;
         story.extend(side.story[..passed].iter().cloned());
         Self {
             story,

@@ -78,8 +78,8 @@ impl BranchRow {
     /// Describes where the branch begins and ends.
     pub fn words(&self) -> String {
         match self.from {
-            None => format!("the first run, to {} s", self.end),
-            Some((from, at)) => format!("begins at {at} s of {from}, to {} s", self.end),
+            None => format!("the first run, ends at {} s", self.end),
+            Some((from, at)) => format!("leaves {from} at {at} s, ends at {} s", self.end),
         }
     }
 }

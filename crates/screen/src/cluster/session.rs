@@ -26,6 +26,7 @@ use super::filter::Filter;
 use super::position::{Journey, PRESENT};
 use super::progress::{Watcher, Work};
 use super::simulated::LostMessage;
+use super::start::Start;
 use super::story::Story;
 use crate::language::Disks;
 use crate::lesson::Guide;
@@ -223,6 +224,7 @@ impl<W: Playable> Session<W> {
             follows: true,
         });
         let snapshot = world.snapshot();
+        story.start = Some(Start::of(&snapshot, story.labels().is_some()));
         Self {
             live,
             end: None,

@@ -7,6 +7,7 @@ use std::ops::{Deref, Range, RangeBounds};
 use std::sync::LazyLock;
 
 use super::filter::Filter;
+use super::start::Start;
 use crate::meaning::{Meaning, Played};
 use crate::playground::StoryLine;
 use crate::story::{Chronicle, Rows, Told};
@@ -24,6 +25,8 @@ pub struct Story {
     /// The names of the servers. `None` for the usual ones.
     names: Option<Names>,
     played: &'static Played,
+    /// `None` if the story belongs to no session.
+    pub(crate) start: Option<Start>,
 }
 
 /// The lines that match the filter.
@@ -51,6 +54,7 @@ impl Story {
             labels: None,
             names: None,
             played: Played::key_value(),
+            start: None,
         }
     }
 

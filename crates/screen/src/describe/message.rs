@@ -24,6 +24,31 @@ pub(crate) fn title(message: &MessageView, names: &Names) -> String {
     )
 }
 
+/// Names a message as the paper does, with the result of a response: `AppendEntries accepted`. Typed commands
+/// use [`kind`].
+pub(crate) fn name(message: &Message) -> &'static str {
+    let is_yes = message.result() == Some(true);
+    match message {
+        Message::RequestVote(_) => "RequestVote",
+        Message::RequestVoteResponse(_) if is_yes => "Vote granted",
+        Message::RequestVoteResponse(_) => "Vote denied",
+        Message::RequestPreVote(_) => "PreVote",
+        Message::RequestPreVoteResponse(_) if is_yes => "Pre-vote granted",
+        Message::RequestPreVoteResponse(_) => "Pre-vote denied",
+        Message::AppendEntries(request) if request.entries.is_empty() => "Heartbeat",
+        Message::AppendEntries(_) => "AppendEntries",
+        Message::AppendEntriesResponse(_) if is_yes => "AppendEntries accepted",
+        Message::AppendEntriesResponse(_) => "AppendEntries rejected",
+        Message::InstallSnapshot(_) => "InstallSnapshot",
+        Message::InstallSnapshotResponse(InstallSnapshotResponse::StaleTerm) => "Snapshot rejected",
+        Message::InstallSnapshotResponse(_) => "Snapshot received",
+        Message::TimeoutNow(_) => "TimeoutNow",
+        Message::Forward(_) => "Forwarded request",
+        Message::ForwardResponse(_) => "Answer for a client",
+        Message::Gossip(_) => "Addresses",
+    }
+}
+
 /// Names the kind of a message in one or two words.
 pub fn kind(message: &Message) -> &'static str {
     language::message_kind(message)
@@ -91,19 +116,26 @@ pub fn letters(message: &Message) -> (char, Option<char>) {
 /// Summarizes the content of a message, except its term.
 pub fn says(message: &Message) -> String {
     match message {
-        Message::RequestVote(request) => format!("log ends at {}", request.last),
+        Message::RequestVote(request) => format!("its log ends at entry {}", request.last),
         Message::RequestVoteResponse(RequestVoteResponse::Granted)
         | Message::RequestPreVoteResponse(RequestPreVoteResponse::Granted { .. }) => "yes".to_owned(),
         Message::RequestVoteResponse(RequestVoteResponse::Refused)
         | Message::RequestPreVoteResponse(RequestPreVoteResponse::Refused) => "no".to_owned(),
         Message::RequestPreVote(request) => {
-            format!("for term {}, log ends at {}", request.asked, request.last)
+            format!(
+                "for term {}, its log ends at entry {}",
+                request.asked, request.last
+            )
         }
-        Message::TimeoutNow(request) => format!("log ends at {}", request.last),
+        Message::TimeoutNow(request) => format!("take over, if your log ends at entry {}", request.last),
         Message::AppendEntries(request) => {
-            let after = format!("after {}, commit index {}", request.previous, request.commit);
+            let place = match request.previous.index {
+                LogIndex::GENESIS => "at the start of the log".to_owned(),
+                _ => format!("after entry {}", request.previous),
+            };
+            let after = format!("{place}, commit index {}", request.commit);
             if request.entries.is_empty() {
-                return after;
+                return format!("no entries {after}");
             }
             let (first, last) = (request.entries.first_index(), request.entries.last_index());
             format!("{} {after}", run_of(first, last))
@@ -112,19 +144,21 @@ pub fn says(message: &Message) -> String {
             format!("has entries up to {through}")
         }
         Message::AppendEntriesResponse(AppendEntriesResponse::Diverged { rejected, .. }) => {
-            format!("rejected, no match at {rejected}")
+            format!("its log does not match at index {rejected}")
         }
         Message::AppendEntriesResponse(AppendEntriesResponse::StaleTerm)
-        | Message::InstallSnapshotResponse(InstallSnapshotResponse::StaleTerm) => "higher term".to_owned(),
+        | Message::InstallSnapshotResponse(InstallSnapshotResponse::StaleTerm) => {
+            "its term is higher".to_owned()
+        }
         Message::InstallSnapshot(piece) => format!(
-            "of {}: bytes {}–{} of {}",
-            piece.last,
+            "bytes {}–{} of {} of the snapshot up to entry {}",
             piece.offset,
             piece.offset.saturating_add(piece.data.len() as u64),
-            piece.total
+            piece.total,
+            piece.last
         ),
         Message::InstallSnapshotResponse(InstallSnapshotResponse::Received { last, bytes, .. }) => {
-            format!("of {last}: has {bytes} bytes")
+            format!("has {bytes} bytes of the snapshot up to entry {last}")
         }
         Message::Forward(_) | Message::ForwardResponse(_) => "for a client".to_owned(),
         Message::Gossip(Gossip::Push(news) | Gossip::Reply(news)) => format!("{} addresses", news.len()),
@@ -151,11 +185,11 @@ pub fn find(snapshot: &Snapshot, id: MessageId) -> Option<&MessageView> {
     snapshot.messages.iter().find(|message| message.id == id)
 }
 
-/// Formats a range of log indices: `5`, or `5–7`.
+/// Formats a range of log indices: `entry 5`, or `entries 5–7`.
 fn run_of(first: LogIndex, last: LogIndex) -> String {
     if first == last {
-        last.to_string()
+        format!("entry {last}")
     } else {
-        format!("{first}–{last}")
+        format!("entries {first}–{last}")
     }
 }

@@ -202,7 +202,7 @@ pub fn draw(theme: &Theme, help: Help<'_>, page: usize, screen: Rect, buffer: &m
 
     let page = &sheet.pages[page];
     let hint = turn.unwrap_or_default() + keys;
-    let inner = pane::draw_box(&name, &hint, theme, sheet.area(page, screen), buffer);
+    let inner = pane::draw_window(&name, &hint, theme, sheet.area(page, screen), buffer);
     draw_columns(&page.rows, sheet.columns, theme, inner, buffer);
     for (row, line) in (page.legend_row(sheet.columns)..).zip(&page.legend) {
         let row = u16::try_from(row).unwrap_or(u16::MAX);

@@ -7,7 +7,7 @@ use ratatui::style::Modifier;
 
 use super::Hit;
 use super::pane;
-use super::text::{Pen, fit, width};
+use super::text::{Pen, fit, width, wrap};
 use crate::draw::label::{NameColumn, ORDINARY_NAME};
 use crate::draw::theme::{Theme, glyph};
 use crate::meaning::Names;
@@ -18,7 +18,9 @@ use crate::types::NodeId;
 /// Minimum width of the names before the first link.
 const NAMES: u16 = 5;
 /// Maximum width of a link.
-const WIDEST: u16 = 16;
+const WIDEST: u16 = 20;
+/// Width of a cell from which the loss rate has its word.
+const LOST_FROM: u16 = 18;
 /// Width of a cell from which the loss rate is shown.
 const LOSS_FROM: u16 = 11;
 /// Width of a cell from which the latency is shown.
@@ -78,7 +80,7 @@ fn area(screen: Rect) -> Rect {
 pub fn draw(scene: &Scene<'_>, choice: LinkChoice, theme: &Theme, screen: Rect, buffer: &mut Buffer) {
     let snapshot = scene.snapshot;
     let names = scene.story.names();
-    let title = "Links · from the row to the column";
+    let title = "Links · delay in ms, from the row to the column";
     let inner = pane::draw_box(title, "Esc closes", theme, area(screen), buffer);
     let table = Table::of(scene, choice, inner);
     let nodes = snapshot.nodes.len();
@@ -116,7 +118,9 @@ pub fn draw(scene: &Scene<'_>, choice: LinkChoice, theme: &Theme, screen: Rect, 
     }
     let below = table.rows + 2;
     let words = in_words(snapshot, names, choice);
-    Pen::new(buffer, inner, below).prose(&words, theme.strong, theme);
+    for (row, line) in (below..).zip(wrap(&words, inner.width)) {
+        Pen::new(buffer, inner, row).prose(&line, theme.strong, theme);
+    }
 }
 
 /// Fills a text with spaces. A format would count characters, but a character can be two cells wide.
@@ -160,6 +164,7 @@ fn cell(
 fn value(settings: &LinkSettings, columns: u16) -> String {
     let loss = percent(settings.loss_ppm);
     match columns {
+        LOST_FROM.. if settings.loss_ppm > 0 => format!("{}, {loss} lost", span(settings)),
         LOSS_FROM.. if settings.loss_ppm > 0 => format!("{} {loss}", span(settings)),
         LATENCY_FROM.. => span(settings),
         _ if settings.loss_ppm > 0 => glyph::PENDING.to_string(),
@@ -196,27 +201,27 @@ pub fn in_words(snapshot: &Snapshot, names: &Names, LinkChoice { from, to }: Lin
     }
     let settings = snapshot.link(from, to);
     let shares = [
-        (settings.loss_ppm, "lost"),
-        (settings.duplication_ppm, "twice"),
-        (settings.reordering_ppm, "overtaken"),
-        (settings.straggling_ppm, "delayed for long"),
+        (settings.loss_ppm, "are lost"),
+        (settings.duplication_ppm, "arrive twice"),
+        (settings.reordering_ppm, "are overtaken"),
+        (settings.straggling_ppm, "are very late"),
     ];
     let shares = shares.iter().filter(|(ppm, _)| *ppm > 0);
     let shares: Vec<String> = shares
         .map(|(ppm, what)| format!("{} {what}", percent(*ppm)))
         .collect();
     let shares = if shares.is_empty() {
-        "nothing is lost".to_owned()
+        "none are lost".to_owned()
     } else {
         shares.join(", ")
     };
     let cut = if snapshot.cut.contains(&(from, to)) {
-        " · it is cut"
+        "the link is cut. Otherwise, "
     } else {
         ""
     };
     format!(
-        "{sender} → {}: {} ms, {shares}{cut}",
+        "{sender} → {}: {cut}messages take {} ms, and {shares}.",
         names.of(to),
         span(&settings)
     )

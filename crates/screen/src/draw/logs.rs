@@ -17,7 +17,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use ratatui::style::Style;
 
-use self::cell::Cell;
+use self::cell::{Cell, Look};
 use self::columns::Column;
 use self::heading::letter;
 use self::table::{Lane, Table};
@@ -33,7 +33,7 @@ use crate::types::LogIndex;
 
 /// Draws the pane with its frame.
 pub(super) fn draw_pane(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
-    let table = Table::of(scene, pane::inner(area), false);
+    let table = Table::of(scene, pane::inner(area), true);
     let hint = hint(scene, &table, theme, area.width.saturating_sub(12));
     pane::draw("Logs", &theme.spelled(&hint), theme, area, buffer);
     draw(scene, &table, theme, buffer);
@@ -70,6 +70,7 @@ fn hint(scene: &Scene<'_>, table: &Table<'_>, theme: &Theme, room: u16) -> Strin
         format!("{} commit index", glyph::COMMIT)
     };
     let is_folded = table.columns.iter().any(|column| column.span.is_folded());
+    let has_both = |column: &Column| column.measures.number > 0 && column.measures.value > 0;
     let parts = [
         (shown < all).then(|| format!("{shown} of {all} servers: ← →")),
         letters(table),
@@ -87,6 +88,8 @@ fn hint(scene: &Scene<'_>, table: &Table<'_>, theme: &Theme, room: u16) -> Strin
         (!is_course && cells.iter().any(|cell| cell.is_committed)).then_some(commits),
         has(glyph::PENDING).then(|| format!("{} not on disk yet", glyph::PENDING)),
         (!is_course && is_folded).then(|| "[ unfolds".to_owned()),
+        (!is_course && table.columns.iter().any(has_both))
+            .then(|| format!("term{}command", cell::divider(scene, theme))),
     ];
     let parts: Vec<String> = parts.into_iter().flatten().collect();
     let mut hints = (0..=parts.len()).rev().map(|count| parts[..count].join(" · "));
@@ -111,9 +114,9 @@ pub(super) fn draw(scene: &Scene<'_>, table: &Table<'_>, theme: &Theme, buffer: 
     }
     for lane in &table.lanes {
         table.heading.draw(scene, lane, theme, buffer);
-        let covered = draw_snapshot(scene, lane, &table.columns, theme, buffer);
+        let covered = draw_snapshot(scene, table, lane, theme, buffer);
         for column in &table.columns[covered..] {
-            draw_cell(scene, lane, column, theme, buffer);
+            draw_cell(scene, table, lane, column, theme, buffer);
         }
         if let Some(deciding) = &table.deciding {
             marks::draw_on(lane, deciding, table, theme, buffer);
@@ -180,11 +183,12 @@ fn draw_titles(scene: &Scene<'_>, table: &Table<'_>, theme: &Theme, row: Rect, b
 /// Draws the compacted entries of a log as one block. Returns the number of its columns.
 fn draw_snapshot(
     scene: &Scene<'_>,
+    table: &Table<'_>,
     lane: &Lane<'_>,
-    columns: &[Column],
     theme: &Theme,
     buffer: &mut Buffer,
 ) -> usize {
+    let columns = &table.columns;
     // A real server can have reported only the end of its log, and the course has its own words.
     let base = lane.node.log.base();
     let has_snapshot = lane
@@ -210,11 +214,34 @@ fn draw_snapshot(
         None => theme.term_tinted(term),
     };
     buffer.set_style(area, style);
+    heighten(table, lane, style, theme, area, buffer);
     Pen::new(buffer, area, 0).write(&longest(&forms, area.width), style);
     count
 }
 
-fn draw_cell(scene: &Scene<'_>, lane: &Lane<'_>, column: &Column, theme: &Theme, buffer: &mut Buffer) {
+/// Makes a cell as high as the table allows. A lane that a decision dims has no fills.
+fn heighten(
+    table: &Table<'_>,
+    lane: &Lane<'_>,
+    style: Style,
+    theme: &Theme,
+    area: Rect,
+    buffer: &mut Buffer,
+) {
+    let is_dimmed = |deciding: &Deciding| !deciding.servers.contains(&lane.node.id);
+    if !theme.is_ascii && !table.deciding.as_ref().is_some_and(is_dimmed) {
+        cell::heighten(style, table.pitch, area, buffer);
+    }
+}
+
+fn draw_cell(
+    scene: &Scene<'_>,
+    table: &Table<'_>,
+    lane: &Lane<'_>,
+    column: &Column,
+    theme: &Theme,
+    buffer: &mut Buffer,
+) {
     let (node, area, last) = (
         lane.node,
         area_of(column, lane.area),
@@ -229,7 +256,18 @@ fn draw_cell(scene: &Scene<'_>, lane: &Lane<'_>, column: &Column, theme: &Theme,
             } else {
                 cell.style(node, theme)
             };
-            cell.draw(column.measures, style, area, buffer);
+            let divider = cell::divider(scene, theme);
+            cell.draw(
+                column.measures,
+                Look {
+                    style,
+                    divider,
+                    theme,
+                },
+                area,
+                buffer,
+            );
+            heighten(table, lane, style, theme, area, buffer);
         }
         None if is_pointed_at => buffer.set_style(area, theme.chosen),
         None => {}
@@ -303,9 +341,14 @@ pub(super) fn in_view(table: &Table<'_>) -> RangeInclusive<u64> {
 }
 
 pub(super) fn hit(table: &Table<'_>, place: Position) -> Hit {
-    let Some(lane) = table.lanes.iter().find(|lane| lane.area.contains(place)) else {
+    let is_hit = |lane: &&Lane<'_>| {
+        let is_near = place.y.abs_diff(lane.area.y) <= table::reach(table.pitch);
+        is_near && lane.area.contains(Position::new(place.x, lane.area.y))
+    };
+    let Some(lane) = table.lanes.iter().find(is_hit) else {
         return Hit::Pane(Pane::Logs);
     };
+    let place = Position::new(place.x, lane.area.y);
     if place.x < lane.area.x + table.heading.width() {
         return Hit::Node(lane.node.id);
     }

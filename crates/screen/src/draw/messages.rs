@@ -8,7 +8,7 @@ use super::text::{Pen, fit, width};
 use super::{Hit, label, palette, pane};
 use crate::describe::message;
 use crate::draw::layout::Layout;
-use crate::draw::theme::{Theme, glyph};
+use crate::draw::theme::Theme;
 use crate::meaning::Names;
 use crate::playground::{Choice, MessageView, NodeView, RoleView, Snapshot, Whereabouts};
 use crate::state::message_list::{MessageList, message_of};
@@ -19,12 +19,12 @@ use crate::types::NodeId;
 const LEAST: u16 = 7;
 /// Height from which the description of the selected row has two rows.
 const WORDS_FROM: u16 = 7;
-/// Width of the message ID.
-const NUMBER: usize = 5;
+/// Width from which a row has room for the content of its message.
+const SAYS_FROM: u16 = 24;
 /// Width of the state.
 const STATE: u16 = 19;
 /// Width from which the time of sending is shown.
-const SENT_FROM: u16 = 100;
+const SENT_FROM: u16 = 150;
 
 /// Returns the area of the list. It covers the logs and everything below them if the ring or the
 /// story is above. Otherwise it covers the lower two thirds of the screen.
@@ -74,13 +74,17 @@ pub fn draw(scene: &Scene<'_>, hand: &MessageList, theme: &Theme, layout: &Layou
         .clone()
         .map(|place| row_of(snapshot, &brief, rows[place]))
         .collect();
-    let label = parts
-        .iter()
-        .map(|parts| width(&parts.label))
-        .max()
-        .unwrap_or_default();
+    let widest = |part: fn(&Row) -> &str| parts.iter().map(|row| width(part(row))).max().unwrap_or(0);
+    let columns = [widest(|row| &row.who), widest(|row| &row.what)];
     for ((row, place), parts) in (0..list.height).zip(shown).zip(&parts) {
-        draw_row(snapshot, (rows[place], parts), label, theme, (list, row), buffer);
+        draw_row(
+            snapshot,
+            (rows[place], parts),
+            columns,
+            theme,
+            (list, row),
+            buffer,
+        );
         if place == chosen {
             palette::highlight(list, row, theme, buffer);
         }
@@ -103,15 +107,14 @@ pub fn title(snapshot: &Snapshot, count: usize) -> String {
 fn draw_row(
     snapshot: &Snapshot,
     (choice, parts): (Choice, &Row),
-    label_columns: u16,
+    [who_columns, what_columns]: [u16; 2],
     theme: &Theme,
     (list, row): (Rect, u16),
     buffer: &mut Buffer,
 ) {
     let Row {
-        number,
-        sign,
-        label,
+        who,
+        what,
         says,
         state,
         sent,
@@ -121,17 +124,20 @@ fn draw_row(
         Some(message) => theme.term(message.envelope.term),
         None => theme.base,
     };
-    pen.write(&format!("{number:>NUMBER$} "), theme.faint)
-        .write(&format!("{sign:<3}"), style)
-        .write(label, theme.strong)
-        .skip(label_columns.saturating_sub(width(label)) + 2);
+    pen.write(who, theme.strong)
+        .skip(who_columns - width(who) + 2)
+        .write(what, style)
+        .skip(what_columns - width(what) + 2);
     let sent = if list.width >= SENT_FROM {
         sent.as_str()
     } else {
         ""
     };
     let room = pen.left().saturating_sub(STATE + width(sent) + 2);
-    pen.prose(&fit(says, room), theme.base, theme);
+    // A few letters would say nothing. The selected row is described in full below the list.
+    if room >= SAYS_FROM {
+        pen.prose(&fit(says, room), theme.base, theme);
+    }
     let state_style = match message_of(snapshot, choice).map(|message| message.whereabouts) {
         Some(Whereabouts::Held { .. }) => theme.warn,
         Some(Whereabouts::Arrived) => theme.faint,
@@ -145,9 +151,11 @@ fn draw_row(
 
 /// The texts of a row.
 struct Row {
-    number: String,
-    sign: String,
-    label: String,
+    /// The sender and the receiver, or the part of a server that acts.
+    who: String,
+    /// The name and the number of a message, or the effect of another event.
+    what: String,
+    /// The content of a message.
     says: String,
     state: String,
     sent: String,
@@ -155,10 +163,8 @@ struct Row {
 
 /// A row in words: its name, and what it does or says.
 pub fn summary(snapshot: &Snapshot, names: &Names, choice: Choice) -> (String, String) {
-    let Row {
-        label, says, state, ..
-    } = row_of(snapshot, names, choice);
-    (label, format!("{says} · {state}"))
+    let Row { who, what, state, .. } = row_of(snapshot, names, choice);
+    (who, format!("{what} · {state}"))
 }
 
 fn row_of(snapshot: &Snapshot, names: &Names, choice: Choice) -> Row {
@@ -169,30 +175,28 @@ fn row_of(snapshot: &Snapshot, names: &Names, choice: Choice) -> Row {
     let state = due.map_or_else(String::new, |(due, _)| {
         format!("in {}", message::millis(due.since(snapshot.now)))
     });
-    let (label, says) = event(snapshot, names, choice);
+    let (who, what) = event(snapshot, names, choice);
     Row {
-        number: String::new(),
-        sign: glyph::DOT.to_string(),
-        label,
-        says,
+        who,
+        what,
+        says: String::new(),
         state,
         sent: String::new(),
     }
 }
 
 fn row_of_message(snapshot: &Snapshot, names: &Names, message: &MessageView) -> Row {
-    let (letter, verdict) = message::letters(&message.envelope.message);
+    let envelope = &message.envelope;
+    let state = message::whereabouts(message, snapshot.now, names);
     Row {
-        number: message.id.to_string(),
-        sign: std::iter::once(letter).chain(verdict).collect(),
-        label: message::title(message, names),
-        says: format!(
-            "t {} · {}",
-            message.envelope.term,
-            message::says(&message.envelope.message)
-        ),
-        state: message::whereabouts(message, snapshot.now, names),
-        sent: format!("sent {} s", message.sent),
+        who: format!("{} → {}", names.of(envelope.from), names.of(envelope.to)),
+        what: format!("{} (message {})", message::name(&envelope.message), message.id),
+        says: format!("term {}: {}", envelope.term, message::says(&envelope.message)),
+        state: match message.whereabouts {
+            Whereabouts::OnTheWire => format!("arrives {state}"),
+            Whereabouts::Held { .. } | Whereabouts::Arrived => state,
+        },
+        sent: format!("sent at {} s", message.sent),
     }
 }
 
@@ -203,12 +207,12 @@ fn event(snapshot: &Snapshot, names: &Names, choice: Choice) -> (String, String)
         Choice::Message(id) => (format!("message {id}"), "has arrived".to_owned()),
         Choice::Timer(id) => match node(id).map(|node| (&node.role, node.term)) {
             Some((RoleView::Leader { .. }, term)) => (
-                format!("{}'s heartbeat", names.of(id)),
-                format!("term {term}: sends heartbeats"),
+                format!("{}'s timer", names.of(id)),
+                format!("sends the heartbeats of term {term}"),
             ),
             Some((_, term)) => (
                 format!("{}'s timer", names.of(id)),
-                format!("term {term}: starts an election"),
+                format!("expires in term {term}, and starts an election"),
             ),
             None => (format!("{}'s timer", names.of(id)), String::new()),
         },
@@ -241,18 +245,11 @@ fn writes(node: &NodeView) -> String {
 pub fn in_words(snapshot: &Snapshot, names: &Names, choice: Choice) -> String {
     let Some(message) = message_of(snapshot, choice) else {
         let (label, says) = event(snapshot, names, choice);
-        return format!("{label}: {says}");
+        return format!("{label} {says}.");
     };
-    format!(
-        "{}: {}, term {}: {} · sent {} s · due {} s · {}",
-        message.id,
-        message::title(message, names),
-        message.envelope.term,
-        message::says(&message.envelope.message),
-        message.sent,
-        message.due,
-        message::whereabouts(message, snapshot.now, names),
-    )
+    let Row { says, sent, .. } = row_of_message(snapshot, names, message);
+    let name = message::name(&message.envelope.message);
+    format!("{name}, {says}. It was {sent}, and is due at {} s.", message.due)
 }
 
 /// Returns true if the list covers this position.

@@ -53,7 +53,7 @@ pub fn draw(dialog: &OpenDialog, theme: &Theme, screen: Rect, buffer: &mut Buffe
     let (list, preview) = parts(dialog, screen);
     let shown = pane::window(dialog.rows.len(), dialog.chosen, list.height);
     let name = pane::list_name("Open", &shown, dialog.rows.len());
-    let inner = pane::draw_box(&name, "↑ ↓ choose · Enter open · Esc", theme, area, buffer);
+    let inner = pane::draw_window(&name, "↑ ↓ choose · Enter open · Esc", theme, area, buffer);
     let cursor = prompt::input("Search: ", &dialog.filter, theme, inner, buffer);
     if dialog.rows.is_empty() {
         Pen::new(buffer, list, 0).write("No scene has these words", theme.faint);

@@ -3,11 +3,12 @@
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 
-use super::{Hit, compare, help, links, messages, open, palette, prompt, sliders, task, toast, why};
+use super::{Hit, compare, help, links, messages, open, palette, prompt, rules, sliders, task, toast, why};
 use crate::cluster::compare::Compared;
 use crate::draw::layout::Layout;
 use crate::draw::theme::Theme;
 use crate::input::keymap::KeyHint;
+use crate::input::palette::lists_rules;
 use crate::state::frame::Frame;
 use crate::state::view::{Overlay, Scene};
 
@@ -30,6 +31,9 @@ pub fn draw(
         Overlay::Help(page) => help::draw(theme, (keys, frame.search), *page, screen, buffer),
         Overlay::Why(line) => why::draw(scene, theme, *line, layout, buffer),
         Overlay::Because(because) => why::draw_of(scene, theme, (because, frame.arrival), layout, buffer),
+        Overlay::Palette(palette) if lists_rules(palette) => {
+            return rules::draw(palette, theme, screen, buffer);
+        }
         Overlay::Palette(palette) => return palette::draw(palette, theme, screen, buffer),
         Overlay::Open(dialog) => return open::draw(dialog, theme, screen, buffer),
         Overlay::Propose(input) => return prompt::propose(scene, input, theme, bottom, buffer),
@@ -98,6 +102,7 @@ pub fn free_row(scene: &Scene<'_>, layout: &Layout) -> Rect {
 /// through.
 pub fn hit(scene: &Scene<'_>, layout: &Layout, area: Rect, place: Position) -> Option<Hit> {
     match scene.view.overlay.as_ref()? {
+        Overlay::Palette(palette) if lists_rules(palette) => Some(rules::row_at(palette, area, place)),
         Overlay::Palette(palette) => Some(palette::row_at(palette, area, place)),
         Overlay::Open(dialog) => Some(open::row_at(dialog, area, place)),
         Overlay::Messages(hand) if messages::covers(layout, area, place) => {

@@ -6,7 +6,6 @@ use ratatui::layout::{Position, Rect};
 use super::text::{Pen, fit, width, wrap};
 use super::{Hit, pane, prompt};
 use crate::draw::theme::Theme;
-use crate::input::palette::lists_rules;
 use crate::state::view::{Palette, PaletteRow};
 
 /// Maximum number of visible commands.
@@ -14,7 +13,7 @@ const ROWS: usize = 14;
 /// Height of the full explanation, if it is too long for its row.
 const IN_FULL: u16 = 2;
 /// Maximum width of the palette.
-const WIDTH: u16 = 112;
+pub(super) const WIDTH: u16 = 112;
 /// Minimum width of an explanation.
 const EXPLAINED: u16 = 24;
 
@@ -92,17 +91,9 @@ pub fn draw(palette: &Palette, theme: &Theme, screen: Rect, buffer: &mut Buffer)
     let list = form.list;
     let highlighted = palette.highlighted();
     let shown = pane::window(palette.candidates.len(), highlighted.unwrap_or(0), list.height);
-    let (name, keys) = if lists_rules(palette) {
-        ("Rules", "↓ select · Enter break it · ? see the harm · Esc")
-    } else {
-        (
-            "Commands",
-            "↓ select · ↑ earlier · Tab complete · Enter run · Esc",
-        )
-    };
-    let inner = pane::draw_box(
-        &pane::list_name(name, &shown, palette.candidates.len()),
-        keys,
+    let inner = pane::draw_window(
+        &pane::list_name("Commands", &shown, palette.candidates.len()),
+        "↓ select · ↑ earlier · Tab complete · Enter run · Esc",
         theme,
         form.area,
         buffer,

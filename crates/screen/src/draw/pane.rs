@@ -1,13 +1,16 @@
 //! Frames of panes, and boxes for overlays.
 
 use ratatui::buffer::Buffer;
-use ratatui::layout::Rect;
+use ratatui::layout::{Margin, Rect};
 use ratatui::style::{Modifier, Style};
 use ratatui::text::Line;
 use ratatui::widgets::{Block, BorderType, Clear, Padding, Widget};
 
 use super::text::{Pen, width};
 use crate::draw::theme::{Theme, glyph};
+
+/// Width of the room on both sides of a box, up to which it is cleared.
+const SLIVERS: u16 = 24;
 
 /// Returns the area inside a pane's frame.
 pub fn inner(area: Rect) -> Rect {
@@ -68,7 +71,15 @@ pub fn foot(text: &str, theme: &Theme, area: Rect, buffer: &mut Buffer) {
 
 /// Draws an empty box with a name and a hint. Returns the area inside.
 pub fn draw_box(name: &str, hint: &str, theme: &Theme, area: Rect, buffer: &mut Buffer) -> Rect {
-    blank(theme, area, buffer);
+    // A sliver of the panes behind it would look like a second frame.
+    let is_nearly_whole = area.width + SLIVERS >= buffer.area.width;
+    let cleared = if is_nearly_whole {
+        whole_rows(area, buffer)
+    } else {
+        area
+    };
+    blank(theme, cleared, buffer);
+
     let padded = |text: &str, style: Style| Line::styled(format!(" {text} "), style);
     let block = Block::bordered()
         .border_type(BorderType::Rounded)
@@ -77,6 +88,35 @@ pub fn draw_box(name: &str, hint: &str, theme: &Theme, area: Rect, buffer: &mut 
         .title_bottom(padded(&theme.spelled(hint), theme.faint).right_aligned());
     block.render(area, buffer);
     box_inner(area)
+}
+
+/// Like [`draw_box`], for a window that has the user's whole attention. The rows that it covers are cleared,
+/// because the ends of their texts would be noise. The other panes fade.
+pub(super) fn draw_window(name: &str, hint: &str, theme: &Theme, area: Rect, buffer: &mut Buffer) -> Rect {
+    let screen = *buffer.area();
+
+    // The header and the key bar still apply.
+    let faded = Style::reset().patch(theme.base).patch(theme.faint);
+    for place in screen.inner(Margin::new(0, 1)).positions() {
+        let cell = &mut buffer[place];
+        // The edges of a high cell are a part of its fill.
+        if cell.symbol().starts_with([glyph::LOWER_HALF, glyph::UPPER_HALF]) {
+            cell.set_char(' ');
+        }
+        cell.set_style(faded);
+    }
+
+    blank(theme, whole_rows(area, buffer), buffer);
+    draw_box(name, hint, theme, area, buffer)
+}
+
+/// Widens an area to the edges of the screen.
+const fn whole_rows(area: Rect, buffer: &Buffer) -> Rect {
+    Rect {
+        x: buffer.area.x,
+        width: buffer.area.width,
+        ..area
+    }
 }
 
 /// Clears an area.

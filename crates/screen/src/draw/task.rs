@@ -34,7 +34,7 @@ pub fn draw(progress: &TaskProgress, theme: &Theme, layout: &Layout, buffer: &mu
         height,
         below.min(layout.timeline.y - height.min(layout.timeline.y)),
     );
-    let inner = pane::draw_box(&progress.title, "Esc closes", theme, area, buffer);
+    let inner = pane::draw_window(&progress.title, "Esc closes", theme, area, buffer);
     draw_lines(&lines, theme, inner, buffer);
 }
 

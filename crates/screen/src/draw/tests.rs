@@ -1,5 +1,6 @@
 //! Snapshots of screens at common sizes, mouse targets, and random sizes.
 
+mod colours;
 mod names;
 mod read_back;
 mod reader;
@@ -364,14 +365,14 @@ fn the_mouse_finds_what_the_eye_sees() {
     assert_eq!(at("S2 ─"), Hit::Node(id(2)));
     assert_eq!(at("S4 ● follower"), Hit::Node(id(4)));
     assert_eq!(
-        at("3 x=3"),
+        at("3│x=3"),
         Hit::Entry {
             node: id(1),
             index: index(5)
         }
     );
     assert_eq!(
-        at("4 x=4"),
+        at("4│x=4"),
         Hit::Entry {
             node: id(3),
             index: index(6)
@@ -513,7 +514,11 @@ fn every_character_stands_out_from_its_ground() {
                     ..view.clone()
                 };
                 let buffer = screen(&snapshot, &fixture::story(), &view, (120, 34));
-                for cell in buffer.content().iter().filter(|cell| cell.symbol() != " ") {
+                for cell in buffer
+                    .content()
+                    .iter()
+                    .filter(|cell| !" ▄▀".contains(cell.symbol()))
+                {
                     let [ink, ground] = [cell.fg, cell.bg].map(|of| luminance(&picture::colour(of, "#none")));
                     let ratio = (ink.max(ground) + 0.05) / (ink.min(ground) + 0.05);
                     assert!(ratio >= least, "{theme:?}, {name}: {cell:?} has only {ratio:.1}");

@@ -4,6 +4,9 @@
 //! term has the same colour on cards, in messages, in the logs and in the story. All colours are
 //! from the 256-colour palette.
 //!
+//! Green, yellow and red mean committed, waiting and lost, so no term has them. The tests in
+//! `tests/colours.rs` measure that, and how well colour-blind people can tell successive terms apart.
+//!
 //! The mono theme uses only `Color::Reset` and modifiers. If `NO_COLOR` is set, crossterm
 //! replaces every other colour with a sequence that also resets bold and reverse.
 
@@ -165,25 +168,24 @@ impl Theme {
         }
     }
 
-    /// Based on the colour-blind safe palette by Okabe and Ito, with brighter colours for the dark
-    /// background.
+    /// Successive terms alternate between darker and lighter colours, which all eyes can tell apart.
     fn dark() -> Self {
         Self {
             base: foreground(253).bg(Color::Indexed(233)),
             faint: foreground(245),
             strong: bold(foreground(231)),
             accent: bold(foreground(222)),
-            good: bold(foreground(79)),
-            bad: bold(foreground(209)),
-            warn: bold(foreground(221)),
-            wall: foreground(209),
-            bar: foreground(253).bg(Color::Indexed(237)),
+            good: bold(foreground(77)),
+            bad: bold(foreground(203)),
+            warn: bold(foreground(220)),
+            wall: foreground(203),
+            bar: foreground(253).bg(Color::Indexed(236)),
             alarm: bold(foreground(231)).bg(Color::Indexed(160)),
             chosen: bold(foreground(16)).bg(Color::Indexed(222)),
             is_ascii: false,
             motion: Motion::Smooth,
-            palette: Palette::Colours(&[75, 214, 42, 176, 227, 252, 141, 87, 180, 148], 16),
-            pale: Some((&[24, 94, 22, 53, 58, 240, 54, 23, 95, 64], 231)),
+            palette: Palette::Colours(&[75, 218, 135, 51, 200, 195, 33, 180], 16),
+            pale: Some((&[24, 96, 54, 23, 89, 60, 19, 95], 231)),
             moved: Vec::new(),
             names: Names::default(),
         }
@@ -196,16 +198,16 @@ impl Theme {
             strong: bold(foreground(16)),
             accent: bold(foreground(25)),
             good: bold(foreground(22)),
-            bad: bold(foreground(160)),
+            bad: bold(foreground(124)),
             warn: bold(foreground(130)),
-            wall: foreground(160),
+            wall: foreground(124),
             bar: foreground(235).bg(Color::Indexed(255)),
             alarm: bold(foreground(231)).bg(Color::Indexed(160)),
             chosen: bold(foreground(231)).bg(Color::Indexed(25)),
             is_ascii: false,
             motion: Motion::Smooth,
-            palette: Palette::Colours(&[25, 130, 22, 126, 94, 240, 55, 23, 88, 58], 231),
-            pale: Some((&[153, 223, 157, 225, 230, 252, 183, 159, 224, 187], 16)),
+            palette: Palette::Colours(&[26, 54, 133, 21, 52, 163, 99, 17], 231),
+            pale: Some((&[153, 183, 225, 195, 224, 219, 189, 152], 16)),
             moved: Vec::new(),
             names: Names::default(),
         }
@@ -226,8 +228,8 @@ impl Theme {
             chosen: bold(foreground(16)).bg(Color::Indexed(226)),
             is_ascii: false,
             motion: Motion::Smooth,
-            palette: Palette::Colours(&[51, 226, 46, 213, 214, 231, 147, 210], 16),
-            pale: Some((&[24, 58, 22, 53, 94, 240, 54, 52], 231)),
+            palette: Palette::Colours(&[75, 218, 141, 51, 207, 195, 37, 180], 16),
+            pale: Some((&[24, 96, 54, 23, 89, 60, 17, 95], 231)),
             moved: Vec::new(),
             names: Names::default(),
         }
@@ -428,6 +430,12 @@ pub mod glyph {
     pub const AGAIN: char = '↻';
     /// Truncated text.
     pub const ELLIPSIS: char = '…';
+    /// Stands between the term and the command of an entry.
+    pub(crate) const DIVIDER: char = '│';
+    /// The upper edge of a high cell.
+    pub(crate) const LOWER_HALF: char = '▄';
+    /// The lower edge of a high cell.
+    pub(crate) const UPPER_HALF: char = '▀';
     /// Points at a column of the logs.
     pub(crate) const POINTER: char = '▴';
 }

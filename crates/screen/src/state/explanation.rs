@@ -218,8 +218,10 @@ fn of_message(message: &MessageView, names: &Names, passed: &[StoryLine]) -> (St
     let says = message::says(&envelope.message);
     (
         format!(
-            "{}, sent {} s: {says}",
-            message::title(message, names),
+            "{} from {} to {}, sent at {} s: {says}",
+            message::name(&envelope.message),
+            names.of(envelope.from),
+            names.of(envelope.to),
             message.sent
         ),
         cause,

@@ -2,7 +2,7 @@
 //! it has introduced.
 
 use super::overlay::Overlay;
-use super::view::{Scene, Selection};
+use super::view::{Pace, Scene, Selection};
 use crate::check::Property;
 use crate::cluster::harm;
 use crate::cluster::session::Banner;
@@ -75,7 +75,30 @@ impl<'a> Scene<'a> {
 
     /// True if the logs are those of a board, on which an entry without a command is only its term.
     pub(crate) fn is_board(&self) -> bool {
-        self.story.labels().is_some() || is_plain_figure_2(self.snapshot.settings.rules)
+        self.story.labels().is_some()
+            || self.is_about_logs()
+            || is_plain_figure_2(self.snapshot.settings.rules)
+    }
+
+    /// Returns the last index that an author has typed, or 0. The course has its own picture of the logs.
+    pub(crate) fn typed(&self) -> u64 {
+        let start = self.story.start.filter(|_| self.view.course.is_none());
+        start.map_or(0, |start| start.typed)
+    }
+
+    /// True if the logs are the subject of the picture. That never changes during a run.
+    pub(crate) fn is_about_logs(&self) -> bool {
+        self.typed() > 0
+    }
+
+    /// True until time first runs or the user first acts. Going back in time does not make it true again,
+    /// because the Story keeps its future.
+    pub(crate) fn is_untouched(&self) -> bool {
+        let is_at_start = self
+            .story
+            .start
+            .is_some_and(|start| start.at == self.snapshot.now);
+        is_at_start && self.view.pace == Pace::Paused && self.story.is_empty() && self.journey.past.is_none()
     }
 
     /// Returns the number of entries before the first column of typed logs. They are left out, unless a

@@ -95,11 +95,18 @@ fn enter_in_the_list_explains_and_comes_back_to_the_list() {
     keyboard.press("m Enter");
     assert_eq!(keyboard.app.mode(), Mode::Why);
     let because = explained(&keyboard);
-    assert!(because.thing.starts_with("append S1→S"), "{}", because.thing);
+    assert!(
+        because.thing.starts_with("AppendEntries from S1 to S"),
+        "{}",
+        because.thing
+    );
     let told = line(&keyboard, &because);
     assert!(told.contains("S1 appends"), "{told}");
     let seen = screen(&keyboard);
-    assert!(seen.contains("Why?") && seen.contains("append S1→S"), "{seen}");
+    assert!(
+        seen.contains("Why?") && seen.contains("AppendEntries from S1 to S"),
+        "{seen}"
+    );
     keyboard.press("Esc");
     assert_eq!(keyboard.app.mode(), Mode::Messages);
     assert_eq!(

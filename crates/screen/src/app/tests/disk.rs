@@ -36,7 +36,7 @@ fn what_a_power_cut_would_take_is_what_it_takes() {
     for size in [(120, 34), (80, 24)] {
         shows(&mut keyboard, size, &wanted);
     }
-    let below = ["A power failure now can lose", "2 x=1 (term 1)"];
+    let below = ["A power failure now can lose", "entry 2: x=1 (term 1)"];
     shows(&mut keyboard, (80, 24), &below);
     insta::assert_snapshot!("disk_80x24", super::screen(&mut keyboard, 80, 24));
     insta::assert_snapshot!("disk_200x50", super::screen(&mut keyboard, 200, 50));
@@ -135,10 +135,10 @@ fn records_scroll_to_the_first_and_back() {
         keyboard.press("0");
         shows(&mut keyboard, size, &["x=12", "everything above is synced"]);
         let mut turns = 0;
-        while !super::screen(&mut keyboard, size.0, size.1).contains("ballot") {
+        while !super::screen(&mut keyboard, size.0, size.1).contains("term 1, vote for") {
             keyboard.press("[");
             turns += 1;
-            assert!(turns < 20, "the ballot of term 1 is the first record");
+            assert!(turns < 20, "the vote of term 1 is the first record");
         }
         for _ in 0..turns {
             keyboard.press("]");

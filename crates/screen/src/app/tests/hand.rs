@@ -148,7 +148,10 @@ fn the_list_is_seen_at_every_size() {
     for (width, height) in [(80, 24), (120, 34), (200, 50), (120, 15), (40, 12)] {
         let seen = screen(&mut keyboard, width, height);
         assert!(seen.contains("Messages on their way"), "{seen}");
-        assert!(seen.contains("append S1→S"), "{seen}");
+        assert!(
+            seen.contains("S1 → S") && seen.contains("AppendEntries"),
+            "{seen}"
+        );
     }
     let seen = screen(&mut keyboard, 80, 24);
     assert!(seen.contains("held, ") && seen.contains("ms left"), "{seen}");

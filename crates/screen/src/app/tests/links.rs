@@ -68,10 +68,10 @@ fn links_are_changed_by_mouse() {
     };
     click(&mut keyboard.app, 40, 20);
     assert_eq!(chosen(&keyboard), before, "below the table nothing is chosen");
-    click(&mut keyboard.app, 2 + 5 + 16 + 1, 2);
+    click(&mut keyboard.app, 2 + 5 + 20 + 1, 2);
     assert_eq!(chosen(&keyboard), (1, 2));
     assert!(!is_cut(&keyboard, 1, 2));
-    click(&mut keyboard.app, 2 + 5 + 16 + 1, 2);
+    click(&mut keyboard.app, 2 + 5 + 20 + 1, 2);
     assert!(is_cut(&keyboard, 1, 2));
 }
 

@@ -63,8 +63,8 @@ fn numbers_on_one_screen_agree() {
     for _ in 0..100 {
         let screen = super::screen(&mut keyboard, 200, 50);
         let phrases = [
-            " ack, needs 3",
-            " acks, needs 3",
+            " known copy, needs 3",
+            " known copies, needs 3",
             " copy, and needs 3",
             " copies, and needs 3",
         ];

@@ -1,7 +1,7 @@
 //! A server as a card: name and term in its upper edge, and its election timer as its lower edge.
 
 use ratatui::buffer::Buffer;
-use ratatui::layout::{Rect, Size};
+use ratatui::layout::{Margin, Rect, Size};
 use ratatui::style::{Modifier, Style};
 
 use crate::describe::face::Face;
@@ -16,6 +16,8 @@ use crate::state::view::Scene;
 
 /// Maximum width of a name on a card.
 const LONG_NAME: u16 = 14;
+/// Height from which a card has a margin inside its frame.
+pub(super) const MARGIN_FROM: u16 = 6;
 /// Width of the marker, and of the two corners of a frame.
 const MARKER_AND_CORNERS: u16 = 3;
 
@@ -157,6 +159,8 @@ fn draw_inside(
     if face.standing == Standing::Leader {
         buffer.set_style(inner, plain);
     }
+    let margin = u16::from(inner.height + 2 >= MARGIN_FROM);
+    let inner = inner.inner(Margin::new(margin, margin));
     let mut pen = Pen::new(buffer, inner, 0);
     pen.skip(1).put(label::symbol(face.standing), role).skip(1);
     if inner.height > 1 {

@@ -10,7 +10,8 @@ use crate::state::view::Scene;
 use crate::types::NodeId;
 
 /// The sizes of cards with a frame, largest first.
-const CARDS: [Size; 4] = [
+const CARDS: [Size; 5] = [
+    Size::new(25, card::MARGIN_FROM),
     Size::new(21, 4),
     Size::new(17, 4),
     Size::new(15, 4),
@@ -18,10 +19,14 @@ const CARDS: [Size; 4] = [
 ];
 /// The size of a card without a frame.
 const LINE: Size = Size::new(8, 1);
-/// Width of an area from which it has the widest cards.
+/// Width of an area from which it has wide cards.
 const WIDE_FROM: u16 = 90;
+/// Height from which a wide area has the largest cards.
+const HIGH_FROM: u16 = 20;
 /// The least room between two cards, for a link with a message on it.
 const GAP: Size = Size::new(3, 1);
+/// The same for the largest cards, which must not take the room of the messages.
+const LARGE_GAP: Size = Size::new(8, 2);
 /// The most room that a card gets. Cards that are further apart are hard to see together.
 const ROOM: Size = Size::new(38, 11);
 
@@ -46,7 +51,11 @@ impl Seating {
         let groups = scene.groups();
         let counts: Vec<u16> = groups.iter().map(|group| count(group.servers.len())).collect();
         // Smaller cards are better than a column of three, in which a link passes behind a card.
-        let cards = &CARDS[usize::from(area.width < WIDE_FROM)..];
+        let cards = match (area.width, area.height) {
+            (WIDE_FROM.., HIGH_FROM..) => &CARDS[..],
+            (WIDE_FROM.., _) => &CARDS[1..],
+            _ => &CARDS[2..],
+        };
         let with_columns = |least| cards.iter().map(move |card| (*card, least));
         let choices = with_columns(2)
             .chain(with_columns(1))
@@ -178,9 +187,11 @@ fn arrange(cards: u16, card: Size, area: Rect) -> Option<Vec<Rect>> {
 }
 
 fn are_apart(seats: &[Rect]) -> bool {
+    let is_large = seats.iter().any(|seat| seat.height >= card::MARGIN_FROM);
+    let gap = if is_large { LARGE_GAP } else { GAP };
     let padded = |seat: &Rect| Rect {
-        width: seat.width + GAP.width,
-        height: seat.height + GAP.height,
+        width: seat.width + gap.width,
+        height: seat.height + gap.height,
         ..*seat
     };
     let is_apart = |(place, one)| {

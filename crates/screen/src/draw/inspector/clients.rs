@@ -16,7 +16,7 @@ use crate::state::view::Scene;
 use crate::types::VirtualTime;
 
 /// Width of a client's name.
-const NAME: u16 = 18;
+const NAME: u16 = 22;
 /// Number of recent requests that are visible. At least two per lane.
 const IN_SIGHT: usize = 8;
 /// Height from which half of the rows describe requests in words.
@@ -66,7 +66,7 @@ pub fn draw(scene: &Scene<'_>, theme: &Theme, inner: Rect, buffer: &mut Buffer) 
     for (row, (lane, bar)) in (row..inner.height).zip(told) {
         let (_, style) = looks(bar, theme);
         let mut pen = Pen::new(buffer, inner, row);
-        pen.write(&format!(" {:>8}  ", bar.called), theme.faint);
+        pen.write(&format!(" {:>8} s  ", bar.called), theme.faint);
         pen.prose(&in_words(lane, bar, scene.story.names()), style, theme);
     }
 }
@@ -74,12 +74,14 @@ pub fn draw(scene: &Scene<'_>, theme: &Theme, inner: Rect, buffer: &mut Buffer) 
 /// Returns the results of both checks, in several lengths, longest first.
 fn verdict(clients: &ClientsView, scene: &Scene<'_>, theme: &Theme) -> (char, Vec<String>, Style) {
     let calls = match (clients.calls, clients.unknown) {
-        (1, 0) => "1 call".to_owned(),
-        (calls, 0) => format!("{calls} calls"),
-        (calls, open) => format!("{calls} calls, {open} without an answer"),
+        (1, 0) => "1 request".to_owned(),
+        (calls, 0) => format!("{calls} requests"),
+        (calls, open) => format!("{calls} requests, {open} without an answer"),
     };
     let load = scene.snapshot.settings.load;
-    let calls = load.map_or(calls.clone(), |load| format!("{calls}; {}/s", load.per_second));
+    let calls = load.map_or(calls.clone(), |load| {
+        format!("{calls}; {} a second", load.per_second)
+    });
     let with_names = |seen: &str| detail_with_names(Property::ClientsSeeOneLog, seen, scene.story.names());
     match (&clients.verdict, clients.witness.as_deref().map(with_names)) {
         (ClientsVerdict::NotKept(reason), None) => (glyph::DOT, vec![reason.clone()], theme.warn),
@@ -116,7 +118,9 @@ fn verdict(clients: &ClientsView, scene: &Scene<'_>, theme: &Theme) -> (char, Ve
         (ClientsVerdict::Undecided, None) => (
             glyph::CHECK,
             vec![
-                format!("all answers agree with the log (too many calls to search for an order)   ({calls})"),
+                format!(
+                    "all answers agree with the log (too many requests to search for an order)   ({calls})"
+                ),
                 format!("all answers agree with the log   ({calls})"),
             ],
             theme.base,
@@ -203,11 +207,11 @@ fn draw_lane(lane: &ClientLane, scale: Scale, theme: &Theme, pen: &mut Pen<'_>) 
     }
 }
 
-/// Formats the name of a client: `s4, next #3`.
+/// Formats the name of a client: `session 4, next #3`.
 fn name(lane: &ClientLane) -> String {
     match (lane.session, lane.next) {
-        (Some(session), Some(next)) => format!("{session}, next {next}"),
-        (Some(session), None) => format!("{session}, closed"),
+        (Some(session), Some(next)) => format!("session {}, next {next}", session.number()),
+        (Some(session), None) => format!("session {}, closed", session.number()),
         (None, _) => format!("client {}", lane.number),
     }
 }
@@ -280,37 +284,41 @@ fn label(bar: &ClientBar) -> String {
 }
 
 fn draw_times(scale: Scale, theme: &Theme, pen: &mut Pen<'_>) {
-    let [start, end] = [scale.start, scale.end].map(|at| at.to_string());
+    let [start, end] = [scale.start, scale.end].map(|at| format!("{at} s"));
     pen.skip(NAME).write(&start, theme.faint);
     pen.align_right(width(&end)).write(&end, theme.faint);
 }
 
-/// Describes a request: `client 2: x=1 at S3 -> ok at 12.430`.
+/// Describes a request: `Client 2 sends x=1 to S3. Answer at 12.430 s: ok`.
 fn in_words(lane: &ClientLane, bar: &ClientBar, names: &Names) -> String {
     let who = match lane.session {
-        Some(session) => session.to_string(),
-        None => format!("client {}", lane.number),
+        Some(session) => format!("Session {}", session.number()),
+        None => format!("Client {}", lane.number),
     };
-    let at = bar
+    let verb = if bar.is_repeated { "repeats" } else { "sends" };
+    let to = bar
         .tries
         .first()
-        .map_or_else(String::new, |(_, to)| format!(" at {}", names.of(*to)));
-    let way = match bar.way {
-        Some(ReadWay::Log) => " by log",
-        Some(ReadWay::Index) => " by index",
-        Some(ReadWay::Lease) => " by lease",
-        None => "",
+        .map_or_else(String::new, |(_, to)| format!(" to {}", names.of(*to)));
+    let way = bar.way.map(|way| match way {
+        ReadWay::Log => "a read through the log".to_owned(),
+        ReadWay::Index => "a read with ReadIndex".to_owned(),
+        ReadWay::Lease => "a read with a lease".to_owned(),
+    });
+    let serial = bar.serial.map(|serial| format!("command {}", serial.number()));
+    let tries = (bar.tries.len() > 1).then(|| format!("{} tries", bar.tries.len()));
+    let remarks: Vec<String> = [way, serial, tries].into_iter().flatten().collect();
+    let remarks = if remarks.is_empty() {
+        String::new()
+    } else {
+        format!(" ({})", remarks.join(", "))
     };
-    let repeated = if bar.is_repeated { ", repeated" } else { "" };
-    let tries = match bar.tries.len() {
-        0 | 1 => String::new(),
-        tries => format!(", sent {tries} times"),
-    };
+
     let end = match &bar.end {
-        BarEnd::Answered { at, answer } => format!("{answer}, at {at}"),
-        BarEnd::Refused(at) => format!("refused at {at}, without effect"),
-        BarEnd::Unknown(at) => format!("unknown since {at}: it can still take effect, or never"),
-        BarEnd::Waiting => "no answer yet".to_owned(),
+        BarEnd::Answered { at, answer } => format!("Answer at {at} s: {answer}"),
+        BarEnd::Refused(at) => format!("Refused at {at} s, without effect"),
+        BarEnd::Unknown(at) => format!("Unknown since {at} s: it can still take effect, or never"),
+        BarEnd::Waiting => "No answer yet".to_owned(),
     };
-    format!("{who}: {}{way}{at}{repeated}{tries} \u{2192} {end}", label(bar))
+    format!("{who} {verb} {}{to}. {end}{remarks}", bar.words)
 }

@@ -9,13 +9,15 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
 use super::super::text::{Pen, width};
-use super::node::{QUESTION, short};
+use super::node::short;
 use crate::consensus::Rule;
 use crate::draw::theme::Theme;
 use crate::playground::{Condition, NodeView, Snapshot};
 use crate::state::view::Scene;
 use crate::types::LogIndex;
 
+/// Width of the questions.
+const QUESTION: u16 = 34;
 /// Width from which the records are next to the answers.
 const BESIDE_FROM: u16 = 150;
 /// Width of the answers if the records are next to them.
@@ -65,7 +67,7 @@ pub fn draw(scene: &Scene<'_>, node: &NodeView, theme: &Theme, inner: Rect, buff
     for (row, (question, answer)) in (0..places.answers.height).zip(&answers) {
         let mut pen = Pen::new(buffer, places.answers, row);
         pen.skip(1).write(question, theme.accent);
-        let gap = (QUESTION + 3).saturating_sub(width(question)).max(1);
+        let gap = QUESTION.saturating_sub(width(question)).max(1);
         pen.skip(gap).prose(answer, theme.base, theme);
     }
     if let Some(found) = scene.disk.filter(|found| found.node == node.id) {
@@ -113,7 +115,7 @@ fn under_way(node: &NodeView, snapshot: &Snapshot) -> String {
     }
     let writes = node.writes.iter().map(|(sequence, done)| {
         let left = short(done.since(snapshot.now));
-        format!("#{} ends in {left}", sequence.number())
+        format!("write {} ends in {left}", sequence.number())
     });
     let writes: Vec<String> = writes.collect();
     let rules = snapshot.settings.rules;
@@ -132,14 +134,17 @@ fn under_way(node: &NodeView, snapshot: &Snapshot) -> String {
     }
     match writes.as_slice() {
         [] => "nothing: every write is synced".to_owned(),
-        [write] => format!("write {write}. Answers wait for it"),
+        [write] => format!("{write}. Answers wait for it"),
         writes => format!("{}. Answers wait for them", writes.join(", ")),
     }
 }
 
 fn contents(node: &NodeView) -> String {
     let snapshot = node.snapshot.map_or_else(String::new, |snapshot| {
-        format!("snapshot {} ({} bytes), ", snapshot.last.index, snapshot.bytes)
+        format!(
+            "a snapshot up to entry {} ({} bytes), ",
+            snapshot.last.index, snapshot.bytes
+        )
     });
     let (first, safe) = (node.log.first_index(), node.durable);
     let entries = match safe.cmp(&first) {
@@ -147,7 +152,7 @@ fn contents(node: &NodeView) -> String {
         Ordering::Equal => format!("entry {first}"),
         Ordering::Greater => format!("entries {first} to {safe}"),
     };
-    format!("{snapshot}{entries}, {} bytes", node.disk.used)
+    format!("{snapshot}{entries}, {} bytes in all", node.disk.used)
 }
 
 fn health(node: &NodeView) -> String {

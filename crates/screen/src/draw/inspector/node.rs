@@ -18,7 +18,7 @@ use crate::state::view::Scene;
 use crate::types::{LogIndex, NodeId};
 
 /// Width of the questions.
-pub(super) const QUESTION: u16 = 26;
+const QUESTION: u16 = 31;
 /// Width of a name for which the questions have room.
 const SHORT_NAME: u16 = 3;
 /// Width from which an answer is in the row of its question.
@@ -184,18 +184,17 @@ fn facts(node: &NodeView, names: &Names, hides_commits: bool) -> Vec<String> {
     );
     let last = node.log.last_index();
     let at_risk = last.since(node.durable);
-    let disk = match at_risk {
-        0 if last == LogIndex::GENESIS => "disk: no entry yet".to_owned(),
-        0 => format!("disk: synced up to {}", node.durable),
-        1 => format!(
-            "disk: synced up to {}, a power failure would lose {last}",
-            node.durable
-        ),
-        _ => format!(
-            "disk: synced up to {}, a power failure would lose {}–{last}",
-            node.durable,
+    let disk = match last {
+        LogIndex::GENESIS => "disk: no entry yet".to_owned(),
+        _ => format!("disk: synced up to {}", node.durable),
+    };
+    let risk = match at_risk {
+        0 => None,
+        1 => Some(format!("a power failure would lose entry {last}")),
+        _ => Some(format!(
+            "a power failure would lose entries {}–{last}",
             node.durable.next()
-        ),
+        )),
     };
     let unknown = node.unknown;
     if unknown != Unknown::default() {
@@ -213,18 +212,19 @@ fn facts(node: &NodeView, names: &Names, hides_commits: bool) -> Vec<String> {
             or_unknown(
                 unknown.commit,
                 "commit index",
-                format!("committed {}", node.commit),
+                format!("committed up to {}", node.commit),
             ),
         ];
     }
     let mut facts = vec![format!("term {}", node.term), vote, format!("last entry {last}")];
     let snapshot = node.snapshot.map(|snapshot| snapshot.last.index);
-    facts.extend(snapshot.map(|index| format!("snapshot {index}")));
+    facts.extend(snapshot.map(|index| format!("snapshot up to {index}")));
     if node.condition != Condition::Down && !hides_commits {
-        facts.push(format!("committed {}", node.commit));
-        facts.push(format!("applied {}", node.applied));
+        facts.push(format!("committed up to {}", node.commit));
+        facts.push(format!("applied up to {}", node.applied));
     }
     facts.push(disk);
+    facts.extend(risk);
     facts
 }
 
@@ -240,14 +240,14 @@ fn why_not_committed(node: &NodeView, snapshot: &Snapshot, names: &Names) -> Ans
             } else {
                 format!("yes, all entries in the log of {name}")
             };
-            return ("Is all committed?".to_owned(), answer);
+            return ("Is everything committed?".to_owned(), answer);
         }
         CommitOutlook::Down => {
             let answer = "a server forgets this when it stops. The next leader tells it";
             return ("What is committed?".to_owned(), answer.to_owned());
         }
         CommitOutlook::NoLeader => {
-            let question = format!("Is {} committed?", node.commit.next());
+            let question = format!("Is entry {} committed?", node.commit.next());
             return (question, format!("{name} can't know without a leader"));
         }
         CommitOutlook::LeaderKnows { leader } => {
@@ -279,7 +279,11 @@ fn why_not_committed(node: &NodeView, snapshot: &Snapshot, names: &Names) -> Ans
         } => {
             let own = match own {
                 Some((own, acks)) => {
-                    format!("entry {own}, of term {}: {}", node.term, acks.full("ack", "acks"))
+                    format!(
+                        "entry {own}, of term {}: {}",
+                        node.term,
+                        acks.full("known copy", "known copies")
+                    )
                 }
                 None => format!("an entry of term {}", node.term),
             };
@@ -295,19 +299,19 @@ fn why_not_committed(node: &NodeView, snapshot: &Snapshot, names: &Names) -> Ans
         CommitOutlook::Waits { known, missing } => {
             format!(
                 "{}: {}",
-                known.full("ack", "acks"),
+                known.full("known copy", "known copies"),
                 reasons(node.id, &missing, names)
             )
         }
     };
     let index = node.commit.next();
-    (format!("Why is {index} not committed?"), answer)
+    (format!("Why is entry {index} not committed?"), answer)
 }
 
 /// Describes why acknowledgements are missing. Groups servers with the same reason, and sorts by
 /// the expected order.
 fn reasons(own: NodeId, missing: &[(NodeId, Missing)], names: &Names) -> String {
-    let mut groups: Vec<(String, Vec<NodeId>)> = Vec::new();
+    let mut groups: Vec<((String, String), Vec<NodeId>)> = Vec::new();
     let mut sorted = missing.to_vec();
     sorted.sort_by_key(|&(node, missing)| (missing, node));
     for (node, missing) in sorted {
@@ -320,28 +324,36 @@ fn reasons(own: NodeId, missing: &[(NodeId, Missing)], names: &Names) -> String 
     let phrases: Vec<String> = groups
         .iter()
         .map(|(reason, nodes)| {
-            let who = if *nodes == [own] {
-                "own disk".to_owned()
+            if *nodes == [own] {
+                format!("its own copy {}", reason.0)
             } else {
-                list_of(names, nodes)
-            };
-            format!("{who} {reason}")
+                let words = if nodes.len() == 1 { &reason.0 } else { &reason.1 };
+                format!("{} {words}", list_of(names, nodes))
+            }
         })
         .collect();
     phrases.join(", ")
 }
 
-fn reason(is_own: bool, missing: Missing) -> String {
+/// Returns a reason as it is said of one server, and of several.
+fn reason(is_own: bool, missing: Missing) -> (String, String) {
+    let soon = |one: &str, many: &str, left| {
+        (
+            format!("{one} in {}", short(left)),
+            format!("{many} in {}", short(left)),
+        )
+    };
+    let state = |state: &str| (format!("is {state}"), format!("are {state}"));
     match missing {
-        Missing::Disk(left) if is_own => format!("in {}", short(left)),
-        Missing::Disk(left) => format!("on disk in {}", short(left)),
-        Missing::Answer(left) => format!("acknowledges in {}", short(left)),
-        Missing::Request(left) => format!("in {}", short(left)),
-        Missing::Unsent => "not sent yet".to_owned(),
-        Missing::Frozen => "frozen".to_owned(),
-        Missing::CutOff => "cut off".to_owned(),
-        Missing::Down => "down".to_owned(),
-        Missing::Unknown => "missing".to_owned(),
+        Missing::Disk(left) if is_own => state(&format!("on disk in {}", short(left))),
+        Missing::Disk(left) => soon("has it on disk", "have it on disk", left),
+        Missing::Answer(left) => soon("confirms it", "confirm it", left),
+        Missing::Request(left) => soon("gets it", "get it", left),
+        Missing::Unsent => state("waiting for it to be sent"),
+        Missing::Frozen => state("frozen"),
+        Missing::CutOff => state("cut off"),
+        Missing::Down => state("down"),
+        Missing::Unknown => state("missing"),
     }
 }
 
@@ -454,14 +466,14 @@ fn what_is_read(node: &NodeView, scene: &Scene<'_>) -> Answer {
         .map(|(key, value)| format!("{key}={value}"))
         .collect();
     let contents = if pairs.is_empty() {
-        "nothing yet".to_owned()
+        "empty".to_owned()
     } else {
         pairs.join(" ")
     };
     let is_own = scene.story.played().is_own();
     let contents = fit(&contents, if is_own { LOCAL_OWN } else { LOCAL });
     let others = other_reads(node, scene.snapshot, scene.story.names());
-    (question, format!("local: {contents} · {others}"))
+    (question, format!("its own state is {contents}. {others}"))
 }
 
 /// Describes how the server would answer linearizable reads.
@@ -469,9 +481,9 @@ fn other_reads(node: &NodeView, snapshot: &Snapshot, names: &Names) -> String {
     let (is_new, round, lease, entry) = match prediction::reads(node, snapshot) {
         ReadOutlook::Elsewhere { leader, is_passed_on } => {
             return match (leader.map(|id| names.of(id)), is_passed_on) {
-                (Some(leader), true) => format!("others: {leader} answers"),
-                (Some(leader), false) => format!("others: refused, {leader} is the leader"),
-                (None, _) => format!("others: refused, {} knows no leader", names.of(node.id)),
+                (Some(leader), true) => format!("Other reads go to {leader}"),
+                (Some(leader), false) => format!("It refuses other reads, because {leader} leads"),
+                (None, _) => "It refuses other reads, because it knows no leader".to_owned(),
             };
         }
         ReadOutlook::Here {
@@ -482,29 +494,32 @@ fn other_reads(node: &NodeView, snapshot: &Snapshot, names: &Names) -> String {
         } => (is_new, round, lease, entry),
     };
     let lease = match lease {
-        Some(left) => format!("lease: at once, {} left", short(left)),
-        None if snapshot.settings.protections.lease => "lease: none now, uses ReadIndex".to_owned(),
-        None => "lease: off".to_owned(),
+        Some(left) => format!("With its lease, it answers at once for another {}", short(left)),
+        None if snapshot.settings.protections.lease => {
+            "It has no lease now, and uses ReadIndex instead".to_owned()
+        }
+        None => "Leases are off".to_owned(),
     };
+    let by_log = format!("A read through the log becomes entry {entry}");
     if is_new {
         return format!(
-            "ReadIndex: once an entry of term {} is committed · {lease} · log: as entry {entry}",
+            "ReadIndex waits until an entry of term {} is committed. {lease}. {by_log}",
             node.term
         );
     }
     match round {
-        Round::Unasked => format!("ReadIndex: at once, no other voters · {lease} · log: as entry {entry}"),
+        Round::Unasked => format!("ReadIndex needs no other voter. {lease}. {by_log}"),
         Round::Confirmed(by) => {
             let by: Vec<NodeId> = by.into_iter().filter(|&peer| peer != node.id).collect();
             let asked = if by.is_empty() {
-                "no other voters".to_owned()
+                "needs no other voter".to_owned()
             } else {
-                format!("asks {}", list_of(names, &by))
+                format!("first asks {}", list_of(names, &by))
             };
-            format!("ReadIndex: {asked} · {lease} · log: as entry {entry}")
+            format!("ReadIndex {asked}. {lease}. {by_log}")
         }
         Round::Unconfirmed(count) => format!(
-            "ReadIndex, log: no answer, it reaches {} voters, {} · {lease}",
+            "ReadIndex and the log give no answer: it reaches {} voters, and {}. {lease}",
             count.shares(),
             count.needed()
         ),
@@ -515,14 +530,18 @@ fn other_reads(node: &NodeView, snapshot: &Snapshot, names: &Names) -> String {
 fn which_sessions(node: &NodeView) -> Option<Answer> {
     let now = node.sessions.time();
     let sessions = node.sessions.iter().map(|(id, session)| {
-        let kept: Vec<String> = session.answers.keys().map(ToString::to_string).collect();
+        let kept: Vec<String> = session
+            .answers
+            .keys()
+            .map(|serial| serial.number().to_string())
+            .collect();
         let left = session.timeout.saturating_sub(now.since(session.used));
         let kept = if kept.is_empty() {
             "has no stored answer".to_owned()
         } else {
-            format!("stores the answers {}", kept.join(" "))
+            format!("stores the answer to command {}", kept.join(", "))
         };
-        format!("{id} {kept}, expires in {}", short(left))
+        format!("session {} {kept}, and expires in {}", id.number(), short(left))
     });
     let sessions: Vec<String> = sessions.collect();
     let question = "Which sessions are open?".to_owned();
@@ -540,12 +559,12 @@ fn where_others_are(node: &NodeView, snapshot: &Snapshot, names: &Names) -> Opti
     }
     let now = node.clock.at(snapshot.now);
     let routes = others().map(|other| match node.routes.known().get(&other.id) {
-        None => format!("{} ?", names.of(other.id)),
+        None => format!("none for {}", names.of(other.id)),
         Some(known) => {
             let tenths = known.age_at(now).as_millis() / 100;
             let (address, version) = (&known.route.address, known.route.version);
             format!(
-                "{} {address} v{version} {}.{} s",
+                "{} at {address} (version {version}, {}.{} s old)",
                 names.of(other.id),
                 tenths / 10,
                 tenths % 10
@@ -621,7 +640,7 @@ fn what_runs(node: &NodeView, snapshot: &Snapshot) -> Answer {
         }
     });
     let done = node.writes.iter().map(|&(_, done)| done).max();
-    let write = done.map(|done| format!("disk busy for {}", short(done.since(snapshot.now))));
+    let write = done.map(|done| format!("its disk is busy for {}", short(done.since(snapshot.now))));
     let percent = node.clock.drift_ppm.unsigned_abs() / 10_000;
     let clock = match node.clock.drift_ppm {
         0 => None,
@@ -629,8 +648,12 @@ fn what_runs(node: &NodeView, snapshot: &Snapshot) -> Answer {
         ..0 => Some(format!("its clock is {percent} % slow")),
     };
     let finished = node.taking.and_then(|(index, done)| Some((index, done?)));
-    let taking = finished
-        .map(|(index, done)| format!("snapshot up to {index} in {}", short(done.since(snapshot.now))));
+    let taking = finished.map(|(index, done)| {
+        format!(
+            "completes its snapshot up to {index} in {}",
+            short(done.since(snapshot.now))
+        )
+    });
     let parts: Vec<String> = [clock, timer, write, taking].into_iter().flatten().collect();
     let answer = if parts.is_empty() {
         "nothing".to_owned()

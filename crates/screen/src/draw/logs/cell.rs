@@ -2,10 +2,11 @@
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
-use ratatui::style::Style;
+use ratatui::style::{Modifier, Style};
 
 use super::columns::Measures;
 use super::fold::Span;
+use super::table::reach;
 use crate::describe::content;
 use crate::draw::text::{Pen, fit, width};
 use crate::draw::theme::{Theme, glyph};
@@ -112,8 +113,13 @@ impl Cell {
         }
     }
 
-    /// Fills an area with the cell.
-    pub(super) fn draw(&self, measures: Measures, style: Style, area: Rect, buffer: &mut Buffer) {
+    /// Fills an area with the cell: the term, a divider, the command, and the sign.
+    pub(super) fn draw(&self, measures: Measures, look: Look<'_>, area: Rect, buffer: &mut Buffer) {
+        let Look {
+            style,
+            divider,
+            theme,
+        } = look;
         buffer.set_style(area, style);
         let inner = Rect {
             x: area.x + measures.margin,
@@ -121,7 +127,10 @@ impl Cell {
             ..area
         };
         let number = if measures.number > 0 { &self.number[..] } else { "" };
-        Pen::new(buffer, inner, 0).write(number, style);
+        let bold = style.add_modifier(Modifier::BOLD);
+        // Without colours, bold means committed.
+        Pen::new(buffer, inner, 0).write(number, if theme.has_colours() { bold } else { style });
+
         let mut pen = Pen::new(buffer, inner, 0);
         let short = self
             .short
@@ -130,16 +139,70 @@ impl Cell {
         let value = fit(short.unwrap_or(&self.value), measures.value);
         if number.is_empty() {
             pen.write(&value, style);
-        } else if measures.value > 0 {
-            pen.skip(measures.number + 1).write(&value, style);
+        } else if !value.is_empty() {
+            pen.skip(measures.number).put(divider, style).write(&value, style);
         }
-        if let Some(sign) = self.sign.filter(|_| measures.width > 1) {
-            // In a wide column, a check at the edge would seem to belong to the next entry.
-            if sign != glyph::CHECK || pen.left() == 0 || measures.value == 0 {
-                pen = Pen::new(buffer, inner, 0);
-                pen.align_right(1);
-            }
+
+        let Some(sign) = self.sign.filter(|_| measures.width > 1) else {
+            return;
+        };
+        // In a wide column, a check at the edge would seem to belong to the next entry.
+        if sign == glyph::CHECK && pen.left() > 0 && measures.value > 0 {
             pen.put(sign, style);
+            return;
+        }
+
+        // The sign stands after a gap, or else at the edge. Its colour sets it apart, except on a fill.
+        let ink = match sign {
+            _ if self.is_committed || style == theme.chosen || !theme.has_colours() => style,
+            glyph::CONFLICT => style.patch(theme.bad),
+            _ => style.patch(theme.strong),
+        };
+        Pen::new(buffer, inner, 0)
+            .skip((measures.content() + 1).min(inner.width.saturating_sub(1)))
+            .put(sign, ink);
+    }
+}
+
+/// How a cell is drawn.
+#[derive(Clone, Copy)]
+pub(super) struct Look<'t> {
+    pub(super) style: Style,
+    /// The character between the term and the command.
+    pub(super) divider: char,
+    pub(super) theme: &'t Theme,
+}
+
+/// Returns the character between the term and the command.
+pub(super) fn divider(scene: &Scene<'_>, theme: &Theme) -> char {
+    if scene.view.course.is_some() {
+        // The course writes `t2`, which needs no divider.
+        ' '
+    } else if theme.has_colours() {
+        glyph::DIVIDER
+    } else {
+        // A line would look like the mark of the commit index.
+        ':'
+    }
+}
+
+/// Extends the background of a cell above and below its row, so that one row of the pitch stays free.
+pub(super) fn heighten(style: Style, pitch: u16, area: Rect, buffer: &mut Buffer) {
+    let Some(ground) = style.bg else { return };
+    let reach = reach(pitch);
+    for distance in 1..=reach {
+        let is_half = distance == reach && !pitch.is_multiple_of(2);
+        for (y, half) in [
+            (area.y - distance, glyph::LOWER_HALF),
+            (area.y + distance, glyph::UPPER_HALF),
+        ] {
+            for place in (Rect { y, ..area }).intersection(buffer.area).positions() {
+                if is_half {
+                    buffer[place].set_char(half).set_fg(ground);
+                } else {
+                    buffer[place].set_bg(ground);
+                }
+            }
         }
     }
 }

@@ -7,10 +7,12 @@ use std::collections::BTreeMap;
 use super::cell::Cell;
 use super::fold::{Landmarks, Span};
 use super::heading::Heading;
-use crate::consensus::Log;
 use crate::draw::text::width;
+use crate::draw::theme::glyph;
 use crate::state::view::Scene;
-use crate::types::Payload;
+
+/// The most columns that are added to the margins of a cell.
+const PADDING_MAX: u16 = 6;
 
 /// The widths of the parts of a column's cells.
 #[derive(Clone, Copy, Debug)]
@@ -20,6 +22,13 @@ pub(super) struct Measures {
     pub(super) value: u16,
     /// The whole cell, without the gap after it.
     pub(super) width: u16,
+}
+
+impl Measures {
+    /// Returns the width of the term and the command, with the divider between them.
+    pub(super) fn content(self) -> u16 {
+        self.number + u16::from(self.number > 0 && self.value > 0) + self.value
+    }
 }
 
 pub(super) struct Column {
@@ -35,8 +44,18 @@ struct Columns<'s, 'a> {
     scene: &'s Scene<'a>,
     heading: &'s Heading,
     room: u16,
-    /// The widest term and value of each span that was measured.
-    widest: RefCell<BTreeMap<(u64, u64), (u16, u16)>>,
+    /// The number of rows from one lane to the next. Higher cells are wider, too.
+    pitch: u16,
+    /// The content of each span that was measured.
+    widest: RefCell<BTreeMap<(u64, u64), Widest>>,
+}
+
+/// The widest parts of the cells of a column.
+#[derive(Clone, Copy, Default)]
+struct Widest {
+    number: u16,
+    value: u16,
+    has_conflict: bool,
 }
 
 /// How much a cell says.
@@ -52,11 +71,12 @@ enum Detail {
 }
 
 /// Returns the columns for lanes of this width.
-pub(super) fn choose(scene: &Scene<'_>, heading: &Heading, lane: u16) -> Vec<Column> {
+pub(super) fn choose(scene: &Scene<'_>, heading: &Heading, lane: u16, pitch: u16) -> Vec<Column> {
     let columns = Columns {
         scene,
         heading,
         room: lane.saturating_sub(heading.width() + heading.trailing()),
+        pitch,
         widest: RefCell::default(),
     };
     columns.choose()
@@ -88,9 +108,11 @@ impl Columns<'_, '_> {
             }
             return self.place(&spans, Value(8));
         }
+        if let Some(columns) = self.choose_with_typed(&landmarks) {
+            return columns;
+        }
         if let Some(spans) = landmarks.unfolded(self.room / 3) {
             let details: &[Detail] = match spans.len() {
-                _ if self.has_only_terms() => &[Term, Tight],
                 _ if is_course => &[Value(16), Bare],
                 ..=6 => &[Value(16), Value(8), Value(5), Value(3)],
                 _ => &[Value(16), Value(8), Value(5)],
@@ -100,26 +122,33 @@ impl Columns<'_, '_> {
             }
         }
         let narrow = if is_course { Bare } else { Value(5) };
-        let details = [Value(12), Value(8), narrow, Term].into_iter();
-        let mut details = details.filter(|detail| *detail == Term || !self.has_only_terms());
-        let detail = details
+        let detail = [Value(12), Value(8), narrow, Term]
+            .into_iter()
             .find(|detail| landmarks.fit(fits(*detail)))
             .unwrap_or(Tight);
         self.place(&landmarks.folded(fits(detail)), detail)
     }
 
-    /// True for logs from a blackboard, as in Figure 7. A real leader appends one no-op in its term.
-    fn has_only_terms(&self) -> bool {
-        let logs = || self.scene.snapshot.nodes.iter().map(|node| &node.log);
-        let is_empty = |log: &Log| {
-            log.iter()
-                .all(|(_, entry)| matches!(entry.payload, Payload::Noop))
+    /// Gives each entry that an author has typed its own column, and folds only later ones. Returns `None` if
+    /// no entry is typed, or if not even the narrowest cells fit.
+    fn choose_with_typed(&self, landmarks: &Landmarks) -> Option<Vec<Column>> {
+        use Detail::{Term, Tight, Value};
+        if !self.scene.is_about_logs() {
+            return None;
+        }
+
+        let landmarks = landmarks.with_typed(self.scene.typed(), self.room / 2)?;
+
+        // Deleted entries keep their room, so that the cells don't grow during a repair.
+        let deleted = self.scene.typed().saturating_sub(landmarks.last);
+        let fits = |detail| {
+            let reserved = deleted * u64::from(self.measures(Span::one(landmarks.last), detail).width + 1);
+            move |spans: &[Span]| u64::from(self.width(spans, detail)) + reserved <= u64::from(self.room)
         };
-        let repeats = |log: &Log| {
-            log.iter()
-                .any(|(index, entry)| log.term_at(index.next()) == Some(entry.term))
-        };
-        logs().all(|log| log.len() <= 64 && is_empty(log)) && (self.scene.is_board() || logs().any(repeats))
+        let detail = [Value(16), Value(8), Value(5), Value(3), Term, Tight]
+            .into_iter()
+            .find(|detail| landmarks.fit(fits(*detail)))?;
+        Some(self.place(&landmarks.folded(fits(detail)), detail))
     }
 
     fn label(span: Span, detail: Detail) -> String {
@@ -146,10 +175,17 @@ impl Columns<'_, '_> {
                 .nodes
                 .iter()
                 .filter_map(|node| Cell::of(self.scene, node, span));
-            let widths = cells.map(|cell| (width(&cell.number), width(&cell.value)));
-            widths.fold((0, 0), |all, own| (own.0.max(all.0), own.1.max(all.1)))
+            cells.fold(Widest::default(), |all, cell| Widest {
+                number: all.number.max(width(&cell.number)),
+                value: all.value.max(width(&cell.value)),
+                has_conflict: all.has_conflict || cell.sign == Some(glyph::CONFLICT),
+            })
         };
-        let (number, value) = *self
+        let Widest {
+            number,
+            value,
+            has_conflict,
+        } = *self
             .widest
             .borrow_mut()
             .entry((span.first, span.last))
@@ -163,7 +199,9 @@ impl Columns<'_, '_> {
             Detail::Term | Detail::Tight => 0,
         };
         let margin = u16::from(!matches!(detail, Detail::Tight | Detail::Bare));
-        let cell = margin + number + u16::from(number > 0 && value > 0) + value + 1;
+        // After a command, `≠` would seem to be a part of it.
+        let sign = 1 + u16::from(has_conflict && value > 0);
+        let cell = margin + number + u16::from(number > 0 && value > 0) + value + sign;
         Measures {
             margin,
             number,
@@ -194,6 +232,39 @@ impl Columns<'_, '_> {
         all
     }
 
+    /// Gives the room that is still left to the margins of all cells. The right one grows first, because it
+    /// sets the sign apart. `last` is the index of the last column.
+    fn pad(&self, all: &mut [Measures], last: u64) {
+        // The texts of the course refer to its picture, which has one size.
+        if self.scene.view.course.is_some() {
+            return;
+        }
+
+        // Typed logs keep room for their first length and one more entry, so that no cell moves while a new
+        // leader repairs them.
+        let planned = self.scene.typed() + u64::from(self.scene.is_about_logs());
+        let missing = u16::try_from(planned.saturating_sub(last)).unwrap_or(u16::MAX);
+        let widths = all.iter().map(|own| own.width + 1);
+        let narrowest = widths.clone().min().unwrap_or(0);
+        let used = widths
+            .sum::<u16>()
+            .saturating_add(missing.saturating_mul(narrowest));
+        let count = u16::try_from(all.len()).map_or(u16::MAX, |count| count.saturating_add(missing));
+
+        let most = (2 * self.pitch - 1).min(PADDING_MAX);
+        let padding = (self.room.saturating_sub(used) / count.max(1)).min(most);
+        for measures in all {
+            // A lone term stays in the middle of its cell.
+            let padding = if measures.value == 0 {
+                padding - padding % 2
+            } else {
+                padding
+            };
+            measures.margin += padding / 2;
+            measures.width += padding;
+        }
+    }
+
     fn place(&self, spans: &[Span], detail: Detail) -> Vec<Column> {
         let mut next = self.heading.width();
         let column = |(&span, measures): (&Span, Measures)| {
@@ -206,10 +277,8 @@ impl Columns<'_, '_> {
                 measures,
             }
         };
-        spans
-            .iter()
-            .zip(self.widened(spans, detail))
-            .map(column)
-            .collect()
+        let mut measures = self.widened(spans, detail);
+        self.pad(&mut measures, spans.last().map_or(0, |span| span.last));
+        spans.iter().zip(measures).map(column).collect()
     }
 }

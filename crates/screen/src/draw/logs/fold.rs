@@ -32,6 +32,7 @@ impl Span {
 }
 
 /// The indices that deserve a column.
+#[derive(Clone)]
 pub(super) struct Landmarks {
     /// The last index of all logs.
     pub(super) last: u64,
@@ -88,6 +89,19 @@ impl Landmarks {
             unwritten,
             ..self
         }
+    }
+
+    /// Returns these landmarks with all entries up to `typed`, or `None` if those are more than `most`.
+    pub(super) fn with_typed(&self, typed: u64, most: u16) -> Option<Self> {
+        let typed = typed.min(self.last);
+        if typed.saturating_sub(self.compacted) > u64::from(most) {
+            return None;
+        }
+
+        let mut all = self.clone();
+        let others = (self.compacted + 1..=typed).filter(|index| !self.needed.contains(index));
+        all.needed.extend(others);
+        Some(all)
     }
 
     /// Returns a column for each entry, or `None` if there are more than `most`.

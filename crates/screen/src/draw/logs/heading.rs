@@ -21,6 +21,8 @@ const WIDE_FROM: u16 = 70;
 
 /// Length up to which a log needs no number for its last index.
 const SHORT_LOG: u64 = 6;
+/// The same for logs that an author has typed.
+const SHORT_TYPED_LOG: u64 = 16;
 
 /// A column of numbers.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -93,6 +95,8 @@ impl Heading {
         let is_long = |node: &NodeView| node.unknown.log || node.log.last_index().number() > SHORT_LOG;
         let numbers: &[Number] = match lane {
             _ if is_course => &[],
+            // The end of each log has a column, and the typed entries need the room.
+            _ if (1..=SHORT_TYPED_LOG).contains(&scene.typed()) => &[Number::Term, Number::Commit],
             // Each entry of a short log has a column, so its last index can be read there.
             WIDE_FROM.. if !nodes.iter().any(is_long) => &[Number::Term, Number::Commit],
             _ => &[Number::Term, Number::Commit, Number::Last],
@@ -120,6 +124,18 @@ impl Heading {
             } else {
                 &[]
             }),
+        }
+    }
+
+    /// Returns the same heading with only a symbol for the role, and without the last index.
+    pub(super) fn brief(&self) -> Self {
+        let mut numbers = self.numbers.clone();
+        numbers.retain(|(number, _)| *number != Number::Last);
+        Self {
+            role: self.role.min(1),
+            numbers,
+            progress: self.progress.clone(),
+            ..*self
         }
     }
 

@@ -77,11 +77,13 @@ fn column_of<'t>(table: &'t Table<'_>, index: LogIndex) -> Option<&'t Column> {
         .find(|column| column.span == Span::one(index.number()))
 }
 
-/// The brackets take the margin of a cell, and the place of its sign.
+/// The brackets enclose the content of a cell. In a narrow one, they take the place of its sign.
 fn draw_brackets(column: &Column, row: Rect, theme: &Theme, buffer: &mut Buffer) {
     let area = area_of(column, row);
-    let left = (area.x + column.measures.margin).saturating_sub(1);
-    for (x, bracket) in [(left, '['), (area.right().saturating_sub(1), ']')] {
+    let start = area.x + column.measures.margin;
+    let left = start.saturating_sub(1);
+    let right = (start + column.measures.content().max(1)).min(area.right().saturating_sub(1));
+    for (x, bracket) in [(left, '['), (right, ']')] {
         if let Some(cell) = buffer.cell_mut((x, row.y)).filter(|_| !area.is_empty()) {
             cell.set_char(bracket)
                 .set_style(Style::reset().patch(theme.base).patch(theme.strong));

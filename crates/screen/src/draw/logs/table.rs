@@ -12,6 +12,9 @@ use crate::state::view::Scene;
 /// Minimum width of a block of rows, if many servers need several blocks side by side.
 pub(in crate::draw) const BLOCK_MIN: u16 = 38;
 
+/// The most rows from one lane to the next.
+pub(in crate::draw) const PITCH_MAX: u16 = 5;
+
 /// The row of a server.
 pub(in crate::draw) struct Lane<'a> {
     pub(in crate::draw) node: &'a NodeView,
@@ -29,6 +32,8 @@ pub(in crate::draw) struct Table<'a> {
     pub(super) separators: Vec<Rect>,
     /// The row that counts the copies.
     pub(super) copies: Option<Rect>,
+    /// The number of rows from one lane to the next. From 2, the cells fill all but one of them.
+    pub(super) pitch: u16,
     pub(super) heading: Heading,
     pub(super) columns: Vec<Column>,
     pub(super) deciding: Option<Deciding>,
@@ -41,9 +46,44 @@ pub(in crate::draw) fn rows(scene: &Scene<'_>, blocks: u16) -> u16 {
     1 + servers.div_ceil(blocks) + if blocks == 1 { others } else { 0 }
 }
 
-/// Returns the height that the table needs with a gap after each lane. The gaps contain the separators.
-pub(in crate::draw) fn rows_with_gaps(scene: &Scene<'_>) -> u16 {
-    1 + 2 * count(scene.snapshot.nodes.len())
+/// Returns the height that the table needs in one block, with this pitch.
+pub(in crate::draw) fn rows_at(scene: &Scene<'_>, pitch: u16) -> u16 {
+    rows_in_groups(scene, pitch, count(scene.groups().len().saturating_sub(1)))
+}
+
+fn rows_in_groups(scene: &Scene<'_>, pitch: u16, separators: u16) -> u16 {
+    // With an even pitch, the gap between two lanes is a whole row, which can hold a separator.
+    rows_of_one_group(scene, pitch).saturating_add(separators * (pitch % 2))
+}
+
+/// Like [`rows_at`], without a partition.
+pub(in crate::draw) fn rows_of_one_group(scene: &Scene<'_>, pitch: u16) -> u16 {
+    let gaps = count(scene.snapshot.nodes.len().saturating_sub(1));
+    let lanes = gaps.saturating_mul(pitch).saturating_add(1 + 2 * reach(pitch));
+    lanes.saturating_add(1 + u16::from(has_last_row(scene)))
+}
+
+/// Returns the number of rows that a cell reaches into, above its text and below it.
+pub(super) const fn reach(pitch: u16) -> u16 {
+    (pitch - 1) / 2
+}
+
+/// Chooses the columns. The words of the heading give way if that keeps typed entries from being folded.
+fn with_columns(scene: &Scene<'_>, heading: Heading, lane: u16, pitch: u16) -> (Heading, Vec<Column>) {
+    let folds_typed = |columns: &[Column]| {
+        let mut spans = columns.iter().map(|column| column.span);
+        spans.any(|span| span.is_folded() && span.first <= scene.typed())
+    };
+
+    let columns = columns::choose(scene, &heading, lane, pitch);
+    if folds_typed(&columns) {
+        let brief = heading.brief();
+        let more = columns::choose(scene, &brief, lane, pitch);
+        if !folds_typed(&more) {
+            return (brief, more);
+        }
+    }
+    (heading, columns)
 }
 
 /// The course counts no copies, so it needs that row only for the pointer of a decision.
@@ -56,8 +96,8 @@ fn count(length: usize) -> u16 {
 }
 
 impl<'a> Table<'a> {
-    /// Lays out the table. If `is_large`, it has gaps between the lanes if they fit.
-    pub(in crate::draw) fn of(scene: &Scene<'a>, area: Rect, is_large: bool) -> Self {
+    /// Lays out the table. If it `spreads`, its lanes are as far apart and as high as the area allows.
+    pub(in crate::draw) fn of(scene: &Scene<'a>, area: Rect, spreads: bool) -> Self {
         let groups = scene.groups();
         let members = groups.iter().enumerate().flat_map(|(place, group)| {
             let nodes = group.servers.iter().filter_map(|id| scene.snapshot.node(*id));
@@ -67,7 +107,9 @@ impl<'a> Table<'a> {
         let (servers, rows) = (count(members.len()).max(1), area.height.saturating_sub(1).max(1));
         let between = count(groups.len().saturating_sub(1));
         let has_separators = servers + between <= rows;
-        let has_gaps = is_large && rows_with_gaps(scene) <= area.height;
+        let fits = |pitch: &u16| spreads && rows_in_groups(scene, *pitch, between) <= area.height;
+        let pitch = (2..=PITCH_MAX).rfind(fits).unwrap_or(1);
+        let reach = reach(pitch);
 
         let blocks = servers.div_ceil(rows).min(area.width / BLOCK_MIN).max(1);
         let per_block = usize::from(servers.div_ceil(blocks).min(rows));
@@ -85,24 +127,26 @@ impl<'a> Table<'a> {
                 if has_separators && lanes.last().is_some_and(|lane| lane.group != group) {
                     separators.push(row(block, y));
                     y += 1;
-                } else if has_gaps && !lanes.is_empty() {
+                } else if pitch.is_multiple_of(2) && !lanes.is_empty() {
                     y += 1;
                 }
-                let area = row(block, y).intersection(area);
+                let area = row(block, y + reach).intersection(area);
                 lanes.push(Lane { node, group, area });
-                y += 1;
+                y += 1 + 2 * reach;
             }
         }
         let has_copies = blocks == 1 && y < area.bottom() && has_last_row(scene);
         let lane = row(0, area.y);
         let heading = Heading::of(scene, lane.width, between > 0 && !has_separators);
+        let (heading, columns) = with_columns(scene, heading, lane.width, pitch);
         Self {
             lanes,
             groups,
             titles: (0..blocks).map(|block| row(block, area.y)).collect(),
             separators,
             copies: has_copies.then(|| row(0, y)),
-            columns: columns::choose(scene, &heading, lane.width),
+            pitch,
+            columns,
             heading,
             deciding: scene.deciding(),
         }

@@ -209,8 +209,8 @@ fn a_name_is_bold_in_prose_but_a_value_is_not() {
         buffer[(x, start.y)].modifier.contains(Modifier::BOLD)
     };
 
-    assert!(is_bold("next=Bob at ", "Alice"));
-    assert!(!is_bold(": next=", "Bob"));
+    assert!(is_bold("next=Bob to ", "Alice"));
+    assert!(!is_bold("sends next=", "Bob"));
 }
 
 #[test]

@@ -191,7 +191,10 @@ impl Screen {
                     continue;
                 }
                 (true, _) => (
-                    self.at(x, y + 1),
+                    // A large card has a margin.
+                    Some(self.at(x, y + 1))
+                        .filter(|role| *role != ' ')
+                        .unwrap_or(self.at(x + 1, y + 2)),
                     rest.split(['╮', '┓', '+', '#']).next().unwrap(),
                 ),
                 (false, true) => (self.at(after + 1, y), &rest[..]),

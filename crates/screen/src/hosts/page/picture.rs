@@ -42,6 +42,10 @@ pub(super) struct Picture {
     is_board: bool,
     /// The number of entries before the first column that the user has typed.
     unwritten: u64,
+    /// The last index that an author has typed, or 0.
+    typed: u64,
+    /// True until time first runs or the user first acts.
+    is_untouched: bool,
     /// The lecturer's names for the servers, by their usual ones.
     names: BTreeMap<String, String>,
 }
@@ -138,6 +142,8 @@ impl Picture {
             shows_client: knows.is_some() || !scene.view.requests.is_empty(),
             is_board: scene.is_board(),
             unwritten: scene.unwritten(),
+            typed: scene.typed(),
+            is_untouched: scene.is_untouched(),
             names: snapshot
                 .nodes
                 .iter()

@@ -117,7 +117,7 @@ pub fn draw(scene: &Scene<'_>, records: &DiskRecords, theme: &Theme, inner: Rect
             }
             Row::Segment(number) => {
                 let name = SegmentNumber::new(number).file_name();
-                pen.write(&format!(" {name}"), theme.faint);
+                pen.write(&format!(" file {name}"), theme.faint);
             }
             Row::Record(write, record) => {
                 let write = &records.writes[write];
@@ -132,7 +132,7 @@ pub fn draw(scene: &Scene<'_>, records: &DiskRecords, theme: &Theme, inner: Rect
                     ..
                 } = torn;
                 let text = format!(
-                    "{:>after$}  torn: {bytes} bytes that make no write ({reason}); the next start cuts them away",
+                    "{:>after$}  torn: {bytes} bytes of an incomplete write ({reason}); the next start cuts them away",
                     offset,
                     after = 2 + NUMBER + PLACE,
                 );
@@ -171,7 +171,7 @@ fn draw_record(scene: &Scene<'_>, write: &WrittenBatch, record: usize, theme: &T
     let number = write
         .sequence
         .filter(|_| is_first)
-        .map_or_else(String::new, |sequence| format!("#{}", sequence.number()));
+        .map_or_else(String::new, |sequence| sequence.number().to_string());
     let place = if is_first {
         write.place.start.to_string()
     } else {
@@ -240,13 +240,13 @@ fn in_words(says: &Says, story: &Story) -> (&'static str, String) {
                 || "no vote".to_owned(),
                 |vote| format!("vote for {}", story.names().of(vote)),
             );
-            ("ballot", format!("term {}, {vote}", metadata.term))
+            ("vote", format!("term {}, {vote}", metadata.term))
         }
         Says::Append { first, entries } => ("append", appended(*first, entries, story)),
         Says::Truncate(from) => ("truncate", format!("deletes the entries from {from} on")),
         Says::Snapshot { file, last, bytes } => (
             "snapshot",
-            format!("through entry {}, {bytes} bytes in {file}", last.index),
+            format!("up to entry {}, {bytes} bytes in {file}", last.index),
         ),
         Says::Compact(through) => (
             "compact",
@@ -258,12 +258,15 @@ fn in_words(says: &Says, story: &Story) -> (&'static str, String) {
     }
 }
 
-/// Formats entries as `3 x=1, 4 x=2 (term 2)`. The term is only shown where it changes.
+/// Formats entries as `entry 3: x=1, entry 4: x=2 (term 2)`. The term is only shown where it changes.
 fn appended(first: LogIndex, entries: &[Entry], story: &Story) -> String {
     let indices = (first.number()..).zip(entries);
     let texts = indices.enumerate().map(|(place, (index, entry))| {
         let next = entries.get(place + 1).map(|entry| entry.term);
-        let text = format!("{index} {}", content::entry(entry, story.played(), story.names()));
+        let text = format!(
+            "entry {index}: {}",
+            content::entry(entry, story.played(), story.names())
+        );
         if next == Some(entry.term) {
             text
         } else {

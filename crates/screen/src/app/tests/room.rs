@@ -1,0 +1,210 @@
+//! Room follows the subject, and the picture stays still.
+
+use ratatui::layout::Rect;
+
+use super::*;
+use crate::consensus::Rule;
+use crate::draw::layout::Layout;
+use crate::state::action::{Place, Size};
+
+const SIZES: [(u16, u16); 4] = [(80, 24), (100, 30), (120, 36), (200, 50)];
+
+fn layout(keyboard: &mut Keyboard, (width, height): (u16, u16)) -> Layout {
+    keyboard.app.update(Action::Resize(Size { width, height }));
+    Layout::of(Rect::new(0, 0, width, height), &keyboard.app.scene()).unwrap()
+}
+
+fn does(keyboard: &mut Keyboard, lines: &[&str]) {
+    for line in lines {
+        keyboard.app.update(Action::Words((*line).to_owned()));
+    }
+    keyboard.app.view.toast = None;
+}
+
+/// Returns the titles of the columns of the logs.
+fn indices(shown: &str) -> Vec<&str> {
+    let titles = shown.lines().find_map(|line| line.split_once(" term commit "));
+    let words = titles.unwrap().1.split_whitespace();
+    words
+        .filter(|word| word.contains(|sign: char| sign.is_ascii_digit() || sign == '…'))
+        .collect()
+}
+
+#[test]
+fn typed_logs_are_the_largest_pane_and_an_empty_story_has_none() {
+    for size in SIZES {
+        let mut figure = Keyboard::opens("figure-7");
+        let mut typed = Keyboard::opens("five-nodes");
+        does(&mut typed, &["logs 1 1 2 / 1 / 1 3"]);
+        for keyboard in [&mut figure, &mut typed] {
+            let layout = layout(keyboard, size);
+            assert_eq!(layout.story, None, "{size:?}");
+            assert!(
+                layout.logs.unwrap().area() > layout.cluster.unwrap().area(),
+                "{layout:?}"
+            );
+        }
+    }
+}
+
+#[test]
+fn the_logs_never_move_and_the_other_panes_only_when_the_user_begins() {
+    for size in SIZES {
+        let mut keyboard = Keyboard::opens("figure-7");
+        let logs = layout(&mut keyboard, size).logs;
+        let panes = |layout: Layout| {
+            // On a low screen, the headline of a step takes a row.
+            let place = |pane: Rect| {
+                if size.1 < 30 {
+                    Rect::new(pane.x, 0, pane.width, 0)
+                } else {
+                    pane
+                }
+            };
+            (layout.cluster.map(place), layout.story.map(place), layout.logs)
+        };
+
+        let begun = panes(layout(keyboard.press("Space").wait(100), size));
+        assert!(begun.1.is_some() && begun.2 == logs, "{begun:?}");
+        for key in ["Space"; 6].into_iter().chain(["↓"; 12]).chain(["↑"; 60]) {
+            keyboard.press(key).wait(700);
+            assert_eq!(panes(layout(&mut keyboard, size)), begun, "{size:?}, {key}");
+        }
+    }
+}
+
+#[test]
+fn no_cell_moves_while_figure_7_is_repaired() {
+    for (width, height) in SIZES {
+        let mut keyboard = Keyboard::opens("figure-7");
+        let mut place_of_tenth = |line| {
+            does(&mut keyboard, &[line]);
+            let shown = screen(&mut keyboard, width, height);
+            let titles = shown.lines().find(|line| line.contains(" term commit "));
+            titles.unwrap().find(" 10 ").expect(&shown)
+        };
+
+        let first = place_of_tenth("pause");
+        assert!((0..20).all(|_| place_of_tenth("wait 20ms") == first), "{width}");
+    }
+}
+
+#[test]
+fn typed_entries_are_not_folded_while_they_fit() {
+    let mut keyboard = Keyboard::opens("figure-7");
+    does(&mut keyboard, &["wait 1s"]);
+    for value in 0..20 {
+        does(&mut keyboard, &[&format!("x={value}"), "wait 200ms"]);
+        let shown = screen(&mut keyboard, 100, 30);
+        let typed: Vec<String> = (1..=12).map(|index| index.to_string()).collect();
+        assert_eq!(indices(&shown)[..12], typed, "{shown}");
+    }
+
+    // The words of the roles give way, too.
+    does(&mut keyboard, &[&format!("logs {} / 1 / 1", "1 ".repeat(25))]);
+    let shown = screen(&mut keyboard, 100, 30);
+    assert_eq!(indices(&shown).len(), 25, "{shown}");
+}
+
+#[test]
+fn a_large_window_has_larger_cards_and_cells() {
+    let mut keyboard = Keyboard::with_leader(5, 1);
+    does(&mut keyboard, &["x=1", "wait 1s"]);
+    let mut cells_of = |size: (u16, u16)| {
+        let layout = layout(&mut keyboard, size);
+        let scene = keyboard.app.scene();
+        let hits = |pane: Rect| {
+            let hit = |place| crate::draw::hit(&scene, Rect::new(0, 0, size.0, size.1), place);
+            let is_hit = |place: &_| !matches!(hit(*place), crate::draw::Hit::Pane(_));
+            pane.positions().filter(is_hit).count()
+        };
+        [layout.cluster, layout.logs].map(|pane| hits(pane.unwrap()))
+    };
+
+    let (usual, large) = (cells_of((120, 36)), cells_of((200, 50)));
+    assert!(
+        large[0] >= 2 * usual[0] && large[1] >= 2 * usual[1],
+        "{usual:?} {large:?}"
+    );
+}
+
+#[test]
+fn the_term_the_command_and_the_sign_of_a_cell_are_apart() {
+    let mut keyboard = Keyboard::opens("figure-8");
+    for (width, height) in SIZES {
+        let shown = screen(&mut keyboard, width, height);
+        assert!(shown.contains(" 3│x=3 ≠"), "{shown}");
+    }
+
+    keyboard.app.view.ascii = true;
+    let shown = screen(&mut keyboard, 80, 24);
+    assert!(shown.contains(" 3:x=3 !"), "{shown}");
+}
+
+#[test]
+fn a_click_that_opens_the_pane_of_a_server_cuts_no_link() {
+    for (column, row) in (0..120)
+        .step_by(4)
+        .flat_map(|column| [(column, 8), (column, 12), (column, 18)])
+    {
+        let mut keyboard = Keyboard::opens("five-nodes");
+        layout(&mut keyboard, (120, 36));
+        keyboard.app.press(Place { column, row });
+        keyboard.app.release(Place { column, row });
+        assert_eq!(commands(&keyboard), [], "{column}, {row}");
+    }
+}
+
+#[test]
+fn nothing_shows_beside_a_window() {
+    for key in ["?", "o", ":", "b"] {
+        let mut keyboard = Keyboard::opens("figure-7");
+        keyboard.press(key);
+        for (width, height) in SIZES {
+            let shown = screen(&mut keyboard, width, height);
+            let rows: Vec<&str> = shown.lines().map(|row| row.trim_matches(['"', ' '])).collect();
+            let top = rows.iter().position(|row| {
+                ["╭ Keys", "╭ Open", "╭ Commands", "╭ Rules"]
+                    .iter()
+                    .any(|name| row.starts_with(name))
+            });
+            let inside = rows[top.expect(&shown) + 1..]
+                .iter()
+                .take_while(|row| !row.starts_with('╰'));
+            for row in inside {
+                assert!(
+                    row.starts_with('│') && row.ends_with('│') && row.matches('│').count() == 2,
+                    "{shown}"
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn the_list_of_rules_has_their_whole_texts() {
+    for (width, height) in [(60, 20), (80, 24), (200, 50)] {
+        let mut keyboard = Keyboard::opens("five-nodes");
+        keyboard.press("b");
+        for place in 0..Rule::ALL.len() {
+            let shown = screen(keyboard.press("↓"), width, height).replace(['"', '│'], " ");
+            let Some(Overlay::Palette(palette)) = &keyboard.app.view.overlay else {
+                panic!("{shown}");
+            };
+            let rule = &palette.candidates[place];
+            let words = shown.split_whitespace().collect::<Vec<_>>().join(" ");
+            assert!(
+                words.contains(&format!("{} {}", rule.words, rule.explanation)),
+                "{shown}"
+            );
+        }
+    }
+}
+
+#[test]
+fn the_list_of_messages_has_the_names_of_the_paper() {
+    let mut keyboard = Keyboard::with_leader(3, 1);
+    does(&mut keyboard, &["pause", "x=1", "wait 18ms"]);
+    let shown = screen(keyboard.press("m"), 80, 24);
+    assert!(shown.contains("AppendEntries accepted (message "), "{shown}");
+}

@@ -1,0 +1,110 @@
+//! The palette while it lists the rules that can be broken. Each rule has its whole text below its command.
+
+use std::ops::Range;
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::{Position, Rect};
+
+use super::text::{Pen, wrap};
+use super::{Hit, palette, pane, prompt};
+use crate::draw::theme::Theme;
+use crate::state::view::Palette;
+
+/// The distance of a rule's text from the left edge.
+const INDENT: u16 = 2;
+/// The rows of the frame and of the typed line.
+const AROUND: u16 = 3;
+
+/// A row of the list.
+enum Line {
+    /// A part of the reason why the typed line did not run.
+    Error(String),
+    /// The command of a rule, by index.
+    Command(usize),
+    /// A part of the text of a rule.
+    Text(usize, String),
+}
+
+struct Form {
+    area: Rect,
+    /// The visible rules.
+    shown: Range<usize>,
+    lines: Vec<Line>,
+}
+
+impl Form {
+    fn of(palette: &Palette, screen: Rect) -> Self {
+        // The header and the key bar stay visible.
+        let most = pane::centered(screen, palette::WIDTH, screen.height.saturating_sub(2), 1);
+        let list = pane::below_typed(most);
+        let errors = palette.error.iter().flat_map(|error| wrap(error, list.width));
+        let mut lines: Vec<Line> = errors.map(Line::Error).collect();
+
+        let room = usize::from(list.height).saturating_sub(lines.len());
+        let texts: Vec<Vec<String>> = palette
+            .candidates
+            .iter()
+            .map(|rule| wrap(&rule.explanation, list.width.saturating_sub(INDENT)))
+            .collect();
+        let fits =
+            |rules: Range<usize>| texts[rules].iter().map(|text| 1 + text.len()).sum::<usize>() <= room;
+
+        // The list scrolls only as far as the selected rule needs, and shows no rule in part.
+        let chosen = palette.highlighted().unwrap_or(0).min(texts.len() - 1);
+        let first = (0..chosen)
+            .find(|first| fits(*first..chosen + 1))
+            .unwrap_or(chosen);
+        let end = (chosen + 1..texts.len()).find(|end| !fits(first..end + 1));
+        let shown = first..end.unwrap_or(texts.len());
+
+        for rule in shown.clone() {
+            lines.push(Line::Command(rule));
+            lines.extend(texts[rule].iter().map(|text| Line::Text(rule, text.clone())));
+        }
+        // A list that scrolls keeps its height.
+        let height = match u16::try_from(lines.len()) {
+            Ok(rows) if shown.len() == texts.len() => most.height.min(rows.saturating_add(AROUND)),
+            _ => most.height,
+        };
+        Self {
+            area: Rect { height, ..most },
+            shown,
+            lines,
+        }
+    }
+}
+
+/// Draws a palette that has at least one rule. Returns the position of the text cursor.
+pub(super) fn draw(palette: &Palette, theme: &Theme, screen: Rect, buffer: &mut Buffer) -> Option<Position> {
+    let form = Form::of(palette, screen);
+    let name = pane::list_name("Rules", &form.shown, palette.candidates.len());
+    let keys = "↓ select · Enter break it · ? see the harm · Esc";
+    let inner = pane::draw_window(&name, keys, theme, form.area, buffer);
+
+    let list = pane::below_typed(form.area);
+    for (row, line) in (0..list.height).zip(&form.lines) {
+        let mut pen = Pen::new(buffer, list, row);
+        match line {
+            Line::Error(text) => pen.write(text, theme.bad),
+            Line::Command(rule) => pen.write(&palette.candidates[*rule].words, theme.strong),
+            Line::Text(_, text) => pen.skip(INDENT).write(text, theme.base),
+        };
+        if matches!(line, Line::Command(rule) if palette.highlighted() == Some(*rule)) {
+            palette::highlight(list, row, theme, buffer);
+        }
+    }
+    prompt::input(": ", &palette.input, theme, inner, buffer)
+}
+
+/// Returns the rule at a position on the screen.
+pub(super) fn row_at(palette: &Palette, screen: Rect, place: Position) -> Hit {
+    let form = Form::of(palette, screen);
+    let list = pane::below_typed(form.area);
+    if !list.contains(place) {
+        return Hit::Nothing;
+    }
+    match form.lines.get(usize::from(place.y - list.y)) {
+        Some(Line::Command(rule) | Line::Text(rule, _)) => Hit::Row(*rule),
+        Some(Line::Error(_)) | None => Hit::Nothing,
+    }
+}
