@@ -137,6 +137,7 @@ export class Board {
                 deciding: picture.deciding,
                 isBoard: picture.isBoard,
                 unwritten: picture.unwritten,
+                typed: picture.typed,
             };
             // Beside the servers, the logs of a lesson have room for larger letters.
             const zoom = isLesson && areas.logs.width > 31 * unit && areas.logs.x > 0 ? 1.25 : 1;

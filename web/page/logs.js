@@ -19,6 +19,7 @@
  * @property {number | null} [cursor] the pointed entry of the chosen server. `null` is the server itself
  * @property {Deciding | null} [deciding]
  * @property {boolean} [isBoard] true if an entry without a command shows only its term
+ * @property {number} [typed] the last index that an author has typed
  * @property {number} [unwritten] the number of entries before the first column of typed logs
  */
 
@@ -145,7 +146,7 @@ export class Logs {
     }
 
     /** @type {(pen: Pen, moment: Moment, area: Box, start: number) => Columns} */
-    #columnsOf({ unit, small }, { servers, isAboutTerms, isPlain, isBoard, unwritten = 0, deciding }, area, start) {
+    #columnsOf({ unit, small }, { servers, isAboutTerms, isPlain, isBoard, unwritten = 0, typed = 0, deciding }, area, start) {
         const room = area.x + area.width - start;
         const last = Math.max(0, ...servers.map(({ lastIndex }) => lastIndex));
         const entries = servers.flatMap(({ log }) => log);
@@ -156,9 +157,14 @@ export class Logs {
         const hasCommands = entries.some(({ value }) => value !== "no-op" && value !== "");
         const written = last - unwritten;
         const isBare = !hasCommands && (isAboutTerms || Boolean(isBoard) || (last * named > room && last > 5));
-        const least = isBare ? 1.75 * small : named;
+        // Typed entries stay in view while they fit, even if later commands must be cut.
+        const narrow = 1.75 * small;
+        const keepsTyped = typed > 0 && written <= Math.min(room / narrow, COLUMNS);
+        const least = isBare || keepsTyped ? narrow : named;
         const fitting = clamp(Math.floor(room / least), 1, COLUMNS);
-        const width = Math.min(room / Math.min(Math.max(written, 4), fitting), isBare ? 4.5 * unit : Math.max(named, 6.4 * unit));
+        // The cells keep their width while a leader deletes typed entries.
+        const planned = Math.max(written, typed - unwritten, 4);
+        const width = Math.min(room / Math.min(planned, fitting), isBare ? 4.5 * unit : Math.max(named, 6.4 * unit));
 
         const newest = Math.max(unwritten + 1, last - fitting + 1);
         const marked = Math.min(Infinity, ...(deciding?.marks ?? []).map(({ index }) => index));
@@ -307,7 +313,17 @@ export class Logs {
         layer.put(name, "rect", { ...box, rx: small * 0.4, ...chip.box, ...edge, opacity, "data-entry": entryName });
 
         const { x, y } = centreOf(box);
-        const { isBare, isPlain, isBoard } = this.#columns;
+        const { isPlain, isBoard } = this.#columns;
+        const isNarrow = isBoard && hasTerm && value !== "no-op" && value !== "" && box.width < 3.6 * small;
+        if (isNarrow && box.height > 2.2 * SMALLEST) {
+            // The command stands below its term, as in Figure 6 of the paper.
+            const letters = { size: SMALLEST, weight: 500, fill: chip.ink };
+            layer.write(`${name}term`, { x, y: y - box.height * 0.22 }, `${term}`, { ...letters, size: small, weight: 700 }, { opacity });
+            layer.write(`${name}value`, { x, y: y + box.height * 0.22 }, shortened(value, letters, box.width - 2), letters, { opacity });
+            return;
+        }
+
+        const isBare = this.#columns.isBare || isNarrow || (isBoard && hasTerm && value === "no-op");
         const number = isPlain ? `t${term}` : `${term}`;
         const size = clamp(Math.min(box.height * 0.55, box.width * (isBare ? 0.55 : 0.19)), SMALLEST, unit * (isBare ? 1.5 : 1));
         const bold = { size, weight: 700, fill: chip.ink };

@@ -66,6 +66,8 @@ export interface Picture {
     showsClient: boolean;
     isBoard: boolean;
     unwritten: number;
+    typed: number;
+    isUntouched: boolean;
     names: Record<string, string>;
 }
 

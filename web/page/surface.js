@@ -380,6 +380,7 @@ export class Surface {
         this.element.classList.toggle("learning", Boolean(course));
         this.element.classList.toggle("level", Boolean(course?.level));
         this.element.classList.toggle("editing", isEditing(stage));
+        this.element.classList.toggle("untouched", stage.picture.isUntouched && !course);
         this.element.classList.toggle("presenting", Boolean(note?.isLarge));
         drawPlaces(this.#find(".places"), stage);
         drawSafety(this.#find(".safety"), stage);
