@@ -7,6 +7,7 @@ use std::ops::{Deref, Range, RangeBounds};
 use std::sync::LazyLock;
 
 use super::filter::Filter;
+use super::start::Start;
 use crate::meaning::{Meaning, Played};
 use crate::playground::StoryLine;
 use crate::story::{Chronicle, Rows, Told};
@@ -26,6 +27,8 @@ pub struct Story {
     played: &'static Played,
     /// The row that has the cursor, if the user has moved by rows. One line can decide several rows.
     chosen: Option<usize>,
+    /// `None` if the story belongs to no session.
+    pub(crate) start: Option<Start>,
 }
 
 /// The lines that match the filter.
@@ -54,6 +57,7 @@ impl Story {
             names: None,
             played: Played::key_value(),
             chosen: None,
+            start: None,
         }
     }
 

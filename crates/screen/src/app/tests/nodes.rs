@@ -64,7 +64,7 @@ fn numbers_on_one_screen_agree() {
     // A write needs fewer events, but there can be heartbeats in between.
     for _ in 0..100 {
         let screen = super::screen(&mut keyboard, 200, 50);
-        let phrases = [" ack, needs 3", " acks, needs 3", ", and needs 3"];
+        let phrases = [" known copy, needs 3", " known copies, needs 3", ", and needs 3"];
         let phrases = phrases.iter().flat_map(|phrase| screen.match_indices(phrase));
         let counts: Vec<&str> = phrases
             .filter_map(|(at, _)| screen[..at].rsplit(' ').find(|word| is_count(word)))
