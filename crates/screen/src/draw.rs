@@ -193,7 +193,10 @@ fn draw_main(frame: &Frame<'_>, theme: &Theme, layout: &Layout, bar: &[KeyHint],
         has_client = cluster::draw(scene, &faults, theme, area, buffer);
     }
     if let Some(area) = layout.story {
-        story::draw(scene, theme, area, buffer);
+        match frame.explanation {
+            Some(explanation) => story::draw_overview(scene, explanation.row, theme, area, buffer),
+            None => story::draw(scene, theme, area, buffer),
+        }
     }
     if let Some(area) = layout.logs {
         if scene.view.shows_fields {

@@ -115,14 +115,15 @@ impl<W: Playable> App<W> {
         }
     }
 
-    /// Explains the previous or the next outcome that is neither a command nor a plain success.
+    /// Explains the previous or the next outcome that a user would ask about.
     pub(super) fn explain_neighbour(&mut self, step: Step) {
         let story = self.session.story();
         let of_line = || story.chronicle().row_of_line(self.view.explained()?);
         let Some(row) = self.open_explanation().map(|own| own.row).or_else(of_line) else {
             return;
         };
-        match (subject::neighbour(story, row, step, self.passed()), step) {
+        let neighbour = subject::neighbours(story, row, step, self.passed()).next();
+        match (neighbour, step) {
             (Some(row), _) => self.why_row(row),
             (None, Step::Back) => self.tell("Nothing earlier needs an explanation"),
             (None, Step::Forward) => self.tell("Nothing later needs an explanation"),

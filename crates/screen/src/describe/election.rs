@@ -69,8 +69,8 @@ pub(crate) fn votes(snapshot: &Snapshot) -> Vec<Vote> {
             _ => voter.term == candidate.term && voter.vote == Some(candidate.id),
         };
         let others = snapshot.nodes.iter();
-        let voters = others.filter(|voter| voter.id != candidate.id && voter.is_up());
-        votes.extend(voters.filter(has_voted).map(|voter| Vote {
+        let running = others.filter(|voter| voter.id != candidate.id && voter.is_up());
+        votes.extend(running.filter(has_voted).map(|voter| Vote {
             voter: voter.id,
             candidate: candidate.id,
         }));

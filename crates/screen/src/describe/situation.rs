@@ -168,11 +168,16 @@ pub(crate) fn obstacle(snapshot: &Snapshot, story: &Story, passed: usize) -> Opt
     })?;
 
     // Other candidates can win, although this one can't.
-    let is_general = |failure: &Failure| matches!(failure.kind, FailureKind::TooSlow(_) | FailureKind::Lost);
+    let is_general = |failure: &Failure| {
+        matches!(
+            failure.kind,
+            FailureKind::TooSlow(_) | FailureKind::SlowDisk | FailureKind::Lost
+        )
+    };
     let failure = election.failure.filter(is_general)?;
     let has_failed_often = election.last > election.first.next() || !election.is_real;
     (election.winner.is_none() && has_failed_often)
-        .then(|| format!("Elections keep failing: {}", failure.words(story.names())))
+        .then(|| format!("Elections fail: {}", failure.words(story.names())))
 }
 
 fn without_leader(snapshot: &Snapshot, story: &Story, passed: usize) -> String {

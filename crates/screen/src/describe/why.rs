@@ -11,8 +11,8 @@ mod waiting;
 use self::chain::Chain;
 use self::waiting::Wait;
 use crate::cluster::story::Story;
+use crate::meaning::Fact;
 use crate::meaning::cause::{FailureKind, Violation};
-use crate::meaning::{Ask, Fact};
 use crate::story::{Election, EventKind, Outcome, Repair, Row, Status, text_of};
 
 /// The cause of a row.
@@ -60,7 +60,7 @@ impl Explanation {
             Outcome::Election(election) => verdict = of_election(&mut chain, row, election, passed),
             Outcome::Violation(violation) => of_violation(&mut chain, violation, deciding),
             Outcome::Repair(repair) => of_repair(&mut chain, row, repair, deciding),
-            Outcome::Event(EventKind::NewServer(_), _) => of_new_server(&mut chain, place, deciding),
+            Outcome::Event(EventKind::NewServer(_), _) => of_new_server(&mut chain, deciding),
             outcome => match outcome.requests().last() {
                 Some(request) => verdict = requests::explain(&mut chain, row, request, passed),
                 None => chain.follow(deciding),
@@ -70,7 +70,7 @@ impl Explanation {
         let (steps, blamed) = chain.finish(deciding);
         Self {
             row: place,
-            titles: row.sentences(passed).iter().map(|form| text_of(form)).collect(),
+            titles: titles_of(row, passed),
             steps,
             blamed,
             verdict,
@@ -117,6 +117,13 @@ pub(crate) fn reason(story: &Story, place: usize, passed: usize) -> Option<Strin
     wait.is_stuck.then_some(wait.words)
 }
 
+fn titles_of(row: &Row, passed: usize) -> Vec<String> {
+    // The long form of a failure begins with the name of a file.
+    let is_failure = matches!(row.latest(), Outcome::Event(EventKind::Failure, _));
+    let forms = row.sentences(passed).into_iter().skip(is_failure.into());
+    forms.map(|form| text_of(&form)).collect()
+}
+
 fn of_election(chain: &mut Chain<'_>, row: &Row, election: &Election, passed: usize) -> Option<String> {
     let story = chain.story;
     let names = story.names();
@@ -150,7 +157,7 @@ fn of_election(chain: &mut Chain<'_>, row: &Row, election: &Election, passed: us
         _ if !is_told => Some(format!("There is no winner, because {}.", failure.words(names))),
         FailureKind::Split => Some("Random timeouts make another split vote unlikely.".to_owned()),
         FailureKind::TooSlow(_) => Some("A timeout must be much longer than a round trip (§5.6).".to_owned()),
-        FailureKind::TooFew { .. } | FailureKind::OldLog | FailureKind::Ignored | FailureKind::Lost => None,
+        _ => None,
     }
 }
 
@@ -189,12 +196,8 @@ fn of_repair(chain: &mut Chain<'_>, row: &Row, repair: &Repair, deciding: usize)
     chain.follow(deciding);
 }
 
-fn of_new_server(chain: &mut Chain<'_>, place: usize, deciding: usize) {
-    let rows = &chain.story.rows().all()[..place];
-    let requests = rows.iter().rev().flat_map(|row| row.latest().requests());
-    let mut changes = requests.filter(|request| matches!(request.ask, Ask::Members(_)));
-
-    let request = changes.find(|request| request.is_committed());
-    chain.follow_all([request.map(|request| request.lines.sent)]);
+fn of_new_server(chain: &mut Chain<'_>, deciding: usize) {
+    let change = subject::last_change(chain.story, deciding + 1);
+    chain.follow_all([change.map(|change| change.lines.sent)]);
     chain.follow(deciding);
 }

@@ -111,7 +111,7 @@ pub(super) fn draw_window(name: &str, hint: &str, theme: &Theme, area: Rect, buf
 }
 
 /// Widens an area to the edges of the screen.
-const fn whole_rows(area: Rect, buffer: &Buffer) -> Rect {
+pub(super) const fn whole_rows(area: Rect, buffer: &Buffer) -> Rect {
     Rect {
         x: buffer.area.x,
         width: buffer.area.width,

@@ -12,7 +12,7 @@ use ratatui::style::{Modifier, Style};
 
 pub(super) use self::lifelines::Lifelines;
 pub(super) use self::window::Item;
-use self::window::{chosen_row, cursor, has_cursor, visible};
+use self::window::{chosen_row, cursor, has_cursor, overview, visible};
 use super::layout::take_top;
 use super::text::{Pen, fit, width, wrap};
 use super::{Hit, pane};
@@ -91,6 +91,35 @@ pub(super) fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Bu
     }
 }
 
+/// Draws the outcomes that a user would ask about, while one of them is explained.
+pub(super) fn draw_overview(
+    scene: &Scene<'_>,
+    explained: usize,
+    theme: &Theme,
+    area: Rect,
+    buffer: &mut Buffer,
+) {
+    let inner = pane::draw(
+        "Story: outcomes and causes",
+        &theme.spelled("← → turn"),
+        theme,
+        area,
+        buffer,
+    );
+    let columns = inner.width.saturating_sub(REASON_INDENT + 1);
+    for (y, item) in (0..).zip(overview(scene, explained, inner.height, columns)) {
+        let is_here = item == Item::Row(explained);
+        draw_line(
+            scene,
+            &item,
+            is_here,
+            None,
+            theme,
+            &mut Pen::new(buffer, inner, y),
+        );
+    }
+}
+
 /// Returns the lifelines if they are shown, and the area of the rows.
 fn parts(scene: &Scene<'_>, area: Rect) -> (Option<Lifelines>, Rect) {
     let mut inner = pane::inner(area);
@@ -140,6 +169,27 @@ pub(super) fn draw_item(
     theme: &Theme,
     pen: &mut Pen<'_>,
 ) {
+    // The first line of a row is the first of its events, unless it is the only one.
+    let index = line_of(scene, item);
+    let is_alone = match *item {
+        Item::Row(row) => scene.story.rows().all()[row].lines == [index],
+        _ => true,
+    };
+    let is_here = match chosen_row(scene) {
+        Some(chosen) => *item == Item::Row(chosen),
+        None => is_alone && has_cursor(scene) && cursor(scene) == Some(index),
+    };
+    draw_line(scene, item, is_here, lifelines, theme, pen);
+}
+
+fn draw_line(
+    scene: &Scene<'_>,
+    item: &Item,
+    is_here: bool,
+    lifelines: Option<&Lifelines>,
+    theme: &Theme,
+    pen: &mut Pen<'_>,
+) {
     let story = scene.story;
     let passed = scene.journey.passed(story.len());
     let index = line_of(scene, item);
@@ -173,12 +223,6 @@ pub(super) fn draw_item(
         return;
     }
 
-    // The first line of a row is the first of its events, unless it is the only one.
-    let is_alone = row.is_none_or(|row| row.lines == [index]);
-    let is_here = match chosen_row(scene) {
-        Some(chosen) => *item == Item::Row(chosen),
-        None => is_alone && has_cursor(scene) && cursor(scene) == Some(index),
-    };
     pen.skip(matches!(item, Item::Event(_)).into());
     pen.put(if is_here { glyph::HERE } else { ' ' }, theme.accent);
 
@@ -248,15 +292,6 @@ fn write(forms: &[Sentence], room: u16, style: Style, is_future: bool, theme: &T
             } => pen.write(&text, theme.term_tinted(term)),
         };
     }
-}
-
-/// Returns the row of the highlighted line on the screen, if it is visible.
-pub(super) fn cursor_row(scene: &Scene<'_>, area: Rect) -> Option<u16> {
-    let (_, list) = parts(scene, area);
-    let here = cursor(scene)?;
-    let items = shown(scene, area);
-    let row = items.iter().rposition(|item| line_of(scene, item) == here)?;
-    Some(list.y + u16::try_from(row).ok()?)
 }
 
 /// Returns the range from the first line of the top row to that of the bottom row, by index.

@@ -6,8 +6,8 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 
+use super::pane;
 use super::text::{Pen, wrap};
-use super::{pane, story};
 use crate::draw::layout::Layout;
 use crate::draw::theme::{Theme, glyph};
 use crate::playground::StoryLine;
@@ -21,8 +21,8 @@ pub fn draw(scene: &Scene<'_>, theme: &Theme, line: usize, layout: &Layout, buff
     let Some(line) = scene.story.get(line) else {
         return;
     };
-    let lines = lines(line, theme, columns(*buffer.area()));
-    draw_lines(scene, &lines, theme, layout, buffer);
+    let lines = lines(line, theme, columns(layout, *buffer.area()));
+    draw_lines(&lines, theme, layout, buffer);
 }
 
 /// Draws the explanation of a thing: the line of the story that caused its state, or why there is
@@ -36,7 +36,7 @@ pub(super) fn draw_of(
 ) {
     let screen = *buffer.area();
     let styled = |text: &str, style: Style| {
-        let wrapped = wrap(text, columns(screen));
+        let wrapped = wrap(text, columns(layout, screen));
         wrapped.into_iter().map(move |line| (line, style))
     };
     let mut rows: Vec<_> = styled(&because.thing, theme.accent).collect();
@@ -51,7 +51,7 @@ pub(super) fn draw_of(
         ),
         Cause::Line(line) => {
             let line = scene.story.get(*line);
-            rows.extend(line.map_or_else(Vec::new, |line| lines(line, theme, columns(screen))));
+            rows.extend(line.map_or_else(Vec::new, |line| lines(line, theme, columns(layout, screen))));
         }
         Cause::Untold(sentence) => rows.extend(sentence.lines().flat_map(|line| styled(line, theme.base))),
     }
@@ -61,46 +61,53 @@ pub(super) fn draw_of(
     {
         rows.extend(styled(&line, if decides { theme.strong } else { theme.base }));
     }
-    draw_lines(scene, &rows, theme, layout, buffer);
+    draw_lines(&rows, theme, layout, buffer);
+}
+
+/// Returns the pane of the cluster, if a window fits in its place. Then the Story and the logs, which mark
+/// what is explained, stay whole.
+fn beside_story(layout: &Layout) -> Option<Rect> {
+    const NARROWEST: u16 = 60;
+
+    let is_beside = |cluster: &Rect| layout.story.is_some_and(|story| story.x >= cluster.right());
+    layout
+        .cluster
+        .filter(|cluster| cluster.width >= NARROWEST && is_beside(cluster))
 }
 
 /// Returns the width of the text.
-fn columns(screen: Rect) -> u16 {
-    WIDTH.min(screen.width.saturating_sub(2)).saturating_sub(4)
+fn columns(layout: &Layout, screen: Rect) -> u16 {
+    let room = beside_story(layout).map_or(screen.width.saturating_sub(2), |cluster| cluster.width);
+    WIDTH.min(room).saturating_sub(4)
 }
 
-/// Returns the top row of the box. The logs highlight what is explained, so the box is placed above
-/// them if possible. It should also not cover the explained line of the story.
-fn top(scene: &Scene<'_>, layout: &Layout, rows: u16, screen: Rect) -> u16 {
-    let below_all = screen.height.saturating_sub(rows.saturating_add(1));
-    let logs = layout.logs.filter(|logs| logs.y > rows);
-    let Some(above_logs) = logs.map(|logs| logs.y - rows) else {
-        return below_all;
+/// Returns the area of a window with this number of rows, including its frame.
+fn area_of(rows: u16, layout: &Layout, screen: Rect) -> Rect {
+    let height = rows.min(screen.height.saturating_sub(2));
+    if let Some(cluster) = beside_story(layout).filter(|cluster| height <= cluster.height) {
+        return cluster;
+    }
+
+    // The logs mark what is explained, so they stay free if possible.
+    let top = match layout.logs.filter(|logs| logs.y > height) {
+        Some(logs) => logs.y - height,
+        None => layout.header.bottom(),
     };
-    let is_free = |y: &u16| match layout.story.and_then(|area| story::cursor_row(scene, area)) {
-        Some(row) => row < *y || row >= y + rows,
-        None => true,
-    };
-    let below_header = layout.header.bottom();
-    [above_logs, below_header]
-        .into_iter()
-        .find(is_free)
-        .unwrap_or(above_logs)
+    pane::centered(screen, columns(layout, screen) + 4, height, top)
 }
 
-fn draw_lines(
-    scene: &Scene<'_>,
-    lines: &[(String, Style)],
-    theme: &Theme,
-    layout: &Layout,
-    buffer: &mut Buffer,
-) {
-    let screen = *buffer.area();
-    let columns = columns(screen) + 4;
+/// Draws an empty window, and returns the area inside.
+fn draw_window(title: &str, theme: &Theme, area: Rect, layout: &Layout, buffer: &mut Buffer) -> Rect {
+    if beside_story(layout) != Some(area) {
+        pane::blank(theme, pane::whole_rows(area, buffer), buffer);
+    }
+    pane::draw_box(title, "Esc closes", theme, area, buffer)
+}
+
+fn draw_lines(lines: &[(String, Style)], theme: &Theme, layout: &Layout, buffer: &mut Buffer) {
     let rows = u16::try_from(lines.len()).unwrap_or(u16::MAX).saturating_add(2);
-    let below = top(scene, layout, rows, screen);
-    let area = pane::centered(screen, columns, rows.min(screen.height.saturating_sub(1)), below);
-    let inner = pane::draw_box("Why?", "Esc closes", theme, area, buffer);
+    let area = area_of(rows, layout, *buffer.area());
+    let inner = draw_window("Why?", theme, area, layout, buffer);
     for (row, (text, style)) in (0..inner.height).zip(lines) {
         Pen::new(buffer, inner, row).prose(text, *style, theme);
     }

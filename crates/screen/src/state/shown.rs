@@ -20,11 +20,11 @@ use crate::describe::verdict::Verdict;
 use crate::describe::why::subject;
 use crate::describe::{content, message, server, situation};
 use crate::meaning::cause::Misstep;
-use crate::meaning::detail_with_names;
+use crate::meaning::{Fact, detail_with_names, list_of};
 use crate::playground::{
     BarEnd, ClientBar, Condition, MessageId, MessageView, NodeView, RoleView, Whereabouts,
 };
-use crate::story::{Outcome, Request, Sentence, Status, Winner};
+use crate::story::{Outcome, Request, Sentence, Status};
 use crate::types::{Entries, LogIndex, Message, NodeId, Payload, VirtualTime};
 
 impl<'a> Scene<'a> {
@@ -136,6 +136,10 @@ impl<'a> Scene<'a> {
 
     /// Returns what a server is doing, or else its values. The longest form is first.
     pub(crate) fn details(&self, node: &NodeView) -> Vec<String> {
+        if let Some(forms) = self.electors(node) {
+            return forms;
+        }
+
         let names = self.story.names();
         let mut details = server::activity(node, self.snapshot, names);
         let is_idle = details.is_empty() || (node.condition == Condition::Down && node.failure.is_none());
@@ -206,26 +210,37 @@ impl<'a> Scene<'a> {
         }
     }
 
-    /// Returns what a server of the course is doing. If a term has two leaders, each names its voters,
-    /// because a voter remembers only its last vote.
+    /// Returns what a server of the course is doing.
     pub(crate) fn activity(&self, node: &NodeView, knows: &Vocabulary) -> String {
-        let leaders = self.snapshot.leaders();
-        let is_shared = leaders.iter().filter(|leader| leader.term == node.term).count() > 1;
-        let winner = is_shared.then(|| self.win_of(node)).flatten();
-        let Some(winner) = winner else {
-            return knows.activity(node, self.snapshot);
-        };
-
-        let others = winner.votes.iter().filter(|id| **id != node.id);
-        let names: Vec<String> = others.map(ToString::to_string).collect();
-        format!("elected by {}", names.join(" "))
+        let electors = self.electors(node).and_then(|forms| forms.into_iter().next());
+        electors.unwrap_or_else(|| knows.activity(node, self.snapshot))
     }
 
-    /// Returns the result of the election that a server has won in its current term.
-    fn win_of(&self, node: &NodeView) -> Option<&'a Winner> {
-        let rows = self.story.rows().all().iter().rev();
-        let mut winners = rows.filter_map(|row| row.latest().winner());
-        winners.find(|winner| winner.id == node.id && winner.term == node.term)
+    /// If a term has two leaders, each names the votes that it has counted. Its own vote would mislead,
+    /// because a voter remembers only the last one. The longest form is first.
+    pub(crate) fn electors(&self, node: &NodeView) -> Option<Vec<String>> {
+        let is_rival =
+            |other: &NodeView| other.term == node.term && matches!(other.role, RoleView::Leader { .. });
+        if !is_rival(node) || self.snapshot.nodes.iter().filter(|other| is_rival(other)).count() < 2 {
+            return None;
+        }
+
+        let passed = self.journey.passed(self.story.len());
+        let (_, line) = subject::wins_before(self.story, passed)
+            .find(|(winner, _)| (winner.id, winner.term) == (node.id, node.term))?;
+        let Fact::Won { votes, .. } = &self.story.meaning(line).fact else {
+            return None;
+        };
+
+        let others: Vec<_> = votes.iter().filter(|id| **id != node.id).collect();
+        let names = list_of(self.story.names(), others.iter().copied());
+        (!others.is_empty()).then(|| {
+            vec![
+                format!("elected by {names}"),
+                format!("by {names}"),
+                format!("✓{names}"),
+            ]
+        })
     }
 
     /// Returns the latest requests, as the Story knows them now.

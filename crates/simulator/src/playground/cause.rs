@@ -161,6 +161,8 @@ pub enum FailureKind {
     Ignored,
     /// This timeout ends before the votes can arrive.
     TooSlow(Duration),
+    /// A vote must be saved first, and that takes longer than the timeout.
+    SlowDisk,
     /// Requests or votes were lost.
     Lost,
     /// Other candidates have got the votes.

@@ -145,7 +145,6 @@ fn assert_steps_are_real(story: &Story, explanation: &Explanation, trace: &[Reco
 
         let is_same = match (&story.meaning(step.line).fact, &record.what) {
             (Fact::Action(told), TraceEvent::Commanded(given)) => told == given,
-            (Fact::Action(_), _) => false,
             (Fact::Won { term, .. }, TraceEvent::Node { event, .. }) => {
                 matches!(event, Event::BecameLeader { tally, .. } if tally.term == *term)
             }
@@ -155,7 +154,7 @@ fn assert_steps_are_real(story: &Story, explanation: &Explanation, trace: &[Reco
                     Event::ElectionStarted { .. } | Event::PreVoteStarted { .. }
                 )
             }
-            (Fact::Won { .. } | Fact::Campaign { .. }, _) => false,
+            (Fact::Action(_) | Fact::Won { .. } | Fact::Campaign { .. }, _) => false,
             _ => true,
         };
         assert!(is_same, "{step:?} {record:?}");

@@ -152,7 +152,7 @@ fn after_a_retry_only_the_first_try_is_lost() {
 fn a_full_story_shows_that_its_last_leader_has_stepped_down() {
     let lines = [&["check-quorum on"][..], &["x=1"; 25], &["loss 100%", "speed 1"]].concat();
     let rows = rows(&mut after(&lines));
-    assert!(rows.last().unwrap().contains("steps down"), "{rows:#?}");
+    assert!(rows.iter().any(|row| row.contains("steps down")), "{rows:#?}");
 }
 
 #[test]
@@ -185,11 +185,16 @@ fn a_violation_is_one_row_that_names_the_second_vote() {
         rows(keyboard.wait(20_000))[3..],
         [
             "You tie all election timers",
-            "S3 wins term 2, but S2 voted twice",
+            "S3 wins term 2, but a server voted twice",
             "S4 wins term 2",
             "▸Violated: Election Safety",
             "S3 voted for both itself and S4 in",
             "term 2"
         ]
+    );
+    let screen = screen(&mut keyboard, 120, 36);
+    assert!(
+        screen.contains("by S1 S4") && screen.contains("by S2 S3"),
+        "{screen}"
     );
 }

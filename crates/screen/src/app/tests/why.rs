@@ -100,6 +100,7 @@ fn a_step_leads_to_its_moment() {
     let mut keyboard = after(&["crash 5"]);
     keyboard.press("Enter");
     insta::assert_snapshot!("chain_80x24", screen(&mut keyboard, 80, 24));
+    insta::assert_snapshot!("chain_120x36", screen(&mut keyboard, 120, 36));
 
     let crashed_at = keyboard.app.session.commands()[0].at;
     keyboard.press("↑ ↑ ↑ Enter");
@@ -141,6 +142,58 @@ fn the_window_turns_to_the_other_outcomes_that_went_wrong() {
     assert_eq!(titles[0], "x=2 is lost");
     assert!(titles[1].starts_with("S5 steps down"), "{titles:?}");
     assert_eq!(titles[2..], ["S4 wins term 2", "S5 wins term 1"]);
+}
+
+#[test]
+fn the_story_beside_the_window_names_the_cause_of_each_notable_outcome() {
+    let lines = [
+        "x=1",
+        "isolate 5",
+        "propose 5 x=2",
+        "heal",
+        "crash leader",
+        "crash 1,5",
+        "x=3",
+    ];
+    let mut keyboard = after(&lines);
+    insta::assert_snapshot!("overview_120x36", screen(keyboard.press("Enter"), 120, 36));
+}
+
+#[test]
+fn a_waiting_write_names_its_first_obstacle_and_the_copies_that_do_not_count() {
+    let lines = [
+        "crash 1,2",
+        "wait 1ms",
+        "remove 5",
+        "x=1",
+        "wait 300ms",
+        "isolate 3",
+        "wait 1ms",
+    ];
+    let chain = chain(played(&lines).press("Enter"));
+    for words in [
+        "You crash S1 and S2",
+        "You remove S5",
+        "a copy at S5 doesn't help",
+    ] {
+        assert!(chain.contains(words), "{chain}");
+    }
+}
+
+#[test]
+fn a_cut_off_candidate_is_not_the_reason_why_the_others_fail() {
+    let keyboard = played(&["disk 400", "isolate 1", "crash 5", "wait 2s"]);
+    assert_eq!(
+        headline(&keyboard),
+        "No leader. Elections fail: a slow disk takes too long to save a vote."
+    );
+}
+
+#[test]
+fn a_small_story_keeps_the_elections_that_fail() {
+    let mut lines = ["x=1", "wait 100ms"].repeat(12);
+    lines.extend(["crash 3,4,5", "wait 1s"]);
+    assert!(screen(&mut played(&lines), 80, 24).contains("only 2 of 5"));
 }
 
 #[test]
@@ -191,7 +244,7 @@ fn the_arrows_step_through_each_event_of_typed_logs() {
 #[test]
 fn the_headline_says_why_no_leader_lasts() {
     let mut keyboard = played(&["timeout 3", "wait 300ms"]);
-    let reason = "Elections keep failing: a timeout of 3 ms is shorter than a round trip";
+    let reason = "Elections fail: a timeout of 3 ms is shorter than a round trip";
     assert_eq!(headline(&keyboard), format!("No leader. {reason}."));
     assert_eq!(
         keyboard.press("0").toast(),
@@ -199,7 +252,7 @@ fn the_headline_says_why_no_leader_lasts() {
     );
 
     keyboard.app.update(Action::Words("timeout 150..300".to_owned()));
-    assert!(!headline(&keyboard).contains("failing"));
+    assert!(!headline(&keyboard).contains("fail"));
 
     let keyboard = played(&["crash 2", "remove 2", "wait 200ms", "restart 2", "wait 1500ms"]);
     assert!(headline(&keyboard).contains("S2 was removed and doesn't know it"));

@@ -9,7 +9,7 @@ use crate::story::{Outcome, of_event, text_of};
 use crate::types::NodeId;
 
 /// Maximum number of steps. More would not be read.
-const STEPS_MAX: usize = 7;
+const STEPS_MAX: usize = 8;
 /// From this distance to the outcome on, only the command at the beginning is a step.
 const DEPTH_MAX: usize = 4;
 
@@ -128,10 +128,15 @@ impl<'a> Chain<'a> {
             self.add(fallback);
         }
 
-        // The causes that were found last matter least.
+        // The commands matter most, and among other causes those that were found first.
         let last = self.found.iter().map(|(line, _)| *line).max();
         let mut found = std::mem::take(&mut self.found);
-        found.sort_by_key(|(line, _)| ![last, self.blamed].contains(&Some(*line)));
+        found.sort_by_key(|(line, _)| {
+            (
+                ![last, self.blamed].contains(&Some(*line)),
+                !self.is_command(*line),
+            )
+        });
         found.truncate(STEPS_MAX);
         found.sort_by_key(|(line, _)| *line);
 
@@ -170,7 +175,9 @@ impl<'a> Chain<'a> {
         }
         match (&meaning.fact, meaning.cause.reason.as_deref(), story[line].node) {
             (_, Some(Reason::Timeout(timeout)), Some(own)) => timeout.words(own, names),
-            (_, Some(Reason::Refusal(reason)), Some(own)) => format!("{} refuses: {reason}", names.of(own)),
+            (_, Some(Reason::Refusal(reason)), Some(own)) => {
+                format!("{} refuses, because {reason}", names.of(own))
+            }
             (_, Some(Reason::Violation(violation)), _) if violation.is_side_effect => {
                 violation.detail.clone()
             }

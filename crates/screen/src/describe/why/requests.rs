@@ -1,16 +1,15 @@
 //! The steps that have decided a request.
 
 use super::chain::Chain;
-use super::subject::wins_before;
+use super::subject::{last_change, wins_before};
 use super::waiting::{Wait, members_of, server_of};
 use crate::meaning::cause::FaultKind;
-use crate::meaning::{Answer, Fact, NamedEntry};
+use crate::meaning::{Answer, Ask, Fact, NamedEntry, list_of};
 use crate::playground::Mark;
 use crate::story::{Outcome, Request, Row, Status, Winner};
 
 /// Adds the steps of a request after `passed` lines. Returns the verdict if it still waits.
 pub(super) fn explain(chain: &mut Chain<'_>, row: &Row, request: &Request, passed: usize) -> Option<String> {
-    let story = chain.story;
     let own_steps = [Some(request.lines.sent), request.lines.appended];
     for line in own_steps.map(|ordinal| chain.line(ordinal)).into_iter().flatten() {
         chain.add(line);
@@ -18,11 +17,7 @@ pub(super) fn explain(chain: &mut Chain<'_>, row: &Row, request: &Request, passe
 
     let deciding = row.deciding_line(passed);
     match (request.status(), &request.entry) {
-        (Status::Waits, _) => {
-            let wait = Wait::of(story, request, passed - 1);
-            chain.follow_all(wait.causes.into_iter().map(Some));
-            return Some(format!("It waits, because {}.", wait.words));
-        }
+        (Status::Waits, _) => return Some(wait(chain, request, passed)),
         (Status::Committed | Status::Done, _) => succeed(chain, row, request, deciding),
         (Status::Refused, _) => refuse(chain, row, request, deciding),
         (Status::Doomed | Status::Lost, Some(entry)) => {
@@ -37,6 +32,40 @@ pub(super) fn explain(chain: &mut Chain<'_>, row: &Row, request: &Request, passe
         }
     }
     None
+}
+
+/// Returns the verdict.
+fn wait(chain: &mut Chain<'_>, request: &Request, passed: usize) -> String {
+    let story = chain.story;
+    let wait = Wait::of(story, request, passed - 1);
+    chain.follow_all(wait.causes.into_iter().map(Some));
+    follow_obstacles(chain, request, chain.line(request.lines.appended));
+
+    let uncounted = &request.holders - &request.counted_holders().collect();
+    if uncounted.is_empty() {
+        return format!("It waits, because {}.", wait.words);
+    }
+    let change = last_change(story, passed);
+    chain.follow_all([change.map(|change| change.lines.sent)]);
+    format!(
+        "It waits, because {}. Only voters count, so a copy at {} doesn't help.",
+        wait.words,
+        list_of(story.names(), &uncounted)
+    )
+}
+
+/// Adds the faults that have kept the leader of a request from a majority at a line.
+fn follow_obstacles(chain: &mut Chain<'_>, request: &Request, line: Option<usize>) {
+    let story = chain.story;
+    let Some((line, server)) = line.zip(server_of(story, request)) else {
+        return;
+    };
+
+    let then = story.meaning(line);
+    let reach = then.faults.reach(server, &members_of(request, &then.lifelines));
+    if !reach.is_enough {
+        chain.follow_all(reach.origins.into_iter().take(2).map(Some));
+    }
 }
 
 fn succeed(chain: &mut Chain<'_>, row: &Row, request: &Request, deciding: usize) {
@@ -74,7 +103,11 @@ fn refuse(chain: &mut Chain<'_>, row: &Row, request: &Request, deciding: usize) 
     let is_own_row = matches!(row.latest(), Outcome::Request(_));
     let is_decision = is_own_row && deciding != row.first && story[deciding].at == story[answer].at;
     if is_decision {
-        chain.add(deciding);
+        match (&request.refusal, &request.ask) {
+            // That line also says how to force a change.
+            (None, _) | (_, Ask::Members(_)) => drop(chain.add(deciding)),
+            (Some(reason), _) => chain.add_as(deciding, format!("It is refused, because {reason}")),
+        }
         chain.follow_all(story.meaning(answer).cause.after.iter().copied().map(Some));
     } else {
         chain.follow(answer);
@@ -126,27 +159,23 @@ fn lose(chain: &mut Chain<'_>, request: &Request, entry: &NamedEntry, deciding: 
 
     // A leader that was replaced already can't commit anything.
     if let Some(&(_, line)) = wins.last().filter(|(_, line)| Some(*line) < appended) {
+        follow_obstacles(chain, request, Some(line));
         chain.add_root(line);
     }
 
     // The entry has missed a majority for a fault that was on already, or for the end of its leader.
-    let server = server_of(story, request);
-    let mut slowing = None;
-    if let Some((line, server)) = appended.zip(server) {
-        let then = story.meaning(line);
-        let reach = then.faults.reach(server, &members_of(request, &then.lifelines));
-        if !reach.is_enough {
-            chain.follow_all(reach.origins.into_iter().take(2).map(Some));
-        }
-        slowing = reach
-            .reached
-            .iter()
-            .find_map(|voter| then.faults.slowing(server, *voter).next());
-    }
+    follow_obstacles(chain, request, appended);
     if let Some(&(_, line)) = wins.last() {
         chain.add_root(line);
     }
-    chain.follow_all([slowing.and_then(|fault| fault.origin)]);
+    if let Some((line, server)) = appended.zip(server_of(story, request)) {
+        let then = story.meaning(line);
+        let mut slowing = then
+            .lifelines
+            .iter()
+            .flat_map(|other| then.faults.slowing(server, other.id));
+        chain.follow_all([slowing.next().and_then(|fault| fault.origin)]);
+    }
 
     // Its last copy is deleted when the new leader reaches it.
     if let (Some(own), Some((winner, _))) = (story[deciding].node, wins.first())
@@ -171,12 +200,11 @@ fn give_up(chain: &mut Chain<'_>, request: &Request, deciding: usize, passed: us
     let same_time = (deciding..passed).take_while(|line| story[*line].at == story[deciding].at);
     let now = story.meaning(same_time.last().unwrap_or(deciding));
     let frozen = story.meaning(sent).faults.find(&FaultKind::Frozen(server));
-    match now.faults.find(&FaultKind::Down(server)) {
-        Some(stop) => chain.follow_all([stop.origin, frozen.and_then(|fault| fault.origin)]),
-        None => {
-            let wait = Wait::of(story, request, deciding);
-            chain.follow_all(wait.causes.into_iter().map(Some));
-            chain.add(deciding);
-        }
+    if let Some(stop) = now.faults.find(&FaultKind::Down(server)) {
+        return chain.follow_all([stop.origin, frozen.and_then(|fault| fault.origin)]);
     }
+
+    let wait = Wait::of(story, request, deciding);
+    chain.follow_all(wait.causes.into_iter().map(Some));
+    chain.add(deciding);
 }

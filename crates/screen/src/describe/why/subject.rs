@@ -1,7 +1,8 @@
 //! Chooses the row that the user most likely asks about.
 
 use crate::cluster::story::{Step, Story};
-use crate::story::{EventKind, Outcome, Status, Winner};
+use crate::meaning::{Ask, Standing};
+use crate::story::{EventKind, Outcome, Request, Row, Status, Winner};
 
 /// The number of rows that are searched in each frame, so that it costs the same in a long run.
 const SEARCHED: usize = 40;
@@ -13,9 +14,16 @@ pub(crate) fn stop_of(story: &Story, place: usize) -> usize {
 }
 
 /// Returns the winners among the first `passed` lines, each with its line. The latest is first.
-pub(super) fn wins_before(story: &Story, passed: usize) -> impl Iterator<Item = (&Winner, usize)> {
+pub(crate) fn wins_before(story: &Story, passed: usize) -> impl Iterator<Item = (&Winner, usize)> {
     let rows = story.rows().all()[..story.chronicle().begun(passed)].iter().rev();
     rows.filter_map(move |row| Some((row.after(passed).winner()?, row.deciding_line(passed))))
+}
+
+/// Returns the latest change of the members that a leader has appended within `passed` lines.
+pub(super) fn last_change(story: &Story, passed: usize) -> Option<&Request> {
+    let rows = story.rows().all()[..story.chronicle().begun(passed)].iter().rev();
+    let mut requests = rows.flat_map(|row| row.after(passed).requests());
+    requests.find(|request| matches!(request.ask, Ask::Members(_)) && request.entry.is_some())
 }
 
 /// Returns the last row about the same request after `passed` lines, or else the row itself.
@@ -44,20 +52,29 @@ fn is_routine(outcome: &Outcome) -> bool {
     }
 }
 
-/// True if a user would ask why, because it is neither a command nor a plain success.
-fn is_surprise(outcome: &Outcome) -> bool {
-    match outcome {
-        Outcome::Election(_) | Outcome::Violation(_) => true,
-        Outcome::Event(kind, _) => matches!(kind, EventKind::Deposed | EventKind::Failure),
-        _ => outcome
-            .requests()
-            .iter()
-            .any(|request| !matches!(request.status(), Status::Committed | Status::Done)),
+/// True if a user would ask why: a change of the leader, a violation, or a request that waits or is lost. A
+/// refusal has its reason in its row, and elections that have failed are a part of the next win.
+pub(crate) fn is_notable(story: &Story, place: usize, passed: usize) -> bool {
+    let rows = story.rows().all();
+    let is_election = |row: &Row| matches!(row.latest(), Outcome::Election(_));
+    let is_open = |request: &Request| {
+        !matches!(
+            request.status(),
+            Status::Committed | Status::Done | Status::Refused
+        )
+    };
+
+    match rows[place].after(passed) {
+        Outcome::Election(election) => {
+            election.winner.is_some() || !rows[place + 1..].iter().any(is_election)
+        }
+        Outcome::Violation(_) | Outcome::Event(EventKind::Deposed, _) => true,
+        outcome => outcome.requests().iter().any(is_open) && latest_word(story, place, passed) == place,
     }
 }
 
-/// Returns the last row that is not routine after `passed` lines. A command explains itself, so a request
-/// that waits comes before it.
+/// Returns the last row that is not routine after `passed` lines. A command explains itself, so whatever
+/// is still stuck comes before it.
 pub(crate) fn latest(story: &Story, passed: usize) -> Option<usize> {
     let rows = story.rows().all();
     let begun = story.chronicle().begun(passed);
@@ -73,7 +90,11 @@ pub(crate) fn latest(story: &Story, passed: usize) -> Option<usize> {
         requests.any(|request| request.status() == Status::Waits)
             && latest_word(story, *place, passed) == *place
     };
-    Some(recent().find(waits).unwrap_or(last))
+    let lifelines = &story.meaning(passed - 1).lifelines;
+    let has_leader = lifelines.iter().any(|own| own.standing == Standing::Leader);
+    let election = recent().find(|place| matches!(rows[*place].latest(), Outcome::Election(_)));
+    let failing = election.filter(|place| !has_leader && rows[*place].after(passed).winner().is_none());
+    Some(failing.or_else(|| recent().find(waits)).unwrap_or(last))
 }
 
 /// Returns the last row about a violation after `passed` lines.
@@ -83,15 +104,17 @@ pub(crate) fn violation(story: &Story, passed: usize) -> Option<usize> {
     recent.find(|place| matches!(rows[*place].latest(), Outcome::Violation(_)))
 }
 
-/// Returns the next row in a direction that a user would ask about. A request counts at its last row.
-pub(crate) fn neighbour(story: &Story, place: usize, step: Step, passed: usize) -> Option<usize> {
-    let rows = story.rows().all();
-    let is_it = |other: &usize| {
-        is_surprise(rows[*other].after(passed)) && latest_word(story, *other, passed) == *other
-    };
+/// Returns the notable rows beyond one, the nearest first.
+pub(crate) fn neighbours(
+    story: &Story,
+    place: usize,
+    step: Step,
+    passed: usize,
+) -> Box<dyn Iterator<Item = usize> + '_> {
+    let is_it = move |other: &usize| is_notable(story, *other, passed);
     match step {
-        Step::Back => (0..place).rfind(is_it),
-        Step::Forward => (place + 1..rows.len()).find(is_it),
+        Step::Back => Box::new((0..place).rev().filter(is_it)),
+        Step::Forward => Box::new((place + 1..story.rows().all().len()).filter(is_it)),
     }
 }
 
@@ -102,6 +125,6 @@ pub(crate) fn rows_of(story: &Story, line: usize) -> Vec<usize> {
     let mut found: Vec<usize> = near
         .filter(|place| rows[*place].first == line || stop_of(story, *place) == line)
         .collect();
-    found.sort_by_key(|place| !is_surprise(rows[*place].latest()));
+    found.sort_by_key(|place| !is_notable(story, *place, story.len()));
     found
 }

@@ -1,9 +1,10 @@
 //! The visible part of the Story. Finding it takes as long for an hour as for a second.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
+use crate::cluster::story::Step;
 use crate::describe::why::{self, Explanation, subject};
-use crate::draw::text::wrap_rows;
+use crate::draw::text::{fit, wrap_rows};
 use crate::playground::Weight;
 use crate::state::view::{Pace, Scene};
 
@@ -66,7 +67,7 @@ pub(super) fn visible(scene: &Scene<'_>, height: u16, columns: u16) -> Vec<Item>
     let main = main
         .filter(|_| has_reasons)
         .map(|row| (row, reason(scene, row, columns)));
-    let main = main.filter(|(_, lines)| !lines.is_empty());
+    let mut main = main.filter(|(_, lines)| !lines.is_empty());
 
     let left = room - main.as_ref().map_or(0, |(_, lines)| lines.len());
     let is_searching = is_browsing(scene) || scene.view.story_scroll.is_some() || story.filter().is_some();
@@ -75,10 +76,49 @@ pub(super) fn visible(scene: &Scene<'_>, height: u16, columns: u16) -> Vec<Item>
     } else {
         present(scene, left)
     };
+    if main
+        .as_ref()
+        .is_some_and(|(row, _)| !items.contains(&Item::Row(*row)))
+        && !is_searching
+    {
+        (items, main) = (present(scene, room), None);
+    }
     if has_reasons {
         add_reasons(scene, &mut items, main, (room, columns));
     }
     with_gaps(scene, items, room)
+}
+
+/// Returns the explained row and the notable ones around it, each with its cause.
+pub(super) fn overview(scene: &Scene<'_>, explained: usize, height: u16, columns: u16) -> Vec<Item> {
+    let (story, room) = (scene.story, usize::from(height));
+    let passed = scene.journey.passed(story.len());
+    let with_cause = |row: usize| {
+        let cause = Explanation::of(story, row, passed).brief(story);
+        let cause = cause.map(|text| Item::Reason(row, fit(&text, columns).into_owned()));
+        [Item::Row(row)].into_iter().chain(cause).collect::<Vec<_>>()
+    };
+
+    // The next one is visible before the user turns to it. Then come the earlier ones, and then the later.
+    let mut later = subject::neighbours(story, explained, Step::Forward, passed);
+    let earlier = subject::neighbours(story, explained, Step::Back, passed);
+    let rows = [explained]
+        .into_iter()
+        .chain(later.next())
+        .chain(earlier)
+        .chain(later);
+
+    let mut shown = BTreeMap::new();
+    let mut used = 0;
+    for row in rows {
+        let items = with_cause(row);
+        used += items.len();
+        if used > room {
+            break;
+        }
+        shown.insert(row, items);
+    }
+    shown.into_values().flatten().collect()
 }
 
 /// Returns the lines that say why a row is stuck or has gone wrong. The row with the cursor names its cause.
@@ -121,7 +161,8 @@ fn add_reasons(
                 lines
             }
         };
-        items.splice(place + 1..place + 1, lines);
+        let below = place + 1;
+        items.splice(below..below, lines);
     }
 }
 

@@ -4,7 +4,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use ratatui::style::Modifier;
 
-use super::{columns, details};
+use super::{area_of, beside_story, columns, details, draw_window};
 use crate::describe::why::Explanation;
 use crate::draw::layout::Layout;
 use crate::draw::pane;
@@ -15,6 +15,8 @@ use crate::state::view::Scene;
 
 /// The width that is kept for a section such as `§5.4.1`.
 const SECTION: u16 = 7;
+/// The rows that the rule of a step needs, with the gap above it.
+const RULE_ROWS: u16 = 4;
 
 /// A line of the window that belongs to a step.
 struct StepLine {
@@ -36,7 +38,7 @@ struct Sheet {
 
 impl Sheet {
     fn of(scene: &Scene<'_>, explanation: &Explanation, layout: &Layout, screen: Rect) -> Self {
-        let columns = columns(screen);
+        let columns = columns(layout, screen);
         let times = width(&format!("{} s", scene.story[explanation.last_line()].at));
         let room = columns.saturating_sub(times + 4 + SECTION);
 
@@ -57,16 +59,15 @@ impl Sheet {
         let heights = explanation.steps.iter();
         let heights = heights.map(|step| details(&scene.story[step.line], &theme, columns).len());
         let below = heights.max().filter(|rows| *rows > 0).map_or(0, |rows| rows + 1);
-        let rows = u16::try_from(steps.len() + verdict.len() + below + 2).unwrap_or(u16::MAX);
-        let rows = rows.min(screen.height.saturating_sub(2));
+        let [chain, below] =
+            [steps.len() + verdict.len() + 2, below].map(|rows| u16::try_from(rows).unwrap_or(u16::MAX));
 
-        // The logs mark the entry of the chosen step, so they stay free if possible.
-        let top = match layout.logs.filter(|logs| logs.y > rows) {
-            Some(logs) => logs.y - rows,
-            None => layout.header.bottom(),
-        };
+        // The last values of a step give way, so that the window stays beside the Story.
+        let pane = beside_story(layout).map(|cluster| cluster.height);
+        let pane = pane.filter(|rows| *rows >= chain.saturating_add(RULE_ROWS));
+        let rows = chain.saturating_add(below).min(pane.unwrap_or(u16::MAX));
         Self {
-            area: pane::centered(screen, columns + 4, rows, top),
+            area: area_of(rows, layout, screen),
             times,
             steps,
             verdict,
@@ -90,8 +91,8 @@ pub(in crate::draw) fn draw(
 ) {
     let sheet = Sheet::of(scene, explanation, layout, *buffer.area());
     let chosen = scene.view.explained();
-    let title = longest(&explanation.titles, sheet.area.width.saturating_sub(24));
-    let inner = pane::draw_box(&format!("Why? {title}"), "Esc closes", theme, sheet.area, buffer);
+    let title = longest(&explanation.titles, sheet.area.width.saturating_sub(10));
+    let inner = draw_window(&format!("Why? {title}"), theme, sheet.area, layout, buffer);
 
     let mut rows = 0..inner.height;
     for (own, row) in sheet.visible(chosen).iter().zip(rows.by_ref()) {
@@ -104,7 +105,7 @@ pub(in crate::draw) fn draw(
             .prose(text, theme.strong, theme);
     }
 
-    let below = chosen.map(|line| details(&scene.story[line], theme, inner.width));
+    let below = chosen.map(|line| details(&scene.story[line], theme, columns(layout, *buffer.area())));
     for ((text, style), row) in below.iter().flatten().zip(rows.skip(1)) {
         Pen::new(buffer, inner, row).prose(text, *style, theme);
     }

@@ -304,7 +304,7 @@ fn count(node: &NodeView, scene: &Scene<'_>) -> Option<Counting> {
             let tally = election::Tally::of(node, snapshot)?;
             let votes = tally.count.counted("vote", "votes");
             let subjects = match tally.names(scene.story.names()) {
-                Some(voters) => [format!("{votes}: {voters}"), format!("✓ {voters}")],
+                Some(names) => [format!("{votes}: {names}"), format!("✓ {names}")],
                 None => [votes.clone(), votes],
             };
             Some(forms(tally.count, subjects, None))
@@ -372,6 +372,10 @@ fn remark(node: &NodeView, scene: &Scene<'_>) -> Vec<String> {
                 .replace("voted ", "");
             vec![activity, short]
         };
+    }
+
+    if let Some(forms) = scene.electors(node) {
+        return forms;
     }
 
     let is_saving = node.is_up() && server::is_saving(node, snapshot);

@@ -366,7 +366,7 @@ impl Faults {
             } => self.set_links((from, to), settings, Some(line)),
 
             Command::Disk { node, settings } => {
-                self.set(FaultKind::DiskLatency(node, settings.latency), true, line)
+                self.set(FaultKind::DiskLatency(node, settings.latency), true, line);
             }
             Command::DiskFault { node, fault } => {
                 self.set(FaultKind::BrokenDisk(node), fault != DiskFault::Mended, line);

@@ -44,8 +44,8 @@ impl Silence {
                 format!("{} has stepped down, and sends no more heartbeats", name(leader))
             }
             Self::Cut(leader) => format!("the heartbeats of {} can't reach it", name(leader)),
-            Self::Lost(leader, 1) => format!("a heartbeat of {} was lost", name(leader)),
-            Self::Lost(leader, count) => format!("{count} heartbeats of {} were lost", name(leader)),
+            Self::Lost(leader, 1) => format!("a message of its leader {} was lost", name(leader)),
+            Self::Lost(leader, count) => format!("{count} messages of its leader {} were lost", name(leader)),
             Self::Intercepted(leader) => format!("a heartbeat of {} was dropped or held", name(leader)),
             Self::Late(leader) => format!("the next heartbeat of {} comes too late", name(leader)),
             Self::Removed => "it was removed and doesn't know it, so it gets no heartbeats".to_owned(),
@@ -76,6 +76,7 @@ impl Failure {
             FailureKind::TooSlow(timeout) => {
                 format!("a timeout of {} ms is shorter than a round trip", millis(timeout))
             }
+            FailureKind::SlowDisk => "a slow disk takes too long to save a vote".to_owned(),
             FailureKind::Lost => "too many messages are lost".to_owned(),
             FailureKind::Split => "the candidates split the vote".to_owned(),
         }

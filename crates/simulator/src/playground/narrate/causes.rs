@@ -286,10 +286,14 @@ impl Causes {
             }
             ClientAnswer::Refused(ProposalRefusal::NotLeader { leader: Some(leader) }) => (
                 format!(
-                    "{name} does not lead, and names {} as the leader",
+                    "{name} is a follower, and believes that {} leads",
                     names.of(leader)
                 ),
                 self.obstacle(own, leader),
+            ),
+            ClientAnswer::Refused(ProposalRefusal::NotAMember) => (
+                format!("{name} is no longer a member"),
+                self.elections.removal_of(own),
             ),
             ClientAnswer::Refused(reason) => (refusal(names, reason), None),
             ClientAnswer::TransferRefused(reason) => (names.apply(&reason.to_string()), None),

@@ -282,7 +282,7 @@ pub(super) fn vote_counted(own: Name<'_>, from: Name<'_>, verdict: Verdict, tall
         .because("A candidate needs the votes of a majority", "§5.2")
 }
 
-pub(super) fn leads(own: Name<'_>, tally: &Tally, last: LogPosition) -> Telling {
+pub(super) fn leads(memory: &Memory, own: Name<'_>, tally: &Tally, last: LogPosition) -> Telling {
     let term = tally.term;
     if tally.granted.is_empty() {
         // The log of another implementation does not contain the votes.
@@ -304,6 +304,13 @@ pub(super) fn leads(own: Name<'_>, tally: &Tally, last: LogPosition) -> Telling 
     );
     let count = share(&tally.configuration, &tally.granted);
     let telling = Telling::turn(own, format!("{own} leads term {term}: votes {votes}")).mark(Mark::Leader);
+    let rivals = if memory.keeps(Rule::OneVotePerTerm) && memory.keeps(Rule::PersistVoteBeforeAnswering) {
+        format!(
+            "No other server can win term {term}: any two majorities share a server, and it votes only once."
+        )
+    } else {
+        format!("A rule is off, so a server may vote twice, and another one may win term {term}, too.")
+    };
     let telling = if tally.configuration.is_joint() {
         telling
             .long(format!("{own} leads term {term}: votes {votes}, {count} (§6)"))
@@ -315,10 +322,12 @@ pub(super) fn leads(own: Name<'_>, tally: &Tally, last: LogPosition) -> Telling 
     } else {
         telling
             .long(format!("{own} leads term {term}: votes {votes}, {count}"))
-            .because("A candidate with the votes of a majority becomes the leader of its term", "§5.2")
+            .because(
+                "A candidate with the votes of a majority becomes the leader of its term",
+                "§5.2",
+            )
             .otherwise(format!(
-                "With {} votes it would still be waiting. No other server can win term {term}: any two majorities \
-                 share a server, and it votes only once.",
+                "With {} votes it would still be waiting. {rivals}",
                 tally.configuration.majority().saturating_sub(1)
             ))
     };

@@ -81,7 +81,7 @@ fn words(memory: &Memory, describe: Describe<'_>, own: Name<'_>, event: &Event) 
         Event::VoteCounted { from, verdict, tally } => {
             election::vote_counted(own, name(from), *verdict, tally)
         }
-        Event::BecameLeader { tally, last } => election::leads(own, tally, *last),
+        Event::BecameLeader { tally, last } => election::leads(memory, own, tally, *last),
         Event::AdoptedTerm {
             before,
             role,

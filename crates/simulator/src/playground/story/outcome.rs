@@ -65,8 +65,8 @@ pub struct Election {
     pub failure: Option<Failure>,
     /// A candidate that was removed, and does not know it.
     pub outsider: Option<NodeId>,
-    /// A server that has voted twice in a term, because a rule is off.
-    pub double_voter: Option<NodeId>,
+    /// True if a server has voted twice in a term, because a rule is off.
+    pub has_second_vote: bool,
 }
 
 /// The winner of an election.

@@ -313,18 +313,18 @@ fn counted(count: usize, singular: &str, plural: &str) -> String {
 fn of_election(election: &Election, names: &Names) -> Vec<String> {
     if let Some(winner) = &election.winner {
         let wins = format!("{} wins term {}", names.of(winner.id), winner.term);
-        let remark = match (election.double_voter, winner.failed_terms) {
-            (Some(voter), _) => format!(", but {} voted twice", names.of(voter)),
-            (None, 0) => return vec![wins],
-            (None, 1) => ", after 1 failed term".to_owned(),
-            (None, failed) => format!(", after {failed} failed terms"),
+        let remark = match winner.failed_terms {
+            _ if election.has_second_vote => ", but a server voted twice".to_owned(),
+            0 => return vec![wins],
+            1 => ", after 1 failed term".to_owned(),
+            failed => format!(", after {failed} failed terms"),
         };
         return vec![format!("{wins}{remark}"), wins];
     }
 
     let mut forms = of_attempts(election, names);
-    if let Some(voter) = election.double_voter {
-        forms.insert(0, format!("{}, and {} votes twice", forms[0], names.of(voter)));
+    if election.has_second_vote {
+        forms.insert(0, format!("{}, and a server votes twice", forms[0]));
     }
     forms
 }

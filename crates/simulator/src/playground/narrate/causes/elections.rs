@@ -37,8 +37,10 @@ struct Server {
     leader: Option<NodeId>,
     /// The position of the record at which it has last heard a leader, or has started.
     heard: u64,
-    /// The messages of leaders to it that were lost by chance since then.
-    missed: u32,
+    /// The number of messages to it that were lost by chance since then, for each leader.
+    missed: BTreeMap<NodeId, u32>,
+    /// The candidate that has its vote, or else the last one that has asked for it, with that term.
+    candidate: Option<(NodeId, Term)>,
     /// The line with which its time without a leader has begun. It can be that of another server.
     unrest: Option<u64>,
     /// The line at which it has last stopped to lead, and how.
@@ -95,6 +97,10 @@ impl Elections {
         self.wins.iter().rfind(|win| win.term == term)?.line
     }
 
+    pub(super) fn removal_of(&self, id: NodeId) -> Option<u64> {
+        self.servers.get(&id)?.removal
+    }
+
     /// Returns the line that tells why a server knows no leader.
     pub(super) fn why_no_leader(&self, cx: Context<'_>, id: NodeId) -> Option<u64> {
         let server = self.servers.get(&id)?;
@@ -108,7 +114,8 @@ impl Elections {
     fn hear(&mut self, cx: Context<'_>, id: NodeId, leader: Option<NodeId>) {
         let server = self.server(id);
         (server.leader, server.heard) = (leader, cx.ordinal);
-        (server.missed, server.unrest, server.restart) = (0, None, None);
+        (server.unrest, server.restart) = (None, None);
+        server.missed.clear();
     }
 
     pub(super) fn note_delivery(&mut self, cx: Context<'_>, envelope: &Envelope) {
@@ -125,8 +132,9 @@ impl Elections {
             Message::RequestVote(_) | Message::RequestPreVote(_) => envelope.from,
             Message::RequestVoteResponse(_) | Message::RequestPreVoteResponse(_) => envelope.to,
             _ => {
-                self.server(envelope.to).missed +=
-                    u32::from(is_of_leader(envelope) && reason == Loss::Chance);
+                if is_of_leader(envelope) && reason == Loss::Chance {
+                    *self.server(envelope.to).missed.entry(envelope.from).or_default() += 1;
+                }
                 return;
             }
         };
@@ -137,7 +145,8 @@ impl Elections {
 
     pub(super) fn note_start(&mut self, cx: Context<'_>, id: NodeId) {
         let server = self.server(id);
-        (server.leader, server.heard, server.missed) = (None, cx.ordinal, 0);
+        (server.leader, server.heard) = (None, cx.ordinal);
+        server.missed.clear();
         server.restart = cx
             .commands
             .just_given(cx.at, |command| *command == Command::Restart(id));
@@ -179,10 +188,14 @@ impl Elections {
             Event::LostQuorum { heard } => return Some(self.lose_quorum(cx, own, heard)),
 
             Event::VoteGranted { candidate, .. } | Event::PreVoteGranted { candidate, .. } => {
+                self.server(own).candidate = Some((*candidate, cx.memory.node(own).term));
                 let campaign = self.server(*candidate).campaign.as_ref();
                 return Some(Cause::after([campaign.map(|campaign| campaign.line)]));
             }
             Event::VoteRefused { candidate, reason } | Event::PreVoteRefused { candidate, reason } => {
+                let term = cx.memory.node(own).term;
+                let known = &mut self.server(own).candidate;
+                *known = known.filter(|(_, of)| *of == term).or(Some((*candidate, term)));
                 return Some(self.refuse(own, *candidate, *reason));
             }
             Event::Ignored {

@@ -67,15 +67,15 @@ impl Missteps {
     }
 
     fn note_vote(&mut self, cx: Context<'_>, voter: NodeId, candidate: NodeId, term: Term) {
-        let (of_term, votes) = self.votes.entry(voter).or_default();
+        let (of_term, given) = self.votes.entry(voter).or_default();
         if std::mem::replace(of_term, term) != term {
-            votes.clear();
+            given.clear();
         }
-        if votes.iter().any(|(own, _)| *own == candidate) {
+        if given.iter().any(|(own, _)| *own == candidate) {
             return;
         }
 
-        if let Some(&(first, _)) = votes.first() {
+        if let Some(&(first, _)) = given.first() {
             let misstep = Misstep::TwoVotes {
                 voter,
                 candidates: [first, candidate],
@@ -83,7 +83,7 @@ impl Missteps {
             };
             self.latest = Some((misstep, cx.ordinal, RULES_OF_VOTES));
         }
-        votes.push((candidate, cx.ordinal));
+        given.push((candidate, cx.ordinal));
     }
 
     /// Names a voter that the two leaders of the latest term have in common.

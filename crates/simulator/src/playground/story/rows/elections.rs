@@ -8,6 +8,14 @@ use crate::playground::narrate::meaning::{Lifeline, Standing};
 use crate::playground::story::outcome::{Election, Outcome, Winner};
 use crate::types::{NodeId, Term};
 
+/// The candidate that reaches most voters tells why there is no winner. Those that are cut off never could.
+const fn reached(failure: &Failure) -> usize {
+    match failure.kind {
+        FailureKind::TooFew { reached, .. } => reached,
+        _ => usize::MAX,
+    }
+}
+
 impl Rows {
     pub(super) fn change_election(&mut self, row: usize, change: impl FnOnce(&mut Election)) {
         self.change(row, |outcome| {
@@ -66,7 +74,7 @@ impl Rows {
             election.is_real |= !is_pre_vote;
             election.is_pending = true;
             election.candidates.insert(candidate, term);
-            election.failure = failure.or(election.failure);
+            election.failure = election.failure.into_iter().chain(failure).max_by_key(reached);
             election.outsider = election.outsider.or(is_outsider.then_some(candidate));
         });
         row

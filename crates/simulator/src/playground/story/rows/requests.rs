@@ -162,7 +162,7 @@ impl Requests {
         if before.as_ref() != members {
             let is_open = |_, request: &Request| matches!(request.fate, Fate::Open | Fate::Withheld);
             self.change_from(LogIndex::GENESIS, is_open, |_, request| {
-                request.members = members.cloned()
+                request.members = members.cloned();
             });
         }
     }

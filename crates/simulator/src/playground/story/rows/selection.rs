@@ -28,7 +28,11 @@ impl Rows {
         let mut ranked: Vec<(Rank, usize)> = searched.map(|row| (self.rank(row), row)).collect();
 
         // No later row would show that this leader's lifeline has ended.
-        let mut latest = ranked.iter_mut().take_while(|(rank, _)| *rank != Rank::Essential);
+        let is_undecided =
+            |row: usize| matches!(self.kept[row].latest(), Outcome::Election(own) if own.winner.is_none());
+        let mut latest = ranked
+            .iter_mut()
+            .take_while(|(rank, row)| *rank != Rank::Essential || is_undecided(*row));
         if let Some((rank, _)) = latest.find(|(_, row)| self.changes_leaders(*row)) {
             *rank = Rank::Essential;
         }
@@ -64,6 +68,12 @@ impl Rows {
                     .is_some_and(|(latest, _)| latest.status() != told.status())
         };
         match self.kept[row].latest() {
+            // While elections keep failing, that is the news.
+            Outcome::Election(election)
+                if election.failure.is_some() && self.joinable.election == Some(self.taken + row) =>
+            {
+                Rank::Essential
+            }
             Outcome::Election(election) if election.winner.is_none() => Rank::Routine,
             Outcome::Repair(repair) if repair.deleted.named.is_empty() => Rank::Routine,
             Outcome::Snapshots(_) | Outcome::Event(EventKind::Deposed | EventKind::NewServer(_), _) => {

@@ -16,10 +16,10 @@ impl Rows {
                 }
                 row
             }
-            (Some((row, Outcome::Election(_))), Some(Misstep::TwoVotes { voter, .. }))
+            (Some((row, Outcome::Election(_))), Some(Misstep::TwoVotes { .. }))
                 if violation.is_side_effect =>
             {
-                self.change_election(row, |election| election.double_voter = Some(*voter));
+                self.change_election(row, |election| election.has_second_vote = true);
                 *self.joinable.side_effect.insert(row)
             }
             _ if violation.is_side_effect => {

@@ -48,17 +48,15 @@ impl Elections {
         let is_candidate = matches!(node.role(), RoleName::Candidate | RoleName::PreCandidate);
         let is_won = self.wins.iter().any(|win| win.term == node.term);
 
-        let mut campaigns = self
+        // A follower knows only of the candidate that has asked it.
+        let asker = self
             .servers
-            .iter()
-            .filter_map(|(id, server)| Some((*id, server.campaign.as_ref()?)));
-        let (candidate, campaign) = campaigns.find(|(id, campaign)| {
-            if is_candidate {
-                *id == own
-            } else {
-                campaign.term == node.term && !is_won
-            }
-        })?;
+            .get(&own)?
+            .candidate
+            .filter(|(_, term)| *term == node.term && !is_won);
+        let candidate = if is_candidate { own } else { asker?.0 };
+        let campaign = self.servers.get(&candidate)?.campaign.as_ref();
+        let campaign = campaign.filter(|campaign| is_candidate || campaign.term == node.term)?;
 
         let (kind, lines) = self.obstacle(cx, own, candidate, campaign)?;
         Some((Failure { candidate, kind }, lines))
@@ -89,41 +87,57 @@ impl Elections {
             return Some((too_few, reach.origins));
         }
 
-        if campaign.is_lost_by(&reach, |refusal| matches!(refusal, VoteRefusal::LogBehind { .. })) {
-            return Some((FailureKind::OldLog, Vec::new()));
+        // With fewer voters, each refusal and each delay weighs more.
+        let (kind, line) = campaign.hindrance(cx, own, candidate, &reach)?;
+        Some((kind, line.into_iter().chain(reach.origins).collect()))
+    }
+}
+
+impl Campaign {
+    /// Returns why it has failed, although it reaches a majority, and the line of the fault.
+    fn hindrance(
+        &self,
+        cx: Context<'_>,
+        own: NodeId,
+        candidate: NodeId,
+        reach: &Reach,
+    ) -> Option<(FailureKind, Option<u64>)> {
+        if self.is_lost_by(reach, |refusal| matches!(refusal, VoteRefusal::LogBehind { .. })) {
+            return Some((FailureKind::OldLog, None));
         }
-        if campaign.is_lost_by(&reach, |refusal| matches!(refusal, VoteRefusal::Quiet(_))) {
-            return Some((FailureKind::Ignored, Vec::new()));
+        if self.is_lost_by(reach, |refusal| matches!(refusal, VoteRefusal::Quiet(_))) {
+            return Some((FailureKind::Ignored, None));
         }
 
         let slowing = |is_it: fn(&FaultKind) -> bool| {
             let voters = reach.reached.iter();
-            let faults = voters.flat_map(|voter| campaign.faults.slowing(candidate, *voter));
+            let faults = voters.flat_map(|voter| self.faults.slowing(candidate, *voter));
             faults
                 .filter(|fault| is_it(&fault.kind))
                 .max_by_key(|fault| fault.origin)
         };
         if let Some(waited) = cx.memory.node(own).waited {
             let mut in_time = reach.reached.clone();
-            in_time.retain(|id| *id == candidate || campaign.faults.round_trip(candidate, *id) < waited);
+            in_time.retain(|id| *id == candidate || self.faults.round_trip(candidate, *id) < waited);
 
             let is_slow =
                 |kind: &FaultKind| matches!(kind, FaultKind::Latency(..) | FaultKind::DiskLatency(..));
             let fault = short_timer(cx, own, Some(waited)).or_else(|| slowing(is_slow));
-            if let Some(fault) = fault.filter(|_| !Reach::is_majority(&in_time, &campaign.members)) {
-                return Some((FailureKind::TooSlow(waited), fault.origin.into_iter().collect()));
+            if let Some(fault) = fault.filter(|_| !Reach::is_majority(&in_time, &self.members)) {
+                let kind = match fault.kind {
+                    FaultKind::DiskLatency(..) => FailureKind::SlowDisk,
+                    _ => FailureKind::TooSlow(waited),
+                };
+                return Some((kind, fault.origin));
             }
         }
 
         let is_split = |refusal: &VoteRefusal| matches!(refusal, VoteRefusal::AlreadyVoted { .. });
-        if campaign.has_lost_messages && !campaign.is_lost_by(&reach, is_split) {
+        if self.has_lost_messages && !self.is_lost_by(reach, is_split) {
             let loss = slowing(|kind| matches!(kind, FaultKind::Loss(..)));
-            return Some((
-                FailureKind::Lost,
-                loss.and_then(|fault| fault.origin).into_iter().collect(),
-            ));
+            return Some((FailureKind::Lost, loss.and_then(|fault| fault.origin)));
         }
-        let has_rival = campaign.refusals.values().any(is_split);
-        has_rival.then(|| (FailureKind::Split, Vec::new()))
+        let has_rival = self.refusals.values().any(is_split);
+        has_rival.then_some((FailureKind::Split, None))
     }
 }

@@ -84,10 +84,10 @@ fn likely_silence(cx: Context<'_>, own: NodeId, server: &Server, leader: NodeId)
 
     let waited = cx.memory.node(own).waited;
     let timer = short_timer(cx, own, waited);
-    if server.missed > 0 {
+    if let Some(&missed) = server.missed.get(&leader) {
         let loss = find(|kind| matches!(kind, FaultKind::Loss(..)));
         let line = loss.or(timer).and_then(|fault| fault.origin);
-        return Some((Silence::Lost(leader, server.missed), line));
+        return Some((Silence::Lost(leader, missed), line));
     }
     if let Some(fault) = find(|kind| matches!(kind, FaultKind::Intercepted(..))) {
         return Some((Silence::Intercepted(leader), fault.origin));
