@@ -15,5 +15,9 @@ export function chainOf({ steps, verdict }, chosen) {
         const parts = [make("time", {}, `${(at / 1000).toFixed(3)} s`), make("span", {}, text), make("small", {}, section)];
         return make("li", {}, make("button", look, parts));
     });
-    return make("div", { class: "chain" }, make("ol", {}, items), ...(verdict ? [make("strong", {}, verdict)] : []));
+    const chain = make("div", { class: "chain" }, make("ol", {}, items), ...(verdict ? [make("strong", {}, verdict)] : []));
+
+    // A phone has no room for all steps.
+    requestAnimationFrame(() => chain.querySelector("[aria-current]")?.scrollIntoView({ block: "nearest" }));
+    return chain;
 }

@@ -209,7 +209,7 @@ fn until_stops_at_what_a_teacher_says_about_a_slide() {
         (
             REPAIR,
             "write x=1\nuntil entry 12 at S2",
-            "S2 ● follower 6 0 13 3 3 5",
+            "S2 ● follower 6 0 3 3 5",
         ),
         (REPAIR, "write x=1\nuntil logs match", "S1 ● follower 6"),
         (VOTES, "elect 1\nuntil a candidate", "1 of 5: S1"),

@@ -27,7 +27,10 @@ impl<W: Playable> App<W> {
         let is_done = done.is_ok();
         match done {
             Ok(()) => self.tell_of_branch(),
-            Err(error @ CommandError::NoLeader) => self.complain_of_no_leader(error.to_string()),
+            // The error's advice to name a server would mislead after `:remove 3`.
+            Err(CommandError::NoLeader) => {
+                self.complain_of_no_leader("There is no leader now. Run time until there is one".to_owned());
+            }
             Err(error) => self.complain(error_with_names(&error, self.names())),
         }
         self.session.pass_side_effect();

@@ -95,7 +95,13 @@ pub(crate) fn is_stale(leader: &NodeView, snapshot: &Snapshot) -> bool {
 /// Describes what matters more than a server's values, in several lengths, longest first.
 pub(crate) fn activity(node: &NodeView, snapshot: &Snapshot, names: &Names) -> Vec<String> {
     if let Some(reason) = node.unreachable.as_ref().or(node.failure.as_ref()) {
-        return vec![reason.clone(), without_log_file(reason).to_owned()];
+        let brief = node
+            .failure
+            .as_ref()
+            .filter(|_| node.disk.syncs_fail || node.disk.room.is_some());
+        let brief = brief.map(|_| "disk failed".to_owned());
+        let forms = [reason.clone(), without_log_file(reason).to_owned()];
+        return forms.into_iter().chain(brief).collect();
     }
     match (node.condition, &node.role) {
         (Condition::Down, _) => vec![format!("{} on disk", node.durable), "down".to_owned()],

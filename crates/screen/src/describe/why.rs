@@ -12,7 +12,7 @@ use self::chain::Chain;
 use self::waiting::Wait;
 use crate::cluster::story::Story;
 use crate::meaning::Fact;
-use crate::meaning::cause::{FailureKind, Violation};
+use crate::meaning::cause::{Failure, FailureKind, Violation};
 use crate::story::{Election, EventKind, Outcome, Repair, Row, Status, text_of};
 
 /// The cause of a row.
@@ -89,9 +89,8 @@ impl Explanation {
 
     /// Names the blamed command, unless it is the row's own.
     pub(crate) fn brief(&self, story: &Story) -> Option<String> {
-        let blamed = self.blamed?;
-        let step = &self.steps[self.place_of(blamed)?];
-        (story.row_at(blamed) != self.row).then(|| format!("cause: {}", step.text))
+        let row = story.chronicle().row_of_line(self.blamed?)?;
+        (row != self.row).then(|| format!("cause: {}", story.rows().all()[row].action()))
     }
 }
 
@@ -147,10 +146,16 @@ fn of_election(chain: &mut Chain<'_>, row: &Row, election: &Election, passed: us
         timeout.is_some_and(|timeout| timeout.failure == election.failure)
     };
     let campaign = campaigns.find(has_failure).or(latest).unwrap_or(row.first);
+
+    // The fault that keeps it from winning matters more than the one that began the elections.
+    let timeout = story.meaning(campaign).cause.timeout();
+    let is_split = |failure: Failure| matches!(failure.kind, FailureKind::Split | FailureKind::OldLog);
+    chain.follow_all([timeout
+        .filter(|own| !own.failure.is_some_and(is_split))
+        .and_then(|own| own.obstacle)]);
     chain.follow(campaign);
 
     let failure = election.failure?;
-    let timeout = story.meaning(campaign).cause.timeout();
     let is_told = timeout.is_some_and(|timeout| timeout.silence.is_none());
     match failure.kind {
         FailureKind::Removed => of_outsider,

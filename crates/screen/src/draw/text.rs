@@ -45,6 +45,11 @@ fn head(text: &str, columns: u16) -> usize {
     end
 }
 
+/// True for printable ASCII and the lines of boxes. Each takes one cell, and joins no neighbour of its kind.
+const fn is_one_cell(character: char) -> bool {
+    matches!(character, ' '..='~' | '─'..='╿')
+}
+
 /// Wraps a text into lines of up to `columns` columns. Breaks between words if possible.
 pub fn wrap(text: &str, columns: u16) -> Vec<String> {
     let columns = columns.max(1);
@@ -161,10 +166,16 @@ impl<'b> Pen<'b> {
             let style = Style::new().remove_modifier(Modifier::DIM).patch(style);
             #[cfg(test)]
             super::tests::claim(self.buffer, Rect::new(self.x, self.y, width(&text), 1));
-            let (x, _) = self
-                .buffer
-                .set_stringn(self.x, self.y, text, usize::from(room), style);
-            self.x = x;
+
+            // Finding the graphemes of these texts would take a tenth of a frame.
+            if text.chars().all(is_one_cell) {
+                for character in text.chars() {
+                    self.buffer[(self.x, self.y)].set_char(character).set_style(style);
+                    self.x += 1;
+                }
+            } else {
+                (self.x, _) = self.buffer.set_stringn(self.x, self.y, text, room.into(), style);
+            }
         }
         self
     }

@@ -103,6 +103,8 @@ pub struct Timeout {
     pub silence: Option<Silence>,
     /// Why the election before this one had no winner.
     pub failure: Option<Failure>,
+    /// The line of the fault that has decided that failure.
+    pub obstacle: Option<u64>,
 }
 
 /// Why a server has not heard from a leader.
@@ -132,6 +134,8 @@ pub enum Silence {
     Late(NodeId),
     /// The server is no longer a member, and does not know it.
     Removed,
+    /// The server has the entry that removes it, but does not know that it is committed.
+    RemovedUnconfirmed,
 }
 
 /// Why a candidate has not won.

@@ -181,6 +181,13 @@ fn a_waiting_write_names_its_first_obstacle_and_the_copies_that_do_not_count() {
 }
 
 #[test]
+fn failing_elections_blame_the_fault_that_still_acts() {
+    let mut keyboard = played(&["isolate 1", "wait 1s", "partition 1,2|3,4|5", "wait 1s"]);
+    let chain = chain(keyboard.press("Enter"));
+    assert!(chain.contains("* You partition S1 S2 | S3 S4 | S5"), "{chain}");
+}
+
+#[test]
 fn a_cut_off_candidate_is_not_the_reason_why_the_others_fail() {
     let keyboard = played(&["disk 400", "isolate 1", "crash 5", "wait 2s"]);
     assert_eq!(

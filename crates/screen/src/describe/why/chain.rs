@@ -128,15 +128,12 @@ impl<'a> Chain<'a> {
             self.add(fallback);
         }
 
-        // The commands matter most, and among other causes those that were found first.
         let last = self.found.iter().map(|(line, _)| *line).max();
         let mut found = std::mem::take(&mut self.found);
-        found.sort_by_key(|(line, _)| {
-            (
-                ![last, self.blamed].contains(&Some(*line)),
-                !self.is_command(*line),
-            )
-        });
+
+        // Commands and failed servers matter most, and among other causes those that were found first.
+        let matters = |line| self.is_command(line) || self.story.meaning(line).fact == Fact::Failed;
+        found.sort_by_key(|(line, _)| (![last, self.blamed].contains(&Some(*line)), !matters(*line)));
         found.truncate(STEPS_MAX);
         found.sort_by_key(|(line, _)| *line);
 

@@ -7,6 +7,7 @@ use crate::meaning::cause::FaultKind;
 use crate::meaning::{Answer, Ask, Fact, NamedEntry, list_of};
 use crate::playground::Mark;
 use crate::story::{Outcome, Request, Row, Status, Winner};
+use crate::types::NodeId;
 
 /// Adds the steps of a request after `passed` lines. Returns the verdict if it still waits.
 pub(super) fn explain(chain: &mut Chain<'_>, row: &Row, request: &Request, passed: usize) -> Option<String> {
@@ -45,7 +46,15 @@ fn wait(chain: &mut Chain<'_>, request: &Request, passed: usize) -> String {
     if uncounted.is_empty() {
         return format!("It waits, because {}.", wait.words);
     }
-    let change = last_change(story, passed);
+
+    // A learner has never counted, but a removed server has.
+    let is_removed = |id: &NodeId| {
+        request
+            .members
+            .as_ref()
+            .is_some_and(|members| !members.is_member(*id))
+    };
+    let change = last_change(story, passed).filter(|_| uncounted.iter().any(is_removed));
     chain.follow_all([change.map(|change| change.lines.sent)]);
     format!(
         "It waits, because {}. Only voters count, so a copy at {} doesn't help.",

@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::subject::wins_before;
 use crate::cluster::story::Story;
 use crate::meaning::cause::{Fault, FaultKind};
-use crate::meaning::{Fact, Lifeline, Standing, list_of};
+use crate::meaning::{Lifeline, Standing, list_of};
 use crate::story::Request;
 use crate::types::{Configuration, NodeId};
 
@@ -107,11 +107,10 @@ impl Wait {
             .then(|| story[since + led].ordinal);
 
         let mut recent = (since..=line).rev().take(RECENT_LINES);
-        let campaign = recent.find(|line| matches!(story.meaning(*line).fact, Fact::Campaign { .. }));
-        let campaign = campaign.map(|line| story[line].ordinal);
+        let obstacle = recent.find_map(|line| story.meaning(line).cause.timeout()?.obstacle);
         Self::stuck(
             "there is no leader to commit it".to_owned(),
-            fall.into_iter().chain(campaign),
+            fall.into_iter().chain(obstacle),
         )
     }
 

@@ -48,6 +48,7 @@ impl Silence {
             Self::Lost(leader, count) => format!("{count} messages of its leader {} were lost", name(leader)),
             Self::Intercepted(leader) => format!("a heartbeat of {} was dropped or held", name(leader)),
             Self::Late(leader) => format!("the next heartbeat of {} comes too late", name(leader)),
+            Self::RemovedUnconfirmed => "it has not learned that its removal is committed".to_owned(),
             Self::Removed => "it was removed and doesn't know it, so it gets no heartbeats".to_owned(),
         }
     }
@@ -58,7 +59,7 @@ impl Failure {
     pub fn words(self, names: &Names) -> String {
         let candidate = names.of(self.candidate);
         match self.kind {
-            FailureKind::Removed => format!("{candidate} was removed, and doesn't know it"),
+            FailureKind::Removed => format!("the removed server {candidate} gets too few votes"),
             FailureKind::TooFew {
                 reached: 0 | 1,
                 voters,

@@ -273,14 +273,20 @@ impl Elections {
 
         // Without a leader, the timer would have expired soon after the command.
         let fall = fired.and_then(|_| self.silence(cx, own)?.1);
-        let obstacles = obstacles.into_iter().flatten().map(Some);
+        let obstacles = obstacles.unwrap_or_default();
         let restart = self.server(own).restart.take().filter(|_| is_first);
         let timeout = Timeout {
             waited: node.waited,
             silence,
             failure,
+            obstacle: obstacles.first().copied(),
         };
-        Cause::after([main, fall, restart].into_iter().chain(obstacles)).because(Reason::Timeout(timeout))
+        Cause::after(
+            [main, fall, restart]
+                .into_iter()
+                .chain(obstacles.into_iter().map(Some)),
+        )
+        .because(Reason::Timeout(timeout))
     }
 
     fn win(&mut self, cx: Context<'_>, own: NodeId, tally: &Tally) -> Cause {

@@ -63,7 +63,10 @@ impl Rows {
                 candidate,
                 kind: FailureKind::Removed,
             };
-            timeout.silence == Some(Silence::Removed) || timeout.failure == Some(removed)
+            matches!(
+                timeout.silence,
+                Some(Silence::Removed | Silence::RemovedUnconfirmed)
+            ) || timeout.failure == Some(removed)
         });
 
         self.of_candidate.insert(candidate, row);

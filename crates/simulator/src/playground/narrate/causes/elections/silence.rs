@@ -41,7 +41,12 @@ impl Elections {
         leader: NodeId,
     ) -> Option<Found> {
         if self.is_removed(cx, own) {
-            return Some((Silence::Removed, server.removal));
+            let silence = if cx.memory.node(own).has_no_vote {
+                Silence::RemovedUnconfirmed
+            } else {
+                Silence::Removed
+            };
+            return Some((silence, server.removal));
         }
 
         // The first fault has stopped the heartbeats, even if it is over by now.
