@@ -188,6 +188,30 @@ fn failing_elections_blame_the_fault_that_still_acts() {
 }
 
 #[test]
+fn a_violation_without_harm_still_names_its_step() {
+    let last_row = |lines: &[&str]| {
+        played(lines)
+            .app
+            .scene()
+            .story
+            .rows()
+            .all()
+            .last()
+            .unwrap()
+            .text()
+    };
+
+    let votes = last_row(&["break one-vote-per-term", "crash 5", "tie-timers", "wait 15ms"]);
+    assert!(votes.contains("voted for both itself and"), "{votes}");
+
+    let early = last_row(&["break persist-entries-before-acknowledging", "x=1", "wait 100ms"]);
+    assert!(
+        early.starts_with("Violated, with no harm yet: Persist before acknowledging."),
+        "{early}"
+    );
+}
+
+#[test]
 fn a_cut_off_candidate_is_not_the_reason_why_the_others_fail() {
     let keyboard = played(&["disk 400", "isolate 1", "crash 5", "wait 2s"]);
     assert_eq!(

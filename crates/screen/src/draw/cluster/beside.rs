@@ -7,7 +7,7 @@ use ratatui::layout::{Position, Rect};
 use super::seating::Island;
 use crate::draw::text::width;
 
-/// What is around a card.
+/// The things around a card.
 pub(super) struct Surroundings<'a> {
     pub(super) island: &'a Island,
     pub(super) card: Rect,

@@ -110,7 +110,7 @@ pub(super) fn draw(scene: &Scene<'_>, island: &Island, faults: &[Fault], theme: 
 /// How much a message says.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Look {
-    /// What it carries, and its direction.
+    /// Its content and its direction.
     Label,
     /// The same after the name of its sender, for a request of one of several candidates.
     Signed,

@@ -13,7 +13,7 @@ const THEMES: [ThemeName; 3] = [ThemeName::Dark, ThemeName::Light, ThemeName::Hi
 
 type Matrix = [[f64; 3]; 3];
 
-/// What people see of a linear colour: with usual eyes, and with protanopia, deuteranopia and tritanopia. The
+/// The perception of a linear colour: with usual eyes, and with protanopia, deuteranopia and tritanopia. The
 /// model is that of Machado, Oliveira and Fernandes (2009).
 const EYES: [Matrix; 4] = [
     [[1.0, 0.0, 0.0], [0.0, 1.0, 0.0], [0.0, 0.0, 1.0]],
@@ -188,7 +188,7 @@ fn the_colours_of_the_page_keep_their_distance() {
 
         for form in ["term", "edge"] {
             assert_no_term_has_a_status(name, &terms(form), &["good", "bad"].map(colour), 0.12);
-            // What waits is grey, so each hue tells a term from it.
+            // A waiting request is grey, so each hue tells a term from it.
             assert_no_term_has_a_status(name, &terms(form), &[colour("dim")], 0.1);
         }
         assert_terms_differ(name, &terms("term"));

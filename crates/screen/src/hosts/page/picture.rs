@@ -66,7 +66,7 @@ struct Figure {
     words: Vec<&'static str>,
     /// The same two as the server itself knows them. The page draws these.
     role: Role,
-    /// What the server does not know about its role.
+    /// A fact about its role that the server does not know.
     role_verdict: Option<Verdict>,
     /// All that the server does not know.
     verdicts: Vec<Verdict>,
@@ -88,7 +88,7 @@ struct Role {
     words: Vec<&'static str>,
 }
 
-/// What a server counts.
+/// The votes or the copies that a server counts.
 struct Counting {
     /// In several lengths.
     remark: Vec<String>,

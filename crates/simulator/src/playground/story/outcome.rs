@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use crate::playground::cause::{Failure, Violation};
+use crate::playground::cause::{Failure, Misstep, Violation};
 use crate::playground::narrate::meaning::{Answer, Ask, NamedEntry, Stretch};
 use crate::playground::{Command, DiskFault, DiskSettings, LinkSettings};
 use crate::types::{Configuration, NodeId, ProposalId, Term, VirtualTime};
@@ -65,8 +65,8 @@ pub struct Election {
     pub failure: Option<Failure>,
     /// A candidate that was removed, and does not know it.
     pub outsider: Option<NodeId>,
-    /// True if a server has voted twice in a term, because a rule is off.
-    pub has_second_vote: bool,
+    /// The first time that a server has voted twice in a term, because a rule is off.
+    pub second_vote: Option<Misstep>,
 }
 
 /// The winner of an election.

@@ -108,11 +108,14 @@ impl Row {
                     names.of(outsider)
                 )),
                 (Some(_), None) => None,
-                (None, _) => Some(election.failure?.words(names)),
+                (None, _) => match &election.second_vote {
+                    Some(misstep) => Some(misstep.words(names)),
+                    None => Some(election.failure?.words(names)),
+                },
             },
-            Outcome::Violation(violation) if !violation.is_side_effect => Some(match &violation.misstep {
-                Some(misstep) => misstep.words(names),
-                None => violation.detail.clone(),
+            Outcome::Violation(violation) => Some(match &violation.misstep {
+                Some(misstep) if !violation.is_side_effect => misstep.words(names),
+                Some(_) | None => violation.detail.clone(),
             }),
             outcome => outcome.requests().last()?.refusal.clone(),
         }
@@ -130,8 +133,9 @@ impl Row {
     pub fn text(&self) -> String {
         let text = text_of(&self.sentences(usize::MAX)[0]);
         match (self.latest(), self.reason(usize::MAX)) {
-            (Outcome::Violation(violation), _) if !violation.is_side_effect => {
-                let misstep = violation.misstep.iter().map(|own| own.words(&self.names));
+            (Outcome::Violation(violation), _) => {
+                let misstep = violation.misstep.iter().filter(|_| !violation.is_side_effect);
+                let misstep = misstep.map(|own| own.words(&self.names));
                 let rule = violation.rule.map(|rule| format!("The rule {rule} was off"));
                 let parts: Vec<String> = [text].into_iter().chain(misstep).chain(rule).collect();
                 parts.join(". ")
@@ -234,7 +238,11 @@ fn of_partition(who: &str, groups: &[Vec<NodeId>], row: &Row) -> Vec<String> {
 fn of_violation(violation: &Violation) -> Vec<String> {
     let Violation { title, detail, .. } = violation;
     if violation.is_side_effect {
-        return vec![format!("Unsafe: {detail}")];
+        return vec![
+            format!("Violated, with no harm yet: {title}. {detail}"),
+            "An unsafe step, with no harm yet".to_owned(),
+            "An unsafe step".to_owned(),
+        ];
     }
     vec![
         format!("Violated: {title}. {detail}"),
@@ -314,7 +322,7 @@ fn of_election(election: &Election, names: &Names) -> Vec<String> {
     if let Some(winner) = &election.winner {
         let wins = format!("{} wins term {}", names.of(winner.id), winner.term);
         let remark = match winner.failed_terms {
-            _ if election.has_second_vote => ", but a server voted twice".to_owned(),
+            _ if election.second_vote.is_some() => ", but a server voted twice".to_owned(),
             0 => return vec![wins],
             1 => ", after 1 failed term".to_owned(),
             failed => format!(", after {failed} failed terms"),
@@ -322,15 +330,6 @@ fn of_election(election: &Election, names: &Names) -> Vec<String> {
         return vec![format!("{wins}{remark}"), wins];
     }
 
-    let mut forms = of_attempts(election, names);
-    if election.has_second_vote {
-        forms.insert(0, format!("{}, and a server votes twice", forms[0]));
-    }
-    forms
-}
-
-/// Describes an election without a winner.
-fn of_attempts(election: &Election, names: &Names) -> Vec<String> {
     let Election { first, last, .. } = *election;
     let who = |singular, plural| subject(names, election.candidates.keys(), singular, plural);
     let many = counted(election.candidates.len(), "candidate loses", "candidates lose");

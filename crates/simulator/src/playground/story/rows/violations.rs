@@ -16,10 +16,12 @@ impl Rows {
                 }
                 row
             }
-            (Some((row, Outcome::Election(_))), Some(Misstep::TwoVotes { .. }))
+            (Some((row, Outcome::Election(_))), Some(misstep @ Misstep::TwoVotes { .. }))
                 if violation.is_side_effect =>
             {
-                self.change_election(row, |election| election.has_second_vote = true);
+                self.change_election(row, |election| {
+                    election.second_vote.get_or_insert_with(|| misstep.clone());
+                });
                 *self.joinable.side_effect.insert(row)
             }
             _ if violation.is_side_effect => {
