@@ -35,7 +35,7 @@ export function drawHint(element, { note, runs, now, end, story, here, open, out
     element.classList.toggle("is-step", Boolean(step && !event));
     show(element, [event, step ?? usual, isPast, outcomes.filter], () => [
         make("span", {}, event ? `${(event.at / 1000).toFixed(3)} s: ${wordsOfPage(event.headline)}` : (step ?? usual)),
-        ...(event ? [make("button", { "data-page": "why", class: "link" }, "Why?")] : []),
+        ...(event ? [make("button", { "data-page": "event", class: "link" }, "Why?")] : []),
         ...(outcomes.filter ? [make("button", { "data-do": ":filter off", class: "link" }, `Only “${outcomes.filter}”. Show all`)] : []),
         ...(isPast ? [make("button", { "data-page": "now", class: "link" }, "Back to now")] : []),
     ]);

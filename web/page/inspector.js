@@ -78,9 +78,11 @@ export class Inspector {
         });
     }
 
-    /** Explains the violation, the event at which time stands, or else the latest outcome. */
+    /** Explains the event at which time stands. */
     explainEvent() {
-        this.#host.act((lab) => lab.command("why"));
+        const { story, here } = this.#stage();
+        const event = story[here ?? -1];
+        this.#host.act((lab) => (event ? lab.why(event.id) : lab.command("why")));
     }
 
     /** @param {number} id */

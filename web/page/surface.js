@@ -258,6 +258,8 @@ export class Surface {
         if (page === "rules" || (page === "more" && !wasOpen)) {
             this.#more.open(page === "rules" ? "rules" : "all");
         } else if (page === "why") {
+            this.#host.act((lab) => lab.command("why"));
+        } else if (page === "event") {
             this.#inspector.explainEvent();
         } else if (page === "now") {
             this.#do("End Space");
