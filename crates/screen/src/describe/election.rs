@@ -1,4 +1,4 @@
-//! An election in the picture: who has voted for whom, and which messages get a label.
+//! An election in the picture: the votes of each candidate, and the messages that get a label.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;

@@ -1,4 +1,4 @@
-//! What only the user can see. A card says what its owner knows, so these facts stand outside the cards,
+//! Facts that only the user sees. A card says what its owner knows, so they stand outside the cards,
 //! always in parentheses.
 
 use serde::Serialize;

@@ -1,4 +1,4 @@
-//! An election can be read: who asks, and who has voted for whom.
+//! The picture of an election shows its candidates and their voters.
 
 use std::collections::BTreeSet;
 

@@ -173,7 +173,7 @@ fn a_new_server_does_not_know_that_it_was_added() {
     assert!(verdicts(&buffer).contains(&"(S6 was added)".to_owned()));
 }
 
-/// Counts the voters of a leader that have its entry on disk: the old ones, if any, and then the new ones.
+/// Counts the voters of a leader that have its entry on disk: first the old ones, then the new ones.
 fn copies(leader: &NodeView, index: LogIndex, snapshot: &Snapshot) -> Vec<usize> {
     let has_it = |id: &&NodeId| {
         let node = snapshot.node(**id).unwrap();

@@ -152,7 +152,14 @@ fn after_a_retry_only_the_first_try_is_lost() {
 fn a_full_story_shows_that_its_last_leader_has_stepped_down() {
     let lines = [&["check-quorum on"][..], &["x=1"; 25], &["loss 100%", "speed 1"]].concat();
     let rows = rows(&mut after(&lines));
-    assert!(rows.iter().any(|row| row.contains("steps down")), "{rows:#?}");
+    assert_eq!(
+        rows[rows.len() - 3..],
+        [
+            "S5 steps down: it hears 1 of 5",
+            "S1 S2 S3 S4 S5 try to win, terms 2 to 8",
+            "S5 reaches no other voter"
+        ]
+    );
 }
 
 #[test]

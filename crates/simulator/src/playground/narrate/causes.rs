@@ -267,7 +267,9 @@ impl Causes {
     }
 
     fn of_answer(&self, cx: Context<'_>, name: Name<'_>, answer: &ClientAnswer) -> Cause {
-        let (own, names, node) = (name.id, name.names, cx.memory.node(name.id));
+        let Name { id: own, names } = name;
+        let node = cx.memory.node(own);
+
         let (words, line) = match *answer {
             ClientAnswer::Refused(reason @ ProposalRefusal::Transferring { .. }) => {
                 (refusal(names, reason), self.commands.transfer)
