@@ -159,6 +159,7 @@ impl Raft {
     }
 
     /// Marks all entries from `index` on for the next write.
+    #[inline]
     pub(super) fn mark_changed(&mut self, index: LogIndex) {
         let from = self.batch.changed_from.map_or(index, |before| before.min(index));
         self.batch.changed_from = Some(from);

@@ -258,6 +258,7 @@ impl Log {
     }
 
     /// Appends an entry.
+    #[inline]
     pub fn push(&mut self, entry: Entry) {
         debug_assert!(entry.term >= self.last_position().term, "terms must not decrease");
         let index = self.last.index.next();

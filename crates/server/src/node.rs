@@ -409,9 +409,19 @@ impl<M: StateMachine, S: Store> Node<M, S> {
                 assert!(self.cache.is_some(), "committed entries are in the log");
                 break;
             }
-            for (index, entry) in run.iter().take_while(|(index, _)| *index <= commit) {
-                let execution = self.machine.here_mut().apply(index, &entry.payload, check);
+
+            let run = run.ending_before(commit.next());
+            next = run.last_index().next();
+            // A follower usually has no clients that wait for these entries.
+            if !is_observed && self.proposals.is_empty() {
+                self.machine.here_mut().apply_all(&run, check);
                 self.machine.here().check()?;
+                continue;
+            }
+            for (index, entry) in run.iter() {
+                let machine = self.machine.here_mut();
+                let execution = machine.apply(index, &entry.payload, check);
+                machine.check()?;
                 self.note_applied(
                     (index, entry),
                     execution,
@@ -420,9 +430,8 @@ impl<M: StateMachine, S: Store> Node<M, S> {
                     effects,
                 );
             }
-            next = run.last_index().next();
         }
-        let through = next.previous().min(commit);
+        let through = next.previous();
         if through > applied {
             self.raft.absorb(now, Input::Applied(through), observer);
         }

@@ -88,6 +88,7 @@ impl Raft {
     }
 
     /// Appends an entry. A leader never changes its log in another way.
+    #[inline]
     pub(crate) fn append(&mut self, entry: Entry) -> LogIndex {
         if let Role::Leader(leader) = &mut self.state.role {
             leader.uncommitted = leader.uncommitted.saturating_add(entry.weight());

@@ -43,6 +43,16 @@ impl OpenRequests {
 
     #[inline]
     pub(crate) fn take(&mut self, id: ProposalId) -> Option<Reply> {
+        // Usually the oldest request is answered, and the next one still waits.
+        let waits = |place| self.replies.get(place).is_some_and(Option::is_some);
+        if id.number() == self.first && waits(0) && waits(1) {
+            self.count -= 1;
+            return self.drop_first();
+        }
+        self.take_any(id)
+    }
+
+    fn take_any(&mut self, id: ProposalId) -> Option<Reply> {
         let reply = match id.number().checked_sub(self.first) {
             None => self.late.remove(&id),
             Some(place) => {
@@ -80,6 +90,7 @@ impl OpenRequests {
         }
     }
 
+    #[inline]
     fn drop_first(&mut self) -> Option<Reply> {
         self.first += 1;
         self.replies.pop_front().flatten()

@@ -39,11 +39,16 @@ use crate::observer::TracingObserver;
 use crate::reporting::journal::{Journal, JournalPage};
 use crate::reporting::report::Reporter;
 use crate::reporting::status::{Health, Status};
-use crate::types::{ClientRequest, ClusterId, Configuration, Envelope, LocalTime, MembershipChange, NodeId};
+use crate::types::{
+    ClientRequest, ClusterId, Configuration, Envelope, LocalTime, LogIndex, MembershipChange, NodeId,
+};
 use crate::wire::{HelloFault, WireError};
 
 /// Maximum number of inputs in a batch. This number of commands ends it, too.
 const MAX_BATCH_LEN: usize = 4096;
+
+/// The number of new entries that ends the batch of a follower without a disk.
+const LONG_RUN: u64 = 64;
 
 /// The largest write that a follower syncs on its main thread.
 const SYNC_HERE_BYTES: u64 = 256 << 10;
@@ -207,13 +212,18 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         if let Some(space) = self.gauge.measure(self.now, self.node.taking().is_some()) {
             self.node.set_space(space);
         }
-        let (mut next, mut room, mut run_state) = (first, MAX_BATCH_LEN, RunState::Running);
+
+        let last_before = self.node.state().persistent.log.last_index();
+        let mut next = first;
+        let mut room = MAX_BATCH_LEN;
+        let mut run_state = RunState::Running;
         while let Some(event) = next {
             run_state = self.handle_event(event)?;
             room -= 1;
             // An input that was taken from its channel must be processed. So a full batch takes no
             // further ones.
-            next = if run_state == RunState::Running && room > 0 && self.commands.len() < MAX_BATCH_LEN {
+            let is_full = room == 0 || self.commands.len() >= MAX_BATCH_LEN || self.has_long_run(last_before);
+            next = if run_state == RunState::Running && !is_full {
                 self.next()
             } else {
                 None
@@ -221,6 +231,15 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         }
         self.absorb_commands()?;
         Ok(run_state)
+    }
+
+    /// True if a follower without a disk has received many entries after `last_before`. One write for the entries
+    /// of several messages must copy them, which pays only if it saves a sync.
+    fn has_long_run(&self, last_before: LogIndex) -> bool {
+        let state = self.node.state();
+        !self.syncer.has_thread()
+            && matches!(state.role, Role::Follower(_))
+            && state.persistent.log.last_index().since(last_before) >= LONG_RUN
     }
 
     fn handle_event(&mut self, event: Event<M, S>) -> Result<RunState, Failure> {

@@ -6,7 +6,7 @@ use bytes::Bytes;
 
 use super::StateMachine;
 #[cfg(feature = "simulation")]
-use super::progress::note_call;
+use super::progress::{followed, is_followed};
 use crate::types::{ClusterTime, LogIndex};
 
 /// Applies the command of an entry. `time` is the latest cluster time before it.
@@ -18,7 +18,11 @@ pub fn apply_command<M: StateMachine>(
     command: &Bytes,
 ) -> io::Result<Bytes> {
     #[cfg(feature = "simulation")]
-    let _call = note_call(index, Some(command));
+    if is_followed() {
+        return followed(index, Some(command), || {
+            machine.__private_apply(index, time, command)
+        });
+    }
     machine.__private_apply(index, time, command)
 }
 
@@ -26,7 +30,9 @@ pub fn apply_command<M: StateMachine>(
 pub fn advance_time<M: StateMachine>(machine: &mut M, index: LogIndex, time: ClusterTime) {
     if M::__private_uses_time() {
         #[cfg(feature = "simulation")]
-        let _call = note_call(index, None);
+        if is_followed() {
+            return followed(index, None, || machine.__private_advance_time(index, time));
+        }
         machine.__private_advance_time(index, time);
     }
 }

@@ -46,7 +46,7 @@ pub struct RunningCall {
 }
 
 /// Ends a call when it is dropped, also after a panic.
-pub(super) struct CallGuard(Progress);
+struct CallGuard(Progress);
 
 impl Progress {
     /// Records the calls on this thread from now on.
@@ -80,12 +80,20 @@ impl Progress {
     }
 }
 
+/// True if the calls on this thread are recorded.
 #[inline]
-pub(super) fn note_call(index: LogIndex, command: Option<&Bytes>) -> Option<CallGuard> {
-    IS_FOLLOWED.get().then(|| begin_call(index, command))
+pub(super) fn is_followed() -> bool {
+    IS_FOLLOWED.get()
 }
 
+/// Records a call while it runs.
 #[cold]
+#[inline(never)]
+pub(super) fn followed<T>(index: LogIndex, command: Option<&Bytes>, call: impl FnOnce() -> T) -> T {
+    let _guard = begin_call(index, command);
+    call()
+}
+
 fn begin_call(index: LogIndex, command: Option<&Bytes>) -> CallGuard {
     let progress = PROGRESS.with_borrow(Progress::clone);
     let command = command.cloned();

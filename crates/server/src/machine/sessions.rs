@@ -20,7 +20,7 @@ use serde::{Deserialize, Serialize};
 
 use super::applying::{advance_time, apply_command};
 use super::{AnswerFile, RestoreError, StateMachine};
-use crate::types::{ClusterTime, LogIndex, Payload, SerialNumber, SessionCommand, SessionId};
+use crate::types::{ClusterTime, Entries, LogIndex, Payload, SerialNumber, SessionCommand, SessionId};
 
 /// Maximum number of commands in a session whose answers the client has not acknowledged. Further
 /// commands are refused.
@@ -180,14 +180,17 @@ impl<M: StateMachine> Sessions<M> {
     }
 
     /// Returns an error if the state machine has failed to apply an entry.
+    #[inline]
     pub(crate) fn check(&self) -> Result<(), RestoreError> {
-        self.failure
-            .clone()
-            .map_or(Ok(()), |failure| Err(io::Error::other(failure).into()))
+        match &self.failure {
+            None => Ok(()),
+            Some(failure) => Err(io::Error::other(failure.clone()).into()),
+        }
     }
 
     /// Applies the entry at an index. If the state machine [fails](StateMachine::try_apply), this entry
     /// and all later ones have no effect.
+    #[inline]
     pub fn apply(&mut self, index: LogIndex, payload: &Payload, check: SerialCheck) -> Execution {
         if self.failure.is_some() {
             return Execution::Nothing;
@@ -197,15 +200,24 @@ impl<M: StateMachine> Sessions<M> {
         let execution = self.execute(index, payload, check);
         self.applying = None;
 
-        execution.unwrap_or_else(|error| {
-            self.failure = Some(ApplyFailure {
-                index,
-                reason: error.to_string(),
-            });
-            Execution::Nothing
-        })
+        execution.unwrap_or_else(|error| self.fail(index, &error))
     }
 
+    /// Applies entries whose results are not needed.
+    pub(crate) fn apply_all(&mut self, entries: &Entries, check: SerialCheck) {
+        for (index, entry) in entries.iter() {
+            self.apply(index, &entry.payload, check);
+        }
+    }
+
+    #[cold]
+    fn fail(&mut self, index: LogIndex, error: &io::Error) -> Execution {
+        let reason = error.to_string();
+        self.failure = Some(ApplyFailure { index, reason });
+        Execution::Nothing
+    }
+
+    #[inline]
     fn execute(&mut self, index: LogIndex, payload: &Payload, check: SerialCheck) -> io::Result<Execution> {
         Ok(match payload {
             Payload::Noop | Payload::Configuration(_) => Execution::Nothing,
@@ -214,19 +226,24 @@ impl<M: StateMachine> Sessions<M> {
             }
             Payload::OpenSession { timeout } => Execution::Opened(self.table.open(index, *timeout)),
             Payload::CloseSession(session) => self.table.close(*session),
-            Payload::ClusterTime(time) => {
-                let expired = self.table.advance(*time);
-                advance_time(&mut self.machine, index, self.table.time);
-                if expired.is_empty() {
-                    Execution::Nothing
-                } else {
-                    Execution::Expired(expired)
-                }
-            }
+            Payload::ClusterTime(time) => self.apply_time(index, *time),
             Payload::SessionCommand(guarded) => self.apply_guarded(index, guarded, check)?,
         })
     }
 
+    // Keeps the code for a plain command small enough to be inlined into the loops over entries.
+    #[inline(never)]
+    fn apply_time(&mut self, index: LogIndex, time: ClusterTime) -> Execution {
+        let expired = self.table.advance(time);
+        advance_time(&mut self.machine, index, self.table.time);
+        if expired.is_empty() {
+            Execution::Nothing
+        } else {
+            Execution::Expired(expired)
+        }
+    }
+
+    #[inline(never)]
     fn apply_guarded(
         &mut self,
         index: LogIndex,

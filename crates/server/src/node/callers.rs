@@ -125,6 +125,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 
     /// Completes the requests that waited for this index, when an entry is applied there. Requests
     /// for replaced entries get `Overwritten`.
+    #[inline]
     pub(super) fn end_proposals(
         &mut self,
         position: LogPosition,
@@ -270,6 +271,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 }
 
 /// Returns the result of a request whose entry was applied.
+#[inline]
 fn end_of(position: LogPosition, payload: &Payload, execution: &Execution) -> ClientAnswer {
     let index = position.index;
     match execution {
@@ -279,11 +281,13 @@ fn end_of(position: LogPosition, payload: &Payload, execution: &Execution) -> Cl
         },
         Execution::Opened(session) => ClientAnswer::SessionOpened(*session),
         Execution::Closed(session) => ClientAnswer::SessionClosed(*session),
-        Execution::Executed(_) | Execution::Repeated(_) | Execution::Nothing | Execution::Expired(_) => {
-            ClientAnswer::Done {
-                index,
-                answer: answer_of(execution, payload),
-            }
-        }
+        Execution::Executed(answer) | Execution::Repeated(answer) => ClientAnswer::Done {
+            index,
+            answer: answer.clone(),
+        },
+        Execution::Nothing | Execution::Expired(_) => ClientAnswer::Done {
+            index,
+            answer: answer_of(execution, payload),
+        },
     }
 }

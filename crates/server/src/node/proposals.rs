@@ -40,6 +40,10 @@ impl Proposals {
         self.open.pop_front()
     }
 
+    pub(super) fn is_empty(&self) -> bool {
+        self.open.is_empty()
+    }
+
     /// True if a request waits for an entry after `index`.
     pub(super) fn is_past(&self, index: LogIndex) -> bool {
         self.open.back().is_some_and(|(entry, _)| entry.index > index)
