@@ -238,6 +238,14 @@ function begin() {
     opening.continues = hash.length < 2 && !isResumed;
     addEventListener("hashchange", () => opening && (opening.continues = false), { once: true });
 
+    // The playground would confuse a student who expects the course.
+    const [opens = ""] = readLink(hash).opens;
+    if (opens === "learn=") {
+        opening.showCourse();
+    } else if (/^(learn|quiz)=/.test(opens)) {
+        return;
+    }
+
     const reveal = () => {
         if (!opening) {
             return;

@@ -1,6 +1,10 @@
 // Gets the compiled lab, and shows the progress. index.html reports failures, also those of modules.
 
-import startUnpacker, { unpack } from "unpack";
+import startUnpacker, { Unpacker } from "unpack";
+
+const DAMAGED = "The program is damaged";
+/** The size of the number at the start of the file. */
+const LENGTH_BYTES = 4;
 
 /** @param {string} sentence */
 export function showProgress(sentence) {
@@ -14,17 +18,45 @@ export function showProgress(sentence) {
 export async function compiled() {
     // index.html has begun the download before this script arrived.
     const { download } = /** @type {{ download?: Promise<Response> }} */ (window);
-    const file = download ? await new Response(counted(await download)).arrayBuffer() : await embedded();
+    const file = download ? counted(await download) : new Blob([await embedded()]).stream();
+    const reader = file.getReader();
 
-    // The file is a small decoder, which carries the compressed lab.
-    const unpacker = await WebAssembly.compile(file);
-    await startUnpacker({ module_or_path: unpacker });
-    const [packed] = WebAssembly.Module.customSections(unpacker, "program");
-    const lab = unpack(new Uint8Array(packed));
+    const [decoder, firstPiece] = await readDecoder(reader);
+    await startUnpacker({ module_or_path: decoder });
+
+    const unpacker = new Unpacker();
+    unpacker.push(firstPiece);
+    for (let piece = await reader.read(); !piece.done; piece = await reader.read()) {
+        unpacker.push(piece.value);
+    }
+
+    const lab = unpacker.finish();
     if (!lab) {
-        throw new Error("The program is damaged");
+        throw new Error(DAMAGED);
     }
     return lab;
+}
+
+/**
+ * Reads the start of the file that web/pack/src/archive.rs writes. Returns the decoder, and the bytes that have
+ * arrived after it.
+ * @param {ReadableStreamDefaultReader<Uint8Array<ArrayBuffer>>} reader
+ */
+async function readDecoder(reader) {
+    let start = new Uint8Array();
+    let end = Infinity;
+    while (start.length < end) {
+        const piece = await reader.read();
+        if (piece.done) {
+            throw new Error(DAMAGED);
+        }
+
+        start = new Uint8Array(await new Blob([start, piece.value]).arrayBuffer());
+        if (start.length >= LENGTH_BYTES) {
+            end = LENGTH_BYTES + new DataView(start.buffer).getUint32(0, true);
+        }
+    }
+    return [start.subarray(LENGTH_BYTES, end), start.subarray(end)];
 }
 
 async function embedded() {

@@ -1,4 +1,5 @@
-// The first election, as web/pack has recorded it with the simulator. It plays while the program loads.
+// The first election or the first step of the course, as web/pack has recorded it. It is shown while the program
+// loads.
 
 /** @import { Stage } from "./stage.js" */
 /** @typedef {[unknown] | { [part: string]: Change }} Change a new value, or the changes of its parts */
@@ -19,7 +20,7 @@ function changed(value, change) {
 }
 
 export class Opening {
-    /** @type {{ seed: number, frame: number, first: Stage, changes: Change[] }} */
+    /** @type {{ seed: number, frame: number, first: Stage, changes: Change[], course: Stage }} */
     #recording = JSON.parse(document.getElementById("opening")?.textContent ?? "");
     #stage = this.#recording.first;
     #played = 0;
@@ -30,6 +31,13 @@ export class Opening {
     seed = this.#recording.seed;
     /** The virtual time that is shown, in milliseconds. */
     now = this.#stage.now;
+
+    /** Shows the first step of the course instead of the election. */
+    showCourse() {
+        this.#recording.changes = [];
+        this.#stage = this.#recording.course;
+        this.now = this.#stage.now;
+    }
 
     /**
      * Plays up to a time of the screen.

@@ -1,4 +1,8 @@
 // The module `unpack`, which web/build generates from web/unpack/src/lib.rs.
 
-export default function init(options: { module_or_path: WebAssembly.Module }): Promise<unknown>;
-export function unpack(packed: Uint8Array): Uint8Array<ArrayBuffer> | undefined;
+export default function init(options: { module_or_path: Uint8Array }): Promise<unknown>;
+
+export class Unpacker {
+    push(piece: Uint8Array): void;
+    finish(): Uint8Array<ArrayBuffer> | undefined;
+}

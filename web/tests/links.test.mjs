@@ -67,6 +67,11 @@ async function withDamagedProgram(route) {
     await route.fulfill({ body: body.fill(0x55, body.length >> 1) });
 }
 
+async function withHalfTheProgram(route) {
+    const body = await (await route.fetch()).body();
+    await route.fulfill({ body: body.subarray(0, body.length / 2) });
+}
+
 test("the page says that it loads, or why it can't start", async () => {
     const context = await newContext();
     const damaged = (await read("../dist/index.html")).replace("export class Board", "export class (");
@@ -75,6 +80,7 @@ test("the page says that it loads, or why it can't start", async () => {
         [(page) => page.route("**/*.wasm", (route) => route.fulfill({ status: 404 })), /can't start.*404/s],
         [(page) => page.route("**/*.wasm", (route) => route.fulfill({ body: "<html>" })), /can't start/],
         [(page) => page.route("**/*.wasm", withDamagedProgram), /can't start.*damaged/s],
+        [(page) => page.route("**/*.wasm", withHalfTheProgram), /can't start.*damaged/s],
         [(page) => page.route("**/*.wasm", (route) => route.abort()), /can't start/],
         [(page) => page.route(site, (route) => route.fulfill({ contentType: "text/html", body: damaged })), /can't start/],
         [(page) => page.addInitScript(() => delete globalThis.WebAssembly), /WebAssembly is switched off/],

@@ -40,9 +40,10 @@ test("one small file plays an election while the program loads", async () => {
 test("the program arrives compressed, behind a small decoder", async () => {
     const [name] = (await readFile(join(DIST, "index.html"), "utf8")).match(/lab-\w+\.wasm/);
     const file = await readFile(join(DIST, name));
-    const [packed] = WebAssembly.Module.customSections(await WebAssembly.compile(file), "program");
+    const decoder = file.subarray(4, 4 + file.readUInt32LE(0));
 
-    assert.ok(packed.byteLength > 0.9 * file.length);
+    assert.ok(WebAssembly.validate(decoder));
+    assert.ok(decoder.length < 0.1 * file.length);
     assert.ok(gzipSync(file).length > 0.95 * file.length);
 });
 
@@ -91,6 +92,28 @@ test("a link plays the election too, but opens its own cluster", async () => {
     const { title, servers } = await stageOf(page);
     assert.equal(title, "Figure 8");
     assert.ok(servers.every(({ role }) => role !== "crashed"));
+    await page.context().close();
+});
+
+test("the course shows its first step while the program loads", async () => {
+    const { page, ready } = await slowly("#learn");
+    const problem = page.locator("#cluster", { hasText: "several servers keep the same data" });
+    await problem.waitFor();
+    const before = await page.locator(".board").boundingBox();
+
+    await ready();
+    assert.ok(await problem.isVisible());
+    assert.deepEqual(await page.locator(".board").boundingBox(), before);
+    await page.context().close();
+});
+
+test("a level shows no other cluster while the program loads", async () => {
+    const { page, ready } = await slowly("#learn=who-may-win");
+    await page.waitForTimeout(1500);
+    assert.ok(await page.locator("#cluster").isHidden());
+
+    await ready();
+    await page.getByRole("heading", { name: "Who may win" }).waitFor();
     await page.context().close();
 });
 

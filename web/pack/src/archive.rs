@@ -1,13 +1,11 @@
-//! The file with the program: the module of `web/unpack`, which carries the compressed program.
+//! The file with the program: the length of the decoder in four little-endian bytes, the decoder from
+//! `web/unpack`, and the compressed program. The page can so decompress the program while it arrives.
 
 use std::error::Error;
 use std::io::Write as _;
 
 use lzma_rust2::{LzmaOptions, LzmaWriter};
-use wasm_encoder::{CustomSection, Section as _};
 
-/// `loading.js` looks for this section.
-const SECTION: &str = "program";
 /// The browser needs this much memory to decompress. It holds the whole program.
 const DICTIONARY_MAX: u32 = 16 << 20;
 
@@ -19,7 +17,7 @@ pub enum Effort {
     Most,
 }
 
-pub fn of(mut unpacker: Vec<u8>, program: &[u8], effort: Effort) -> Result<Vec<u8>, Box<dyn Error>> {
+pub fn of(unpacker: &[u8], program: &[u8], effort: Effort) -> Result<Vec<u8>, Box<dyn Error>> {
     let options = match effort {
         Effort::Least => LzmaOptions::with_preset(1),
         // Instructions have no alignment, so the position says nothing, and the previous byte says more.
@@ -35,10 +33,6 @@ pub fn of(mut unpacker: Vec<u8>, program: &[u8], effort: Effort) -> Result<Vec<u
     let mut writer = LzmaWriter::new_use_header(Vec::new(), &options, Some(program.len() as u64))?;
     writer.write_all(program)?;
 
-    let section = CustomSection {
-        name: SECTION.into(),
-        data: writer.finish()?.into(),
-    };
-    section.append_to(&mut unpacker);
-    Ok(unpacker)
+    let length = u32::try_from(unpacker.len())?.to_le_bytes();
+    Ok([&length[..], unpacker, &writer.finish()?].concat())
 }

@@ -5,6 +5,7 @@
 //! program and the fonts, and opens from a disk.
 
 mod archive;
+mod order;
 
 use std::collections::BTreeMap;
 use std::error::Error;
@@ -41,7 +42,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     } else {
         Effort::Most
     };
-    let program = archive::of(unpacker.module, &lab.module, effort)?;
+    let program = archive::of(&unpacker.module, &lab.module, effort)?;
     let program_name = format!("lab-{:08x}.wasm", crc32c::crc32c(&program));
 
     let mut files = Files::new();
@@ -86,10 +87,9 @@ fn bound(compiled: &Path, name: &str) -> Result<Bound, Box<dyn Error>> {
         .out_name(name)
         .web(true)?
         .typescript(false)
-        .remove_name_section(true)
         .generate_output()?;
     Ok(Bound {
-        module: output.wasm_mut().emit_wasm(),
+        module: order::sorted(&output.wasm_mut().emit_wasm())?,
         script: output.js().to_owned(),
     })
 }
@@ -139,15 +139,15 @@ fn with_scripts_and_styles(files: &Files, opening: &Value) -> Result<String, Box
     for (name, source) in of_kind(files, ".js").filter(|(name, _)| *name != WORKER) {
         imports.insert(
             name.trim_end_matches(".js"),
-            module_url(name, &without_jsdoc(str::from_utf8(source)?)),
+            module_url(name, &without_comments(str::from_utf8(source)?)),
         );
     }
     let html = html.replacen("{opening}", &in_script(opening), 1);
     Ok(html.replacen("{modules}", &in_script(&json!({ "imports": imports })), 1))
 }
 
-/// Empties the lines that have only a doc comment, which a browser does not need. The others keep their numbers.
-fn without_jsdoc(source: &str) -> String {
+/// Empties the lines that have only a comment, which a browser does not need. The others keep their numbers.
+fn without_comments(source: &str) -> String {
     let mut kept = String::new();
     let mut rest = source;
     while let Some(line) = rest.split_inclusive('\n').next() {
@@ -160,7 +160,8 @@ fn without_jsdoc(source: &str) -> String {
             kept.extend(comment.matches('\n'));
             rest = after;
         } else {
-            kept.push_str(line);
+            let is_comment = line.trim_start().starts_with("// ");
+            kept.push_str(if is_comment { "\n" } else { line });
             rest = &rest[line.len()..];
         }
     }

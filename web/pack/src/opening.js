@@ -1,4 +1,5 @@
-// Records the first election, which the page plays while the program loads. The page's opening.js reads it.
+// Records the first election and the first step of the course, which the page shows while the program loads.
+// The page's opening.js reads them.
 
 /** With this seed, one server is well ahead of the others, and wins the first term. */
 const SEED = 42;
@@ -10,14 +11,17 @@ const FRAME = 40;
 const FRAMES = 500;
 
 /**
- * Returns the seed, the first frame, and the changes from each frame to the next.
+ * Returns the seed, the first frame, the changes from each frame to the next, and the first step of the course.
  * @param {new (options: string) => { view(): string, runTo(at: number): void, tick(at: number): number }} Lab
  */
 export function record(Lab) {
     // The program limits the work of a frame by this clock. The recording must not depend on the machine.
     performance.now = () => 0;
 
-    const lab = new Lab(JSON.stringify({ columns: 100, rows: 30, theme: "light", seed: SEED }));
+    const screen = { columns: 100, rows: 30, theme: "light" };
+    const course = JSON.parse(new Lab(JSON.stringify({ ...screen, open: "learn=" })).view());
+
+    const lab = new Lab(JSON.stringify({ ...screen, seed: SEED }));
     /** @type {() => { servers: { timer: [number, number] }[] }} */
     const view = () => JSON.parse(lab.view());
 
@@ -31,7 +35,7 @@ export function record(Lab) {
     }
 
     const changes = frames.slice(1).map((after, place) => change(frames[place], after));
-    return { seed: SEED, frame: FRAME, first: frames[0], changes };
+    return { seed: SEED, frame: FRAME, first: frames[0], changes, course };
 }
 
 /**

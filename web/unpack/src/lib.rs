@@ -1,22 +1,66 @@
-//! Decompresses the program of the page.
+//! Decompresses the program of the page while it arrives.
 //!
 //! Many hosts offer only gzip, which leaves the program half as large again as LZMA does. So `web/pack` appends
-//! the compressed program to this small module, as a custom section, and the page downloads both as one file.
+//! the compressed program to this small module, and the page downloads both as one file.
 
-use std::io::Read as _;
-
-use lzma_rust2::LzmaReader;
+use lzma_rust2::{Action, LzmaStream, Status};
 use wasm_bindgen::prelude::wasm_bindgen;
 
 /// Far more than the largest dictionary that `web/pack` uses.
 const MEMORY_MAX_KIB: u32 = 256 << 10;
+const BUFFER_BYTES: usize = 64 << 10;
 
-/// Returns `None` if the bytes are damaged.
+/// Takes the compressed program in pieces.
 #[wasm_bindgen]
-#[must_use]
-pub fn unpack(packed: &[u8]) -> Option<Vec<u8>> {
-    let mut reader = LzmaReader::new_mem_limit(packed, MEMORY_MAX_KIB, None).ok()?;
-    let mut program = Vec::new();
-    reader.read_to_end(&mut program).ok()?;
-    Some(program)
+pub struct Unpacker {
+    stream: LzmaStream,
+    /// `None` if the bytes are damaged.
+    program: Option<Vec<u8>>,
+}
+
+impl Default for Unpacker {
+    fn default() -> Self {
+        Self::new()
+    }
+}
+
+#[wasm_bindgen]
+impl Unpacker {
+    /// Creates an unpacker that waits for the first piece.
+    #[wasm_bindgen(constructor)]
+    #[must_use]
+    pub fn new() -> Self {
+        Self {
+            stream: LzmaStream::new_mem_limit(MEMORY_MAX_KIB, None),
+            program: Some(Vec::new()),
+        }
+    }
+
+    /// Decompresses the next piece.
+    pub fn push(&mut self, piece: &[u8]) {
+        self.program = self.extended(piece, Action::Run);
+    }
+
+    /// Returns the program, or `None` if its bytes were damaged or incomplete.
+    #[must_use]
+    pub fn finish(mut self) -> Option<Vec<u8>> {
+        self.extended(&[], Action::Finish)
+            .filter(|_| self.stream.is_finished())
+    }
+
+    /// Returns the program so far, followed by all that the stream can decompress with this piece.
+    fn extended(&mut self, mut piece: &[u8], action: Action) -> Option<Vec<u8>> {
+        let mut program = self.program.take()?;
+        let mut buffer = vec![0; BUFFER_BYTES];
+        loop {
+            let step = self.stream.process(piece, &mut buffer, action).ok()?;
+            piece = &piece[step.bytes_consumed..];
+            program.extend_from_slice(&buffer[..step.bytes_produced]);
+
+            let needs_input = step.bytes_consumed == 0 && step.bytes_produced == 0;
+            if needs_input || step.status == Status::StreamEnd {
+                return Some(program);
+            }
+        }
+    }
 }

@@ -116,6 +116,10 @@ pub(crate) enum TaskError {
 
 /// Something that these files can never do for the current cluster.
 #[derive(Debug, thiserror::Error)]
+#[cfg_attr(
+    not(feature = "terminal"),
+    allow(dead_code, reason = "only the terminal shows real clusters")
+)]
 pub(crate) enum Unsupported {
     #[error("{ONLY_KEY_VALUE}")]
     OwnMachine,
