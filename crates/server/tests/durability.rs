@@ -31,7 +31,7 @@ fn errors(package: &Path, arguments: &[&str]) -> Vec<String> {
 #[test]
 #[ignore = "slow; ./check runs it"]
 fn applications_can_not_bypass_the_durability_rule() {
-    let server = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let server = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
     let package = Path::new(env!("CARGO_TARGET_TMPDIR")).join("application");
     let manifest = format!(
         "[package]\n\
