@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures raft-play and its peers by turns. docs/PERFORMANCE.md says what to build first."""
+"""Measures raft-play and its peers alternately. docs/PERFORMANCE.md says what to build first."""
 
 import json
 import re
@@ -75,6 +75,7 @@ def main() -> None:
     for name, own, program, peer in [
         ("inline", "--mode inline", "peer-raft-rs-inline", ""),
         ("threads, memory", "", "peer-raft-rs", ""),
+        ("threads, memory, against no Raft", "", "peer-no-raft", ""),
         ("threads, files", files, "peer-raft-rs", f"{files} --io async --wal-prealloc-mib 64"),
     ]:
         compare(name, partial(driver, OWN, f"bench {work} {own}"), partial(driver, PEERS / program, f"{work} {peer}"))
