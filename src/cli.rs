@@ -81,13 +81,13 @@ Examples:
   raft-play                                  five servers; ? shows the keys
   raft-play --nodes 3 --seed 42              three servers, the same run every time
   raft-play figure-7                         a scene from the paper
-  raft-play last                             continue where you left
+  raft-play last                             continue where you left off
   raft-play thursday.md                      any file of raft-play
   raft-play --task lost-value --student anna   an exercise
   raft-play --lecture 45-minutes             a lecture: PgDn goes through everything
   raft-play --nodes 3 --program \"python3 raft.py\"   your own Raft server
 
-Manual: manual/index.html in the archive, or docs/SUMMARY.md in the source.";
+Manual: manual/index.html beside the program, or docs/SUMMARY.md in the source.";
 
 /// The arguments of a subcommand that this build lacks.
 #[derive(Clone, Debug, Args)]

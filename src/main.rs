@@ -32,7 +32,7 @@ Learn:
   raft-play                    five servers; ? shows the keys
   raft-play --nodes 3          another number of servers, 1 to 25
   raft-play --seed 42          the same run every time
-  raft-play figure-8           a scene; `last` continues where you left
+  raft-play figure-8           a scene; `last` resumes your last run
   raft-play lost-value         an exercise
   raft-play FILE               your save, lesson, script or task
   raft-play quiz               questions about logs
@@ -43,10 +43,10 @@ Teach:
   raft-play grade TASK FILES   grade homework
   raft-play run [FILE]         print the events, without a screen
 
-Also: --logs \"1 1 2 / 1 / 1 3\", --break RULE, --theme light, --ascii
+More options: --logs LOGS, --break RULE, --theme light, --ascii
 
 raft-play --help lists everything. Each command has a --help of its own.
-Manual: manual/index.html in the archive, or docs/SUMMARY.md in the source.
+Manual: manual/index.html beside the program, or docs/SUMMARY.md in the source.
 ";
 
 fn main() -> ExitCode {

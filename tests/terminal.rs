@@ -350,7 +350,7 @@ fn a_guided_scene() {
     person.types(":read 1 x by index\r").sees("You read x at S1");
     assert!(!person.screen().contains("asks a majority"));
     person.types("\x1b[6~").sees("asks a majority");
-    person.types("\x1b[6~").sees("A read by lease asks no server");
+    person.types("\x1b[6~").sees("With a lease, S1 answers alone");
     person.types("\x1b[6~").sees("Yes. S1's lease ends");
     person.types("\x1b[6~").sees("Now slow down S1's clock");
     person
@@ -358,7 +358,7 @@ fn a_guided_scene() {
         .sees("outlasts its leadership")
         .sees("6/6");
     person.types("\x1b[5~").sees("Now slow down");
-    person.types("\x1b[5~").sees("A read by lease asks no server");
+    person.types("\x1b[5~").sees("With a lease, S1 answers alone");
     person.types("q");
     person.leaves(0);
 }
@@ -370,7 +370,11 @@ fn manual_mode() {
     person.sees("PAUSED");
     person.types("M").sees("MANUAL").sees("What can happen next");
     let time = person.clock();
-    person.types("g").sees("You fire").sees("'s disk");
+    person
+        .types("g")
+        .sees("time out")
+        .sees("You make")
+        .sees("'s disk");
     for _ in 0..8 {
         person.types("g");
     }

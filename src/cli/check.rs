@@ -31,7 +31,7 @@ Examples:
   raft-play check my-scene.ron                 a scene, a lecture or a task
   raft-play check faults.txt --nodes 3         a script, on this cluster
 
-Exit codes: 0 everything plays and fits; 1 something does not; 2 a file can't be read.";
+Exit codes: 0 everything plays, and fits on the screen; 1 something does not; 2 a file can't be read.";
 
 /// Options of `check`.
 #[derive(Clone, Debug, Args)]
@@ -39,19 +39,19 @@ pub(crate) struct CheckArgs {
     /// A file, or the name of something included
     #[arg(value_name = "FILE", required_unless_present_any = ["commands", "load", "logs", "task", "lecture", "share"])]
     file: Option<String>,
-    /// A script, if FILE is what it starts from
+    /// A script to play, starting from the cluster in FILE
     #[arg(long, value_name = "FILE")]
     commands: Option<PathBuf>,
     /// For a script: the number of servers [default: 5]
     #[arg(long, short, value_name = "N", value_parser = values::nodes)]
     nodes: Option<u64>,
-    /// Seed for everything random [default: 1 for new servers]
+    /// Seed for everything random [default: 1 for a new cluster]
     #[arg(long, value_name = "S")]
     seed: Option<u64>,
     /// For a lesson or a lecture: write an SVG of each slide to this folder, and index.html for printing
     #[arg(long, value_name = "DIR", conflicts_with = "commands")]
     slides: Option<PathBuf>,
-    /// Address of the web page, for the links in index.html
+    /// Address at which you have published the web page, for the links in index.html
     #[arg(
         long,
         value_name = "URL",

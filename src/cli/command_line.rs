@@ -55,7 +55,7 @@ pub(crate) enum Subcommand {
     #[cfg(feature = "tui")]
     #[command(after_help = learn::EXAMPLES)]
     Learn(learn::LearnArgs),
-    /// Ask if logs can occur, who can lead next, or what can be lost
+    /// Ask if logs are possible, who can lead, or what can be lost
     #[command(after_help = possible::EXAMPLES)]
     Possible(possible::PossibleArgs),
     /// Answer generated questions about logs, or print them as an exam
@@ -82,7 +82,7 @@ pub(crate) enum Subcommand {
         #[command(flatten)]
         args: fuzz::FuzzArgs,
     },
-    /// Check if a history of clients is linearizable
+    /// Check if a history of client operations is linearizable
     #[command(after_help = check_history::EXAMPLES)]
     CheckHistory {
         #[command(flatten)]
@@ -161,17 +161,17 @@ pub(crate) enum Subcommand {
     #[cfg(not(feature = "web"))]
     #[command(name = "web", hide = true, disable_help_flag = true)]
     MissingWeb(IgnoredArgs),
-    /// Be the server for twelve messages, or ask about one
+    /// Answer messages as a server would, or have a message explained
     #[command(after_help = drill::EXAMPLES)]
     Drill(drill::DrillArgs),
-    /// See what goes wrong without a rule of Raft, in a counterexample
+    /// See what goes wrong if one rule of Raft is off
     #[command(after_help = without::EXAMPLES)]
     Without(without::WithoutArgs),
-    /// Play a lesson, a scene, a script or a task, and name what fails
+    /// Test a lesson, scene, script or task, and report what fails
     #[cfg(feature = "tui")]
     #[command(after_help = check::EXAMPLES)]
     Check(check::CheckArgs),
-    /// Run the Go lab of MIT 6.5840 by seed, and see a failed run
+    /// Run the Go lab of MIT 6.5840 repeatably, and inspect failures
     #[command(subcommand, after_help = golab::EXAMPLES)]
     Golab(golab::Task),
 }

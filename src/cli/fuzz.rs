@@ -37,7 +37,7 @@ Examples:
   raft-play fuzz --mutants                      and all other rules?
   raft-play fuzz --program \"python3 raft.py\"    test your own Raft, see docs/PROTOCOL.md
 
-Exit codes: 0 no violation; 1 a violation, or too few events; 2 a wrong command line; 130 Ctrl-C.";
+Exit codes: 0 no violation; 1 a violation, or too little happened to test anything; 2 a wrong command line; 130 Ctrl-C.";
 
 /// Options for fuzzing.
 #[derive(Clone, Debug, clap::Args)]
@@ -45,7 +45,7 @@ pub struct FuzzArgs {
     /// Run one seed
     #[arg(long, value_name = "S", conflicts_with_all = ["seeds", "time"])]
     pub seed: Option<u64>,
-    /// Run the seeds from A to B, without B. `A..` has no end [default: 1..]
+    /// Run the seeds from A to B, excluding B. `A..` runs without end [default: 1..]
     #[arg(long, value_name = "A..B", value_parser = values::seeds)]
     pub seeds: Option<Seeds>,
     /// Real time to run: 60s, 10m [default: 60s if the seeds have no end]
@@ -54,7 +54,7 @@ pub struct FuzzArgs {
     /// Number of servers, 1 to 25 [default: depends on the seed]
     #[arg(long, short, value_name = "N", value_parser = values::nodes)]
     pub nodes: Option<u64>,
-    /// Test your own program: as all servers, or as one of ours: "3=./mine". Can be repeated. There
+    /// Test your own program on all servers, or on one: "3=./mine" for S3. Can be repeated. There
     /// are 3 servers, unless you choose another number
     #[arg(long = "program", value_name = "COMMAND", conflicts_with = "mutants", value_parser = NamedProgram::parse)]
     pub programs: Vec<NamedProgram>,
@@ -67,10 +67,10 @@ pub struct FuzzArgs {
     /// Number of threads [default: number of cores]
     #[arg(long, value_name = "N")]
     pub threads: Option<NonZeroUsize>,
-    /// Check the determinism of every Nth seed; 0 for none
+    /// Run every Nth seed twice, and check that the runs match; 0 for never
     #[arg(long, value_name = "N", default_value_t = 500)]
     pub twice_every: u64,
-    /// Time limit for shrinking a failure
+    /// Time limit for finding a shorter run with the same failure
     #[arg(long, value_name = "TIME", default_value = "30s", value_parser = values::duration)]
     pub shrink: Duration,
     /// Break each rule in turn, and measure how soon the checks notice

@@ -47,7 +47,7 @@ count-too-much, second-vote. To write your own:
       questions: [\"How did you do it?\"],
   )
 
-Exit codes: 0 every solution passes; 1 a goal is missed, or an answer is missing or wrong; 2 a file can't be read; 3 a person must decide.";
+Exit codes: 0 every solution passes; 1 a goal is missed, or an answer is missing or wrong; 2 a file can't be read; 3 a solution needs manual grading.";
 
 /// Options for grading.
 #[derive(Clone, Debug, clap::Args)]
@@ -67,7 +67,7 @@ pub struct GradeArgs {
     /// Real time limit. A solution that takes longer fails
     #[arg(long, value_name = "TIME", default_value = "30s", value_parser = values::duration)]
     pub time: Duration,
-    /// The student whose solution it must be
+    /// Accept only a solution by this student
     #[arg(long, value_name = "NAME")]
     pub student: Option<String>,
     /// Print the task without its answers and comments, for students
@@ -79,7 +79,7 @@ pub struct GradeArgs {
 #[derive(Clone, Debug, Default, clap::Args)]
 #[command(mut_arg("submissions", |files| files.required_unless_present("check")))]
 pub(crate) struct AddedGradeArgs {
-    /// Print this export of Moodle or Canvas with the points filled in, ready for the import
+    /// Print this Moodle or Canvas gradebook with the points filled in, ready to import
     #[arg(long, value_name = "FILE.csv", conflicts_with_all = ["format", "handout"])]
     gradebook: Option<PathBuf>,
     /// The column for the points, or a part of its name [default: the only one]
@@ -88,10 +88,10 @@ pub(crate) struct AddedGradeArgs {
     /// Also replace the grades that you have entered, or that Canvas has from an earlier import
     #[arg(long, requires = "gradebook")]
     replace: bool,
-    /// Add the open answers to this table, and read the points that you have entered there
+    /// Add the free-text answers to this table, and read the points that you have entered there
     #[arg(long, value_name = "FILE.csv", conflicts_with = "handout")]
     answers: Option<PathBuf>,
-    /// Try the empty solution and short random ones, and show what earns points
+    /// Test the task: show if doing nothing, or acting at random, earns points
     #[arg(long, conflicts_with_all = ["submissions", "handout", "gradebook", "answers", "format"])]
     check: bool,
 }

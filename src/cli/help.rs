@@ -17,7 +17,7 @@ const GROUPS: [(&str, &[&str]); 5] = [
         &["lab", "golab", "fuzz", "replay", "check-history"],
     ),
     ("for real servers", &["serve", "watch", "bench"]),
-    ("for the set-up", &["config", "completions", "man", "help"]),
+    ("for setup", &["config", "completions", "man", "help"]),
 ];
 
 const USAGE: &str = "\

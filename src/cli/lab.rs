@@ -154,7 +154,7 @@ pub(super) fn lab(args: &LabArgs, added: &AddedLabArgs, out: &mut impl Write) ->
             .filter(|stage| *stage != ALL)
             .map_or("all".to_owned(), |stage| stage.to_string());
         return Err(CliError::Usage(with_python(&format!(
-            "name your program: raft-play lab {stage} -- python3 raft.py"
+            "add the command that runs your program: raft-play lab {stage} -- python3 raft.py"
         ))));
     }
     let format = args.output.unwrap_or(if args.format == Format::Json {

@@ -10,7 +10,7 @@ use crate::error::CliError;
 
 pub(crate) const EXAMPLES: &str = "\
 Examples:
-  raft-play learn                            begin, or continue where you left
+  raft-play learn                            begin, or continue where you left off
   raft-play learn core                       Raft in 15 minutes, from the start
   raft-play learn hard-cases                 the second lesson
   raft-play learn who-may-win                a level";
@@ -19,7 +19,7 @@ Examples:
 #[derive(Clone, Debug, Args)]
 #[non_exhaustive]
 pub struct LearnArgs {
-    /// Begin at this level or step, as in who-may-win or core-log.committed [default: where you left]
+    /// Begin at this level or step, as in who-may-win or core-log.committed [default: where you left off]
     #[arg(value_name = "CHAPTER")]
     place: Option<String>,
     #[command(flatten)]

@@ -27,8 +27,8 @@ Examples:
   raft-play possible last entry 2 of term 4 committed --format json
 
 A log is the terms of its entries, `-` is an empty one, and `?` an unknown one.
-t4 adds a current term, and c2 a commit index.
-`down` and `leader` can follow. Without terms, the answer that exams expect comes first.
+After a log, t4 sets the server's current term to 4, and c2 its commit index to 2.
+You can also add `down` or `leader`. If you give no current terms, none is higher than the logs show.
 
 Exit codes: 0 for each answer: yes, no, never or unknown; 2 a wrong command line or file, or a
 question that is not understood.";
@@ -41,7 +41,7 @@ pub struct PossibleArgs {
     /// term 4 lost`, `entry 2 of term 4 committed` or `is entry 2 of term 4 committed`
     #[arg(value_name = "SAVE QUESTION", required_unless_present_any = ["logs", "load"])]
     words: Vec<String>,
-    /// Ask about these logs: "1 1 2 / - / 1 3"
+    /// The logs: one term per entry, / between servers, - if empty: "1 1 2 / - / 1 3"
     #[arg(long, value_name = "LOGS", allow_hyphen_values = true)]
     logs: Option<String>,
     /// Ask about this save
@@ -56,7 +56,7 @@ pub struct PossibleArgs {
     /// Output: sentences, or one JSON object
     #[arg(long, value_enum, default_value = "text")]
     format: Format,
-    /// Save the run of a yes, as a scene with notes
+    /// If the answer is yes, save its example run as a scene with notes
     #[arg(long, value_name = "OUT.ron")]
     pub(super) save: Option<PathBuf>,
 }
@@ -141,7 +141,7 @@ pub(super) fn possible(args: &PossibleArgs, out: &mut impl Write) -> Result<Exit
             remarks.iter().try_for_each(|remark| writeln!(out, "{remark}"))?;
             write!(out, "{}", in_words(&answer, question, &state))?;
             let more = if args.logs.is_some() && !answer.is_survey() {
-                " For each further one, add `/ ?`."
+                " Add `/ ?` for each additional server."
             } else {
                 ""
             };

@@ -68,19 +68,19 @@ pub struct RunArgs {
     /// Seed for everything random
     #[arg(long, value_name = "S", default_value_t = 1)]
     pub seed: u64,
-    /// Simulated time: 500ms, 10s, 2m. Without it, a plain script or a lesson runs to its end
+    /// Simulated time: 500ms, 10s, 2m. By default, a lesson or a script without times runs to its end
     #[arg(long = "for", value_name = "TIME", default_value = "10s", value_parser = values::duration)]
     pub duration: Duration,
     /// Play a script
     #[arg(long, value_name = "FILE")]
     pub commands: Option<PathBuf>,
-    /// Run your own program as all servers, or as one: "3=./mine". Can be repeated
+    /// Run your own program on all servers, or on one: "3=./mine" for S3. Can be repeated
     #[arg(long = "program", value_name = "COMMAND", conflicts_with = "save", value_parser = NamedProgram::parse)]
     pub programs: Vec<NamedProgram>,
-    /// Threads of the servers. The result is the same
+    /// Whether each server has its own thread. This does not affect the result
     #[arg(long, value_enum, default_value = "inline")]
     pub host: Host,
-    /// Output: each event as text, or one JSON object at the end of each cluster
+    /// Output: each event as text, or one JSON object after each run
     #[arg(long, value_enum, default_value = "text")]
     pub format: Format,
     /// Also print heartbeats and their effects
@@ -105,14 +105,14 @@ pub struct RunArgs {
     #[cfg(feature = "tui")]
     #[arg(long, value_name = "OUT.svg", group = "drawn", conflicts_with = "programs")]
     pub record: Option<PathBuf>,
-    /// Record only what happens, without waiting and heartbeats
+    /// Leave idle time and heartbeats out of the recording
     #[cfg(feature = "tui")]
     #[arg(long, requires = "record")]
     pub steps: bool,
     /// Draw or record only this part of the run, in seconds of simulated time
     #[arg(long, value_name = "FROM..TO", requires = "drawn", value_parser = values::stretch)]
     pub stretch: Option<(VirtualTime, VirtualTime)>,
-    /// Expected result for exit code 0: none, or violation:NAME
+    /// Exit with 0 only for this result: none (no violation), or violation:NAME
     #[arg(long, value_name = "WHAT", default_value = "none", value_parser = values::expectation)]
     pub expect: Expectation,
 }

@@ -28,7 +28,7 @@ pub struct ScreenArgs {
     /// The same as FILE
     #[arg(long, value_name = "SAVE", num_args = 0..=1, default_missing_value = "", value_parser = values::save_name(), hide_possible_values = true, help_heading = OPEN)]
     pub load: Option<String>,
-    /// Start with these logs, written as the terms of their entries: "1 1 2 / - / 1 3"
+    /// Start with these logs: one term per entry, / between servers, - if empty: "1 1 2 / - / 1 3"
     #[arg(long, value_name = "LOGS", allow_hyphen_values = true, help_heading = NEW)]
     pub logs: Option<String>,
     /// Solve a task: a file, or the name of an included task
@@ -42,23 +42,23 @@ pub struct ScreenArgs {
     /// through everything
     #[arg(long, value_name = "LECTURE", value_parser = values::lecture_name(), hide_possible_values = true, help_heading = OPEN)]
     pub lecture: Option<String>,
-    /// Begin the lecture at this scene, or at a note of it, as in 3 or 3.2
+    /// Begin the lecture at this scene (3), or at one of its notes (3.2)
     #[arg(long, value_name = "SCENE", value_parser = values::lecture_place, help_heading = OPEN)]
     pub from: Option<(usize, usize)>,
-    /// Open a share code, which `y` on the screen creates
+    /// Open a share code. The key `y` creates one
     #[arg(long, value_name = "CODE", help_heading = OPEN)]
     pub share: Option<String>,
     /// The largest save that is read or written, in MiB [default: 128]
     #[arg(long, value_name = "MIB", value_parser = values::save_limit, help_heading = OPEN)]
     pub save_limit: Option<u64>,
-    /// Folder for the servers' files. A second start continues from them [default: a temporary
+    /// Folder for the servers' files. The next start continues from them [default: a temporary
     /// folder]
     #[arg(long, value_name = "DIR", help_heading = NEW)]
     pub data_dir: Option<PathBuf>,
-    /// Run your own program as all servers, or as one: "3=./mine". Can be repeated
+    /// Run your own program on all servers, or on one: "3=./mine" for S3. Can be repeated
     #[arg(long = "program", value_name = "COMMAND", value_parser = NamedProgram::parse, help_heading = NEW)]
     pub programs: Vec<NamedProgram>,
-    /// Play a script, and show the moment at which it ends
+    /// Play a script, and open the cluster in its final state
     #[arg(long, value_name = "FILE", help_heading = NEW)]
     pub commands: Option<PathBuf>,
     /// Speed of the simulated time: auto, 1/40, 1, 10, max [default: auto]
@@ -80,7 +80,7 @@ pub struct ScreenArgs {
     /// Do not use the mouse
     #[arg(long, help_heading = LOOK)]
     pub no_mouse: bool,
-    /// Append the Story and all messages of the screen to this file
+    /// Append the events and the notices on the screen to this file
     #[arg(long, value_name = "FILE", help_heading = LOOK)]
     pub log_file: Option<PathBuf>,
     /// Configuration file [default: see `raft-play config`]

@@ -244,6 +244,7 @@ mod tests {
 
     /// Checking conditions after selected events finds the same moments as after every event.
     #[test]
+    #[ignore = "slow; ./check runs it"]
     fn no_event_that_changes_a_condition_is_left_out() {
         for name in shipped() {
             let experiment = named(name).unwrap();

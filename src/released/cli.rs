@@ -47,7 +47,7 @@ pub enum Task {
     #[cfg(feature = "tui")]
     #[command(after_help = learn::EXAMPLES)]
     Learn(learn::LearnArgs),
-    /// Ask if logs can occur, who can lead next, or what can be lost
+    /// Ask if logs are possible, who can lead, or what can be lost
     #[command(after_help = possible::EXAMPLES)]
     Possible(possible::PossibleArgs),
     /// Answer generated questions about logs, or print them as an exam
@@ -60,7 +60,7 @@ pub enum Task {
     /// Search for violations in many clusters with random faults
     #[command(after_help = with_python(fuzz::EXAMPLES))]
     Fuzz(fuzz::FuzzArgs),
-    /// Check if a history of clients is linearizable
+    /// Check if a history of client operations is linearizable
     #[command(after_help = check_history::EXAMPLES)]
     CheckHistory(check_history::CheckHistoryArgs),
     /// Grade homework: check if a script meets the goals of a task

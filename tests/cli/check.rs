@@ -25,6 +25,7 @@ const PAIRS: [(&str, &str); 4] = [
 const LOGS: &str = "\"1 leader / 1 / 1\"";
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn a_typed_command_has_the_effect_of_its_released_spelling_in_every_file() {
     let outputs = |command: &str| {
         let timed = format!("[(at: 0.1, do: {command})]");
@@ -75,6 +76,7 @@ fn a_typed_command_has_the_effect_of_its_released_spelling_in_every_file() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn a_task_permits_the_verbs_of_the_screen() {
     let task =
         "(title: \"T\", start: \"nodes 3\", time: 1, permit: [\"elect\", \"write\"], goals: [\"2 leads\"])";

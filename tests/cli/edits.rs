@@ -56,6 +56,7 @@ fn an_edited_scene_is_saved_with_its_title_and_notes() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn an_edit_at_any_moment_changes_only_its_server() {
     let mut edits = 0;
     for seed in 0..60 {

@@ -28,6 +28,7 @@ fn medians(name: &str, trials: u32) -> Vec<(String, f64)> {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn every_included_experiment_runs_and_the_threads_change_nothing() {
     for name in shipped() {
         let experiment = named(name).unwrap_or_else(|error| panic!("{error}"));
@@ -92,6 +93,7 @@ fn election_timeouts_need_randomness() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn loss_costs_availability_and_pre_vote_keeps_the_leader() {
     let availability = medians("availability", 4);
     let (first, last) = (availability[0].1, availability[availability.len() - 1].1);

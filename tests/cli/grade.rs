@@ -24,6 +24,7 @@ fn zip(files: &[(impl AsRef<str>, impl AsRef<[u8]>)]) -> Vec<u8> {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn sixty_untidy_submissions_get_sixty_right_rows() {
     let (mut files, mut expected) = (Vec::new(), Vec::new());
     for student in 0..60 {
@@ -412,6 +413,7 @@ fn sixty_students_get_their_points_in_the_gradebooks_of_moodle_and_canvas() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn no_student_changes_the_row_of_another() {
     let many: Vec<_> = (0..20_001).map(|number| (number.to_string(), "")).collect();
     let foreign = RIGHT.replacen("answers:", "student: \"Cleo\", answers:", 1);

@@ -212,6 +212,7 @@ fn a_handout_contains_the_scene_that_the_task_names() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn check_finds_goals_that_need_no_thought() {
     for (goal, code, told) in [
         ("a leader", 1, "earns 1 of"),

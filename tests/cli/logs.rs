@@ -150,6 +150,7 @@ fn each_run_of_a_test_suite_has_its_own_verdict() {
 
 /// etcd 3.4.23 wrote these with each of its loggers. The leader of term 2 was killed and started again.
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn logs_of_a_real_etcd_cluster_open() {
     for logger in ["plain", "zap"] {
         let folder = format!("{ROOT}/tests/replay/etcd-{logger}");

@@ -148,7 +148,7 @@ fn a_pipe_gets_whole_lines() {
     let told = raft_play_in(folder.path(), "run --seed 1 --for 2s --commands long.ron").out;
     for end in [
         "it still leads, to answer a read (round ",
-        "is done, {1 2 3 4 5}>{1 2 3}",
+        "answers its client: {1 2 3 4 5}>{1 2 3}",
         "very last word",
     ] {
         assert!(told.contains(end), "{end:?} in {told}");
@@ -594,7 +594,7 @@ fn shells_and_man_are_told_of_every_command() {
     assert!(page.out.contains(".TH raft-play 1"), "{}", page.out);
     assert!(page.out.contains("figure\\-7"), "the examples are there");
     if cfg!(feature = "tui") {
-        assert!(page.out.contains(".SH KEYS") && page.out.contains("cut the power"));
+        assert!(page.out.contains(".SH KEYS") && page.out.contains("cut its power"));
     }
     let page = raft_play("man grade");
     assert!(
@@ -985,6 +985,7 @@ fn a_file_of_a_later_format_is_refused_with_its_version_and_stays() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn a_failure_without_a_part_of_a_rule_is_repeated_by_its_printed_commands() {
     let folder = tempfile::tempdir().unwrap();
     let line = "fuzz --break last-term-first --seeds 1..200 --threads 1 --twice-every 1 --for 5s --shrink 2s";

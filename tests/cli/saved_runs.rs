@@ -112,6 +112,7 @@ fn raft_play(folder: &Path, arguments: &str) -> (i32, String) {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn random_sessions_come_back_whole() {
     for seed in 0..40 {
         let (folder, mut random) = (tempfile::tempdir().unwrap(), Random(seed));

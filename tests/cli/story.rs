@@ -40,7 +40,7 @@ fn a_write_is_committed_below_the_restarts_that_allow_it() {
     assert_eq!(
         rows,
         [
-            "You fire S5's timer",
+            "You make S5 time out",
             "S5 wins term 1",
             "You crash S1, S2 and S3",
             "You write x=1 at S5: waits, 2 copies, needs 3",
@@ -170,6 +170,7 @@ fn assert_views_agree(seeds: Range<u64>) {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn all_views_give_each_write_the_same_fate() {
     assert_views_agree(0..8);
 }

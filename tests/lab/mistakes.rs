@@ -145,6 +145,7 @@ fn all_stages_give_points_and_no_stage_is_an_error() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn a_crash_is_told_once() {
     if lacks_python() {
         return;

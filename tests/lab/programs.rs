@@ -189,6 +189,7 @@ fn changed(folder: &Path, name: &str, right: &str, other: &str) -> String {
 
 /// If a leader answers each response with a request, duplicates multiply. That must not go on for ever.
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn messages_that_multiply_stop_time() {
     if lacks_python() {
         return;
@@ -347,6 +348,7 @@ for line in sys.stdin:
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn a_mistake_stops_time_with_one_sentence() {
     if lacks_python() {
         return;

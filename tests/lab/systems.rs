@@ -61,6 +61,7 @@ fn programs_run_without_a_temporary_folder() {
 
 #[cfg(unix)]
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn limit_of_open_files_is_not_blamed_on_the_program() {
     if lacks_python() {
         return;

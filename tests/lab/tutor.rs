@@ -216,6 +216,7 @@ const MISTAKES: &[Mistake] = &[
 
 /// Each mistake gets its own sentence, and it is the first one.
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn each_mistake_has_its_own_sentence() {
     const SEEDS: u64 = 60;
     if lacks_python() {

@@ -194,6 +194,7 @@ fn restarts_are_tried_without_a_name() {
 
 /// Real servers are the oracle for the fuzzer's restarts.
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn real_servers_get_the_same_wrong_sums() {
     use Mistake::*;
 

@@ -176,6 +176,7 @@ fn messages_of_any_bytes_are_refused_or_read() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn texts_of_any_kind_leave_the_screen_as_it_should_be() {
     drive(bodies::text_on_screen, &bytes_of(TEXTS), 200);
 }

@@ -10,7 +10,7 @@ use raft_play::check::Property;
 use raft_play::homework::{COMBINED, COMMANDS, CONDITIONS};
 use raft_play::lesson::CommandKind;
 use raft_play::save::script::Script;
-use raft_play::ui::keymap::{self, Mode};
+use raft_play::ui::keymap::{self, KeyGroup, Mode, Row};
 use raft_play::ui::palette;
 use raft_play_files::__private::language::verbs;
 use raft_play_files::__private::{AnyRule, story_of};
@@ -51,6 +51,10 @@ fn section(title: &str, body: &str) -> String {
     format!("\n## {title}\n\n{body}")
 }
 
+fn subsection(title: &str, body: &str) -> String {
+    format!("\n### {title}\n\n{body}")
+}
+
 fn code(text: &str) -> String {
     if text.is_empty() {
         String::new()
@@ -67,31 +71,73 @@ fn printed(arguments: &[&str]) -> String {
     text.lines().map(str::trim_end).collect::<Vec<_>>().join("\n")
 }
 
+/// The windows with keys of their own, under the headings of the manual.
+const WINDOWS: [(Mode, &str); 10] = [
+    (Mode::Why, "An explanation (`Enter`)"),
+    (Mode::Point, "The cursor in the logs (`e`)"),
+    (Mode::Partition, "Choosing a partition (`p`)"),
+    (Mode::Link, "Cutting a link (`x`)"),
+    (Mode::Links, "The table of links (`l`)"),
+    (Mode::Sliders, "The sliders (`L`)"),
+    (Mode::Messages, "The list of messages (`m`)"),
+    (Mode::Compare, "Two branches (`:compare`)"),
+    (Mode::Task, "Your task (`G`)"),
+    (Mode::Course, "The course (`H`)"),
+];
+
 #[test]
 fn keys() {
-    let rows = keymap::reference();
-    let main = rows.iter().filter(|row| row.mode == Mode::Main).map(|row| {
-        let words = row
-            .bindings
-            .iter()
-            .filter(|binding| !["", "palette"].contains(&binding.words));
-        let words: Vec<_> = words.map(|binding| format!("`:{}`", binding.words)).collect();
-        [code(row.keys), row.what.to_owned(), words.join(" ")]
-    });
-    let others = rows
-        .iter()
-        .filter(|row| row.mode != Mode::Main && !row.keys.is_empty());
-    let mut others: Vec<_> = others
-        .map(|row| [format!("{:?}", row.mode), code(row.keys), row.what.to_owned()])
-        .collect();
-    others.sort_by(|left, right| left[0].cmp(&right[0]));
+    let introduction = "A digit selects a server, and a letter acts on it. Type both digits for S10 and above. You can\n\
+        change the keys in the [configuration](configuration.md).\n";
     let body = [
-        "A digit selects a server, and a letter acts on it. The [configuration](configuration.md) changes keys.\n".to_owned(),
-        section("Keys", &table(["keys", "effect", "commands"], main)),
+        introduction.to_owned(),
+        section("Keys", &main_keys()),
+        section("Keys in windows", &window_keys()),
         section("Commands", &commands()),
-        section("Keys in windows and prompts", &table(["window", "keys", "effect"], others)),
     ];
     assert_current("keys", "Keys and commands", &body.concat());
+}
+
+fn main_keys() -> String {
+    let cells = |row: &Row| {
+        let words = row.bindings.iter().map(|binding| binding.words);
+        let commands = words.filter(|words| !["", "palette"].contains(words));
+        let commands: Vec<_> = commands.map(|words| format!("`:{words}`")).collect();
+        [code(row.keys), row.what.to_owned(), commands.join(" ")]
+    };
+
+    let mut body = "`?` shows these groups on the screen.\n".to_owned();
+    for group in KeyGroup::ALL {
+        let rows = keymap::reference().iter();
+        let rows = rows.filter(|row| row.mode == Mode::Main && row.group == group);
+        body += &subsection(
+            group.title(),
+            &table(["keys", "effect", "command"], rows.map(cells)),
+        );
+    }
+    body
+}
+
+fn window_keys() -> String {
+    let own_rows = |mode| {
+        let rows = keymap::reference().iter().filter(move |row| row.mode == mode);
+        rows.filter(|row| !["", "Esc", ": ?"].contains(&row.keys))
+    };
+
+    for row in keymap::reference() {
+        let is_listed = WINDOWS.iter().any(|(mode, _)| *mode == row.mode);
+        let is_described = row.mode.types() || [Mode::Main, Mode::Help].contains(&row.mode);
+        assert!(is_listed || is_described, "{:?} needs a heading", row.mode);
+    }
+
+    let mut body = "`Esc` closes any window. At a prompt, `Enter` confirms, `↑` and `↓` choose a suggestion or an earlier\n\
+        input, and `Tab` completes a command. In the help, `↑` and `↓` turn the page.\n"
+        .to_owned();
+    for (mode, title) in WINDOWS {
+        let rows = own_rows(mode).map(|row| [code(row.keys), row.what.to_owned()]);
+        body += &subsection(title, &table(["keys", "effect"], rows));
+    }
+    body
 }
 
 fn commands() -> String {
@@ -99,13 +145,19 @@ fn commands() -> String {
         "Press `:` and type a command, or a unique beginning of it. `N` is a server: `3`, `S3` or `leader`.\n\
         `1-4` is a link, and `1>4` one direction of it. So `:latency 1>4 99` delays one link by 99 ms.\n"
             .to_owned();
+    let mut others = Vec::new();
     for (topic, rows) in palette::reference() {
+        for [usage, _, _, names] in rows.iter().filter(|[.., names]| !names.is_empty()) {
+            let name = usage.split(' ').next().unwrap_or_default();
+            others.push([format!("`:{name}`"), names.replace(' ', ", ")]);
+        }
+
         let rows = rows
             .into_iter()
-            .map(|[usage, what, _, names]| [format!("`:{usage}`"), what, names]);
-        body += &section(topic, &table(["command", "effect", "also"], rows)).replacen("##", "###", 1);
+            .map(|[usage, what, ..]| [format!("`:{usage}`"), what]);
+        body += &subsection(topic, &table(["command", "effect"], rows));
     }
-    body
+    body + &subsection("Other names", &table(["command", "you can also type"], others))
 }
 
 #[test]
@@ -168,6 +220,15 @@ fn script_commands() -> String {
             .map(|verb| code(verb.name));
         [code(kind.word()), names.collect::<Vec<_>>().join(" ")]
     });
+    "In scripts, scenes and experiments, `do` takes one of [the commands](keys.md#commands) in quotation marks,\n\
+        as in `do: \"isolate leader\"`.\n\n\
+        Commands are grouped into kinds. `permit` in a task, and conditions such as `you crash`, take a kind or the\n\
+        name of any command of that kind. Either one means all commands in its row.\n\n"
+        .to_owned()
+        + &table(["kind", "commands"], kinds)
+}
+
+fn commands_in_ron() -> String {
     let rows = COMMANDS.iter().map(|(example, what)| {
         let script = Script::parse(&format!("(commands: [(at: 0, do: {example})])")).unwrap();
         [
@@ -176,32 +237,76 @@ fn script_commands() -> String {
             code(&CommandKind::of(&script.commands[0].command).to_string()),
         ]
     });
-    "`do` in scripts, scenes and experiments takes [the commands](keys.md#commands) for a cluster, in quotation\n\
-        marks: `do: \"isolate leader\"`. `permit` in a task, and conditions such as `you crash`, take their names.\n\
-        Each name means all commands of its kind.\n\n"
-            .to_owned()
-            + &table(["kind", "commands"], kinds)
-            + &section(
-                "The spelling that the program writes",
-                &("These are valid, too, without quotation marks.\n\n".to_owned()
-                    + &table(["command", "effect", "kind"], rows)),
-            )
+    "The program writes [commands](keys.md#commands) in this form, without quotation marks.\n\n".to_owned()
+        + &table(["command", "effect", "kind"], rows)
 }
+
+/// The parts of a save that people write by hand, each with its heading and its fields. `*` means all fields.
+const BY_HAND: [(&str, &str, &str); 10] = [
+    (
+        "Save",
+        "The file",
+        "title notes seed settings partition then nodes",
+    ),
+    (
+        "Node",
+        "A server in `nodes`",
+        "state term vote role leader granted next matched snapshot log commit timer disk_settings",
+    ),
+    ("Entry", "An entry in `log`", "term members"),
+    (
+        "Members",
+        "The `members` of an entry or a snapshot",
+        "voters outgoing learners",
+    ),
+    ("Snapshot", "The `snapshot` of a server", "last members state"),
+    ("Settings", "The `settings`", "*"),
+    ("LinkSettings", "The settings of a `link`", "*"),
+    ("DiskSettings", "The settings of a `disk`", "*"),
+    ("Step", "A note in `notes`", "*"),
+    ("LectureNote", "A note in a lecture", "*"),
+];
 
 #[test]
 fn fields_of_a_scene() {
-    let mut body =
-        "A scene is a [save](files.md#saves). Only `nodes` is required. Times are in seconds, unless their\n\
-        name ends with `_ms`. The program writes the fields for an exact continuation by itself.\n"
-            .to_owned();
     let files = "save/format save/format/settings save/format/node lesson/step lesson/lecture_note save/format/entry \
         save/format/snapshot save/format/link save/format/message save/format/leader save/format/client";
-    for file in files.split(' ') {
-        for (name, fields) in fields_in(&format!("crates/files/src/{file}.rs")) {
-            body += &section(&name, &table(["field", "type", "meaning"], fields));
-        }
+    let files = files.split(' ');
+    let mut parts: Vec<_> = files
+        .flat_map(|file| fields_in(&format!("crates/files/src/{file}.rs")))
+        .collect();
+
+    let mut by_hand = "These are the fields that you need to [write a scene](../SCENES.md#scenes). Only `nodes` is required. Times\n\
+        are in seconds, unless their name ends with `_ms`. A save that the program has written has\n\
+        [more fields](written.md).\n"
+        .to_owned();
+    for (part, heading, names) in BY_HAND {
+        let (_, fields) = parts.iter_mut().find(|(name, _)| name == part).expect(part);
+        let wanted: Vec<_> = names.split(' ').map(code).collect();
+        let chosen = fields.extract_if(.., |[name, ..]| names == "*" || wanted.contains(name));
+        let chosen: Vec<_> = chosen.collect();
+        assert!(
+            names == "*" || chosen.len() == wanted.len(),
+            "{part} lacks one of {names}"
+        );
+
+        let fields = table(["field", "type", "meaning"], chosen);
+        by_hand += &section(heading, &format!("Its type is `{part}`.\n\n{fields}"));
     }
-    assert_current("scene", "Fields of a scene", &body);
+    assert_current("scene", "Fields of a scene", &by_hand);
+
+    let mut fields = "With these fields, a save continues exactly where it stopped. They come in addition to [the fields of a\n\
+        scene](scene.md), and are listed by type.\n"
+        .to_owned();
+    for (name, rest) in parts.into_iter().filter(|(_, rest)| !rest.is_empty()) {
+        fields += &subsection(&name, &table(["field", "type", "meaning"], rest));
+    }
+    let written = [
+        "You need this page only to read or process files that the program has written.\n".to_owned(),
+        section("Commands", &commands_in_ron()),
+        section("Fields of a save", &fields),
+    ];
+    assert_current("written", "What the program writes into files", &written.concat());
 }
 
 #[test]

@@ -1,10 +1,11 @@
-//! The tour in the README, step by step in one session.
+//! The tours in the README and in the guide, step by step.
 
 use std::collections::VecDeque;
 
 use super::person::Person;
 
 const README: &str = include_str!("../../README.md");
+const GUIDE: &str = include_str!("../../docs/GUIDE.md");
 
 /// A reader who presses exactly the keys that the tour names, in the same order.
 struct Reader {
@@ -15,11 +16,9 @@ struct Reader {
 }
 
 impl Reader {
-    /// Starts the program with the command in the tour.
-    fn starts() -> Self {
-        let (_, rest) = README
-            .split_once("## Your first five minutes\n")
-            .expect("the README has a tour");
+    /// Starts the program with the command in the tour that has this heading.
+    fn starts(page: &'static str, heading: &str) -> Self {
+        let (_, rest) = page.split_once(&format!("## {heading}\n")).expect(heading);
         let (tour, _) = rest.split_once("\n## ").expect("a section follows the tour");
         let command = marked(tour).next().expect("the tour begins with a command");
         let arguments = command.strip_prefix("raft-play ").expect("it starts the program");
@@ -45,6 +44,12 @@ impl Reader {
         &mut self.person
     }
 
+    /// Quits at the end of the tour.
+    fn quits(&mut self) {
+        assert!(self.steps.is_empty() && self.keys.is_empty(), "the tour goes on");
+        self.person.types("q").leaves(0);
+    }
+
     /// Presses the next key of the step, or types its next command.
     fn press(&mut self, key: &str) -> &mut Person {
         assert_eq!(self.keys.pop_front(), Some(key), "the tour names another key");
@@ -52,8 +57,6 @@ impl Reader {
             "Space" => " ",
             "Enter" => "\r",
             "Esc" => "\x1b",
-            "↑" => "\x1b[A",
-            "↓" => "\x1b[B",
             typed => typed,
         })
     }
@@ -65,29 +68,33 @@ fn marked(text: &'static str) -> impl Iterator<Item = &'static str> {
 }
 
 #[test]
-fn every_step_of_the_tour_does_what_the_readme_says() {
-    let mut reader = Reader::starts();
+fn every_step_of_the_tour_does_what_the_readme_says_and_has_its_note() {
+    let mut reader = Reader::starts(README, "Your first five minutes");
 
     reader.step("Watch an election").sees("★ S5");
     reader.press("Space").sees("PAUSED").types(" ").sees("RUNNING");
 
-    reader.step("Write a value");
+    reader.step("Write a value").sees("2/5").sees("to write a value");
     reader.press("n").sees("x=1").sees("x=1 → S5: ok");
 
-    reader.step("Ask why");
+    reader.step("Ask why").sees("3/5").sees("to see why");
     reader.press("Enter").sees("Why?").sees_any(&["§", "Figure"]);
     reader.press("Esc").sees_not("Why?");
-    reader.press(":tab disk").types("\r").sees("synced");
-    reader.press("Esc").sees_not("synced").sees("Story");
 
-    reader.step("Crash the leader");
-    reader.press("c").sees("S5 ✗ down");
+    reader
+        .step("Crash the leader")
+        .sees("4/5")
+        .sees("to crash the leader");
+    reader.press("c").sees("S5 ✗ down").sees("to restart S5");
     reader.person.sees_any(&["★ S1", "★ S2", "★ S3", "★ S4"]);
     reader.press("r").sees_not("S5 ✗");
 
-    reader.step("Partition the network");
+    reader
+        .step("Partition the network")
+        .sees("5/5")
+        .sees("to partition");
     reader.press("p");
-    reader.press("Enter").sees("a majority");
+    reader.press("Enter").sees("a majority").sees("then heal");
     reader.press("n").sees("x=2").sees("stale");
     reader
         .press("h")
@@ -95,31 +102,38 @@ fn every_step_of_the_tour_does_what_the_readme_says() {
         .sees("x=2 is lost")
         .sees_not("1│x=2");
 
-    reader.step("Break a rule");
+    reader.quits();
+}
+
+/// The guide names no seed, and time runs only after `Space`. So the steps work however slowly the user types.
+#[test]
+fn the_guide_breaks_a_rule_and_compares_two_runs() {
+    let mut reader = Reader::starts(GUIDE, "Break a rule, and compare two runs");
+
+    reader.step("Break a rule").sees("PAUSED");
     reader.press(":break one-vote-per-term");
     reader.press("Enter").sees("rule broken");
-    reader.press("c").sees("down");
-    reader.press("t").sees("two leaders").sees("PAUSED");
+
+    reader.step("Make it fail");
+    reader.press("t");
+    reader.press("Space").sees("two leaders").sees("PAUSED");
 
     reader.step("Go back");
-    reader.press("↑");
-    // The last events happened at the same time.
-    reader.person.types(&"\x1b[A".repeat(5)).sees("PAST");
-    reader.press("u").sees("back to");
+    reader.press("u").sees("back to").sees_not("two leaders");
+
+    reader.step("Try something else");
     reader.press("1");
-    reader.press("c").sees("branch b1");
-    reader.press("Space").sees("RUNNING");
+    reader.press("g").sees("branch b1");
+    reader.press("Space").sees("★ S1");
+
+    reader.step("Compare");
     reader.press(":compare main");
     reader.person.types("\r").sees("main").sees("b1").types("\x1b");
 
-    assert!(
-        reader.steps.is_empty() && reader.keys.is_empty(),
-        "the tour goes on"
-    );
-    reader.person.types("q").leaves(0);
+    reader.quits();
 
     let mut person = reader.person.starts_again(&["--load", "last", "--paused"]);
-    person.sees("b1").types("u").sees("back to").sees("crash S1");
+    person.sees("b1").types("u").sees("back to").sees("S1");
     person
         .types(":compare main\r")
         .sees("main")

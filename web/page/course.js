@@ -61,7 +61,7 @@ function goalOf({ level, lacksRule }) {
         const sign = make("i", { role: "img", "aria-label": isReached ? "Reached:" : "Open:" }, isReached ? "✓" : "");
         return make("li", { class: isReached && "reached" }, sign, text);
     });
-    const score = make("small", { hidden: won !== null }, `moves: ${moves} · ★ for ${best}`);
+    const score = make("small", { hidden: won !== null }, `moves: ${moves} · fewest possible: ${best}`);
 
     const key = lacksRule ? won !== null && "Enter" : "b";
     const look = { role: "switch", "aria-checked": `${!lacksRule}`, "aria-disabled": !key && "true", "data-key": key, title: !key && "Reach the goal first" };

@@ -5,36 +5,49 @@
 import { make, show } from "dom";
 import { wordsOfPage } from "notes";
 
-/** The hints of crates/screen/src/state/first_steps.rs for a pointer, each with the key of its verb. */
-const FIRST_STEPS = [
-    ["The ring around a server is its timer. The first one to run out starts an election."],
-    ["Press Write, and watch the entry reach a majority.", "n"],
-    ["Crash the leader. Who wins the election?", "c"],
-    ["Restart the server. How does it catch up?", "r"],
-    ["Drag the leader away from the others, or press Cut off.", "p"],
-    ["Click a leader, and press Write. Try both sides, then Heal."],
-];
+/** The key that asks why. It has no verb, so the hint has its own button. */
+const WHY = "Enter";
+
+/**
+ * Returns the current hint of crates/screen/src/state/first_steps.rs, for a user with a pointer, and the key of
+ * its verb.
+ * @param {Stage} stage
+ * @returns {string[]}
+ */
+function hintOf({ note, servers, partition }) {
+    const steps = [
+        ["The ring around a server is its timer. The first one to run out starts an election."],
+        ["Press Write, and watch the entry reach a majority.", "n"],
+        ["The value is committed. See the steps that led to it.", WHY],
+        servers.some(({ role }) => role === "crashed")
+            ? ["Wait for a new leader. Then restart the old one.", "r"]
+            : ["Crash the leader. Who wins the election?", "c"],
+        partition.length ? ["Press Write. Can it be committed? Then press Heal."] : ["Drag the leader away from the others, or press Cut off.", "p"],
+    ];
+    return (note?.isFirstStep && steps[note.number - 1]) || [];
+}
 
 /**
  * Returns the key of the verb that the page suggests.
  * @param {Stage} stage
  */
-export const wantedVerb = ({ course, note }) => (course?.task ? undefined : course?.wanted) ?? (note?.isFirstStep ? FIRST_STEPS[note.number - 1]?.[1] : undefined);
+export const wantedVerb = (stage) => (stage.course?.task ? undefined : stage.course?.wanted) ?? hintOf(stage)[1];
 
 /**
  * Returns the hint for a new user, if there is one.
- * @param {Stage["note"]} note
+ * @param {Stage} stage
  */
-export const firstStepOf = (note) => (note?.isFirstStep ? FIRST_STEPS[note.number - 1]?.[0] : undefined);
+export const firstStepOf = (stage) => hintOf(stage).at(0);
 
 /**
  * The parent of the element handles clicks on its buttons.
  * @param {HTMLElement} element
  * @param {Stage} stage
  */
-export function drawHint(element, { note, runs, now, end, story, here, open, outcomes }) {
+export function drawHint(element, stage) {
+    const { runs, now, end, story, here, open, outcomes } = stage;
     const event = runs || open ? undefined : story[here ?? -1];
-    const step = firstStepOf(note);
+    const [step, key] = hintOf(stage);
     const usual = outcomes.rows.length ? "Click a row to go there, and to see why." : "Nothing has happened yet.";
     const isPast = now < end;
 
@@ -42,6 +55,7 @@ export function drawHint(element, { note, runs, now, end, story, here, open, out
     show(element, [event, step ?? usual, isPast, outcomes.filter], () => [
         make("span", {}, event ? `${(event.at / 1000).toFixed(3)} s: ${wordsOfPage(event.headline)}` : (step ?? usual)),
         ...(event ? [make("button", { "data-page": "event", class: "link" }, "Why?")] : []),
+        ...(!event && key === WHY ? [make("button", { "data-page": "why", class: "link" }, "Why?")] : []),
         ...(outcomes.filter ? [make("button", { "data-do": ":filter off", class: "link" }, `Only “${outcomes.filter}”. Show all`)] : []),
         ...(isPast ? [make("button", { "data-page": "now", class: "link" }, "Back to now")] : []),
     ]);

@@ -32,10 +32,11 @@ function lessonLinesOf(course) {
     return [level.won ?? "", ...linesOf(lessonOf(course).texts), ...goal];
 }
 
-/** @param {Stage["note"]} note */
-function noteOf(note) {
+/** @param {Stage} stage */
+function noteOf(stage) {
+    const { note } = stage;
     if (!note || note.isFirstStep) {
-        return firstStepOf(note) ?? "";
+        return firstStepOf(stage) ?? "";
     }
     return partsOf(note.text).map((/** @type {string | string[]} */ part) => (Array.isArray(part) ? part[0] : part)).join("");
 }
@@ -55,7 +56,7 @@ function latestOf({ runs, outcomes, story, here }) {
  * @param {Verdict | null} verdict the answer to "Can this happen?"
  */
 export function narrate(stage, verdict) {
-    const { course, note, runs } = stage;
+    const { course, runs } = stage;
     const level = course?.level;
     const headline = textOf(headlineOf(stage));
     const step = course ? `${course.quiz} ${course.chapter[0]} ${course.step[0]}` : "";
@@ -70,5 +71,5 @@ export function narrate(stage, verdict) {
         // A lesson and a win describe their picture themselves. In a level, only the end of a move counts.
         announceNew("picture", level && !level.won ? [headline, ...effectsOf(stage)] : [], step);
     }
-    announceNew("note", course ? [] : [stage.slide?.title ?? "", noteOf(note)], step);
+    announceNew("note", course ? [] : [stage.slide?.title ?? "", noteOf(stage)], step);
 }

@@ -192,7 +192,7 @@ export class TaskPanel {
         const field = { name: "student", autocomplete: "name", "aria-describedby": "refusal-student" };
         return [
             make("h2", {}, "Your task"),
-            make("p", {}, "Your name decides your variant of the task. “Start” begins it anew."),
+            make("p", {}, "Your name decides your variant of the task. “Start” begins it again."),
             make("label", {}, make("b", {}, "Your name"), make("input", field)),
             this.#refusal("student"),
             make(

@@ -245,7 +245,7 @@ test("“:export” saves the view on the screen, and the picture stands by itse
     assert.match(await saved(() => person.press("v").then(() => person.command("export c.svg"))), /Story/);
 
     const texts = await page.evaluate((slide) => [...new DOMParser().parseFromString(slide, "image/svg+xml").querySelectorAll("text")].map(({ textContent }) => textContent), slide);
-    assert.equal(texts[0], "S5 leads term 1, and reaches all voters.");
+    assert.equal(texts[0], "S5 leads term 1, and can reach all voters.");
     assert.equal(texts.filter((text) => text === "<b>&=1").length, 6);
     await person.leaves();
 });

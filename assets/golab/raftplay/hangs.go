@@ -76,7 +76,7 @@ func checkHangs(isStuck bool) {
 	}
 
 	if isDeadlock {
-		fmt.Println("\nfatal error: deadlock, the test waits for ever")
+		fmt.Println("\nfatal error: deadlock, the test waits forever")
 	} else if isOver {
 		fmt.Println("\nfatal error: test timed out after 5m0s")
 	}

@@ -134,6 +134,7 @@ fn a_model_solution_passes_a_wrong_one_fails_and_so_does_one_from_a_forged_start
 
 /// Each student has another run, and other servers and values in the text.
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn every_student_can_solve_the_own_variant_and_no_other() {
     for name in shipped_names() {
         let text = text(&format!("assets/tasks/{name}.ron"));

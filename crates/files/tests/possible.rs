@@ -70,7 +70,7 @@ fn each_obstacle_has_its_reason_and_a_repair_that_works() {
         ),
         (
             "2 1 t2 / - t2 / - t2",
-            "Terms never fall",
+            "Terms never decrease",
             "Use the log [2] for S1.",
             "2 t2 / - t2 / - t2",
         ),

@@ -256,6 +256,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 40, max_shrink_iters: 300, ..ProptestConfig::default() })]
 
     #[test]
+    #[ignore = "slow; ./check runs it"]
     fn and_so_does_one_on_threads(run in run()) {
         check(&run, HostKind::Threads)?;
     }

@@ -384,7 +384,7 @@ fn a_node_that_can_not_be_is_told_by_its_name() {
         ),
         (
             "(nodes: [(), (log: [3], term: 2)])",
-            "S2: its term is 2, but entry 1 of its log is of term 3",
+            "S2: its current term is 2, but entry 1 of its log has the higher term 3",
         ),
         (
             "(nodes: [(log: [1], commit: 2)])",

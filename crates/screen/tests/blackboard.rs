@@ -63,6 +63,7 @@ fn board(learner: &Learner) -> String {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn examples_of_public_lectures_play_with_their_numbers() {
     let folder = tempfile::tempdir().unwrap();
     for example in include_str!("blackboard/examples.txt").split("\n\n") {
@@ -266,7 +267,7 @@ fn a_win_is_a_step() {
     let folder = tempfile::tempdir().unwrap();
     steps_to(
         &mut presents(folder.path(), "1 / 1 / 1", "2 g"),
-        "S2 leads term 2: votes",
+        "S2 leads term 2, elected by",
     );
 }
 

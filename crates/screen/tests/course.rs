@@ -373,7 +373,7 @@ fn each_level_is_won_with_keys_and_builds_only_on_the_core() {
         };
 
         screens.push(look(learner.press("Enter")));
-        screens.push(look(learner.press("?").sees(&["Ask again for a move"])));
+        screens.push(look(learner.press("?").sees(&["The next hint gives a move"])));
         while learner.panel().next.is_none() {
             screens.push(look(learner.press("?").sees(&["Hint: use"])));
             let wanted = learner.panel().wanted;
@@ -424,6 +424,7 @@ fn the_glossary_explains_each_word_with_earlier_ones() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn random_actions_never_change_where_a_step_ends() {
     const KEYS: &[&str] = &[
         "1", "2", "3", "Left", "Right", "n", "e", "c", "C", "r", "g", "p", "h", "d", "?", "s", "b", "w",
@@ -600,7 +601,7 @@ fn the_next_start_continues_and_unreadable_progress_stays() {
 fn the_first_screen_says_what_raft_is_for_until_the_user_acts() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
-    learner.sees(&["Raft keeps data equal on several"]).press("Space");
+    learner.sees(&["Raft keeps the same data on"]).press("Space");
     (0..60).for_each(|_| learner.frame());
     assert!(
         learner.words().contains("New to Raft? H teaches you"),

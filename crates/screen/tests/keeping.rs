@@ -460,6 +460,7 @@ fn play(seed: u64) {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn a_random_player_loses_nothing() {
     play(0);
 }

@@ -160,6 +160,7 @@ fn last_text(learner: &Learner) -> String {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn the_screen_tells_why_an_attack_has_failed() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
@@ -249,7 +250,7 @@ fn a_hint_to_undo_names_the_move_that_spoiled_the_attack() {
             [
                 "start afresh",
                 "since move 1, “Deliver”",
-                "needs the stuck message",
+                "need the stuck message",
             ],
         ),
     ] {
@@ -280,13 +281,13 @@ fn a_move_goes_to_the_selected_server_or_says_why_it_cannot() {
             "reads",
             "p3 n1",
             "e3",
-            "S3 is not a leader, so it answers no read. Select S1",
+            "S3 is not the leader, so it refuses reads. Select S1",
         ),
         (
             "who-may-win",
             "p3",
             "n3",
-            "S3 is not a leader, so it takes no write. Select S1",
+            "S3 is not the leader, so it refuses writes. Select S1",
         ),
         (
             "partition",
@@ -433,10 +434,10 @@ fn a_replay_says_why_it_ends_without_a_leader() {
     let mut learner = Learner::new(folder.path());
     make(learner.command("learn membership"), "r1 r2 g2");
 
-    learner
-        .press("Enter")
-        .watch()
-        .sees(&["S2 has too few votes", "S3 heard of term 2 from S2, and gave way"]);
+    learner.press("Enter").watch().sees(&[
+        "S2 has too few votes",
+        "S3 heard of term 2 from S2, and stepped down",
+    ]);
     assert!(learner.app.scene().snapshot.leaders().is_empty());
 }
 
@@ -487,6 +488,7 @@ fn undo_restores_the_run_that_the_learner_has_watched() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn a_quick_learner_wins_like_a_patient_one() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());

@@ -98,6 +98,7 @@ fn each_story_shows_one_harm_and_the_rule_changes_its_answer() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn the_scene_of_a_story_stops_once_and_its_second_branch_is_safe() {
     let folder = tempfile::tempdir().unwrap();
     for story in all_stories() {

@@ -59,6 +59,7 @@ fn assert_promises_hold(step: usize) {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn no_crash_in_some_rows_breaks_a_promise() {
     assert_promises_hold(4);
 }

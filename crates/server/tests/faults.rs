@@ -176,6 +176,7 @@ fn run(seed: u64) {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn servers_agree_after_faults() {
     (0..2).for_each(run);
 }

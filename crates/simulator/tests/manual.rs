@@ -219,7 +219,7 @@ fn it_is_told() {
     let told: Vec<&str> = by_you.map(|line| line.long.as_str()).collect();
     insta::assert_snapshot!(told.join("\n"), @r"
     you switch to manual mode: time stands still
-    you fire S2's timer
+    you make S2 time out
     you finish S2's write
     you deliver S2's vote request to S1: at once
     you deliver S2's vote request to S3: at once

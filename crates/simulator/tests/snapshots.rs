@@ -219,6 +219,7 @@ fn a_server_that_joins_late_gets_a_snapshot_with_the_configuration() {
 
 /// Random faults with very frequent snapshots. No property may be violated, and saves must work.
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn no_fault_breaks_a_property_where_logs_are_compacted() {
     let mut installs = 0;
     for seed in 0..118 {
@@ -373,7 +374,11 @@ fn snapshots_that_can_not_be_are_refused_in_a_sentence() {
             "",
             "at least one entry",
         ),
-        ("snapshot: (last: (index: 4, term: 4)), ", "", "of term 4"),
+        (
+            "snapshot: (last: (index: 4, term: 4)), ",
+            "",
+            "has the higher term 4",
+        ),
         (
             r#"snapshot: (last: (index: 4, term: 2), state: {"a b": "7"}), "#,
             "",

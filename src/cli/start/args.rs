@@ -12,7 +12,7 @@ use crate::consensus::RuleSet;
 // The rules of a cluster. A doc comment here would replace the description of the command.
 #[derive(Clone, Debug, Default, Args)]
 pub(crate) struct RuleArgs {
-    /// Follow plain Figure 2 of the paper: a new leader appends no no-op, and nextIndex falls by one
+    /// Follow plain Figure 2 of the paper: a new leader skips the no-op, and each refusal lowers nextIndex by one
     #[arg(long = "figure-2")]
     pub(crate) is_figure_2: bool,
     /// Break a rule of Raft from the start. Can be repeated
@@ -49,10 +49,10 @@ pub(crate) struct OpenArgs {
     /// Start from a scene, a save, `last`, or another file
     #[arg(long, value_name = "SAVE", num_args = 0..=1, default_missing_value = "", value_parser = values::save_name(), hide_possible_values = true)]
     pub(crate) load: Option<String>,
-    /// Start with these logs, written as the terms of their entries: "1 1 2 / - / 1 3"
+    /// Start with these logs: one term per entry, / between servers, - if empty: "1 1 2 / - / 1 3"
     #[arg(long, value_name = "LOGS", allow_hyphen_values = true)]
     pub(crate) logs: Option<String>,
-    /// Start as this task does
+    /// Start with the cluster of this task
     #[arg(long, value_name = "TASK", value_parser = values::task_name(), hide_possible_values = true)]
     pub(crate) task: Option<String>,
     /// Take this student's variant of the task

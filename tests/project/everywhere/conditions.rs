@@ -203,6 +203,7 @@ const PLACES: [(&str, Place); 5] = [
 ];
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn each_condition_is_met_at_the_same_time_everywhere() {
     let folder = tempfile::tempdir().unwrap();
     let examples = CONDITIONS.iter().chain(COMBINED).map(|(example, _)| *example);

@@ -44,6 +44,7 @@ fn a_longer_option_or_an_example_does_not_hide_a_lost_one() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn options_words_and_fields_stay() {
     for file in files("help") {
         let text = fs::read_to_string(&file).unwrap();

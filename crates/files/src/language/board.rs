@@ -32,7 +32,7 @@ pub const TERM_MAX: u64 = 200;
 /// The word that asks for plain Figure 2.
 pub(crate) const FIGURE_2: &str = "figure-2";
 const EXAMPLE: &str = "Example: 1 1 2 / 1 / 1 3. `-` is an empty log, `?` an unknown one, t4 a current term, c2 a commit index, \
-                       and `down` and `leader` say more";
+                       and `down` or `leader` the server's state";
 
 /// The logs of a cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]

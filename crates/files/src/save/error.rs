@@ -118,7 +118,7 @@ pub enum SaveError {
     },
     /// Never returned: saves of all earlier versions are read.
     #[error(
-        "{name}: an earlier raft-play wrote this running cluster in another form. To begin anew from there, \
+        "{name}: an earlier raft-play wrote this running cluster in another form. To start again from there, \
          keep only its title, notes, seed and settings, and the role, term, vote, log and commit of its `nodes`"
     )]
     Old {

@@ -591,6 +591,7 @@ mod tests {
 
     /// A script at a limit can be written and read. One beyond it can't.
     #[test]
+    #[ignore = "slow; ./check runs it"]
     fn writing_enforces_the_limits_of_reading() {
         let commands = |count| Script {
             commands: vec![at(1, Command::Heal); count],

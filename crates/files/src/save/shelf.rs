@@ -27,14 +27,16 @@ pub const SCENES: Included = Included {
         "partial-connectivity", "single-server-bug", "slow-network", "split-vote", "stale-read", "three-groups"
     ], 2 => [
         "behind-compaction", "disruptive-server", "duplicate-command", "election", "figure-7", "figure-8",
+        "five-nodes", "lost-entry", "lost-vote", "minority-leader", "naive-swap", "one-node",
+        "one-way-link", "partial-connectivity", "single-server-bug", "slow-network", "split-vote",
+        "stale-read", "three-groups"
+    ], 3 => [
+        "behind-compaction", "disruptive-server", "duplicate-command", "election", "figure-7", "figure-8",
         "lost-entry", "lost-vote", "minority-leader", "naive-swap", "one-node", "one-way-link",
         "partial-connectivity", "single-server-bug", "slow-network", "split-vote", "stale-read",
         "three-groups"
-    ], 3 => [
-        "behind-compaction", "duplicate-command", "election", "figure-7", "figure-8", "lost-entry",
-        "minority-leader", "one-way-link", "slow-network", "stale-read"
     ], 4 => [
-        "duplicate-command", "figure-7", "stale-read"
+        "behind-compaction", "duplicate-command", "figure-7", "lost-entry", "stale-read"
     ]),
 };
 /// Name of the automatic save.

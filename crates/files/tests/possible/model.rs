@@ -254,6 +254,7 @@ fn compare_pasts(term: u8, length: usize) -> usize {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn the_past_equals_that_of_the_model() {
     assert_eq!(compare_pasts(3, 2), 0);
 }

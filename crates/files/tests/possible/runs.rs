@@ -268,6 +268,7 @@ fn the_same_holds_for_many_seeds() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn no_included_cluster_violates_anything_while_it_keeps_the_rules() {
     let scenes = save::shipped_names().map(|name| (name.to_owned(), save::shipped(name).unwrap().unwrap()));
     let tasks = homework::shipped_names().map(|name| (name.to_owned(), homework::named(name).unwrap().start));

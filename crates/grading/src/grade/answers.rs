@@ -32,7 +32,7 @@ pub enum AnswersError {
     Points(usize, String, ScoreError),
     #[error("row {0} has {1} points, but its question has only {2}")]
     TooMany(usize, Score, Score),
-    #[error("the key of row {0} is damaged. Restore it, or delete the row to get it anew")]
+    #[error("the key of row {0} is damaged. Restore it, or delete the row to have it written again")]
     Key(usize),
     #[error("rows {0} and {1} mark the same answer differently. Delete one of them")]
     Twice(usize, usize),

@@ -113,6 +113,7 @@ fn assert_solution_passes(step: usize) {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn the_solution_passes_some_situations() {
     assert_solution_passes(8);
 }
@@ -142,6 +143,7 @@ fn assert_styles_pass(step: usize) {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn every_correct_style_passes_some_situations() {
     assert_styles_pass(2 * STYLES.len());
 }

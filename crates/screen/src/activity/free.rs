@@ -9,6 +9,7 @@ use crate::cluster::session::Playable;
 use crate::lesson::{Guide, Step as Note};
 use crate::playground::BranchId;
 use crate::state::first_steps::FirstSteps;
+use crate::state::overlay::Mode;
 use crate::state::view::{Notes, View};
 
 #[derive(Default)]
@@ -87,6 +88,10 @@ impl Free {
         let Some(first_steps) = &mut self.first_steps else {
             return notes::follow(&mut self.guide, cx, has_run);
         };
+        if cx.view.mode() == Mode::Why {
+            // The next hint waits until the user has closed the explanation.
+            return first_steps.note_explanation();
+        }
         first_steps.follow(cx.session.snapshot(), cx.view.last_leader, &mut cx.view.notes);
         if first_steps.is_over(cx.session.snapshot(), cx.session.commands().len()) {
             (self.first_steps, cx.view.notes) = (None, Notes::default());

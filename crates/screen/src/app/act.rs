@@ -29,7 +29,9 @@ impl<W: Playable> App<W> {
             Ok(()) => self.tell_of_branch(),
             // The error's advice to name a server would mislead after `:remove 3`.
             Err(CommandError::NoLeader) => {
-                self.complain_of_no_leader("There is no leader now. Run time until there is one".to_owned());
+                self.complain_of_no_leader(
+                    "There is no leader now. Let time run until one is elected".to_owned(),
+                );
             }
             Err(error) => self.complain(error_with_names(&error, self.names())),
         }
@@ -171,7 +173,13 @@ impl<W: Playable> App<W> {
         let told = goal
             .and_then(|id| snapshot.node(id))
             .filter(|node| Some(node.id) != selected);
-        let told = told.map(|node| format!("{command} is sent to {}, term {}", names.of(node.id), node.term));
+        let told = told.map(|node| {
+            format!(
+                "Sent {command} to {}, which is in term {}",
+                names.of(node.id),
+                node.term
+            )
+        });
         // The user may not know that there is another leader by now.
         let newest = snapshot.leaders().first().map(|leader| leader.id);
         let (told, for_buttons) = match (goal, newest) {

@@ -306,7 +306,7 @@ impl<W: Playable> App<W> {
     }
 }
 
-/// Changes a server, and returns the new cursor. Terms never fall within a log, so neighbours follow.
+/// Changes a server, and returns the new cursor. Terms never decrease in a log, so neighbours follow.
 fn apply(edit: LogEdit, cursor: Option<u64>, server: &mut possible::Server) -> Result<Option<u64>, String> {
     if server.log.last().index > possible::ENTRIES_MAX {
         return Err(format!(

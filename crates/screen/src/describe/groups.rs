@@ -88,7 +88,7 @@ pub(crate) fn groups(
         );
         let verdict = match (count.is_enough(), running.is_enough()) {
             (_, true) => "a majority",
-            (true, false) => "too few run",
+            (true, false) => "too few are up",
             (false, false) => "no majority",
         };
         Some(Group {

@@ -104,7 +104,7 @@ pub(crate) fn activity(node: &NodeView, snapshot: &Snapshot, names: &Names) -> V
         return forms.into_iter().chain(brief).collect();
     }
     match (node.condition, &node.role) {
-        (Condition::Down, _) => vec![format!("{} on disk", node.durable), "down".to_owned()],
+        (Condition::Down, _) => vec![format!("log up to {}", node.durable), "down".to_owned()],
         (Condition::Frozen, RoleView::Leader { .. }) => vec!["as leader".to_owned(), "leader".to_owned()],
         (Condition::Frozen, _) => Vec::new(),
         (_, RoleView::Leader { transfer, .. }) => {
@@ -204,12 +204,12 @@ pub(crate) fn progress(
         0 => format!(", but {name} knows of none"),
         // A disk can lose what it has acknowledged, and a broken rule acknowledges too early.
         more if more > real.has() => format!(", but {name} counts {more}"),
-        fewer => format!(", but {name} knows of {fewer}"),
+        fewer => format!(", but {name} knows of only {fewer}"),
     };
     let rest = match counted.is_of_earlier_term {
         _ if is_asked || known.is_joint() => String::new(),
-        true if known == real => format!(", but it is of term {}", entry.term),
-        true => format!(", and it is of term {}", entry.term),
+        true if known == real => format!(", but it is from term {}", entry.term),
+        true => format!(", and it is from term {}", entry.term),
         false => format!(", and {}", known.needed()),
     };
 

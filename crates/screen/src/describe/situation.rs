@@ -222,7 +222,7 @@ fn with_leader(leader: &NodeView, snapshot: &Snapshot, story: &Story, status_of:
         }
         // A log says nothing about links, and nothing about a server that was killed.
         _ if leader.unknown.log || snapshot.is_observed => format!("{name} leads term {term}."),
-        _ => format!("{name} leads term {term}, and reaches all voters."),
+        _ => format!("{name} leads term {term}, and can reach all voters."),
     };
     vec![plain(text)]
 }

@@ -130,7 +130,7 @@ fn draw_header(panel: &Panel, theme: &Theme, area: Rect, buffer: &mut Buffer) {
 
     // A number would look like the one in a link, which has another meaning.
     let place = match (&panel.level, panel.part) {
-        (Some(score), _) => format!("moves: {} · ★ for {}", score.moves, score.best),
+        (Some(score), _) => format!("moves: {} · fewest possible: {}", score.moves, score.best),
         (None, Some((part, parts))) => "■ ".repeat(part) + &"· ".repeat(parts - part),
         (None, None) => format!("step {} of {}", panel.step.0, panel.step.1),
     };

@@ -54,7 +54,7 @@ pub fn writes_in_view(scene: &Scene<'_>, area: Rect) -> Option<(u64, u64)> {
 /// Counts what a pane leaves out, and names the way to a larger one.
 pub(super) fn more(count: usize, what: &str, scene: &Scene<'_>) -> String {
     let way = if scene.view.zoom.is_none() {
-        "  :zoom inspector"
+        ": type :zoom inspector"
     } else {
         ""
     };

@@ -175,10 +175,8 @@ pub fn partition(draft: &PartitionDraft, names: &Names, theme: &Theme, area: Rec
         pen.write(group, style);
     }
     let nodes: usize = draft.groups.iter().map(BTreeSet::len).sum();
-    let how = if nodes > 9 && !names.is_empty() {
-        "digits move a server: 1 2 is server 12 · | new group"
-    } else if nodes > 9 {
-        "digits move a server: 1 2 is S12 · | new group"
+    let how = if nodes > 9 {
+        "type a server's whole number to move it · | new group"
     } else {
         "digits move a server into the marked group · | new group"
     };

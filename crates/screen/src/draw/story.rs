@@ -49,7 +49,7 @@ pub(super) fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Bu
     let has_hint = !scene.story.is_empty() && scene.story.filter().is_none();
     let inner = pane::draw(
         "Story",
-        &theme.spelled(if has_hint { ", . events · Enter: why?" } else { "" }),
+        &theme.spelled(if has_hint { "Enter: why?" } else { "" }),
         theme,
         area,
         buffer,
@@ -101,7 +101,7 @@ pub(super) fn draw_overview(
 ) {
     let inner = pane::draw(
         "Story: outcomes and causes",
-        &theme.spelled("← → turn"),
+        &theme.spelled("← → browse"),
         theme,
         area,
         buffer,

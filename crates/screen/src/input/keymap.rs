@@ -418,7 +418,7 @@ impl KeyGroup {
             Self::Node => "The selected server",
             Self::Timers => "Timers",
             Self::Network => "Network",
-            Self::Look => "Look",
+            Self::Look => "Selection and view",
             Self::Rest => "Files and more",
         }
     }

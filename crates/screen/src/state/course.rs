@@ -164,8 +164,8 @@ impl Tool {
             Self::Write | Self::Read | Self::Crash | Self::CutPower | Self::Timer if !is_up => {
                 format!("{id} is down.")
             }
-            Self::Write if !leads => format!("{id} is not a leader, so it takes no write."),
-            Self::Read if !leads => format!("{id} is not a leader, so it answers no read."),
+            Self::Write if !leads => format!("{id} is not the leader, so it refuses writes."),
+            Self::Read if !leads => format!("{id} is not the leader, so it refuses reads."),
             Self::Timer if leads => format!("{id} leads, so it has no timer."),
             Self::Timer if place == Some(Place::Outsider) => {
                 format!("{id} is removed, so it starts no election.")

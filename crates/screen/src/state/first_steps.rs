@@ -1,5 +1,5 @@
-//! Hints for new users. Each hint asks for an action, and the next hint appears when the user has
-//! done it.
+//! Hints for new users: the five steps of the README's tour. Each hint asks for an action, and the next hint
+//! appears when the user has done it.
 
 use super::view::Notes;
 use crate::describe::situation::servers;
@@ -8,10 +8,13 @@ use crate::playground::{NodeView, Snapshot};
 use crate::types::NodeId;
 
 /// The purpose of Raft, in a sentence.
-pub(crate) const PURPOSE: &str = "Raft keeps data equal on several servers, even if some fail.";
+pub(crate) const PURPOSE: &str = "Raft keeps the same data on several servers, even if some fail.";
 
 /// The most commands of a user who still gets hints.
 const COMMANDS_MAX: usize = 8;
+
+/// The position of the hint that asks the user to open an explanation.
+const ASK_WHY: usize = 2;
 
 /// The hints for a user's first cluster.
 #[derive(Clone, Debug, Default)]
@@ -19,6 +22,7 @@ pub struct FirstSteps {
     reached: usize,
     /// The leader that the user has stopped.
     stopped: Option<NodeId>,
+    has_asked_why: bool,
     has_parted: bool,
 }
 
@@ -26,7 +30,7 @@ impl FirstSteps {
     /// Creates the hints and the notes that show them.
     pub fn new(snapshot: &Snapshot) -> (Self, Notes) {
         let notes = Notes {
-            steps: steps(snapshot),
+            steps: steps(snapshot, None),
             ..Notes::default()
         };
         (Self::default(), notes)
@@ -35,20 +39,21 @@ impl FirstSteps {
     /// Shows the next hint when the user has done what the current one asks for, or something that a
     /// later one asks for. Does nothing while the user reads an earlier hint again.
     pub fn follow(&mut self, snapshot: &Snapshot, last_leader: Option<NodeId>, notes: &mut Notes) {
-        notes.steps = steps(snapshot);
+        let is_up = |id| snapshot.node(id).is_some_and(NodeView::is_up);
+        self.stopped = self.stopped.or(last_leader.filter(|id| !is_up(*id)));
+        notes.steps = steps(snapshot, self.stopped.filter(|id| !is_up(*id)));
+
         self.reached = self.reached.max(notes.current);
         if notes.current != self.reached {
             return;
         }
-        let is_up = |id| snapshot.node(id).is_some_and(NodeView::is_up);
-        self.stopped = self.stopped.or(last_leader.filter(|id| !is_up(*id)));
+
         let is_due = [
             true,
             !snapshot.leaders().is_empty(),
-            self.stopped.is_some() || snapshot.nodes.iter().any(has_committed_value),
-            self.stopped.is_some_and(|id| !is_up(id)),
-            self.stopped.is_some_and(is_up),
-            !snapshot.partition.is_empty(),
+            snapshot.nodes.iter().any(has_committed_value),
+            self.has_asked_why || self.stopped.is_some(),
+            self.stopped.is_some_and(is_up) || !snapshot.partition.is_empty(),
         ];
         self.reached = self
             .reached
@@ -57,9 +62,17 @@ impl FirstSteps {
         notes.current = self.reached;
     }
 
-    /// True if the user has healed a partition, or has given so many commands that hints no longer help.
+    /// Notes that the user reads an explanation. That completes a step only if its hint has asked for it.
+    pub(crate) fn note_explanation(&mut self) {
+        self.has_asked_why |= self.reached == ASK_WHY;
+    }
+
+    /// True if the user has healed a partition, has broken a rule, or has given so many commands that hints no
+    /// longer help.
     pub(crate) fn is_over(&self, snapshot: &Snapshot, commands: usize) -> bool {
-        (self.has_parted && snapshot.partition.is_empty()) || commands > COMMANDS_MAX
+        let has_healed = self.has_parted && snapshot.partition.is_empty();
+        let has_broken_rule = snapshot.settings.rules.broken().next().is_some();
+        has_healed || has_broken_rule || commands > COMMANDS_MAX
     }
 }
 
@@ -69,26 +82,30 @@ fn has_committed_value(node: &NodeView) -> bool {
     committed.any(|(_, entry)| entry.payload.command().is_some())
 }
 
-fn steps(snapshot: &Snapshot) -> Vec<Step> {
-    let leader = snapshot.leaders().first().map_or_else(
-        || "There is no leader now. Wait for the next election.".to_owned(),
-        |leader| {
-            format!(
-                "{} leads term {}. Press `n` to send it a value.",
-                leader.id, leader.term
-            )
-        },
+/// `down` is the leader that the user has stopped, while it is not running.
+fn steps(snapshot: &Snapshot, down: Option<NodeId>) -> Vec<Step> {
+    let election = format!(
+        "{}, no leader. The first to time out asks for votes.",
+        servers(snapshot.nodes.len())
     );
-    let steps = [
-        format!(
-            "{}, no leader. The first timer starts an election.",
-            servers(snapshot.nodes.len())
+    let write = match snapshot.leaders().first() {
+        Some(leader) => format!(
+            "{} leads term {}. Press `n` to write a value.",
+            leader.id, leader.term
         ),
-        leader,
-        "Press `c` to crash the leader. Who wins the election?".to_owned(),
-        "Press `r` to restart the server. How does it catch up?".to_owned(),
-        "Press `p` to partition the network. Which side can commit?".to_owned(),
-        "Try `n` on each side. Then `h` heals the network.".to_owned(),
-    ];
+        None => "There is no leader now. Wait for the next election.".to_owned(),
+    };
+    let why = "Press `Enter` to see why that happened, then `Esc`.".to_owned();
+    let crash = match down {
+        Some(id) => format!("Wait for a new leader. Then press `r` to restart {id}."),
+        None => "Press `c` to crash the leader. Who wins the election?".to_owned(),
+    };
+    let partition = if snapshot.partition.is_empty() {
+        "Press `p`, then `Enter`, to partition the network."
+    } else {
+        "Press `n`, wait for a new leader, then heal with `h`."
+    };
+
+    let steps = [election, write, why, crash, partition.to_owned()];
     steps.map(Step::from).to_vec()
 }

@@ -473,7 +473,7 @@ pub fn story() -> Story {
             12_330,
             3,
             "S3 leads term 4: votes S3 S4 S5",
-            "S3 leads term 4: votes S3 S4 S5, 3 of 5",
+            "S3 leads term 4, elected by S3 S4 S5 (3 of 5)",
             Some(Mark::Leader),
             Weight::Turn,
         ),

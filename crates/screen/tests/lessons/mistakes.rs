@@ -17,6 +17,7 @@ fn findings(text: &str) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn each_mistake_has_its_line_and_its_remedy() {
     let blocks = [
         "crsh 1",
@@ -72,6 +73,7 @@ fn each_mistake_has_its_line_and_its_remedy() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn a_lesson_at_a_limit_is_read_and_a_larger_one_is_refused() {
     let block = |count| format!("A\n```raft\n{}```", "wait 0ms\n".repeat(count));
     let limits: [(&dyn Fn(usize) -> String, usize); 5] = [

@@ -49,6 +49,7 @@ fn a_written_lesson_reads_as_if_a_person_had_written_it() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn a_written_lesson_plays_the_same_run() {
     const STARTS: [&[&str]; 6] = [
         &[],

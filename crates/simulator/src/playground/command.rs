@@ -343,7 +343,7 @@ pub enum CommandError {
     #[error("{0} is not frozen")]
     NotFrozen(NodeId),
     /// There is no leader.
-    #[error("There is no leader now. Run time until there is one, or name a server")]
+    #[error("There is no leader now. Wait for an election, or name a server")]
     NoLeader,
     /// All of the nodes are leaders or stopped, so no election timer is running.
     #[error("No election timer is running there. Leaders and stopped servers have none")]

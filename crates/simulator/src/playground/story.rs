@@ -27,7 +27,7 @@ pub struct StoryLine {
     pub ordinal: u64,
     /// The node that the event concerns, if it concerns a single one.
     pub node: Option<NodeId>,
-    /// Description in about 34 columns: `S3 leads term 4: votes S3 S4 S5`.
+    /// Description in about 34 columns: `S3 leads term 4, elected by S3 S4`.
     pub short: String,
     /// Description as a complete sentence. The reason is at the end, because a narrow screen cuts
     /// the end.

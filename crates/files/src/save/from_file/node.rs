@@ -238,7 +238,7 @@ fn metadata_of(id: NodeId, file: &NodeFile, members: Members) -> Result<Metadata
 
 fn check_term(term: Term, last: LogPosition) -> Result<(), Problem> {
     let sentence = format!(
-        "its term is {term}, but entry {} of its log is of term {}",
+        "its current term is {term}, but entry {} of its log has the higher term {}",
         last.index, last.term
     );
     ensure(last.term <= term, sentence)

@@ -72,22 +72,22 @@ impl Promise {
             Self::FreshReads => "Read a value that is out of date",
             Self::Once => "Make a write count twice",
             Self::Elects => "Make every election a tie",
-            Self::Answers => "Block a write, though a majority runs",
-            Self::HasRoom => "Block a write with a full disk",
+            Self::Answers => "Block a write while a majority is up",
+            Self::HasRoom => "Make a full disk block a write",
         }
     }
 
     /// Says exactly when it is broken.
     pub fn breach(self) -> &'static str {
         match self {
-            Self::KeepsWrites => "A new leader lacks it, or a majority runs and no running server has it",
+            Self::KeepsWrites => "A new leader lacks it, or most servers are up and none of those has it",
             Self::OneLeader => "Two servers win the same term",
-            Self::CompleteLeader => "A server wins without an entry that is committed",
+            Self::CompleteLeader => "A server wins although it lacks a committed entry",
             Self::SameEntries => "Two servers mark different entries at one index as committed",
             Self::FreshReads => "A write gets “ok”, and a later read misses it",
             Self::Once => "x has the same letter twice",
-            Self::Elects => "A connected majority runs, but its candidates always tie",
-            Self::Answers => "A connected majority disagrees, and a leader or candidate fails a write",
+            Self::Elects => "A majority is up and connected, but the vote always splits",
+            Self::Answers => "A write fails, because a connected majority is split between two terms",
             Self::HasRoom => "A write waits for a server that has stopped because its disk is full",
         }
     }

@@ -79,7 +79,7 @@ fn place_among<'a>(names: impl Iterator<Item = &'a str>, name: &str, kind: &str)
     let place = names.iter().position(|other| other.eq_ignore_ascii_case(name));
     place.map(|place| place + 1).ok_or_else(|| {
         format!(
-            "There is no {kind} `{}`. Give one of {}.",
+            "There is no {kind} `{}`. Choose one of {}.",
             save::scalar::brief(name),
             names.join(", ")
         )

@@ -225,6 +225,7 @@ fn logs_grow_and_requests_succeed_in_the_drill() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn any_typed_case_is_refused_or_gets_the_answer_of_the_model() {
     let servers = [
         "S1 follower currentTerm=# votedFor=S# log=1,#,# commitIndex=#",

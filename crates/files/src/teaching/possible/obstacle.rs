@@ -55,7 +55,7 @@ pub fn wrong_alone(
     {
         let (earlier, later) = (earlier.term, later.term);
         return Some(format!(
-            "In the log of {id}, entry {index} has term {later} after term {earlier}. Terms never fall within a log (§5.3)."
+            "In the log of {id}, entry {index} has term {later} after term {earlier}. Terms never decrease in a log (§5.3)."
         ));
     }
     let last = log.last();
@@ -66,7 +66,7 @@ pub fn wrong_alone(
     }
     (*commit > last.index).then(|| {
         format!(
-            "{id} has the commit index {commit}, but its log ends at {}.",
+            "{id} has the commit index {commit}, but its log up to {}.",
             last.index
         )
     })

@@ -199,7 +199,7 @@ pub(super) enum Standing {
     Forgotten,
 }
 
-/// Finds out if an entry is committed. Terms never fall, so two committed entries bound those between.
+/// Finds out if an entry is committed. Terms never decrease, so two committed entries bound those between.
 pub(super) fn standing(seen: &Snapshot, entry: Entry) -> Standing {
     let bases: Vec<Entry> = seen.nodes.iter().map(|node| entry_of(node.log.base())).collect();
     let mut committed = bases.clone();

@@ -323,6 +323,7 @@ mod tests {
     use crate::digest::digest;
 
     #[test]
+    #[ignore = "slow; ./check runs it"]
     fn a_seed_gives_the_same_questions_on_every_system() {
         let line = |item: &Item| {
             let logs = item

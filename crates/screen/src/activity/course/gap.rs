@@ -378,7 +378,7 @@ fn fresh_read(turn: &Turn) -> Sentence {
     }
 
     let deposed = turn.journal.all().rev().find_map(|(number, news)| match news {
-        News::GaveWay { leader, .. } => Some(format!(" {leader} gave way in move {number}.")),
+        News::GaveWay { leader, .. } => Some(format!(" {leader} stepped down in move {number}.")),
         _ => None,
     });
     let leaders = ids(leaders);

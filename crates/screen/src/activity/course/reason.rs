@@ -164,9 +164,9 @@ impl<'a> Step<'a> {
             _ => None,
         });
         let rejoined = self.find(|news| match news {
-            News::Rejoined { server } => {
-                Some(format!(" This cut replaces the old one, so {server} is back."))
-            }
+            News::Rejoined { server } => Some(format!(
+                " Only one server can be cut off, so this reconnects {server}."
+            )),
             _ => None,
         });
 
@@ -275,10 +275,10 @@ impl<'a> Step<'a> {
             .until(&[Tool::Crash, Tool::CutPower])
             .find_map(|news| match news {
                 News::Election(own) if own.is_won && own.candidate == id => {
-                    Some("must run to become a candidate.".to_owned())
+                    Some("must be up to become a candidate.".to_owned())
                 }
                 News::Election(own) if own.is_won && own.supporters().contains(&id) => {
-                    Some(format!("must run to vote for {}.", own.candidate))
+                    Some(format!("must be up to vote for {}.", own.candidate))
                 }
                 _ => None,
             });

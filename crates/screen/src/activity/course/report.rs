@@ -275,7 +275,7 @@ fn sentence(news: &News, turn: &Turn) -> Sentence {
         News::Ended { server, request } => Sentence::new(ended(*server, request)),
         News::Election(own) => election(own, &turn.journal),
         News::GaveWay { leader, from, term } => Sentence::new(format!(
-            "{leader} heard of term {term} from {from}, and gave way."
+            "{leader} heard of term {term} from {from}, and stepped down."
         )),
         News::Rejoined { server } => Sentence::new(format!(
             "Only one server is cut off at a time, so {server} is back."
@@ -488,7 +488,7 @@ fn timing(promise: Promise, turn: &Turn) -> Option<Sentence> {
     clauses.extend(confirmations);
     clauses.truncate(2);
     let lead = if turn.is_paused {
-        "Time stops early: your"
+        "The game pauses here, so your"
     } else {
         "Your"
     };

@@ -144,6 +144,7 @@ impl Step<'_> {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn marks_agree_with_the_decisions_of_seeded_runs() {
     let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
     for seed in 1..=24 {

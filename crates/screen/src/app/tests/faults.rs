@@ -62,7 +62,7 @@ fn after_all_faults_at_once_the_cluster_works_again() {
     );
 
     let sentence = text_of(&keyboard.wait(1_000).app.scene().situation());
-    assert!(sentence.ends_with("and reaches all voters."), "{sentence}");
+    assert!(sentence.ends_with("and can reach all voters."), "{sentence}");
     assert!(!screen(&mut keyboard, 120, 36).contains(":heal all"));
 }
 

@@ -168,7 +168,7 @@ fn the_list_is_seen_at_every_size() {
             "What can happen next · 4",
             "S1's disk",
             "S2's timer",
-            "You fire S1's timer",
+            "You make S1 time out",
         ] {
             assert!(seen.contains(part), "{part}: {seen}");
         }

@@ -26,7 +26,7 @@ fn help_answers_for_a_command_a_synonym_a_key_and_a_topic() {
         ("revive", ":restart N"),
         ("put", ":propose TEXT"),
         ("member add", ":join"),
-        ("C", "cut the power"),
+        ("C", "cut its power"),
         ("space", "run or pause"),
         ("membership", ":promote NODE"),
         ("snapshots", ":compact ENTRIES"),

@@ -135,6 +135,7 @@ fn assert_random_keys_do_no_harm(count: usize) {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn random_keys_do_no_harm() {
     assert_random_keys_do_no_harm(2_000);
 }

@@ -164,7 +164,7 @@ fn a_configuration_has_the_names() {
     let story = keyboard.app.scene().story;
     let lines: String = story.iter().map(|line| &*line.long).collect();
     assert!(
-        lines.contains("is done, {S1 S2}") && !lines.contains("{2 3}"),
+        lines.contains("answers its client: {S1 S2}") && !lines.contains("{2 3}"),
         "{lines}"
     );
 }

@@ -238,7 +238,10 @@ fn a_command_can_name_several_servers() {
     assert_eq!(down_after(":crash 5-4").0, [2, 3]);
     assert_eq!(down_after(":freeze S4-S5").0, [2, 3, 4, 5]);
     assert_eq!(down_after(":restart all").0, [0; 0]);
-    assert_eq!(down_after(":restart all").1, "This would change no server.");
+    assert_eq!(
+        down_after(":restart all").1,
+        "No server is in a state that this command would change."
+    );
     down_after(":partition 1-2|3-5");
     let ids = crate::testing::fixture::ids;
     assert_eq!(keyboard.app.scene().snapshot.partition, [ids(1..=2), ids(3..=5)]);

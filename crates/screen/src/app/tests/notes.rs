@@ -28,15 +28,21 @@ fn first_steps_wait_for_what_they_ask_for() {
         "the value is on no other server yet"
     );
     keyboard.wait(200);
+    assert!(shown(&keyboard).contains("to see why"));
+    keyboard.press("Enter").wait(99);
+    assert!(shown(&keyboard).contains("to see why"));
+    keyboard.press("Esc");
     assert!(shown(&keyboard).contains("crash the leader"));
     keyboard.press("c").wait(33);
-    assert!(shown(&keyboard).contains("restart"));
+    assert!(shown(&keyboard).contains(&format!("restart {leader}")));
     keyboard.press("r");
     assert!(shown(&keyboard).contains("partition"));
+    keyboard.press("p Enter");
+    assert!(shown(&keyboard).contains("heal"));
     keyboard.press("PgUp").wait(99);
     assert!(
-        shown(&keyboard).contains("restart"),
-        "who turns back is left alone"
+        shown(&keyboard).contains("crash the leader"),
+        "an earlier hint stays while the user reads it"
     );
     keyboard.press("Esc");
     assert!(keyboard.app.scene().view.notes.hidden);
@@ -135,6 +141,15 @@ fn first_steps_end_when_the_user_has_gone_past_them() {
             "{keys}"
         );
     }
+}
+
+#[test]
+fn first_steps_end_when_a_rule_is_broken() {
+    let mut keyboard = Keyboard::new(5, 1);
+    assert!(keyboard.app.has_first_steps());
+
+    keyboard.type_in(":break one-vote-per-term").press("Enter");
+    assert!(!keyboard.app.has_first_steps());
 }
 
 impl<W: Playable> App<W> {

@@ -342,6 +342,7 @@ fn assert_runs_are_told_truly(seeds: impl Iterator<Item = u64>) {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn random_runs_are_told_truly() {
     // In seed 263, a vote request deposes a leader that has a waiting read.
     assert_runs_are_told_truly((0..16).chain([263]));

@@ -22,7 +22,10 @@ fn n_at_a_follower_goes_to_the_leader_and_says_so() {
     let follower = if leader == NodeId::new(1) { "2" } else { "1" };
     keyboard.press(follower).press("n");
     let term = keyboard.app.scene().snapshot.leaders()[0].term;
-    assert_eq!(keyboard.toast(), format!("x=1 is sent to {leader}, term {term}"));
+    assert_eq!(
+        keyboard.toast(),
+        format!("Sent x=1 to {leader}, which is in term {term}")
+    );
 }
 
 #[test]

@@ -156,7 +156,7 @@ fn a_full_story_shows_that_its_last_leader_has_stepped_down() {
         rows[rows.len() - 3..],
         [
             "S5 steps down: it hears 1 of 5",
-            "S1 S2 S3 S4 S5 try to win, terms 2 to 8",
+            "No winner yet in terms 2–8",
             "S5 reaches no other voter"
         ]
     );
@@ -191,7 +191,7 @@ fn a_violation_is_one_row_that_names_the_second_vote() {
     assert_eq!(
         rows(keyboard.wait(20_000))[3..],
         [
-            "You tie all election timers",
+            "You make all servers time out",
             "S3 wins term 2, but a server voted twice",
             "S4 wins term 2",
             "▸Violated: Election Safety",

@@ -206,7 +206,7 @@ fn a_violation_without_harm_still_names_its_step() {
 
     let early = last_row(&["break persist-entries-before-acknowledging", "x=1", "wait 100ms"]);
     assert!(
-        early.starts_with("Violated, with no harm yet: Persist before acknowledging."),
+        early.starts_with("Violated, but no harm yet: Persist before acknowledging."),
         "{early}"
     );
 }
@@ -293,7 +293,7 @@ fn the_headline_says_why_no_leader_lasts() {
 fn a_stuck_row_has_its_reason_beneath_it() {
     for (lines, row, reason) in [
         (&["crash 1,2,3", "x=1"][..], "waits", "S5 can reach only S4"),
-        (&["crash 3,4,5"], "terms 2 to", "reaches only 2 of 5 voters"),
+        (&["crash 3,4,5"], "terms 2–", "reaches only 2 of 5 voters"),
         (
             &["crash 1,2,3", "remove 4", "remove 1"],
             "refused",
@@ -324,7 +324,10 @@ fn a_row_says_what_a_repair_leaves() {
             "You repair S1's disk, but it stays slow",
         ),
         (["disk 1 fails", "disk 1 repaired"], "You repair S1's disk"),
-        (["loss 10%", "heal"], "You heal the network, but loss stays"),
+        (
+            ["loss 10%", "heal"],
+            "You heal the network, but links still lose messages",
+        ),
         (
             ["isolate 1", "restore 1-2"],
             "You restore S1 – S2, but the partition stays",

@@ -102,11 +102,7 @@ fn legend(
         (has_heartbeats, glyph::HEARTBEAT_ANSWER, "its answer"),
         (has(glyph::SNAPSHOT), glyph::SNAPSHOT, "in the snapshot"),
         (has('×'), '×', "counts entries that lack room here"),
-        (
-            has_fold && scene.is_level(),
-            glyph::ELLIPSIS,
-            "entries that lack room here",
-        ),
+        (has_fold && scene.is_level(), glyph::ELLIPSIS, "entries not shown"),
         (arrow.is_some(), arrow.unwrap_or_default(), "message"),
     ];
     let shown = signs.into_iter().filter(|(is_shown, ..)| *is_shown);

@@ -238,23 +238,29 @@ fn why_not_committed(node: &NodeView, snapshot: &Snapshot, names: &Names) -> Ans
             let answer = if node.log.last_index() == LogIndex::GENESIS {
                 "the log is empty".to_owned()
             } else {
-                format!("yes, all entries in the log of {name}")
+                format!("yes, everything in {name}'s log")
             };
             return ("Is everything committed?".to_owned(), answer);
         }
         CommitOutlook::Down => {
-            let answer = "a server forgets this when it stops. The next leader tells it";
+            let answer =
+                "unknown: the commit index is not on disk. After a restart, the leader sends it again";
             return ("What is committed?".to_owned(), answer.to_owned());
         }
         CommitOutlook::NoLeader => {
             let question = format!("Is entry {} committed?", node.commit.next());
-            return (question, format!("{name} can't know without a leader"));
+            return (
+                question,
+                format!("{name} can't know until it hears from a leader"),
+            );
         }
         CommitOutlook::LeaderKnows { leader } => {
-            format!(
-                "it is, but {name} does not know yet. {} tells it with the next message",
+            let question = format!("Is entry {} committed?", node.commit.next());
+            let answer = format!(
+                "yes, but {name} will only learn that from {}'s next message",
                 names.of(leader)
-            )
+            );
+            return (question, answer);
         }
         CommitOutlook::LeaderWaits {
             leader,
@@ -288,11 +294,11 @@ fn why_not_committed(node: &NodeView, snapshot: &Snapshot, names: &Names) -> Ans
                 None => format!("an entry of term {}", node.term),
             };
             if is_committed {
-                format!("it is, but {name} does not know yet. It waits for {own} (§5.4.2)")
+                format!("it is committed, but {name} does not know yet. It waits for {own} (§5.4.2)")
             } else {
                 let known = known.shares();
                 format!(
-                    "{name} knows of copies at {known} voters, but it is of term {term}. It waits for {own} (§5.4.2)"
+                    "{known} voters have it, but it is from term {term}, so {name} may not commit it yet. It waits for {own} (§5.4.2)"
                 )
             }
         }
@@ -346,8 +352,8 @@ fn reason(is_own: bool, missing: Missing) -> (String, String) {
     let state = |state: &str| (format!("is {state}"), format!("are {state}"));
     match missing {
         Missing::Disk(left) if is_own => state(&format!("on disk in {}", short(left))),
-        Missing::Disk(left) => soon("has it on disk", "have it on disk", left),
-        Missing::Answer(left) => soon("confirms it", "confirm it", left),
+        Missing::Disk(left) => soon("will have it on disk", "will have it on disk", left),
+        Missing::Answer(left) => soon("will confirm it", "will confirm it", left),
         Missing::Request(left) => soon("gets it", "get it", left),
         Missing::Unsent => state("waiting for it to be sent"),
         Missing::Frozen => state("frozen"),
@@ -384,7 +390,7 @@ fn can_win(node: &NodeView, snapshot: &Snapshot, names: &Names) -> Option<Answer
         node
     };
     let question = if candidate.id == node.id {
-        format!("Can {} win at this try?", names.of(node.id))
+        format!("Can {} win an election now?", names.of(node.id))
     } else {
         format!("Can {} replace it now?", names.of(candidate.id))
     };

@@ -121,6 +121,7 @@ fn look_everywhere(keyboard: &mut Keyboard) {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn every_picture_has_the_names() {
     let mut keyboard = cluster(&FIVE);
     look_everywhere(&mut keyboard);

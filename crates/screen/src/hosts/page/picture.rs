@@ -343,7 +343,7 @@ fn count(node: &NodeView, scene: &Scene<'_>) -> Option<Counting> {
             // "0 copies" would contradict the entry in the leader's log.
             let copies = match counted.known.has() {
                 0 if knows.is_some() => "no saved copy".to_owned(),
-                0 => "knows of no saved copy".to_owned(),
+                0 => "no copy is confirmed yet".to_owned(),
                 _ if knows.is_some() => counted.known.counted("copy", "copies"),
                 // More disks can have the entry than the leader has heard of.
                 _ => format!("knows of {}", counted.known.counted("copy", "copies")),

@@ -85,7 +85,7 @@ fn refusal(tool: Tool, kind: CommandKind, scene: &Scene<'_>) -> Option<String> {
     Some(match tool {
         _ if !view.permits(kind) && !may_thaw => "This task does not permit that.".to_owned(),
         Tool::Write if snapshot.leaders().is_empty() && scene.receiver_without_leader().is_none() => {
-            "Only a leader takes writes, and there is none now.".to_owned()
+            "Only a leader accepts writes, and there is no leader now.".to_owned()
         }
         Tool::Crash | Tool::Timer if is_stopped => format!("{name} is down. Click another server."),
         Tool::Restart if view.stopped_last.is_none() => "All servers are running.".to_owned(),

@@ -54,6 +54,7 @@ pub(super) fn rows() -> &'static [Row] {
         rows.extend(look());
         rows.extend(rest());
         rows.extend(overlays());
+        rows.extend(links_and_sliders());
         rows.extend(task());
         rows.extend(prompts());
         rows.extend(messages::rows());
@@ -125,7 +126,13 @@ fn time() -> Vec<Row> {
             "undo",
         )
         .bar(3, "u", "undo", always),
-        key("U", "redo it", &[Key::Char('U')], Action::Redo, "redo"),
+        key(
+            "U",
+            "redo the undone action",
+            &[Key::Char('U')],
+            Action::Redo,
+            "redo",
+        ),
         key("-", "slower", &[Key::Char('-')], Action::Slower, "slower").bar(7, "-+", "speed", always),
         key(
             "+",
@@ -136,7 +143,7 @@ fn time() -> Vec<Row> {
         ),
         key(
             "a",
-            "automatic speed",
+            "choose the speed automatically",
             &[Key::Char('a')],
             Action::SetSpeed(Speed::Auto),
             "speed auto",
@@ -147,7 +154,7 @@ fn time() -> Vec<Row> {
 fn pick() -> Vec<Row> {
     let key = |name, what, keys, action, words| row(KeyGroup::Look, name, what).key(keys, action, words);
     vec![
-        row(KeyGroup::Look, "1-9", "select a server; 1 2 is S12").node(Action::Pick),
+        row(KeyGroup::Look, "1-9", "select a server").node(Action::Pick),
         key(
             "→",
             "select the next server",
@@ -170,7 +177,7 @@ fn pick() -> Vec<Row> {
             "leader",
         )
         .bar(7, "0-9", "select", always),
-        key("Esc", "hide notes, follow the leader", &[ESC], Action::Back, "")
+        key("Esc", "hide notes, or deselect", &[ESC], Action::Back, "")
             .real("Esc", "follow the leader")
             .bar(0, "Esc", "all events", is_filtered)
             .bar(0, "Esc", "all views", is_zoomed),
@@ -203,18 +210,18 @@ fn node() -> Vec<Row> {
             Action::ToggleWorkload,
             "workload",
         ),
-        key("c", "crash", &[Key::Char('c')], on(Verb::Crash), "crash").bar(1, "c", "crash", may_crash),
+        key("c", "crash it", &[Key::Char('c')], on(Verb::Crash), "crash").bar(1, "c", "crash", may_crash),
         key(
             "C",
-            "cut the power",
+            "cut its power",
             &[Key::Char('C')],
             on(Verb::CutPower),
             "cut-power",
         ),
-        key("f", "freeze", &[Key::Char('f')], on(Verb::Freeze), "freeze"),
+        key("f", "freeze it", &[Key::Char('f')], on(Verb::Freeze), "freeze"),
         key(
             "r",
-            "restart or thaw",
+            "restart or thaw it",
             &[Key::Char('r')],
             on(Verb::Restart),
             "restart",
@@ -223,7 +230,7 @@ fn node() -> Vec<Row> {
         .bar(1, "r", "restart", may_restart),
         key(
             "g",
-            "its timer expires now",
+            "make its timer expire now",
             &[Key::Char('g')],
             on(Verb::FireTimer),
             "fire-timer",
@@ -241,14 +248,14 @@ fn timers_and_network() -> Vec<Row> {
     vec![
         timers(
             "t",
-            "all expire now: a split vote",
+            "expire all timers at once",
             &[Key::Char('t')],
             Command::TieTimers(Vec::new()),
             "tie-timers",
         ),
         timers(
             "T",
-            "spread them evenly",
+            "spread the timers evenly",
             &[Key::Char('T')],
             Command::SpreadTimers,
             "spread-timers",
@@ -278,21 +285,21 @@ fn timers_and_network() -> Vec<Row> {
         ),
         key(
             "X",
-            "the same, one way",
+            "cut a link in one direction",
             &[Key::Char('X')],
             link(true),
             "cut-one-way",
         ),
         key(
             "l",
-            "table of all links",
+            "show a table of all links",
             &[Key::Char('l')],
             Action::Ask(Question::Links),
             "links",
         ),
         key(
             "L",
-            "sliders for delay and loss",
+            "adjust delay and loss",
             &[Key::Char('L')],
             Action::Ask(Question::Sliders),
             "sliders",
@@ -329,7 +336,7 @@ fn look() -> Vec<Row> {
         ),
         key(
             "Tab",
-            "details, branches, disk, …",
+            "next tab: details, disk, …",
             &[TAB],
             Action::NextTab,
             "tab",
@@ -337,7 +344,7 @@ fn look() -> Vec<Row> {
         .real("Tab", "next tab"),
         key(
             "z",
-            "zoom each pane in turn",
+            "enlarge one pane, or the next",
             &[Key::Char('z')],
             Action::CycleZoom,
             "zoom",
@@ -351,7 +358,7 @@ fn look() -> Vec<Row> {
         ),
         key(
             "i",
-            "fields of Figure 2",
+            "show the fields of Figure 2",
             &[Key::Char('i')],
             Action::ToggleFields,
             "fields",
@@ -366,7 +373,7 @@ fn look() -> Vec<Row> {
         ),
         key(
             "]",
-            "scroll on",
+            "scroll forward",
             &[Key::Char(']')],
             Action::Scroll(Step::Forward),
             "scroll on",
@@ -424,7 +431,13 @@ fn rest() -> Vec<Row> {
             "open",
         )
         .bar(3, "o", "open", always),
-        key("G", "your task", &[Key::Char('G')], Action::Grade, "grade"),
+        key(
+            "G",
+            "show your homework task",
+            &[Key::Char('G')],
+            Action::Grade,
+            "grade",
+        ),
         key(
             "y",
             "copy a share code",
@@ -434,7 +447,7 @@ fn rest() -> Vec<Row> {
         ),
         key(
             "H",
-            "the course",
+            "open the course",
             &[Key::Char('H')],
             Action::Learn(Learn::Begin(None)),
             "learn",
@@ -456,7 +469,7 @@ fn rest() -> Vec<Row> {
             "palette",
         )
         .bar(6, ":", "commands", always),
-        key("?", "this list", &[Key::Char('?')], Action::Help, "help").bar(0, "?", "more", always),
+        key("?", "list the keys", &[Key::Char('?')], Action::Help, "help").bar(0, "?", "more", always),
     ]
 }
 
@@ -478,56 +491,21 @@ fn overlays() -> Vec<Row> {
             Action::Back,
             "",
         ),
-        walked(Mode::Why, "choose"),
-        over(Mode::Why, "Enter", "go there").key(&[ENTER], Action::Confirm, ""),
+        walked(Mode::Why, "choose").means("select a step, and show its rule"),
+        over(Mode::Why, "Enter", "go there")
+            .means("go to the moment of the selected step")
+            .key(&[ENTER], Action::Confirm, ""),
         over(Mode::Why, "←→", "other outcomes")
+            .means("explain the previous or the next outcome")
             .key(&[LEFT], words_of("previous-row"), "")
             .key(&[RIGHT], words_of("next-row"), ""),
         over(Mode::Why, "Esc", "back").key(&[ESC, Key::Char('q'), Key::Char(' ')], Action::Back, ""),
-        over(Mode::Links, "←↑↓→", "choose")
-            .key(&[UP, Key::Char('k')], Action::MoveLink(Direction::Up), "")
-            .key(&[DOWN, Key::Char('j')], Action::MoveLink(Direction::Down), "")
-            .key(&[LEFT], Action::MoveLink(Direction::Left), "")
-            .key(&[RIGHT], Action::MoveLink(Direction::Right), ""),
-        over(Mode::Links, "x X", "cut, both ways")
-            .key(&[Key::Char('x')], Action::OnLink(LinkVerb::Cut), "")
-            .key(&[Key::Char('X')], Action::OnLink(LinkVerb::CutBothWays), ""),
-        over(Mode::Links, "-+", "slow, fast")
-            .key(&[Key::Char('-')], Action::OnLink(LinkVerb::Slower), "")
-            .key(
-                &[Key::Char('+'), Key::Char('=')],
-                Action::OnLink(LinkVerb::Quicker),
-                "",
-            ),
-        over(Mode::Links, "[]", "loss")
-            .key(&[Key::Char('[')], Action::OnLink(LinkVerb::LessLoss), "")
-            .key(&[Key::Char(']')], Action::OnLink(LinkVerb::MoreLoss), ""),
-        over(Mode::Links, "h", "heal").key(&[Key::Char('h')], Action::Do(Command::Heal), ""),
-        over(Mode::Links, "Esc", "back").key(
-            &[ESC, ENTER, Key::Char('l'), Key::Char('q'), Key::Char(' ')],
-            Action::Back,
-            "",
-        ),
-        over(Mode::Sliders, "←→", "change")
-            .key(&[LEFT, Key::Char('-')], Action::MoveSlider(Step::Back), "")
-            .key(
-                &[RIGHT, Key::Char('+'), Key::Char('=')],
-                Action::MoveSlider(Step::Forward),
-                "",
-            ),
-        over(Mode::Sliders, "↑↓", "choose")
-            .key(&[UP, Key::Char('k')], Action::Choose(Step::Back), "")
-            .key(&[DOWN, Key::Char('j')], Action::Choose(Step::Forward), ""),
-        over(Mode::Sliders, "Space", "run, pause").key(&[Key::Char(' ')], Action::ToggleRun, ""),
-        over(Mode::Sliders, "Esc", "back").key(
-            &[ESC, ENTER, Key::Char('L'), Key::Char('q')],
-            Action::Back,
-            "",
-        ),
         over(Mode::Point, "←→", "entry")
+            .means("select an entry")
             .key(&[LEFT], Action::MoveFinger(Reach::Cell(Direction::Left)), "")
             .key(&[RIGHT], Action::MoveFinger(Reach::Cell(Direction::Right)), ""),
         over(Mode::Point, "↑↓", "server")
+            .means("select a server")
             .key(
                 &[UP, Key::Char('k')],
                 Action::MoveFinger(Reach::Cell(Direction::Up)),
@@ -539,36 +517,117 @@ fn overlays() -> Vec<Row> {
                 "",
             )
             .node(Action::Pick),
-        rare(over(Mode::Point, "Home", "its name")).key(&[HOME], Action::MoveFinger(Reach::Node), ""),
-        rare(over(Mode::Point, "End", "newest")).key(&[END], Action::MoveFinger(Reach::Last), ""),
-        over(Mode::Point, "Enter", "why").key(&[ENTER], Action::WhyChosen, ""),
+        rare(over(Mode::Point, "Home", "its name"))
+            .means("select the server instead of an entry")
+            .key(&[HOME], Action::MoveFinger(Reach::Node), ""),
+        rare(over(Mode::Point, "End", "newest"))
+            .means("select the last entry")
+            .key(&[END], Action::MoveFinger(Reach::Last), ""),
+        over(Mode::Point, "Enter", "why")
+            .means("explain the selected entry or server")
+            .key(&[ENTER], Action::WhyChosen, ""),
         over(Mode::Point, "Esc", "back").key(
             &[ESC, Key::Char('e'), Key::Char('q'), Key::Char(' ')],
             Action::Back,
             "",
         ),
-        walked(Mode::Compare, "previous, next event"),
-        over(Mode::Compare, "Enter", "show the other").key(&[ENTER], Action::Confirm, ""),
+        walked(Mode::Compare, "previous, next event").means("go to the previous or the next event"),
+        over(Mode::Compare, "Enter", "show the other")
+            .means("switch to the other branch")
+            .key(&[ENTER], Action::Confirm, ""),
         over(Mode::Compare, "Esc", "back").key(&[ESC, Key::Char('q'), Key::Char(' ')], Action::Back, ""),
-        over(Mode::Partition, "1-9", "move a server").node(Action::MoveIntoGroup),
-        over(Mode::Partition, "|", "new group").key(&[Key::Char('|')], Action::NewGroup, ""),
-        over(Mode::Partition, "Enter", "partition").key(&[ENTER], Action::Confirm, ""),
+        over(Mode::Partition, "1-9", "move a server")
+            .means("move that server into the current group")
+            .node(Action::MoveIntoGroup),
+        over(Mode::Partition, "|", "new group")
+            .means("start another group")
+            .key(&[Key::Char('|')], Action::NewGroup, ""),
+        over(Mode::Partition, "Enter", "partition")
+            .means("apply the partition")
+            .key(&[ENTER], Action::Confirm, ""),
         over(Mode::Partition, "Esc", "back").key(&[ESC], Action::Back, ""),
-        over(Mode::Link, "1-9", "the other end").node(Action::LinkTo),
+        over(Mode::Link, "1-9", "the other end")
+            .means("choose the server at the other end of the link")
+            .node(Action::LinkTo),
         over(Mode::Link, "Esc", "back").key(&[ESC], Action::Back, ""),
+    ]
+}
+
+fn links_and_sliders() -> Vec<Row> {
+    vec![
+        over(Mode::Links, "←↑↓→", "choose")
+            .means("select a link")
+            .key(&[UP, Key::Char('k')], Action::MoveLink(Direction::Up), "")
+            .key(&[DOWN, Key::Char('j')], Action::MoveLink(Direction::Down), "")
+            .key(&[LEFT], Action::MoveLink(Direction::Left), "")
+            .key(&[RIGHT], Action::MoveLink(Direction::Right), ""),
+        over(Mode::Links, "x X", "cut, both ways")
+            .means("cut or restore the link: `x` in one direction, `X` in both")
+            .key(&[Key::Char('x')], Action::OnLink(LinkVerb::Cut), "")
+            .key(&[Key::Char('X')], Action::OnLink(LinkVerb::CutBothWays), ""),
+        over(Mode::Links, "-+", "slow, fast")
+            .means("make the link slower or faster")
+            .key(&[Key::Char('-')], Action::OnLink(LinkVerb::Slower), "")
+            .key(
+                &[Key::Char('+'), Key::Char('=')],
+                Action::OnLink(LinkVerb::Quicker),
+                "",
+            ),
+        over(Mode::Links, "[]", "loss")
+            .means("make the link lose fewer or more messages")
+            .key(&[Key::Char('[')], Action::OnLink(LinkVerb::LessLoss), "")
+            .key(&[Key::Char(']')], Action::OnLink(LinkVerb::MoreLoss), ""),
+        over(Mode::Links, "h", "heal").means("restore all links").key(
+            &[Key::Char('h')],
+            Action::Do(Command::Heal),
+            "",
+        ),
+        over(Mode::Links, "Esc", "back").key(
+            &[ESC, ENTER, Key::Char('l'), Key::Char('q'), Key::Char(' ')],
+            Action::Back,
+            "",
+        ),
+        over(Mode::Sliders, "←→", "change")
+            .means("move the slider")
+            .key(&[LEFT, Key::Char('-')], Action::MoveSlider(Step::Back), "")
+            .key(
+                &[RIGHT, Key::Char('+'), Key::Char('=')],
+                Action::MoveSlider(Step::Forward),
+                "",
+            ),
+        over(Mode::Sliders, "↑↓", "choose")
+            .means("select a slider")
+            .key(&[UP, Key::Char('k')], Action::Choose(Step::Back), "")
+            .key(&[DOWN, Key::Char('j')], Action::Choose(Step::Forward), ""),
+        over(Mode::Sliders, "Space", "run, pause")
+            .means("run or pause")
+            .key(&[Key::Char(' ')], Action::ToggleRun, ""),
+        over(Mode::Sliders, "Esc", "back").key(
+            &[ESC, ENTER, Key::Char('L'), Key::Char('q')],
+            Action::Back,
+            "",
+        ),
     ]
 }
 
 fn task() -> Vec<Row> {
     vec![
-        over(Mode::Task, "Space", "run, pause").key(&[Key::Char(' ')], Action::ToggleRun, ""),
-        over(Mode::Task, "1-9", "answer").node(|id| Action::EditAnswer(number_of(id))),
-        over(Mode::Task, "n", "your name").key(
+        over(Mode::Task, "Space", "run, pause").means("run or pause").key(
+            &[Key::Char(' ')],
+            Action::ToggleRun,
+            "",
+        ),
+        over(Mode::Task, "1-9", "answer")
+            .means("answer that question")
+            .node(|id| Action::EditAnswer(number_of(id))),
+        over(Mode::Task, "n", "your name").means("enter your name").key(
             &[Key::Char('n')],
             Action::Ask(Question::Palette("student ")),
             "",
         ),
-        over(Mode::Task, "s", "hand in").key(&[Key::Char('s')], Action::HandIn, ""),
+        over(Mode::Task, "s", "hand in")
+            .means("write your solution to a file")
+            .key(&[Key::Char('s')], Action::HandIn, ""),
         over(Mode::Task, "Esc", "back").key(&[ESC, ENTER, Key::Char('q')], Action::Back, ""),
     ]
 }
@@ -690,6 +749,11 @@ impl Row {
     fn key(mut self, keys: &'static [Key], action: Action, words: &'static str) -> Self {
         self.bindings.push(does(keys, action, words));
         self
+    }
+
+    /// Sets the text for the manual, where there is more room than in the key bar.
+    fn means(self, what: &'static str) -> Self {
+        Self { what, ..self }
     }
 
     /// Sets the text for real servers, if some of the keys do not work with them.

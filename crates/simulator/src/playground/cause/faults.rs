@@ -397,7 +397,7 @@ impl Faults {
     pub(crate) fn left_by(&self, command: &Command) -> Option<&'static str> {
         let usual_link = LinkSettings::default().latency;
         let of_network = |fault: &Fault| match fault.kind {
-            FaultKind::Loss(_, 1..) => Some("loss stays"),
+            FaultKind::Loss(_, 1..) => Some("links still lose messages"),
             FaultKind::Latency(_, span) if is_delayed(span, usual_link) => Some("delay stays"),
             _ => None,
         };

@@ -80,7 +80,7 @@ pub(super) fn commanded(memory: &Memory, describe: Describe<'_>, command: &Comma
         ),
         Command::Transfer(target) => transfer(name(target)),
         Command::Join => act("you add a new server".to_owned())
-            .long("you add a new server. It joins as a learner".to_owned())
+            .long("you add a new server as a learner, which can't vote yet".to_owned())
             .because("A joining server gets its ID from the log. IDs are never reused", "thesis §4.4"),
         Command::Promote(id) => member(name(id), format!("you make {} a voter", name(id))),
         Command::ForcePromote(id) => member(name(id), format!("you force {} to be a voter", name(id))),
@@ -106,7 +106,7 @@ pub(super) fn commanded(memory: &Memory, describe: Describe<'_>, command: &Comma
             "A learner that has caught up can be promoted automatically",
             "thesis §4.2.1",
         ),
-        Command::Reroute(switch) => act(format!("you switch rerouting {}", words_of(*switch))).because(
+        Command::Reroute(switch) => act(format!("you switch request forwarding {}", words_of(*switch))).because(
             "A follower can forward a request to the leader, and return the answer",
             "thesis §6.2",
         ),
@@ -125,11 +125,11 @@ pub(super) fn commanded(memory: &Memory, describe: Describe<'_>, command: &Comma
             "With a lease, a leader answers reads without asking the others: a majority ignores other candidates for that time",
             "thesis §6.4.1",
         ),
-        Command::PreVote(switch) => act(format!("you switch PreVote {}", words_of(*switch))).because(
+        Command::PreVote(switch) => switched("PreVote", *switch, "servers ask if they could win before an election").because(
             "With PreVote, a server asks if it would win before it increases its term",
             "thesis §9.6",
         ),
-        Command::CheckQuorum(switch) => act(format!("you switch CheckQuorum {}", words_of(*switch))).because(
+        Command::CheckQuorum(switch) => switched("CheckQuorum", *switch, "a leader without a majority steps down").because(
             "With CheckQuorum, a leader steps down if it does not hear from a majority, and followers with a leader ignore other candidates",
             "thesis §6.2, §4.2.3",
         ),
@@ -237,7 +237,7 @@ fn way_of(way: ReadWay) -> (&'static str, &'static str) {
             "A read through the log has an entry of its own",
         ),
         ReadWay::Index => (
-            "by ReadIndex",
+            "by ReadIndex: the leader first asks a majority if it still leads",
             "For a ReadIndex read, the leader asks a majority if it still leads",
         ),
         ReadWay::Lease => (
@@ -284,7 +284,7 @@ fn compact(entries: Option<u64>, bytes: Option<u64>, keep: u64) -> Telling {
         act("you switch snapshots off".to_owned())
     } else {
         act(format!("you set snapshots: every {}", every.join(", "))).long(format!(
-            "you set snapshots: every {}, keeping {keep}",
+            "you set snapshots: every {}, keeping the last {keep} entries in the log",
             every.join(", ")
         ))
     };
@@ -323,6 +323,15 @@ fn words_of(switch: Switch) -> &'static str {
     }
 }
 
+/// Describes the switch of an extension that the paper lacks, so its name alone says too little.
+fn switched(name: &str, switch: Switch, effect: &str) -> Telling {
+    let short = format!("you switch {name} {}", words_of(switch));
+    match switch {
+        Switch::On => act(short.clone()).long(format!("{short}: {effect}")),
+        Switch::Off => act(short),
+    }
+}
+
 fn act(text: String) -> Telling {
     Telling::act(None, text)
 }
@@ -344,7 +353,7 @@ fn propose(memory: &Memory, describe: Describe<'_>, to: Option<Name<'_>>, comman
 fn crash(memory: &Memory, node: Name<'_>) -> Telling {
     Telling::act(Some(node), format!("you crash {node}"))
         .because(
-            "A crash ends the process. It loses the memory and keeps the files",
+            "A crash ends the process. The server loses its memory, but its files survive",
             "",
         )
         .value(kept(memory, node))
@@ -353,7 +362,10 @@ fn crash(memory: &Memory, node: Name<'_>) -> Telling {
 
 fn cut_power(memory: &Memory, node: Name<'_>) -> Telling {
     Telling::act(Some(node), format!("you cut {node}'s power"))
-        .because("A power failure loses the memory and all unsynced data", "")
+        .because(
+            "A power failure erases the server's memory, and all data that is not synced yet",
+            "",
+        )
         .value(kept(memory, node))
         .mark(Mark::Crash)
 }
@@ -403,26 +415,26 @@ fn pause(node: Name<'_>, verb: &str, effect: &str) -> Telling {
     Telling::act(Some(node), format!("you {verb} {node}"))
         .long(format!("you {verb} {node}: {effect}"))
         .because(
-            "A server can pause for any time. Raft's safety does not depend on timing",
+            "A server can pause for any length of time. Raft's safety does not depend on timing",
             "§5.6",
         )
 }
 
 fn fire(node: Name<'_>) -> Telling {
-    Telling::act(Some(node), format!("you fire {node}'s timer")).because(
+    Telling::act(Some(node), format!("you make {node} time out")).because(
         "A leader's timer sends heartbeats. Other servers' timers start elections",
         "§5.2",
     )
 }
 
 fn tie(names: &Names, tied: &[NodeId]) -> Telling {
-    let whose = if tied.is_empty() {
-        "all election timers".to_owned()
+    let who = if tied.is_empty() {
+        "all servers".to_owned()
     } else {
-        format!("the timers of {}", nodes(names, tied))
+        nodes(names, tied)
     };
-    act(format!("you tie {whose}"))
-        .long(format!("you tie {whose}: they expire now"))
+    act(format!("you make {who} time out"))
+        .long(format!("you make {who} time out at the same moment"))
         .because(
             "Simultaneous candidates split the vote. Random timeouts make this rare",
             "§5.2",
@@ -478,7 +490,7 @@ fn on_link(verb: &str, from: Name<'_>, sign: &str, to: Name<'_>) -> Telling {
 
 fn cut_one_way(from: Name<'_>, to: Name<'_>) -> Telling {
     on_link("cut", from, "→", to)
-        .long(format!("you cut {from} → {to}: {from} still hears {to}"))
+        .long(format!("you cut {from} → {to}, in this direction only"))
         .mark(Mark::Cut)
 }
 
@@ -537,7 +549,7 @@ fn latency(span: Span) -> String {
 
 fn shares(settings: &LinkSettings) -> impl Iterator<Item = String> {
     let shares = [
-        (settings.loss_ppm, "lost"),
+        (settings.loss_ppm, "of messages lost"),
         (settings.duplication_ppm, "twice"),
         (settings.reordering_ppm, "late"),
         (settings.straggling_ppm, "very late"),

@@ -120,7 +120,7 @@ pub(super) fn answered(
             Some(
                 Telling::step(own, format!("{own} answers {short}: {}", label(&answer)))
                     .long(format!(
-                        "{own} answers its client: {what} is done, {}",
+                        "{own} has applied {what}, and answers its client: {}",
                         last_label(&answer)
                     ))
                     .because(

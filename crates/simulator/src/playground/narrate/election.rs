@@ -45,7 +45,7 @@ pub(super) fn started(
         .value(format!("{own}'s last entry: {last}"))
         .value(format!("{own} votes for itself, once that is on its disk"));
     let telling = match (node.waited, node.is_forced) {
-        (_, true) => telling.value("you fired its timer".to_owned()),
+        (_, true) => telling.value("its timer was made to expire".to_owned()),
         (Some(waited), false) => telling.value(format!("its election timeout was {}", duration(waited))),
         (None, false) => telling,
     };
@@ -81,15 +81,15 @@ fn sure_to_win(own: Name<'_>, term: Term, last: LogPosition) -> Telling {
 
 fn long_start(node: &NodeMemory, own: Name<'_>, term: Term, again: bool) -> String {
     match (node.waited, again) {
-        (_, _) if node.is_forced => format!("{own}'s timer was fired by hand: candidate, term {term}"),
+        (_, _) if node.is_forced => format!("{own} was made to time out: candidate, term {term}"),
         (None, false) => format!("{own} timed out: candidate, term {term}"),
-        (None, true) => format!("{own} found no majority: candidate again, term {term}"),
+        (None, true) => format!("{own} got no majority: candidate again, term {term}"),
         (Some(waited), false) => format!(
             "{own} timed out after {} of silence: candidate, term {term}",
             duration(rounded(waited))
         ),
         (Some(waited), true) => format!(
-            "{own} found no majority in {}: candidate again, term {term}",
+            "{own} got no majority in {}: candidate again, term {term}",
             duration(rounded(waited))
         ),
     }
@@ -134,7 +134,7 @@ pub(super) fn asks(memory: &Memory, names: &Names, envelope: &Envelope) -> Optio
         .rule(Rule::PersistVoteBeforeAnswering)
         .value(format!("{own}'s term {term} and its vote for itself: {disk}"))
         .value(format!(
-            "{own}'s last entry, by which it is judged: {}",
+            "{own}'s last entry, which voters compare with theirs: {}",
             request.last
         ))
         .otherwise(otherwise);
@@ -147,9 +147,9 @@ pub(super) fn asks(memory: &Memory, names: &Names, envelope: &Envelope) -> Optio
     }
     let out_of_reach = match (cut.is_empty(), down.is_empty()) {
         (true, true) => String::new(),
-        (false, true) => format!("; {} {} cut off", nodes(names, &cut), is_or_are(&cut)),
-        (true, false) => format!("; {} {} down", nodes(names, &down), is_or_are(&down)),
-        (false, false) => format!("; {} can't hear it", nodes(names, &(&cut | &down))),
+        (false, true) => format!(", but can't reach {}", nodes(names, &cut)),
+        (true, false) => format!(", but {} {} down", nodes(names, &down), is_or_are(&down)),
+        (false, false) => format!(", but can't reach {}", nodes(names, &(&cut | &down))),
     };
     Some(telling.long(format!(
         "{own} asks {} for votes{out_of_reach}",
@@ -178,10 +178,13 @@ pub(super) fn vote_granted(
         Ordering::Equal if its == LogPosition::GENESIS => ("empty logs", "both logs are empty".to_owned()),
         Ordering::Equal => ("equal logs", format!("both logs end with entry {its}")),
         Ordering::Greater if its == LogPosition::GENESIS => ("newer log", "its own log is empty".to_owned()),
-        Ordering::Greater => ("newer log", format!("entry {theirs} is newer than {its}")),
+        Ordering::Greater => (
+            "newer log",
+            format!("{candidate}'s last entry {theirs} is newer than {own}'s entry {its}"),
+        ),
         Ordering::Less => (
             "despite old log",
-            format!("entry {theirs} is older than {its}, but the rule is broken"),
+            format!("{candidate}'s log is older than {own}'s, but the rule that checks this is off"),
         ),
     };
     Telling::step(own, format!("{own} votes for {candidate}: {short}"))
@@ -221,7 +224,7 @@ pub(super) fn vote_refused(own: Name<'_>, candidate: Name<'_>, reason: VoteRefus
         }
         VoteRefusal::AlreadyVoted { vote } => {
             let vote = own.names.of(vote);
-            Telling::step(own, format!("{own} denies {candidate}: chose {vote}"))
+            Telling::step(own, format!("{own} denies {candidate}: voted for {vote}"))
                 .long(format!(
                     "{own} denies {candidate} its vote: it already voted for {} in this term",
                     if vote.id == own.id {
@@ -249,7 +252,7 @@ pub(super) fn vote_refused(own: Name<'_>, candidate: Name<'_>, reason: VoteRefus
         VoteRefusal::LogBehind { theirs, own: its } => {
             Telling::step(own, format!("{own} denies {candidate}: old log"))
                 .long(format!(
-                    "{own} denies {candidate} its vote: entry {theirs} is older than {its}"
+                    "{own} denies {candidate} its vote: {candidate}'s last entry {theirs} is older than {own}'s entry {its}"
                 ))
                 .rule(Rule::UpToDateCheck)
                 .value(format!("{candidate}'s last entry: {theirs}"))
@@ -270,7 +273,7 @@ pub(super) fn vote_counted(own: Name<'_>, from: Name<'_>, verdict: Verdict, tall
         Verdict::Granted => Telling::routine(own, format!("{own} has {from}'s vote: {has}")),
         Verdict::Refused if tally.is_lost_by(from.id) => {
             Telling::step(own, format!("{own} can't win term {} any more", tally.term)).long(format!(
-                "{own} can't win term {}: {} denied their votes",
+                "{own} can't win term {}: {} voters have refused it",
                 tally.term,
                 share(&tally.configuration, &tally.refused)
             ))
@@ -303,7 +306,8 @@ pub(super) fn leads(memory: &Memory, own: Name<'_>, tally: &Tally, last: LogPosi
         tally.configuration.all_voters().intersection(&tally.granted),
     );
     let count = share(&tally.configuration, &tally.granted);
-    let telling = Telling::turn(own, format!("{own} leads term {term}: votes {votes}")).mark(Mark::Leader);
+    let telling =
+        Telling::turn(own, format!("{own} leads term {term}, elected by {votes}")).mark(Mark::Leader);
     let rivals = if memory.keeps(Rule::OneVotePerTerm) && memory.keeps(Rule::PersistVoteBeforeAnswering) {
         format!(
             "No other server can win term {term}: any two majorities share a server, and it votes only once."
@@ -313,7 +317,7 @@ pub(super) fn leads(memory: &Memory, own: Name<'_>, tally: &Tally, last: LogPosi
     };
     let telling = if tally.configuration.is_joint() {
         telling
-            .long(format!("{own} leads term {term}: votes {votes}, {count} (§6)"))
+            .long(format!("{own} leads term {term}, elected by {votes} ({count}, §6)"))
             .because(
                 "While the configuration is joint, a candidate needs the majority of the new voters and of the old",
                 "§6",
@@ -321,14 +325,14 @@ pub(super) fn leads(memory: &Memory, own: Name<'_>, tally: &Tally, last: LogPosi
             .otherwise("With only one of the two majorities, it would still be waiting.")
     } else {
         telling
-            .long(format!("{own} leads term {term}: votes {votes}, {count}"))
+            .long(format!("{own} leads term {term}, elected by {votes} ({count})"))
             .because(
                 "A candidate with the votes of a majority becomes the leader of its term",
                 "§5.2",
             )
             .otherwise(format!(
-                "With {} votes it would still be waiting. {rivals}",
-                tally.configuration.majority().saturating_sub(1)
+                "With fewer than {} votes, it would still be waiting. {rivals}",
+                tally.configuration.majority()
             ))
     };
     telling
@@ -354,7 +358,7 @@ pub(super) fn adopted(
         RoleName::Follower => Telling::routine(own, format!("{own} adopts term {term} from {from}")),
         RoleName::PreCandidate | RoleName::Candidate => {
             Telling::step(own, format!("{own} gives up: {from} is in term {term}")).long(format!(
-                "{own} is no longer a candidate: {from}'s {} has term {term}",
+                "{own} is no longer a candidate: {from}'s {} has the higher term {term}",
                 kind.name()
             ))
         }

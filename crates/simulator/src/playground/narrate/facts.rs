@@ -81,7 +81,7 @@ impl Facts<'_> {
             Command::Propose { command, .. } => Ask::Write(self.describe.typed(command)),
             Command::Read { query, .. } => Ask::Read(label(&readable(query.as_bytes()))),
             Command::Via { command, .. } => self.ask(command),
-            Command::Join | Command::JoinVia(_) => Ask::Members("The new member".to_owned()),
+            Command::Join | Command::JoinVia(_) => Ask::Members("The addition of a server".to_owned()),
             Command::Promote(id) | Command::ForcePromote(id) => {
                 Ask::Members(format!("The promotion of {}", name(id)))
             }

@@ -89,7 +89,7 @@ fn lost(memory: &Memory, describe: Describe<'_>, own: Name<'_>, first: LogIndex,
     let was = if first == last { "it was" } else { "they were" };
     Telling::turn(own, format!("{own} loses {short}: not synced"))
         .long(format!("{own} loses {what}: {was} not synced"))
-        .because("A power failure loses unsynced data", "")
+        .because("A power failure erases data that is not synced yet", "")
         .value(format!(
             "{own}'s disk: synced up to {}",
             memory.node(own.id).durable
@@ -112,7 +112,7 @@ pub(super) fn message_lost(
     let (cause, is_known) = match reason {
         Loss::Cut => ("the link is cut", is_known_lost(memory, envelope)),
         Loss::ReceiverDown => (
-            "it is down",
+            "that server is down",
             is_known_lost(memory, envelope) || is_repeated(&envelope.message),
         ),
         Loss::Chance => ("the network lost it", false),

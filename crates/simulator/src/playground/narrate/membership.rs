@@ -76,7 +76,7 @@ pub(super) fn changed(own: Name<'_>, before: &Configuration, after: &Configurati
     let before = configuration_with_names(before, own.names);
     let after = configuration_with_names(after, own.names);
     Telling::step(own, format!("{own} uses {after} now"))
-        .long(format!("{own} uses configuration {after} now. It is {place}"))
+        .long(format!("{own} now uses configuration {after}, in which it is {place}"))
         .rule(Rule::ConfigurationAtAppend)
         .value(format!("before: {before}"))
         .value(format!("needed: {needed}"))
@@ -116,7 +116,7 @@ pub(super) fn refused(own: Name<'_>, reason: ChangeRefusal) -> Telling {
 pub(super) fn removed_itself(own: Name<'_>, index: LogIndex) -> Telling {
     Telling::turn(own, format!("{own} steps down: no longer a voter"))
         .long(format!(
-            "{own} steps down: entry {index} is committed, so it is no longer a voter"
+            "{own} steps down: entry {index}, which takes away its vote, is committed"
         ))
         .because(
             "A leader that is not a voter in the new configuration steps down once that is committed",
@@ -136,11 +136,11 @@ pub(super) fn caught_up(
 ) -> Telling {
     let took = duration(Duration::from_millis(took_nanos / 1_000_000));
     let judged = match verdict {
-        CatchUpVerdict::Quick => "fast enough to vote",
-        CatchUpVerdict::Slow => "too slow to vote yet",
+        CatchUpVerdict::Quick => "fast enough to become a voter",
+        CatchUpVerdict::Slow => "too slow to become a voter yet",
     };
     Telling::step(own, format!("{learner} catches up, round {round}: {took}"))
-        .long(format!("{learner} received round {round} of {own}'s log in {took}: {judged}"))
+        .long(format!("{learner} caught up with {own}'s log in {took} (round {round}): {judged}"))
         .because(
             "A new server receives the log in rounds. It can vote once a round takes less than an election timeout",
             "thesis §4.2.1",

@@ -63,19 +63,19 @@ pub(super) fn pre_vote_refused(own: Name<'_>, candidate: Name<'_>, reason: VoteR
     let (short, why) = match reason {
         VoteRefusal::StaleTerm { theirs, own: its } => (
             format!("{own} denies a pre-vote: term {its}"),
-            format!("it asks about term {theirs}, but the current term is {its}"),
+            format!("{candidate} wants to start term {theirs}, but {own} is already in term {its}"),
         ),
         VoteRefusal::AlreadyVoted { vote } => {
             let vote = own.names.of(vote);
             (
-                format!("{own} denies a pre-vote: chose {vote}"),
+                format!("{own} denies: voted for {vote}"),
                 format!("{own} already voted for {vote} in that term"),
             )
         }
         VoteRefusal::Quiet(quiet) => (format!("{own} denies: {}", briefly(quiet)), reason_of(own, quiet)),
         VoteRefusal::LogBehind { theirs, own: its } => (
             format!("{own} denies {candidate}: old log"),
-            format!("entry {theirs} is older than {its}"),
+            format!("{candidate}'s last entry {theirs} is older than {own}'s entry {its}"),
         ),
     };
     Telling::step(own, short)
@@ -226,7 +226,7 @@ pub(super) fn transfer_started(
             0 => format!("{own} transfers its leadership to {target}, whose log is complete"),
             missing => {
                 let entries = if missing == 1 { "entry" } else { "entries" };
-                format!("{own} prepares the transfer to {target}, which may lack {missing} {entries}")
+                format!("{own} prepares to hand over to {target}, which may still lack {missing} {entries}")
             }
         })
         .because(

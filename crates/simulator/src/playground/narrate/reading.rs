@@ -25,7 +25,7 @@ pub(super) fn appended(own: Name<'_>, index: LogIndex) -> Telling {
 
 pub(super) fn waits(own: Name<'_>, round: Round, index: Option<LogIndex>) -> Telling {
     let telling = match index {
-        Some(index) => Telling::step(own, format!("{own} asks if it still leads: a read"))
+        Some(index) => Telling::step(own, format!("{own} checks that it still leads"))
             .long(format!(
                 "{own} asks if it still leads, to answer a read ({round})"
             ))
@@ -43,7 +43,7 @@ pub(super) fn waits(own: Name<'_>, round: Round, index: Option<LogIndex>) -> Tel
 }
 
 pub(super) fn round_confirmed(own: Name<'_>, round: Round, by: &BTreeSet<NodeId>) -> Telling {
-    Telling::step(own, format!("{own} still leads: {round}"))
+    Telling::step(own, format!("{own} confirms that it still leads"))
         .long(format!(
             "{own} was still the leader when {round} began: {} confirm it",
             nodes(own.names, by)
@@ -121,7 +121,7 @@ pub(super) fn answered(describe: Describe<'_>, own: Name<'_>, applied: LogIndex,
     );
     Telling::step(own, format!("{own} answers the read: {brief}"))
         .long(format!(
-            "{own} answers the read: {answer} (entries up to {applied})"
+            "{own} answers the read: {answer} (as of entry {applied})"
         ))
         .because(
             "A read sees every write that was acknowledged before it began",
@@ -129,6 +129,6 @@ pub(super) fn answered(describe: Describe<'_>, own: Name<'_>, applied: LogIndex,
         )
         .value(format!("applied: up to {applied}"))
         .value(format!("the state machine's answer: {answer}"))
-        .otherwise("An earlier state could lack a write that the client knows of.")
+        .otherwise("If it answered from an older state, it could miss a write that the client has seen.")
         .about(applied)
 }

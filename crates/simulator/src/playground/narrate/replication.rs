@@ -223,7 +223,7 @@ pub(super) fn flushed(
     let (acknowledged, otherwise) = if memory.keeps(Rule::PersistEntriesBeforeAcknowledging) {
         (
             "it acknowledges the entries now",
-            "A power failure before this could lose it, but then it was not acknowledged either.",
+            "If the power had failed earlier, the entry could be gone. That is safe, because it was not acknowledged yet.",
         )
     } else {
         (
@@ -234,7 +234,7 @@ pub(super) fn flushed(
     let counts = if node.has_no_vote {
         "its copy does not count, because it is not a voter"
     } else if memory.keeps(Rule::LeaderCountsFlushedOnly) {
-        "its copy counts now"
+        "its copy counts now toward a majority"
     } else {
         "its copy was already counted"
     };
@@ -265,7 +265,7 @@ pub(super) fn flushed(
     Some(
         telling
             .value(format!(
-                "{own}'s disk: up to {before} before, up to {through} now"
+                "{own}'s last entry on disk: was {before}, is now {through}"
             ))
             .about(through),
     )
@@ -285,7 +285,7 @@ pub(super) fn truncated(
 ) -> Telling {
     let conflicts = its != theirs;
     let long = if conflicts {
-        format!("{own} deletes {what}: conflict with {leader} at {from} (term {its} ≠ {theirs})")
+        format!("{own} deletes {what}: its entry {from} has term {its}, but {leader}'s has term {theirs}")
     } else {
         format!("{own} deletes {what}, without a conflict")
     };
@@ -322,14 +322,14 @@ pub(super) fn check_failed(
         Some(term) => (
             format!("{own} rejects: entry {at} has term {term}"),
             format!(
-                "{own} rejects {leader}'s entries: its entry {at} has term {term}, not {}",
+                "{own} rejects {leader}'s entries: {own}'s entry {at} has term {term}, not {}",
                 previous.term
             ),
             format!("{own}'s entry {at}: term {term}"),
         ),
         None => (
             format!("{own} rejects: it has no entry {at}"),
-            format!("{own} rejects {leader}'s entries: it has no entry {at} before them"),
+            format!("{own} rejects {leader}'s entries: it lacks the previous entry, {at}"),
             format!("{own}'s log does not reach {at}"),
         ),
     };
@@ -367,9 +367,9 @@ pub(super) fn match_advanced(
 }
 
 pub(super) fn backed(own: Name<'_>, follower: Name<'_>, rejected: LogIndex, next: LogIndex) -> Telling {
-    Telling::step(own, format!("{own} retries {follower} from entry {next}"))
+    Telling::step(own, format!("{own} resends to {follower} from entry {next}"))
         .long(format!(
-            "{own} retries {follower} from entry {next} (nextIndex = {next})"
+            "{own} resends to {follower} from entry {next} (nextIndex = {next})"
         ))
         .because(
             "After a rejection, the leader decreases nextIndex until the logs match",
@@ -434,7 +434,7 @@ pub(super) fn committed(
                 "{own} commits {what}: {copies} of {voters} voters acknowledged {it} (§5.4.2)"
             ))
             .otherwise(format!(
-                "With fewer than {} of {voters}, or for an entry of an earlier term, it would have waited.",
+                "{own} would have waited if fewer than {} voters had the entry, or if it were from an earlier term.",
                 voters / 2 + 1
             ))
     } else {
@@ -467,7 +467,7 @@ pub(super) fn committed(
         .value(format!(
             "{}: {}",
             if memory.copies_are_durable() {
-                "acknowledged, so on the disks of"
+                "stored and acknowledged by"
             } else {
                 "acknowledged, on disk or not, by"
             },
@@ -499,7 +499,7 @@ pub(super) fn withheld(
     Some(
         Telling::step(own, format!("{own} waits: {short} has term {of}"))
             .long(format!(
-                "{own} can't commit {what} yet: it is of term {of}, not {term} (§5.4.2)"
+                "{own} can't commit {what} yet: it is from term {of}, not {term} (§5.4.2)"
             ))
             .rule(Rule::CommitOwnTermOnly)
             .value(format!(
@@ -536,7 +536,7 @@ pub(super) fn commit_learned(
         .value(format!("{leader}'s commit index: {leaders}"))
         .value(format!("{own}'s commit index now: {through}"))
         .otherwise(
-            "If the message ends before the leader's commit index, the follower commits only up to its end.",
+            "A follower never commits past the last entry of the message, even if the leader has committed more.",
         )
         .about(through)
 }
@@ -557,7 +557,7 @@ pub(super) fn ignored(
         IgnoreReason::StaleTerm { theirs, own: its } => (
             format!("term {theirs} is over, the current term is {its}"),
             is_append,
-            ("Messages of earlier terms are ignored", "§5.1"),
+            ("A server does not act on a message from an earlier term", "§5.1"),
         ),
         IgnoreReason::WrongRole { role } => (
             format!("{own} is {}", with_article(role)),
@@ -588,7 +588,7 @@ pub(super) fn ignored(
             ("A server accepts only messages addressed to it", ""),
         ),
         IgnoreReason::NotAMember => (
-            "its sender is not a member".to_owned(),
+            "that server is not a member".to_owned(),
             true,
             (
                 "A server accepts responses only from members of its configuration",
@@ -614,7 +614,7 @@ pub(super) fn ignored(
             ),
         ),
         IgnoreReason::RuleBroken => (
-            "the rule is broken".to_owned(),
+            "the rule to adopt a higher term is off".to_owned(),
             true,
             (
                 Rule::StepDownOnHigherTerm.sentence(),

@@ -131,10 +131,10 @@ pub(super) fn waits_ended(own: Name<'_>, requests: usize, commit: LogIndex, is_r
     let why = if is_removed {
         "it is not a member"
     } else {
-        "no commit for too long"
+        "nothing was committed in time"
     };
-    Telling::turn(own, format!("{own} gives up {requests}"))
-        .long(format!("{own} gives up {requests}: {why}"))
+    Telling::turn(own, format!("{own} gives up on {requests}"))
+        .long(format!("{own} gives up on {requests}: {why}"))
         .because(
             "Every client gets an answer, even if the outcome is unknown",
             "§8",

@@ -186,7 +186,7 @@ impl<M: Inspect + Default> ProgramServer<M> {
         let state = &mut self.state;
         if answer.state.role != RoleName::Follower {
             return Err(format!(
-                "{} answered `start` as a {}. A server starts as a follower: set all variables anew",
+                "{} answered `start` as a {}. A server starts as a follower: reset all variables",
                 state.id,
                 events::role(answer.state.role)
             ));

@@ -258,7 +258,7 @@ impl ProgramState {
             return Ok(());
         };
         Err(format!(
-            "{} started with {what}. After `start`, only `saved` counts: set all variables anew",
+            "{} started with {what}. After `start`, only `saved` counts: reset all variables",
             self.id
         ))
     }

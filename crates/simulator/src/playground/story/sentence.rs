@@ -239,8 +239,8 @@ fn of_violation(violation: &Violation) -> Vec<String> {
     let Violation { title, detail, .. } = violation;
     if violation.is_side_effect {
         return vec![
-            format!("Violated, with no harm yet: {title}. {detail}"),
-            "An unsafe step, with no harm yet".to_owned(),
+            format!("Violated, but no harm yet: {title}. {detail}"),
+            "An unsafe step, but no harm yet".to_owned(),
             "An unsafe step".to_owned(),
         ];
     }
@@ -324,8 +324,11 @@ fn of_election(election: &Election, names: &Names) -> Vec<String> {
         let remark = match winner.failed_terms {
             _ if election.second_vote.is_some() => ", but a server voted twice".to_owned(),
             0 => return vec![wins],
-            1 => ", after 1 failed term".to_owned(),
-            failed => format!(", after {failed} failed terms"),
+            1 => ", after a failed election".to_owned(),
+            failed => {
+                let after = |what| format!("{wins}, after {failed} failed {what}");
+                return vec![after("elections"), after("tries"), wins];
+            }
         };
         return vec![format!("{wins}{remark}"), wins];
     }
@@ -340,12 +343,15 @@ fn of_election(election: &Election, names: &Names) -> Vec<String> {
         (false, false) => vec![format!("{} too few pre-votes", who("gets", "get"))],
         // The last term can still be won.
         (true, true) if first < last => vec![
-            format!("{} to win, terms {first} to {last}", who("tries", "try")),
-            format!("No winner yet, terms {first} to {last}"),
+            format!(
+                "{} for votes in terms {first}–{last}, with no winner yet",
+                who("asks", "ask")
+            ),
+            format!("No winner yet in terms {first}–{last}"),
         ],
         (true, false) if first < last => vec![
-            format!("{fail} to win, terms {first} to {last}"),
-            format!("{many} terms {first} to {last}"),
+            format!("{fail} to win terms {first}–{last}"),
+            format!("{many} terms {first}–{last}"),
         ],
         (true, true) => vec![
             format!("{} for votes in term {last}", who("asks", "ask")),
@@ -425,7 +431,7 @@ fn of_repair(repair: &Repair, names: &Names) -> Vec<Sentence> {
     let follower = names.of(repair.follower);
     let deleted = &repair.deleted;
     let progress = match (repair.is_done, repair.has_snapshot) {
-        (true, true) => "catches up by a snapshot",
+        (true, true) => "catches up from a snapshot",
         (true, false) => "catches up",
         (false, true) => "installs a snapshot",
         (false, false) => "is behind the leader",

@@ -10,31 +10,46 @@ use crate::state::course::{Learn, Tool};
 pub(super) fn rows() -> Vec<Row> {
     let row = |name, what, keys, action| over(Mode::Course, name, what).key(keys, Action::Learn(action), "");
     vec![
-        row("Enter", "next", &[ENTER, Key::Char(' '), PAGE_DOWN], Learn::Next),
+        row("Enter", "go on", &[ENTER, Key::Char(' '), PAGE_DOWN], Learn::Next),
         row(
             "b",
-            "back",
+            "go back",
             &[Key::Char('b'), Key::Named(KeyCode::Backspace), PAGE_UP],
             Learn::Back,
         ),
         row("u", "undo a move", &[Key::Char('u')], Learn::Back),
-        over(Mode::Course, "1-9", "a prediction or a server")
+        over(Mode::Course, "1-9", "choose an answer, or select a server")
             .node(|id| Action::Learn(Learn::Number(number_of(id)))),
-        over(Mode::Course, "←→", "a server")
+        over(Mode::Course, "←→", "select another server")
             .key(&[LEFT], Action::PickNeighbour(Step::Back), "")
             .key(&[RIGHT], Action::PickNeighbour(Step::Forward), ""),
-        row("n", "write", &[Key::Char('n')], Learn::Use(Tool::Write)),
-        row("e", "read", &[Key::Char('e')], Learn::Use(Tool::Read)),
-        row("c", "crash", &[Key::Char('c')], Learn::Use(Tool::Crash)),
-        row("C", "power cut", &[Key::Char('C')], Learn::Use(Tool::CutPower)),
-        row("r", "restart", &[Key::Char('r')], Learn::Use(Tool::Restart)),
+        row("n", "write a value", &[Key::Char('n')], Learn::Use(Tool::Write)),
+        row("e", "read a value", &[Key::Char('e')], Learn::Use(Tool::Read)),
+        row(
+            "c",
+            "crash the server",
+            &[Key::Char('c')],
+            Learn::Use(Tool::Crash),
+        ),
+        row(
+            "C",
+            "cut its power",
+            &[Key::Char('C')],
+            Learn::Use(Tool::CutPower),
+        ),
+        row("r", "restart it", &[Key::Char('r')], Learn::Use(Tool::Restart)),
         row(
             "g",
-            "the timer expires",
+            "make its timer expire",
             &[Key::Char('g')],
             Learn::Use(Tool::Timer),
         ),
-        row("p", "cut off", &[Key::Char('p')], Learn::Use(Tool::CutOff)),
+        row(
+            "p",
+            "cut it off from the others",
+            &[Key::Char('p')],
+            Learn::Use(Tool::CutOff),
+        ),
         row(
             "h",
             "heal the network",
@@ -48,25 +63,35 @@ pub(super) fn rows() -> Vec<Row> {
             Learn::Use(Tool::Deliver),
         ),
         row("t", "pause", &[Key::Char('t')], Learn::Pause),
-        row(".", "the next event", &[Key::Char('.')], Learn::Step),
+        row(".", "go to the next event", &[Key::Char('.')], Learn::Step),
         over(Mode::Course, "-+", "slower, faster")
             .key(&[Key::Char('-')], Action::Slower, "")
             .key(&[Key::Char('+')], Action::Faster, ""),
-        row("D", "the drill", &[Key::Char('D')], Learn::Drill),
-        row("Q", "the quiz", &[Key::Char('Q')], Learn::Quiz(None)),
-        over(Mode::Course, "T", "a task").key(
+        row("D", "open the drill", &[Key::Char('D')], Learn::Drill),
+        row("Q", "open the quiz", &[Key::Char('Q')], Learn::Quiz(None)),
+        over(Mode::Course, "T", "open a homework task").key(
             &[Key::Char('T')],
             Action::Open("task two-down".to_owned()),
             "",
         ),
-        row("?", "hint", &[Key::Char('?')], Learn::Hint),
-        row("s", "show me", &[Key::Char('s')], Learn::Show),
-        row("w", "words", &[Key::Char('w')], Learn::Words),
-        row("o", "the map", &[Key::Char('o')], Learn::Chapters),
-        row("R", "your rules", &[Key::Char('R')], Learn::Rules),
+        row("?", "give a hint", &[Key::Char('?')], Learn::Hint),
+        row("s", "show a solution", &[Key::Char('s')], Learn::Show),
+        row("w", "explain the words so far", &[Key::Char('w')], Learn::Words),
+        row(
+            "o",
+            "list the lessons and levels",
+            &[Key::Char('o')],
+            Learn::Chapters,
+        ),
+        row(
+            "R",
+            "list the rules that you have learned",
+            &[Key::Char('R')],
+            Learn::Rules,
+        ),
         row(
             "X",
-            "in the map: reset your progress",
+            "in the list of lessons: reset your progress",
             &[Key::Char('X')],
             Learn::Reset,
         ),

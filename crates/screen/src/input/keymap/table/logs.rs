@@ -13,18 +13,21 @@ pub(super) fn rows() -> Vec<Row> {
     let edit =
         |name, what, keys, edit| rare(over(Mode::Point, name, what)).key(keys, Action::EditLogs(edit), "");
     vec![
-        ask("L", "lost?", &[Key::Char('L')], Outcome::Lost),
-        ask("C", "committed?", &[Key::Char('C')], Outcome::Committed),
-        ask("W", "wins?", &[Key::Char('W')], Outcome::Leads),
+        ask("L", "lost?", &[Key::Char('L')], Outcome::Lost).means("ask if the entry can be lost"),
+        ask("C", "committed?", &[Key::Char('C')], Outcome::Committed)
+            .means("ask if the entry can be committed"),
+        ask("W", "wins?", &[Key::Char('W')], Outcome::Leads)
+            .means("ask if the server can win the next election"),
         edit(
             "+",
             "term up",
             &[Key::Char('+'), Key::Char('=')],
             LogEdit::Term(Step::Forward),
-        ),
-        edit("-", "down", &[Key::Char('-')], LogEdit::Term(Step::Back)),
-        edit("a", "add", &[Key::Char('a')], LogEdit::Append),
-        edit("d", "delete", &[Key::Char('d')], LogEdit::Delete),
-        edit("c", "commit", &[Key::Char('c')], LogEdit::Commit),
+        )
+        .means("raise the term of the entry or server"),
+        edit("-", "down", &[Key::Char('-')], LogEdit::Term(Step::Back)).means("lower that term"),
+        edit("a", "add", &[Key::Char('a')], LogEdit::Append).means("append an entry"),
+        edit("d", "delete", &[Key::Char('d')], LogEdit::Delete).means("delete the entry and all later ones"),
+        edit("c", "commit", &[Key::Char('c')], LogEdit::Commit).means("set the commit index to this entry"),
     ]
 }

@@ -16,34 +16,38 @@ pub(super) fn rows() -> Vec<Row> {
         row.key(key, Action::OnMessage(verb), "")
     };
     vec![
-        walked(Mode::Messages, "choose"),
-        verb(&[Key::Char('g')], MessageVerb::Deliver, "g", "do now").bar(
-            0,
-            "g",
-            "do now",
-            something_is_chosen,
-        ),
-        verb(&[Key::Char('x')], MessageVerb::Drop, "x", "drop").bar(0, "x", "drop", a_message_is_chosen),
-        verb(&[Key::Char('f')], MessageVerb::Hold, "f", "hold").bar(0, "f", "hold", a_flying_one_is_chosen),
-        verb(&[Key::Char('r')], MessageVerb::Release, "r", "release").bar(
-            0,
-            "r",
-            "release",
-            a_held_one_is_chosen,
-        ),
-        verb(&[Key::Char('d')], MessageVerb::Duplicate, "d", "duplicate").bar(
-            1,
-            "d",
-            "duplicate",
-            a_message_is_chosen,
-        ),
-        over_later(2, "Enter", "why").key(&[ENTER], Action::WhyChosen, ""),
-        over_later(3, "1-9", "only one server").node(Action::ListOnly),
-        over_later(4, "h", "heartbeats").key(&[Key::Char('h')], Action::FoldMessages, ""),
+        walked(Mode::Messages, "choose").means("select a message"),
+        verb(&[Key::Char('g')], MessageVerb::Deliver, "g", "do now")
+            .means("deliver it now, or run the selected event")
+            .bar(0, "g", "do now", something_is_chosen),
+        verb(&[Key::Char('x')], MessageVerb::Drop, "x", "drop")
+            .means("drop it")
+            .bar(0, "x", "drop", a_message_is_chosen),
+        verb(&[Key::Char('f')], MessageVerb::Hold, "f", "hold")
+            .means("hold it back")
+            .bar(0, "f", "hold", a_flying_one_is_chosen),
+        verb(&[Key::Char('r')], MessageVerb::Release, "r", "release")
+            .means("release a held message")
+            .bar(0, "r", "release", a_held_one_is_chosen),
+        verb(&[Key::Char('d')], MessageVerb::Duplicate, "d", "duplicate")
+            .means("duplicate it")
+            .bar(1, "d", "duplicate", a_message_is_chosen),
+        over_later(2, "Enter", "why")
+            .means("explain it")
+            .key(&[ENTER], Action::WhyChosen, ""),
+        over_later(3, "1-9", "only one server")
+            .means("list only that server's messages")
+            .node(Action::ListOnly),
+        over_later(4, "h", "heartbeats")
+            .means("show or hide heartbeats")
+            .key(&[Key::Char('h')], Action::FoldMessages, ""),
         over_later(2, "u", "undo")
+            .means("undo your last action")
             .key(&[Key::Char('u')], Action::Undo, "")
             .key(&[Key::Char('U')], Action::Redo, ""),
-        over_later(2, "M", "manual on, off").key(&[Key::Char('M')], Action::ToggleManual, ""),
+        over_later(2, "M", "manual on, off")
+            .means("start or stop choosing each event by hand")
+            .key(&[Key::Char('M')], Action::ToggleManual, ""),
         over(Mode::Messages, "Esc", "back").key(
             &[ESC, Key::Char('m'), Key::Char('q'), Key::Char(' ')],
             Action::Back,

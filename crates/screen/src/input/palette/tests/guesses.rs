@@ -36,6 +36,7 @@ fn meaning(line: &str, scope: &Scope<'_>) -> Result<String, String> {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn a_guess_with_one_meaning_runs_and_no_other_does() {
     let fresh = after(&[]);
     let rows = include_str!("guesses.txt").lines();

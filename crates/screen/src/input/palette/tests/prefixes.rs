@@ -76,6 +76,7 @@ fn each_released_prefix_keeps_its_meaning_on_the_screen_and_in_files() {
 }
 
 #[test]
+#[ignore = "slow; ./check runs it"]
 fn no_synonym_takes_a_line_that_is_valid_without_it() {
     const ARGUMENTS: [&str; 16] = [
         "", "2", "S2", "2 3", "leader", "leader 2", "all", "on", "off", "1-2", "1>2", "30%", "1>2 30%",

@@ -47,10 +47,10 @@ fn conflicts_refusals_and_withheld_commits_name_both_sides() {
     assert_eq!(
         long,
         [
-            "S5 deletes entries 3–4: conflict with S1 at 3 (term 2 ≠ 3)",
-            "S4 denies S1 its vote: entry 3 (term 2) is older than 4 (term 3)",
+            "S5 deletes entries 3–4: its entry 3 has term 2, but S1's has term 3",
+            "S4 denies S1 its vote: S1's last entry 3 (term 2) is older than S4's entry 4 (term 3)",
             "S2 refuses a proposal, because it is not the leader: S3 leads",
-            "S4 rejects S3's entries: it has no entry 6 before them",
+            "S4 rejects S3's entries: it lacks the previous entry, 6",
         ]
     );
     assert_eq!(
@@ -83,7 +83,7 @@ fn a_withheld_commit_is_told_once() {
     let (long, _) = story([before, vec![event(3, matched), withheld(), withheld()]].concat());
     assert_eq!(
         long[skipped..],
-        ["S3 can't commit entry 4 yet: it is of term 3, not 4 (§5.4.2)"]
+        ["S3 can't commit entry 4 yet: it is from term 3, not 4 (§5.4.2)"]
     );
 }
 

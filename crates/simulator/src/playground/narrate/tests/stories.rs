@@ -10,9 +10,9 @@ fn an_election_reads_as_the_sketch_of_the_screen() {
         [
             "you partition S1 S2 ▒ S3 S4 S5",
             "S3 timed out after 187 ms of silence: candidate, term 4",
-            "S3 asks S1 S2 S4 S5 for votes; S1 S2 are cut off",
+            "S3 asks S1 S2 S4 S5 for votes, but can't reach S1 S2",
             "S4 votes for S3: both logs end with entry 4 (term 3)",
-            "S3 leads term 4: votes S3 S4 S5, 3 of 5",
+            "S3 leads term 4, elected by S3 S4 S5 (3 of 5)",
             "S3 appends entry 5 (no-op, term 4)",
         ]
     );
@@ -23,7 +23,7 @@ fn an_election_reads_as_the_sketch_of_the_screen() {
             "S3 timed out: candidate, term 4",
             "S3 asks S1 S2 S4 S5 for votes",
             "S4 votes for S3: equal logs",
-            "S3 leads term 4: votes S3 S4 S5",
+            "S3 leads term 4, elected by S3 S4 S5",
             "S3 appends entry 5 (no-op, term 4)",
         ]
     );
@@ -95,14 +95,14 @@ fn a_proposal_reads_from_the_client_and_back() {
     assert_eq!(
         long[skipped..],
         [
-            "S3's own disk has entry 5 (no-op): its copy counts now",
+            "S3's own disk has entry 5 (no-op): its copy counts now toward a majority",
             "S3 commits entries 1–5: 3 of 5 voters acknowledged them (§5.4.2)",
             "you propose x=4 at S3",
             "S3 appends entry 6 (x=4) and sends it. It is not on disk yet",
-            "S3's own disk has entry 6 (x=4): its copy counts now",
+            "S3's own disk has entry 6 (x=4): its copy counts now toward a majority",
             "S4 has entries 5–6 on disk",
             "S3 commits entry 6 (x=4): 3 of 5 voters acknowledged it (§5.4.2)",
-            "S3 answers its client: entry 6 (x=4) is done, ok",
+            "S3 has applied entry 6 (x=4), and answers its client: ok",
         ]
     );
 }

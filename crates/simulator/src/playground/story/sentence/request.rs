@@ -86,7 +86,7 @@ fn details(request: &Request, row: &Row) -> Vec<String> {
             None => vec![copies],
         },
         (Status::Committed, Some(Answer::Unknown)) => {
-            vec![format!("{copies}. The client has no answer"), copies]
+            vec![format!("{copies}. The client got no answer"), copies]
         }
         // The usual answer to a write adds nothing.
         (Status::Committed | Status::Done, Some(Answer::Done(value)))
