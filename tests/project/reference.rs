@@ -306,7 +306,7 @@ fn fields_of_a_scene() {
         section("Commands", &commands_in_ron()),
         section("Fields of a save", &fields),
     ];
-    assert_current("written", "What the program writes into files", &written.concat());
+    assert_current("written", "Internal fields of files", &written.concat());
 }
 
 #[test]

@@ -1,5 +1,5 @@
 //! The file with the program: the length of the decoder in four little-endian bytes, the decoder from
-//! `web/unpack`, and the compressed program. The page can so decompress the program while it arrives.
+//! `web/unpack`, and the compressed program. So the page can decompress the program while it arrives.
 
 use std::error::Error;
 use std::io::Write as _;

@@ -67,8 +67,8 @@ impl FirstSteps {
         self.has_asked_why |= self.reached == ASK_WHY;
     }
 
-    /// True if the user has healed a partition, has broken a rule, or has given so many commands that hints no
-    /// longer help.
+    /// True if the user has healed a partition, has broken a rule, or has given more than [`COMMANDS_MAX`]
+    /// commands.
     pub(crate) fn is_over(&self, snapshot: &Snapshot, commands: usize) -> bool {
         let has_healed = self.has_parted && snapshot.partition.is_empty();
         let has_broken_rule = snapshot.settings.rules.broken().next().is_some();
