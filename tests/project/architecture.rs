@@ -286,6 +286,7 @@ const CRATES: &[Crate] = &[
                     "notation",
                     "syntax",
                     "nearest",
+                    "spelling",
                 ],
                 never: PURE,
             },

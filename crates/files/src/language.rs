@@ -39,10 +39,11 @@ pub use self::spelling::recap::verb_of;
 pub(crate) use self::spelling::spelling_of;
 pub use self::synonyms::{Synonym, means, unclear};
 pub(crate) use self::verbs::verb_called;
-pub use self::verbs::{Parsed, Verb, plain, verb_in, verbs};
+pub use self::verbs::{Parsed, Verb, verb_in, verbs};
 pub use self::vocabulary::{Headword, Line, LookupError, Vocabulary};
 pub use self::wait::{WAIT_MAX, Wait, seed};
 use crate::playground::Command;
+pub use crate::spelling::{is_same_name, name_begins_with, plain};
 
 /// Splits a line into its first word and the rest. `x=5` alone is a proposal. [`Vocabulary::read`] also knows
 /// synonyms.

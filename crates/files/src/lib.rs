@@ -25,7 +25,7 @@ pub use teaching::{homework, lecture};
 use raft_consensus as consensus;
 use raft_consensus::types;
 use raft_play_syntax as syntax;
-use raft_play_syntax::nearest;
+use raft_play_syntax::{nearest, spelling};
 #[cfg(feature = "system")]
 use raft_server as server;
 use raft_server::{machine, node, storage};

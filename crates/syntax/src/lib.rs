@@ -8,6 +8,7 @@
 
 mod context;
 pub mod nearest;
+pub mod spelling;
 mod unit;
 
 use ron::error::{Error, Position, SpannedError};

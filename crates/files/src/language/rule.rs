@@ -1,6 +1,6 @@
 //! The names of the rules that can be broken.
 
-use super::plain;
+use super::is_same_name;
 use crate::consensus::__private::AnyRule;
 use crate::consensus::Rule;
 use crate::nearest::nearest;
@@ -45,7 +45,7 @@ pub fn any_rule_named(text: &str) -> Result<AnyRule, String> {
         let is_called = |names: &str| {
             names
                 .split(' ')
-                .any(|name| plain(name) == plain(&text.replace(' ', "")))
+                .any(|name| is_same_name(name, &text.replace(' ', "")))
         };
         let (rule, _) = SYNONYMS.iter().find(|(_, names)| is_called(names))?;
         Some(AnyRule::Whole(*rule))

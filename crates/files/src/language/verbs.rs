@@ -13,6 +13,7 @@ use super::vocabulary::{Headword, LookupError, Vocabulary};
 use super::wording::{Form, reworded};
 use crate::language::command_kind::CommandKind;
 use crate::playground::Command;
+use crate::spelling::is_same_name;
 
 type Parse<T> = fn(&str, &Cluster<'_>) -> Result<T, String>;
 
@@ -164,8 +165,7 @@ pub fn verbs() -> impl Iterator<Item = &'static Verb> {
 
 /// Returns the verb with this name or alias.
 pub(crate) fn verb_called(name: &str) -> Option<&'static Verb> {
-    let name = plain(name);
-    verbs().find(|verb| verb.names().any(|own| plain(own) == name))
+    verbs().find(|verb| verb.names().any(|own| is_same_name(own, name)))
 }
 
 /// Returns the verb and the arguments of a line, which can be a synonym.
@@ -173,9 +173,4 @@ pub fn verb_in(line: &str, played: &'static Played) -> Result<(&'static Verb, St
     let line = Vocabulary::of_verbs(played).read(line)?;
     let verb = verb_called(line.name).expect("this vocabulary has only verbs");
     Ok((verb, line.arguments))
-}
-
-/// Normalizes a name: lower case, without hyphens. So `CutPower` is `cut-power`.
-pub fn plain(name: &str) -> String {
-    name.to_lowercase().replace(['-', '_'], "")
 }

@@ -8,9 +8,10 @@ use raft_simulator::__private::Played;
 
 use super::command_in;
 use super::synonyms::{Reading, SYNONYMS, Synonym};
-use super::verbs::{plain, verbs};
+use super::verbs::verbs;
 use crate::nearest::nearest;
 use crate::notation::scalar::brief;
+use crate::spelling::{is_same_name, name_begins_with, plain};
 
 /// People type these before a command.
 const PREAMBLES: [&str; 6] = [":", "cfg.", "etcdctl ", "redis-cli ", "nemesis ", "please "];
@@ -115,8 +116,7 @@ impl Vocabulary {
 
     /// Returns the command with this name or alias.
     pub fn called(&self, word: &str) -> Option<&Headword> {
-        let word = plain(word);
-        let is_called = |headword: &&Headword| headword.names().any(|own| plain(own) == word);
+        let is_called = |headword: &&Headword| headword.names().any(|own| is_same_name(own, word));
         self.headwords.iter().find(is_called)
     }
 
@@ -129,7 +129,7 @@ impl Vocabulary {
         let prefix = plain(word);
         let may_begin = !prefix.is_empty() && !self.reserved.contains(&prefix.as_str());
         let begins = |headword: &&Headword| {
-            may_begin && headword.has_prefixes && headword.names().any(|own| plain(own).starts_with(&prefix))
+            may_begin && headword.has_prefixes && headword.names().any(|own| name_begins_with(own, word))
         };
         let begun: Vec<&Headword> = self.headwords.iter().filter(begins).collect();
         match begun[..] {
@@ -162,9 +162,8 @@ impl Vocabulary {
 
     /// Returns the commands that have a synonym with this word, the most likely one first.
     pub fn meant_by(&self, word: &str) -> Vec<&'static str> {
-        let word = plain(word);
         let ranked = |synonym: &Synonym| {
-            let rank = synonym.keywords().position(|own| plain(own) == word)?;
+            let rank = synonym.keywords().position(|own| is_same_name(own, word))?;
             Some((rank, self.called(synonym.command()?)?.name))
         };
 

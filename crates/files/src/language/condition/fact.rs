@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use crate::check::Property;
 use crate::language::command_kind::CommandKind;
-use crate::language::{number_of_node, plain, server_number};
+use crate::language::{is_same_name, number_of_node, server_number};
 use crate::playground::Condition as NodeCondition;
 use crate::types::{LogIndex, NodeId, Term};
 
@@ -141,7 +141,7 @@ pub(super) fn fact(text: &str) -> Option<Fact> {
 
     Some(match words_of(text)[..] {
         ["violation", name] => {
-            let is_called = |property: &&Property| plain(property.name()) == plain(name);
+            let is_called = |property: &&Property| is_same_name(property.name(), name);
             Fact::Violation(*Property::ALL.iter().find(is_called)?)
         }
         ["no", "violation"] => Fact::Sound,

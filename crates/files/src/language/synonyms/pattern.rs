@@ -3,7 +3,7 @@
 use raft_simulator::__private::Played;
 
 use crate::language::arguments::{LEADER, number_of_node, server_number};
-use crate::language::verbs::plain;
+use crate::spelling::is_same_name;
 
 /// The commands that `set` can precede.
 const SETTINGS: &str =
@@ -148,7 +148,7 @@ fn captures(parts: &[&'static str], words: &[&str]) -> Option<Captures> {
 
 /// True if a part of a pattern matches exactly these words.
 fn fits(part: &str, words: &[&str]) -> bool {
-    let is_among = |list: &str, word: &str| list.split(' ').any(|own| plain(own) == plain(word));
+    let is_among = |list: &str, word: &str| list.split(' ').any(|own| is_same_name(own, word));
     let is_number = |text: &str| text.starts_with(|first: char| first.is_ascii_digit());
 
     match (part, words) {
@@ -185,7 +185,7 @@ fn is_phrase(phrase: &str, words: &[&str]) -> bool {
         [] => false,
         // `-9` is not `9`.
         [word] if phrase.starts_with('-') => phrase == *word,
-        [word] => plain(phrase) == plain(word),
+        [word] => is_same_name(phrase, word),
         [..] => words.join("-").eq_ignore_ascii_case(phrase),
     }
 }

@@ -6,7 +6,7 @@ use super::words::{TOPICS, Word};
 use super::{everything, split, usage};
 use crate::consensus::__private::AnyRule;
 use crate::input::keymap::{self, KeyGroup, KeyHint};
-use crate::language::plain;
+use crate::language::{name_begins_with, plain};
 
 /// The search that lists all commands.
 pub(super) const ALL_COMMANDS: &str = "commands";
@@ -129,11 +129,10 @@ fn terms_of(search: &str) -> Vec<&str> {
 
 /// True if a word of a text begins with a term. So `log` does not find `dialog`.
 fn mentions(text: &str, term: &str) -> bool {
-    let term = plain(term);
     let mut words = text
         .split(' ')
         .chain(text.split(|it: char| !it.is_alphanumeric()));
-    !term.is_empty() && words.any(|word| plain(word).starts_with(&term))
+    !plain(term).is_empty() && words.any(|word| name_begins_with(word, term))
 }
 
 /// Returns all commands below the names of their topics.
