@@ -342,7 +342,8 @@ fn run_seeds(seeds: std::ops::RangeInclusive<u64>) {
 }
 
 #[test]
-fn a_healthy_majority_serves() {
+#[ignore = "slow; ./check runs it"]
+fn a_healthy_majority_serves_in_twenty_runs() {
     run_seeds(1..=20);
 }
 

@@ -136,6 +136,7 @@ mod tests {
         #![proptest_config(ProptestConfig { rng_seed: proptest::test_runner::RngSeed::Fixed(1), ..ProptestConfig::default() })]
 
         #[test]
+        #[ignore = "slow; ./check runs it"]
         fn only_the_order_of_maps_and_sets_is_lost(
             one: BTreeMap<String, (BTreeSet<char>, Vec<u8>)>,
             text in r#"[ a1:,'"\\(){}\[\]]{0,20}"#,
