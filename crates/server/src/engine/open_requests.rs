@@ -130,6 +130,35 @@ mod tests {
         assert_eq!((open.count(), open.late.len()), (0, 0));
     }
 
+    #[test]
+    fn requests_are_answered_once_in_any_order() {
+        let stream = StreamId::unique();
+        let mut random = fastrand::Rng::with_seed(1);
+        let mut open = OpenRequests::default();
+        let mut ids = Vec::new();
+        let mut waiting = BTreeMap::new();
+
+        for token in 0..2_000 {
+            let id = open.add(Reply::Stream(stream, token));
+            ids.push(id);
+            waiting.insert(id, token);
+
+            for _ in 0..random.usize(..4) {
+                // The oldest request has a shorter path. A random one may be answered already.
+                let oldest = waiting.keys().next().copied().filter(|_| random.bool());
+                let id = oldest.unwrap_or_else(|| ids[random.usize(ids.len().saturating_sub(8)..ids.len())]);
+                let taken = match open.take(id) {
+                    Some(Reply::Stream(_, token)) => Some(token),
+                    Some(Reply::Once(_) | Reply::Change(..)) | None => None,
+                };
+
+                assert_eq!(taken, waiting.remove(&id));
+                assert_eq!(open.count(), waiting.len());
+                assert!(open.replies.front().is_none_or(Option::is_some));
+            }
+        }
+    }
+
     /// If many requests wait, all of them stay in the queue.
     #[test]
     fn many_waiting_requests_stay_in_the_queue() {
