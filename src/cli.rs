@@ -82,9 +82,9 @@ Examples:
   raft-play --nodes 3 --seed 42              three servers, the same run every time
   raft-play figure-7                         a scene from the paper
   raft-play last                             continue where you left off
-  raft-play thursday.md                      any file of raft-play
+  raft-play thursday.md                      any raft-play file
   raft-play --task lost-value --student anna   an exercise
-  raft-play --lecture 45-minutes             a lecture: PgDn goes through everything
+  raft-play --lecture 45-minutes             a lecture; press PgDn to advance
   raft-play --nodes 3 --program \"python3 raft.py\"   your own Raft server
 
 Manual: manual/index.html beside the program, or docs/SUMMARY.md in the source.";
@@ -100,9 +100,9 @@ pub struct IgnoredArgs {
 /// Format of grades.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum GradeFormat {
-    /// Text for people.
+    /// Human-readable text.
     Text,
-    /// One JSON object per solution or stage.
+    /// One JSON object for each solution, or for each stage of `lab`.
     Json,
     /// A table with a line per solution or test.
     Csv,
@@ -135,7 +135,7 @@ impl From<Host> for HostKind {
 /// Output of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Format {
-    /// Text for people.
+    /// Human-readable text.
     Text,
     /// One JSON object at the end.
     Json,
@@ -214,7 +214,7 @@ mod tests {
     fn what_can_not_be_is_refused_with_a_reason() {
         for nodes in ["0", "26", "1000", "-1", "five"] {
             let error = error(&format!("raft-play --nodes={nodes}"));
-            assert!(error.contains("a cluster has 1 to 25 nodes"), "{error}");
+            assert!(error.contains("a cluster has 1 to 25 servers"), "{error}");
         }
         assert!(error("raft-play run --break gravity").contains("up-to-date-check"));
         assert!(error("raft-play fuzz --seeds 5").contains("1..1000"));

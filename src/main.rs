@@ -30,22 +30,22 @@ go back in time, and ask why each step happened.
 Learn:
   raft-play learn              a course, if Raft is new to you
   raft-play                    five servers; ? shows the keys
-  raft-play --nodes 3          another number of servers, 1 to 25
+  raft-play --nodes 3          choose the number of servers, 1 to 25
   raft-play --seed 42          the same run every time
-  raft-play figure-8           a scene; `last` resumes your last run
+  raft-play figure-8           a scene with notes that guide you
   raft-play lost-value         an exercise
-  raft-play FILE               your save, lesson, script or task
-  raft-play quiz               questions about logs
+  raft-play FILE               a lesson, script, task or save, or `last`
+  raft-play quiz               questions about Raft logs
   raft-play lab                test your own Raft server
 
 Teach:
   raft-play --lecture 45-minutes
   raft-play grade TASK FILES   grade homework
-  raft-play run [FILE]         print the events, without a screen
+  raft-play run [FILE]         run non-interactively, and print the events
 
 More options: --logs LOGS, --break RULE, --theme light, --ascii
 
-raft-play --help lists everything. Each command has a --help of its own.
+raft-play --help lists everything. Each command has its own --help.
 Manual: manual/index.html beside the program, or docs/SUMMARY.md in the source.
 ";
 

@@ -344,21 +344,18 @@ fn a_guided_scene() {
     person
         .sees("PAUSED")
         .types(":propose 2 x=2\r ")
-        .sees("own copy still says x=1")
+        .sees("S1 still has x=1")
         .sees("PAUSED")
         .sees("PgDn answer");
     person.types(":read 1 x by index\r").sees("You read x at S1");
-    assert!(!person.screen().contains("asks a majority"));
-    person.types("\x1b[6~").sees("asks a majority");
-    person.types("\x1b[6~").sees("With a lease, S1 answers alone");
+    assert!(!person.screen().contains("asks the others whether"));
+    person.types("\x1b[6~").sees("asks the others whether");
+    person.types("\x1b[6~").sees("Is a read by lease safe?");
     person.types("\x1b[6~").sees("Yes. S1's lease ends");
     person.types("\x1b[6~").sees("Now slow down S1's clock");
-    person
-        .types("\x1b[6~")
-        .sees("outlasts its leadership")
-        .sees("6/6");
+    person.types("\x1b[6~").sees("S1 still trusts its").sees("6/6");
     person.types("\x1b[5~").sees("Now slow down");
-    person.types("\x1b[5~").sees("With a lease, S1 answers alone");
+    person.types("\x1b[5~").sees("Is a read by lease safe?");
     person.types("q");
     person.leaves(0);
 }

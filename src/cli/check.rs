@@ -26,17 +26,20 @@ use crate::save::{self, BYTES_MAX, SavedRun, Shelf};
 
 pub(super) const EXAMPLES: &str = "\
 Examples:
-  raft-play check thursday.md                  a lesson: its slides, and each mistake with its line
+  raft-play check thursday.md                  list a lesson's slides, and its errors by line
   raft-play check thursday.md --slides week-9  also a picture of each slide, and a page for printing
   raft-play check my-scene.ron                 a scene, a lecture or a task
   raft-play check faults.txt --nodes 3         a script, on this cluster
 
-Exit codes: 0 everything plays, and fits on the screen; 1 something does not; 2 a file can't be read.";
+Exit codes:
+  0  Every step runs, and fits on the screen.
+  1  A step fails, or does not fit.
+  2  A file can't be read.";
 
 /// Options of `check`.
 #[derive(Clone, Debug, Args)]
 pub(crate) struct CheckArgs {
-    /// A file, or the name of something included
+    /// A file, or the name of a built-in lesson, scene or task
     #[arg(value_name = "FILE", required_unless_present_any = ["commands", "load", "logs", "task", "lecture", "share"])]
     file: Option<String>,
     /// A script to play, starting from the cluster in FILE
@@ -45,13 +48,13 @@ pub(crate) struct CheckArgs {
     /// For a script: the number of servers [default: 5]
     #[arg(long, short, value_name = "N", value_parser = values::nodes)]
     nodes: Option<u64>,
-    /// Seed for everything random [default: 1 for a new cluster]
+    /// Random seed [default: 1 for a new cluster]
     #[arg(long, value_name = "S")]
     seed: Option<u64>,
     /// For a lesson or a lecture: write an SVG of each slide to this folder, and index.html for printing
     #[arg(long, value_name = "DIR", conflicts_with = "commands")]
     slides: Option<PathBuf>,
-    /// Address at which you have published the web page, for the links in index.html
+    /// URL of your published copy of raft-play.html, for the links in index.html
     #[arg(
         long,
         value_name = "URL",

@@ -29,7 +29,11 @@ A history, as RON or as JSON of the same form. Only the order of the times matte
 Other operations are Cas(key, expected, new) and Delete(key). Answers are Done, Value, Mismatch, and
 Failed if the operation had no effect. Without an answer, the outcome is unknown.
 
-Exit codes: 0 linearizable; 1 not linearizable; 2 not a history; 3 not enough memory to decide.";
+Exit codes:
+  0  The history is linearizable.
+  1  The history is not linearizable.
+  2  The file is not a history.
+  3  There is not enough memory to decide.";
 
 /// Options for checking a history.
 #[derive(Clone, Debug, clap::Args)]

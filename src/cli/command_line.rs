@@ -55,13 +55,13 @@ pub(crate) enum Subcommand {
     #[cfg(feature = "tui")]
     #[command(after_help = learn::EXAMPLES)]
     Learn(learn::LearnArgs),
-    /// Ask if logs are possible, who can lead, or what can be lost
+    /// Ask which logs can occur, who can lead, or what can be lost
     #[command(after_help = possible::EXAMPLES)]
     Possible(possible::PossibleArgs),
-    /// Answer generated questions about logs, or print them as an exam
+    /// Answer questions about Raft logs, or print them as an exam
     #[command(after_help = quiz::EXAMPLES)]
     Quiz(quiz::QuizArgs),
-    /// Run a cluster without a screen, and print what happened
+    /// Run a cluster non-interactively, and print what happened
     #[command(after_help = run::EXAMPLES)]
     Run {
         // This comes first, because `args` takes the values away.
@@ -72,7 +72,7 @@ pub(crate) enum Subcommand {
         #[command(flatten)]
         added: run::AddedRunArgs,
     },
-    /// Search for violations in many clusters with random faults
+    /// Inject random faults into many clusters to find violations
     #[command(after_help = with_python(fuzz::EXAMPLES))]
     #[command(mut_arg("rules", |rules| rules.value_parser(values::any_rule_name())))]
     Fuzz {
@@ -114,11 +114,11 @@ pub(crate) enum Subcommand {
         #[command(flatten)]
         added: lab::AddedLabArgs,
     },
-    /// Show the speaker notes of the lecture in another terminal
+    /// Show speaker notes for a lecture that runs in another terminal
     #[cfg(feature = "tui")]
     #[command(after_help = notes::EXAMPLES)]
     Notes(notes::NotesArgs),
-    /// Show the log of another implementation of Raft
+    /// Replay the log files of another Raft implementation
     #[command(after_help = replay::EXAMPLES)]
     Replay(replay::ReplayArgs),
     /// Find the configuration file, or print the configuration
@@ -161,17 +161,17 @@ pub(crate) enum Subcommand {
     #[cfg(not(feature = "web"))]
     #[command(name = "web", hide = true, disable_help_flag = true)]
     MissingWeb(IgnoredArgs),
-    /// Answer messages as a server would, or have a message explained
+    /// Practise replying to Raft's RPCs, or have one explained
     #[command(after_help = drill::EXAMPLES)]
     Drill(drill::DrillArgs),
-    /// See what goes wrong if one rule of Raft is off
+    /// See what goes wrong when a rule of Raft is disabled
     #[command(after_help = without::EXAMPLES)]
     Without(without::WithoutArgs),
     /// Test a lesson, scene, script or task, and report what fails
     #[cfg(feature = "tui")]
     #[command(after_help = check::EXAMPLES)]
     Check(check::CheckArgs),
-    /// Run the Go lab of MIT 6.5840 repeatably, and inspect failures
+    /// Run the MIT 6.5840 Go lab reproducibly, and inspect failures
     #[command(subcommand, after_help = golab::EXAMPLES)]
     Golab(golab::Task),
 }
@@ -221,7 +221,8 @@ impl CommandLine {
         }
     }
 
-    /// Returns `None` if the file needs more than a subcommand, or if that would drop an option of the screen.
+    /// Returns `None` if the file needs more than a subcommand, or if that would drop an option of the
+    /// screen.
     fn subcommand_for(&self, Reader { file, command, .. }: &Reader) -> Option<Subcommand> {
         // A pipe has been read already.
         let is_readable = file != STDIN && (Path::new(file).is_file() || !Path::new(file).exists());

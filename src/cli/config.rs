@@ -325,7 +325,7 @@ mod tests {
         line 1, column 10: there is no theme `pink`. The themes are dark, light, high-contrast, mono
         line 1, column 2: there is no field `colour` here; the fields are `theme`, `ascii`, `motion`, `mouse`, `speed`, `paused`, `nodes`, `save_limit`, `keys`
         line 1, column 11: `wild` is not a kind of motion. Use smooth or reduced
-        line 2, column 10: a cluster has 1 to 25 nodes
+        line 2, column 10: a cluster has 1 to 25 servers
         line 1, column 10: `warp` is not a speed. Use auto, max, or a number from 1/1000 to 1000
         line 1, column 19: There is no key `F99`. Examples: c, C, Space, Ctrl-P, F5, Enter, ↑, PgDn
         line 1, column 10: there is no command `fly`. : on the screen lists all commands, and raft-play config --print those with keys

@@ -45,7 +45,11 @@ An experiment:
   )
 docs/EXPERIMENTS.md explains the fields.
 
-Exit codes: 0 success; 1 a trial failed; 2 a wrong command line or file; 130 Ctrl-C.";
+Exit codes:
+  0    All trials have run.
+  1    A trial failed.
+  2    The arguments or a file are invalid.
+  130  You pressed Ctrl-C.";
 
 /// Options for experiments.
 #[derive(Clone, Debug, Args)]

@@ -33,11 +33,15 @@ Examples:
   raft-play fuzz                                a minute, on all cores
   raft-play fuzz --seeds 1..100000
   raft-play fuzz --seed 17 --nodes 5            repeat one seed
-  raft-play fuzz --break up-to-date-check       would the checks notice?
-  raft-play fuzz --mutants                      and all other rules?
+  raft-play fuzz --break up-to-date-check       test if this bug is caught
+  raft-play fuzz --mutants                      break each rule in turn
   raft-play fuzz --program \"python3 raft.py\"    test your own Raft, see docs/PROTOCOL.md
 
-Exit codes: 0 no violation; 1 a violation, or too little happened to test anything; 2 a wrong command line; 130 Ctrl-C.";
+Exit codes:
+  0    No guarantee was violated.
+  1    A guarantee was violated, or the runs had too little activity for a useful test.
+  2    The arguments are invalid.
+  130  You pressed Ctrl-C.";
 
 /// Options for fuzzing.
 #[derive(Clone, Debug, clap::Args)]
@@ -48,7 +52,7 @@ pub struct FuzzArgs {
     /// Run the seeds from A to B, excluding B. `A..` runs without end [default: 1..]
     #[arg(long, value_name = "A..B", value_parser = values::seeds)]
     pub seeds: Option<Seeds>,
-    /// Real time to run: 60s, 10m [default: 60s if the seeds have no end]
+    /// Wall-clock time limit, such as 60s or 10m [default: 60s if the range of seeds is open-ended]
     #[arg(long, value_name = "TIME", value_parser = values::duration)]
     pub time: Option<Duration>,
     /// Number of servers, 1 to 25 [default: depends on the seed]

@@ -27,7 +27,10 @@ Examples:
 
 Your folder is never changed. docs/GOLAB.md has the details.
 
-Exit codes: 0 the tests pass; 1 they do not; 2 a wrong command line, or it can't be built.";
+Exit codes:
+  0  The tests pass.
+  1  A test fails.
+  2  The arguments are invalid, or your code does not compile.";
 
 #[derive(Clone, Debug, Subcommand)]
 pub(crate) enum Task {

@@ -47,7 +47,11 @@ count-too-much, second-vote. To write your own:
       questions: [\"How did you do it?\"],
   )
 
-Exit codes: 0 every solution passes; 1 a goal is missed, or an answer is missing or wrong; 2 a file can't be read; 3 a solution needs manual grading.";
+Exit codes:
+  0  Every solution passes.
+  1  A solution misses a goal, or an answer is missing or wrong.
+  2  A file can't be read.
+  3  A solution needs manual grading.";
 
 /// Options for grading.
 #[derive(Clone, Debug, clap::Args)]
@@ -55,16 +59,16 @@ pub struct GradeArgs {
     /// Task: a file, or the name of an included task
     #[arg(value_name = "TASK", required_unless_present = "words", value_parser = values::task_name(), hide_possible_values = true)]
     pub task: Option<String>,
-    /// Solutions: scripts that `:script` has written, or folders and zip archives with them
+    /// The students' solutions, saved with the `:script` command, or folders and zip files that contain them
     #[arg(value_name = "SOLUTION.ron", required_unless_present_any = ["words", "handout"])]
     pub submissions: Vec<PathBuf>,
-    /// List all conditions and commands, to write your own tasks and scenes
+    /// List the conditions and commands that you can use in tasks and scenes
     #[arg(long, exclusive = true)]
     pub words: bool,
     /// Format of the grades
     #[arg(long, value_enum, default_value = "text")]
     pub format: GradeFormat,
-    /// Real time limit. A solution that takes longer fails
+    /// Wall-clock time limit. A solution that takes longer fails
     #[arg(long, value_name = "TIME", default_value = "30s", value_parser = values::duration)]
     pub time: Duration,
     /// Accept only a solution by this student
@@ -82,16 +86,17 @@ pub(crate) struct AddedGradeArgs {
     /// Print this Moodle or Canvas gradebook with the points filled in, ready to import
     #[arg(long, value_name = "FILE.csv", conflicts_with_all = ["format", "handout"])]
     gradebook: Option<PathBuf>,
-    /// The column for the points, or a part of its name [default: the only one]
+    /// Full or partial name of the gradebook's column for the points. Optional if there is only one such
+    /// column
     #[arg(long, value_name = "NAME", requires = "gradebook")]
     column: Option<String>,
-    /// Also replace the grades that you have entered, or that Canvas has from an earlier import
+    /// With --gradebook, overwrite existing grades, whether you typed them in or imported them earlier
     #[arg(long, requires = "gradebook")]
     replace: bool,
-    /// Add the free-text answers to this table, and read the points that you have entered there
+    /// Write the free-text answers to this CSV file. Enter points there, and run again to import them
     #[arg(long, value_name = "FILE.csv", conflicts_with = "handout")]
     answers: Option<PathBuf>,
-    /// Test the task: show if doing nothing, or acting at random, earns points
+    /// Test the task: check whether doing nothing or acting at random earns points
     #[arg(long, conflicts_with_all = ["submissions", "handout", "gradebook", "answers", "format"])]
     check: bool,
 }

@@ -21,7 +21,7 @@ const GROUPS: [(&str, &[&str]); 5] = [
 ];
 
 const USAGE: &str = "\
-raft-play [FILE] [OPTIONS]   open the screen
+raft-play [FILE] [OPTIONS]   open the playground
        raft-play COMMAND [--help]   run a command, or explain it";
 
 pub(super) trait GroupedHelp {
@@ -39,7 +39,7 @@ impl GroupedHelp for Command {
 
         let flag = Arg::new("help").short('h').long("help").action(ArgAction::Help);
         let flag = flag
-            .help("Print this help, or with -h a short one")
+            .help("Print this help (-h prints a summary)")
             .help_heading(None);
 
         // clap has only one heading for subcommands. So a copy without them renders the rest.
@@ -78,7 +78,7 @@ fn list(program: &Command) -> StyledStr {
 fn about(program: &Command, name: &str) -> Option<String> {
     // clap adds this one only when it parses.
     if name == "help" {
-        return Some("Print this help, or that of a command".to_owned());
+        return Some("Print this help, or a command's help".to_owned());
     }
 
     let command = program.find_subcommand(name)?;

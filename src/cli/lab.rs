@@ -75,7 +75,10 @@ Examples:
 
 docs/PROTOCOL.md describes how a program runs as a server.
 
-Exit codes: 0 the program passes; 1 it does not; 2 a wrong command line, or it can't be started.";
+Exit codes:
+  0  Your program passes.
+  1  Your program fails.
+  2  The arguments are invalid, or your program can't be started.";
 
 /// Maximum first seed.
 pub(super) const SEED_MAX: u64 = u64::MAX - 1_000;
@@ -154,7 +157,7 @@ pub(super) fn lab(args: &LabArgs, added: &AddedLabArgs, out: &mut impl Write) ->
             .filter(|stage| *stage != ALL)
             .map_or("all".to_owned(), |stage| stage.to_string());
         return Err(CliError::Usage(with_python(&format!(
-            "add the command that runs your program: raft-play lab {stage} -- python3 raft.py"
+            "say how to start your program, for example: raft-play lab {stage} -- python3 raft.py"
         ))));
     }
     let format = args.output.unwrap_or(if args.format == Format::Json {

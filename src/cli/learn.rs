@@ -19,7 +19,8 @@ Examples:
 #[derive(Clone, Debug, Args)]
 #[non_exhaustive]
 pub struct LearnArgs {
-    /// Begin at this level or step, as in who-may-win or core-log.committed [default: where you left off]
+    /// Where to start: a lesson (`core`), a level (`who-may-win`) or one step (`core-log.committed`) [default: where
+    /// you left off]
     #[arg(value_name = "CHAPTER")]
     place: Option<String>,
     #[command(flatten)]

@@ -80,9 +80,9 @@ fn command() -> Command {
     .about("Break a replicated state machine on the screen. ? shows the keys")
     .mut_arg("file", help("A save, `last`, or a script"));
     let run = AddedRunArgs::augment_args(RunArgs::augment_args(Command::new("run")))
-        .about("Run a cluster without a screen, and print what happened")
+        .about("Run a cluster non-interactively, and print what happened")
         .mut_arg("save_to_load", help("A save, `last`, or a script"))
-        .mut_arg("load", help("The same as FILE"));
+        .mut_arg("load", help("Open SAVE, as if it were given as FILE"));
     let fuzz = FuzzArgs::augment_args(Command::new("fuzz"))
         .about("Search for mistakes of the state machine, in many clusters with random faults");
 

@@ -26,28 +26,31 @@ Examples:
   raft-play possible --logs \"1 2 4 / 1 2 / 1 2 / 1 / 1 3\" entry 2 of term 2 lost --save run.ron
   raft-play possible last entry 2 of term 4 committed --format json
 
-A log is the terms of its entries, `-` is an empty one, and `?` an unknown one.
+Write a log as the terms of its entries. Use `-` for an empty log, and `?` for an unknown log.
 After a log, t4 sets the server's current term to 4, and c2 its commit index to 2.
-You can also add `down` or `leader`. If you give no current terms, none is higher than the logs show.
+You can also add `down` or `leader`. If you set no current terms, they are inferred from the logs.
 
-Exit codes: 0 for each answer: yes, no, never or unknown; 2 a wrong command line or file, or a
-question that is not understood.";
+Exit codes:
+  0  The question was answered, even if the answer is no or unknown.
+  2  The arguments, the file or the question are invalid.";
 
 /// Options of a question.
 #[derive(Clone, Debug, Args)]
 #[non_exhaustive]
 pub struct PossibleArgs {
-    /// A save, unless --logs or --load is given. Then the question: nothing, `S2 leads next`, `entry 2 of
-    /// term 4 lost`, `entry 2 of term 4 committed` or `is entry 2 of term 4 committed`
+    /// A scene or a saved run (not needed with --logs or --load), followed by an optional question.
+    /// `S2 leads next`, `entry 2 of term 4 lost` and `entry 2 of term 4 committed` ask what can still happen.
+    /// Put `is` before the last one to ask if it has already happened
     #[arg(value_name = "SAVE QUESTION", required_unless_present_any = ["logs", "load"])]
     words: Vec<String>,
-    /// The logs: one term per entry, / between servers, - if empty: "1 1 2 / - / 1 3"
+    /// The logs. Write each entry's term, `/` between servers, and `-` for an empty log. Example:
+    /// "1 1 2 / - / 1 3"
     #[arg(long, value_name = "LOGS", allow_hyphen_values = true)]
     logs: Option<String>,
     /// Ask about this save
     #[arg(long, value_name = "SAVE", conflicts_with = "logs", num_args = 0..=1, default_missing_value = "")]
     load: Option<String>,
-    /// Instead of a question: who can lead next, and what becomes of each entry
+    /// List every possible next leader, and what can happen to each entry
     #[arg(long)]
     all: bool,
     /// Assume that crashed servers stay down
@@ -56,7 +59,7 @@ pub struct PossibleArgs {
     /// Output: sentences, or one JSON object
     #[arg(long, value_enum, default_value = "text")]
     format: Format,
-    /// If the answer is yes, save its example run as a scene with notes
+    /// If the answer is yes, save a run that proves it, as a scene with notes
     #[arg(long, value_name = "OUT.ron")]
     pub(super) save: Option<PathBuf>,
 }

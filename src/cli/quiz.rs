@@ -40,7 +40,7 @@ pub struct QuizArgs {
     /// Write the questions to a page for printing, and the answers to a second one
     #[arg(long, value_name = "OUT.html")]
     pub(super) sheet: Option<PathBuf>,
-    /// Address at which you have published the web page, for the links from the answers to their runs
+    /// URL of your published copy of raft-play.html, for the links from the answers to their runs
     #[arg(
         long,
         value_name = "URL",

@@ -62,7 +62,11 @@ A trace has one line per event, with the words of docs/PROTOCOL.md:
    \"state\": {\"role\": \"candidate\", \"currentTerm\": 1, \"votedFor\": 2}}
 Traces of etcd/raft work, too. docs/REPLAY.md describes both, and the mapping.
 
-Exit codes: 0 nothing is wrong; 1 a violated guarantee; 2 a file can't be read; 3 the verdict is unknown.";
+Exit codes:
+  0  No guarantee was violated.
+  1  A guarantee was violated.
+  2  A file can't be read.
+  3  The logs do not say enough to decide.";
 
 /// The guarantees that a log can show, if it is complete.
 const CHECKS: [Property; 12] = [

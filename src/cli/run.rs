@@ -47,28 +47,32 @@ Examples:
   raft-play run election --for 1s --record election.svg --stretch 0.1..0.3
   raft-play run broken.ron --for 10s --expect violation:LeaderCompleteness
 
-A script has a command in each line, as a block of a lesson does:
+A script has one command per line:
   nodes 3
   write x=1
   isolate leader
   until 2 leaders
 
-Exit codes: 0 no guarantee is violated, or the expected one is; 1 otherwise; 2 a wrong command line or file.";
+Exit codes:
+  0  No guarantee was violated, or the violation named by --expect occurred.
+  1  The run had any other result.
+  2  The arguments or a file are invalid.";
 
 /// A run without a screen.
 #[derive(Clone, Debug, clap::Args)]
 #[command(group(clap::ArgGroup::new("drawn").multiple(true)))]
 pub struct RunArgs {
-    /// A scene, a save, `last`, a script, a lesson, or anything else that opens on the screen
+    /// A scene, a save, `last`, a script, a lesson, or any other file that raft-play can open
     #[arg(value_name = "FILE", value_parser = values::save_name(), hide_possible_values = true)]
     pub save_to_load: Option<String>,
-    /// Number of servers, 1 to 25 [default: 5, or the number in the data directory]
+    /// Number of servers, 1 to 25 [default: 5, or as many as --data-dir holds]
     #[arg(long, short, value_name = "N", value_parser = values::nodes)]
     pub nodes: Option<u64>,
-    /// Seed for everything random
+    /// Random seed
     #[arg(long, value_name = "S", default_value_t = 1)]
     pub seed: u64,
-    /// Simulated time: 500ms, 10s, 2m. By default, a lesson or a script without times runs to its end
+    /// Simulated time to run, such as 500ms, 10s or 2m. Without this option, a lesson or a script that has no
+    /// timestamps runs to its end
     #[arg(long = "for", value_name = "TIME", default_value = "10s", value_parser = values::duration)]
     pub duration: Duration,
     /// Play a script
@@ -77,19 +81,19 @@ pub struct RunArgs {
     /// Run your own program on all servers, or on one: "3=./mine" for S3. Can be repeated
     #[arg(long = "program", value_name = "COMMAND", conflicts_with = "save", value_parser = NamedProgram::parse)]
     pub programs: Vec<NamedProgram>,
-    /// Whether each server has its own thread. This does not affect the result
+    /// Run all servers on a single thread, or give each its own thread. The result is the same
     #[arg(long, value_enum, default_value = "inline")]
     pub host: Host,
-    /// Output: each event as text, or one JSON object after each run
+    /// Print each event as text, or one JSON object at the end
     #[arg(long, value_enum, default_value = "text")]
     pub format: Format,
     /// Also print heartbeats and their effects
     #[arg(long)]
     pub all: bool,
-    /// The largest save that is read or written, in MiB
+    /// Maximum size of a save file, in MiB
     #[arg(long, value_name = "MIB", default_value_t = crate::save::BYTES_MAX >> 20, value_parser = values::save_limit)]
     pub save_limit: u64,
-    /// Folder for the servers' files. A second run continues from them
+    /// Folder for the servers' files. The next run resumes from these files
     #[arg(long, value_name = "DIR")]
     pub data_dir: Option<PathBuf>,
     /// Save the final state of the cluster
@@ -109,10 +113,11 @@ pub struct RunArgs {
     #[cfg(feature = "tui")]
     #[arg(long, requires = "record")]
     pub steps: bool,
-    /// Draw or record only this part of the run, in seconds of simulated time
+    /// Draw or record only this time range of the run, in simulated seconds
     #[arg(long, value_name = "FROM..TO", requires = "drawn", value_parser = values::stretch)]
     pub stretch: Option<(VirtualTime, VirtualTime)>,
-    /// Exit with 0 only for this result: none (no violation), or violation:NAME
+    /// The result that gives exit code 0: `none` for no violation, or a violation such as
+    /// `violation:LeaderCompleteness`
     #[arg(long, value_name = "WHAT", default_value = "none", value_parser = values::expectation)]
     pub expect: Expectation,
 }
@@ -121,7 +126,7 @@ pub struct RunArgs {
 // A doc comment would replace the description of the subcommand.
 #[derive(Clone, Debug, Default, clap::Args)]
 pub(crate) struct AddedRunArgs {
-    /// Print the Story instead of each event: who leads, and what becomes of each write
+    /// Print a summary instead of every event: who leads, and what happens to each write
     #[arg(long, conflicts_with = "all")]
     story: bool,
     #[command(flatten)]

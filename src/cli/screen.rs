@@ -51,7 +51,7 @@ pub struct Look {
     /// Use only ASCII characters
     #[arg(long)]
     ascii: bool,
-    /// Do not use the mouse
+    /// Disable mouse support
     #[arg(long)]
     no_mouse: bool,
     /// Configuration file [default: see `raft-play config`]

@@ -13,22 +13,23 @@ use crate::programs::NamedProgram;
 
 // The headings of the options in the help.
 const NEW: &str = "Options for a new cluster";
-const OPEN: &str = "Options that open something";
+const OPEN: &str = "Options for opening files";
 const LOOK: &str = "Options for the screen";
 
 /// Options of the screen.
 #[derive(Clone, Debug, Default, Args)]
 pub struct ScreenArgs {
-    /// Number of servers, 1 to 25 [default: 5, or the number in the data directory]
+    /// Number of servers, 1 to 25 [default: 5, or as many as --data-dir holds]
     #[arg(long, short, value_name = "N", value_parser = values::nodes, help_heading = NEW)]
     pub nodes: Option<u64>,
-    /// Seed for everything random. The same seed repeats the same run [default: random]
+    /// Random seed. The same seed repeats the same run [default: random]
     #[arg(long, value_name = "S", help_heading = NEW)]
     pub seed: Option<u64>,
-    /// The same as FILE
+    /// Open SAVE, as if it were given as FILE
     #[arg(long, value_name = "SAVE", num_args = 0..=1, default_missing_value = "", value_parser = values::save_name(), hide_possible_values = true, help_heading = OPEN)]
     pub load: Option<String>,
-    /// Start with these logs: one term per entry, / between servers, - if empty: "1 1 2 / - / 1 3"
+    /// Start with these logs. Write each entry's term, `/` between servers, and `-` for an empty log.
+    /// Example: "1 1 2 / - / 1 3"
     #[arg(long, value_name = "LOGS", allow_hyphen_values = true, help_heading = NEW)]
     pub logs: Option<String>,
     /// Solve a task: a file, or the name of an included task
@@ -37,21 +38,20 @@ pub struct ScreenArgs {
     /// Your name. You get an individual variant of the task, and the name is written to your solution
     #[arg(long, value_name = "NAME", value_parser = values::student, help_heading = OPEN)]
     pub student: Option<String>,
-    /// Give a lecture: an included one, a lesson in Markdown, a save with bookmarks, or scenes with
-    /// commas between them. `PgDn` goes
-    /// through everything
+    /// Give a lecture. LECTURE is a built-in lecture, a Markdown lesson, a save with bookmarks, or a
+    /// comma-separated list of scenes. Press `PgDn` to advance
     #[arg(long, value_name = "LECTURE", value_parser = values::lecture_name(), hide_possible_values = true, help_heading = OPEN)]
     pub lecture: Option<String>,
     /// Begin the lecture at this scene (3), or at one of its notes (3.2)
     #[arg(long, value_name = "SCENE", value_parser = values::lecture_place, help_heading = OPEN)]
     pub from: Option<(usize, usize)>,
-    /// Open a share code. The key `y` creates one
+    /// Open a run from its share code. Press `y` during a run to get one
     #[arg(long, value_name = "CODE", help_heading = OPEN)]
     pub share: Option<String>,
-    /// The largest save that is read or written, in MiB [default: 128]
+    /// Maximum size of a save file, in MiB [default: 128]
     #[arg(long, value_name = "MIB", value_parser = values::save_limit, help_heading = OPEN)]
     pub save_limit: Option<u64>,
-    /// Folder for the servers' files. The next start continues from them [default: a temporary
+    /// Folder for the servers' files. The next run resumes from these files [default: a temporary
     /// folder]
     #[arg(long, value_name = "DIR", help_heading = NEW)]
     pub data_dir: Option<PathBuf>,
@@ -73,14 +73,14 @@ pub struct ScreenArgs {
     /// Use only ASCII characters
     #[arg(long, help_heading = LOOK)]
     pub ascii: bool,
-    /// Movement of messages. `reduced` does not move them, and redraws a few times per second
+    /// Animation of messages. `reduced` turns it off, and redraws only a few times per second
     /// [default: smooth]
     #[arg(long, value_name = "HOW", help_heading = LOOK)]
     pub motion: Option<Motion>,
-    /// Do not use the mouse
+    /// Disable mouse support
     #[arg(long, help_heading = LOOK)]
     pub no_mouse: bool,
-    /// Append the events and the notices on the screen to this file
+    /// Append all events and on-screen notices to this file
     #[arg(long, value_name = "FILE", help_heading = LOOK)]
     pub log_file: Option<PathBuf>,
     /// Configuration file [default: see `raft-play config`]
@@ -113,7 +113,7 @@ impl Args for FileArg {
     fn augment_args(command: Command) -> Command {
         let file = Arg::new("file")
             .value_name("FILE")
-            .help("A scene, a save, `last`, a task, a lesson, a script, a share code, or any other file of raft-play")
+            .help("A scene, a save, `last`, a task, a lesson, a script, a share code, or any other raft-play file")
             .value_parser(values::file_name())
             .hide_possible_values(true)
             .help_heading(OPEN);

@@ -245,7 +245,7 @@ impl Start {
         }
         if self.nodes.is_some() && !matches!(subject, Subject::New) {
             return Err(CliError::Usage(format!(
-                "{source} has its own servers. Leave out --nodes"
+                "{source} already sets the number of servers. Leave out --nodes"
             )));
         }
         self.subject = subject;

@@ -184,7 +184,7 @@ pub(super) fn nodes(text: &str) -> Result<u64, String> {
         .parse()
         .ok()
         .filter(|number| (1..=NODES_MAX).contains(number));
-    number.ok_or_else(|| format!("a cluster has 1 to {NODES_MAX} nodes"))
+    number.ok_or_else(|| format!("a cluster has 1 to {NODES_MAX} servers"))
 }
 
 /// Parses the maximum size of a save in MiB: 1 to 4096.

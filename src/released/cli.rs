@@ -47,17 +47,17 @@ pub enum Task {
     #[cfg(feature = "tui")]
     #[command(after_help = learn::EXAMPLES)]
     Learn(learn::LearnArgs),
-    /// Ask if logs are possible, who can lead, or what can be lost
+    /// Ask which logs can occur, who can lead, or what can be lost
     #[command(after_help = possible::EXAMPLES)]
     Possible(possible::PossibleArgs),
-    /// Answer generated questions about logs, or print them as an exam
+    /// Answer questions about Raft logs, or print them as an exam
     #[command(after_help = quiz::EXAMPLES)]
     Quiz(quiz::QuizArgs),
-    /// Run a cluster without a screen, and print what happened
+    /// Run a cluster non-interactively, and print what happened
     #[command(after_help = run::EXAMPLES)]
     #[command(mut_arg("save_to_load", |save| save.conflicts_with("seed")))]
     Run(run::RunArgs),
-    /// Search for violations in many clusters with random faults
+    /// Inject random faults into many clusters to find violations
     #[command(after_help = with_python(fuzz::EXAMPLES))]
     Fuzz(fuzz::FuzzArgs),
     /// Check if a history of client operations is linearizable
@@ -72,11 +72,11 @@ pub enum Task {
     /// Test your own Raft server, stage by stage
     #[command(after_help = with_python(lab::EXAMPLES))]
     Lab(lab::LabArgs),
-    /// Show the speaker notes of the lecture in another terminal
+    /// Show speaker notes for a lecture that runs in another terminal
     #[cfg(feature = "tui")]
     #[command(after_help = notes::EXAMPLES)]
     Notes(notes::NotesArgs),
-    /// Show the log of another implementation of Raft
+    /// Replay the log files of another Raft implementation
     #[command(after_help = replay::EXAMPLES)]
     Replay(replay::ReplayArgs),
     /// Find the configuration file, or print the configuration

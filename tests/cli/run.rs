@@ -293,7 +293,7 @@ fn a_broken_promise_is_exit_code_1_unless_it_is_expected() {
 fn wrong_arguments_are_exit_code_2_and_one_sentence() {
     let here = Path::new(".");
     for line in ["run --nodes 0", "run --nodes 1000", "--nodes 0", "--nodes 1000"] {
-        assert_refused(here, line, 2, &["a cluster has 1 to 25 nodes"]);
+        assert_refused(here, line, 2, &["a cluster has 1 to 25 servers"]);
     }
     assert_refused(here, "run --for 10", 2, &["Examples: 500ms, 10s, 2m"]);
     assert_refused(here, "run --format xml", 2, &["text", "json"]);
@@ -446,7 +446,7 @@ fn a_save_that_can_not_be_loaded_is_refused() {
             path,
             &format!("{task}nosuch"),
             2,
-            &["no save called `nosuch`", "figure-7"],
+            &["no scene or save called `nosuch`", "figure-7"],
         );
         assert_refused(
             path,

@@ -111,7 +111,10 @@ fn a_file_without_a_screen_goes_to_its_command() {
 fn a_contradiction_is_refused_alike_on_the_screen_and_in_run() {
     let folder = folder_with(&[("lines.txt", LINES), ("more.txt", "heal\n")]);
     for (arguments, text) in [
-        ("figure-7 --nodes 3", "`figure-7` has its own servers"),
+        (
+            "figure-7 --nodes 3",
+            "`figure-7` already sets the number of servers",
+        ),
         (
             "figure-7 --logs 1/1",
             "--logs and `figure-7` each begin a cluster",

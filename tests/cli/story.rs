@@ -43,7 +43,7 @@ fn a_write_is_committed_below_the_restarts_that_allow_it() {
             "You make S5 time out",
             "S5 wins term 1",
             "You crash S1, S2 and S3",
-            "You write x=1 at S5: waits, 2 copies, needs 3",
+            "You write x=1 at S5: pending, with 2 of the 3 copies it needs",
             "You restart S1, S2 and S3",
             "x=1 is committed, 5 copies",
         ]
@@ -95,7 +95,7 @@ fn sentences(rows: &Value) -> String {
 /// Returns the last word about each write, as a reader finds it.
 fn fates(text: &str) -> BTreeMap<u32, String> {
     let row = regex::Regex::new(
-        r"(k\d+=1(?:(?:,| and| …) k\d+=1)*)(?: at S\d+:| is| are| gets?)? (wait|committed|will be lost|lost|refused|no answer)",
+        r"(k\d+=1(?:(?:,| and| …) k\d+=1)*)(?: at S\d+:| is| are| gets?)? (pending|committed|will be lost|lost|refused|no answer)",
     );
     let mut fates: BTreeMap<u32, String> = BTreeMap::new();
     for found in row.unwrap().captures_iter(text) {
@@ -104,7 +104,7 @@ fn fates(text: &str) -> BTreeMap<u32, String> {
             .map(|name| name.split('=').next().unwrap().parse().unwrap())
             .collect();
         if found[1].contains('…') {
-            let is_open = |(_, fate): &(&u32, &String)| matches!(fate.as_str(), "wait" | "will be lost");
+            let is_open = |(_, fate): &(&u32, &String)| matches!(fate.as_str(), "pending" | "will be lost");
             let between = fates.range(writes[0]..writes[1]).filter(is_open);
             writes.extend(between.map(|(write, _)| *write));
         }

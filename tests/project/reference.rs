@@ -142,8 +142,9 @@ fn window_keys() -> String {
 
 fn commands() -> String {
     let mut body =
-        "Press `:` and type a command, or a unique beginning of it. `N` is a server: `3`, `S3` or `leader`.\n\
-        `1-4` is a link, and `1>4` one direction of it. So `:latency 1>4 99` delays one link by 99 ms.\n"
+        "Press `:` and type a command, or any unambiguous prefix of it. In the tables below, `N` stands for a\n\
+        server: `3`, `S3` or `leader`. `1-4` is the link between S1 and S4, and `1>4` is only the direction\n\
+        from S1 to S4. So `:latency 1>4 99` delays one link by 99 ms.\n"
             .to_owned();
     let mut others = Vec::new();
     for (topic, rows) in palette::reference() {
@@ -171,8 +172,9 @@ fn rules() {
     });
     let rules =
         "`:break RULE` makes all servers ignore a rule, and `:keep RULE` restores it. `raft-play without RULE`\n\
-        shows the harm. The last four rules can be off only from the start of a run: with `--break RULE`, or with\n\
-        `settings: (broken: […])` in a save. Files write `one-vote-per-term` as `OneVotePerTerm`.\n\n"
+        shows the harm. The last four rules in the table can be turned off only when a run starts: with\n\
+        `--break RULE`, or with `settings: (broken: […])` in a save. In files, the names of rules are in\n\
+        CamelCase: `one-vote-per-term` becomes `OneVotePerTerm`.\n\n"
             .to_owned()
             + &table(["rule", "what correct servers do", "without it"], rows);
 
@@ -187,8 +189,8 @@ fn rules() {
         ]
     });
     let guarantees =
-        "The simulator checks these after every event. `--expect violation:NAME` and the condition\n\
-        `violation NAME` take the second name.\n\n"
+        "The simulator checks these after every event. In `--expect violation:NAME` and the condition\n\
+        `violation NAME`, use the one-word name from the table, such as `ElectionSafety`.\n\n"
             .to_owned()
             + &table(["guarantee", "meaning"], rows);
 
@@ -205,7 +207,7 @@ fn conditions() {
         )
     };
     let body = format!(
-        "Conditions follow `until`, and state the goals of tasks and experiments.\n\n{}{}",
+        "You write conditions after `until`, and as the goals of tasks and experiments.\n\n{}{}",
         rows(CONDITIONS),
         section("Combined", &rows(COMBINED))
     );
@@ -222,8 +224,8 @@ fn script_commands() -> String {
     });
     "In scripts, scenes and experiments, `do` takes one of [the commands](keys.md#commands) in quotation marks,\n\
         as in `do: \"isolate leader\"`.\n\n\
-        Commands are grouped into kinds. `permit` in a task, and conditions such as `you crash`, take a kind or the\n\
-        name of any command of that kind. Either one means all commands in its row.\n\n"
+        Commands are grouped into kinds. In a task's `permit` field, and in conditions such as `you crash`, you\n\
+        can name a kind or any command of that kind. Both stand for all commands in the same row of this table.\n\n"
         .to_owned()
         + &table(["kind", "commands"], kinds)
 }
@@ -277,7 +279,7 @@ fn fields_of_a_scene() {
         .collect();
 
     let mut by_hand = "These are the fields that you need to [write a scene](../SCENES.md#scenes). Only `nodes` is required. Times\n\
-        are in seconds, unless their name ends with `_ms`. A save that the program has written has\n\
+        are in seconds, except in fields whose names end in `_ms`. Files that the program saves have\n\
         [more fields](written.md).\n"
         .to_owned();
     for (part, heading, names) in BY_HAND {
@@ -291,7 +293,10 @@ fn fields_of_a_scene() {
         );
 
         let fields = table(["field", "type", "meaning"], chosen);
-        by_hand += &section(heading, &format!("Its type is `{part}`.\n\n{fields}"));
+        by_hand += &section(
+            heading,
+            &format!("This is the type `{part}`, which has these fields:\n\n{fields}"),
+        );
     }
     assert_current("scene", "Fields of a scene", &by_hand);
 
@@ -319,7 +324,8 @@ fn configuration() {
         .into_iter()
         .flat_map(|(_, fields)| fields);
     let body = format!(
-        "`raft-play config` shows where the file is. Every line is optional, and options on the command line\noverride it.\n\n{}{}",
+        "`raft-play config` shows where the configuration file is. Every setting is optional, and\n\
+        command-line options override the file.\n\n{}{}",
         table(
             ["field", "meaning"],
             fields.map(|[name, _, meaning]| [name, meaning])
@@ -331,6 +337,18 @@ fn configuration() {
     );
     assert_current("configuration", "Configuration", &body);
 }
+
+const GO_LAB_LIMITS: &str = "\
+A run of [`golab`](../GOLAB.md) is stopped and reported if it
+
+- does not advance its simulated clock for 10 s of real time,
+- takes more than 120 s of real time,
+- prints more than 128 MiB in a simulated second, or uses more than 2 GiB of memory.
+
+A test times out after five simulated minutes. `show` stops a run after 256 MiB of events. Whenever the
+printed output reaches about 128 MiB, `show` discards the older output. Each run works on its own copy of your
+lab's folders. The copy is limited to 5,000 files and 64 MiB.
+";
 
 #[test]
 fn limits() {
@@ -370,13 +388,14 @@ fn limits() {
             "crates/labs/src/replay/logs.rs crates/labs/src/replay.rs crates/labs/src/replay/mapping.rs",
         ),
     ];
-    let mut body = "[The HTTP interface](http.md#limits) has the limits of the service.\n".to_owned();
+    let mut body = "The key-value service has [limits of its own](http.md#limits).\n".to_owned();
     for (topic, files) in topics {
         body += &section(
             topic,
             &table(["limit", "value"], files.split(' ').flat_map(limits_in)),
         );
     }
+    body += &section("The Go lab", GO_LAB_LIMITS);
     assert_current("limits", "Limits", &body);
 }
 

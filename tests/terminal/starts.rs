@@ -205,7 +205,7 @@ fn a_save_is_found_by_its_name_from_another_folder() {
     for arguments in ["mien", "--load mien", "run mien", "check mien"] {
         let error = shell(home.path(), arguments).error;
         assert!(
-            error.contains("Did you mean `mine`? Your saves are"),
+            error.contains("Did you mean `mine`? Your saves:"),
             "{arguments}: {error}"
         );
     }

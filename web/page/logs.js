@@ -351,7 +351,7 @@ export class Logs {
         const isSaving = !isPlain && servers.some(({ lastIndex, onDisk }, place) => lastIndex > onDisk && (figures[place].isSaving || !isQuiet));
         const unsaved = { ...chipOf(hues(0), false).box, "stroke-dasharray": "1 4", "stroke-linecap": "round" };
         const signs = [
-            { text: hasCommits ? "known committed" : "", look: chipOf(hues(0), true).box },
+            { text: hasCommits ? "marked as committed" : "", look: chipOf(hues(0), true).box },
             { text: hasCommits ? "not known yet" : "", look: chipOf(hues(0), false).box },
             { text: isSaving ? "not on disk" : "", look: unsaved },
         ];

@@ -84,7 +84,7 @@ export function drawLegend({ layers: { labels }, room, small, unit }, { picture,
         return;
     }
 
-    const text = "in ( ): known only to you";
+    const text = "only you can see the (notes)";
     const letters = { size: small, fill: "var(--dim)" };
     const width = widthOf(text, letters);
     const y = area.y + area.height - 0.8 * unit;

@@ -395,7 +395,7 @@ test("a server and the client say only what they know, and verdicts stand beside
     // S4 gets the entry, but its answer is lost.
     await person.runs("cut 4>5", 30);
 
-    assert.deepEqual(await written(page, /^(s5role|request0answer)$/), ["waits …", "★ leader"]);
+    assert.deepEqual(await written(page, /^(s5role|request0answer)$/), ["pending …", "★ leader"]);
     const verdicts = await page.locator(".board text[font-style=italic]").allTextContents();
     assert.deepEqual(verdicts, ["(x=2 will be lost)", "(S5 is stale)", "(x=2 has 2 copies on disk)", "(stale)"]);
 

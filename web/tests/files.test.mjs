@@ -137,7 +137,7 @@ test("the page works inside a slide", async () => {
     const slide = person.page.frameLocator("iframe");
     await slide.getByRole("heading", { name: "Figure 8" }).waitFor();
     await slide.getByRole("button", { name: "Answer" }).click();
-    await slide.locator(".note").getByText("S1 counts copies only").waitFor();
+    await slide.locator(".note").getByText("x=2 is from an earlier term").waitFor();
     const isCut = await slide.locator("body").evaluate(() => document.documentElement.scrollWidth > innerWidth);
     assert.ok(!isCut);
     await person.leaves();

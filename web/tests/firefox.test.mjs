@@ -46,7 +46,7 @@ test("Firefox opens a link, takes clicks and keys, and runs the same cluster", {
         await page.goto(`${site}#scene=figure-8.`);
         await sees(".scene h2", "Figure 8");
         await page.click(".note [data-do=PgDn]");
-        await sees(".note", "S1 counts copies only");
+        await sees(".note", "x=2 is from an earlier term");
         await page.keyboard.type(":crash 2\n");
         await sees(".story", "S2");
         await page.click("[data-do=y]");

@@ -40,7 +40,7 @@ for (const [device, options] of [["laptop", LAPTOP], ["phone", PHONE]]) {
         await press("Cut off");
         await press("Write");
         await person.runs(600);
-        assert.match(await page.locator("h1").textContent(), /^Two leaders\. Only S\d reaches a majority, so x=1 will be lost\.$/);
+        assert.match(await page.locator("h1").textContent(), /^Two leaders\. Only S\d can reach a majority, so x=1 will be lost\.$/);
         await press("Heal");
         const { now } = await (await person.runs(200)).stage();
 

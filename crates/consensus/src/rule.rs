@@ -68,7 +68,7 @@ rules! {
     PersistEntriesBeforeAcknowledging, "persist-entries-before-acknowledging", Safety, "Figure 2",
         "Entries are on disk before they are acknowledged";
     LeaderCountsFlushedOnly, "leader-counts-flushed-only", Safety, "thesis §10.2.1",
-        "A leader counts its own copy of an entry only once it is on its disk";
+        "A leader does not count its own copy of an entry until it has saved that copy";
     UpToDateCheck, "up-to-date-check", Safety, "§5.4.1",
         "A vote goes only to a candidate whose log is at least as up-to-date as the voter's";
     OneVotePerTerm, "one-vote-per-term", Safety, "§5.2",
@@ -76,9 +76,9 @@ rules! {
     StepDownOnHigherTerm, "step-down-on-higher-term", Liveness, "§5.1",
         "A server that sees a higher term adopts it and becomes a follower";
     CheckPreviousEntry, "check-previous-entry", Safety, "§5.3",
-        "A follower takes entries only if its log has the entry before them, with the same term";
+        "A follower accepts new entries only if the preceding entry in its log matches the leader's";
     TruncateOnlyOnConflict, "truncate-only-on-conflict", Safety, "Figure 2",
-        "A follower removes entries only where one conflicts with the leader's";
+        "A follower deletes entries only if they conflict with the leader's log";
     PromiseRunOut, "promise-run-out", Safety, "thesis §4.2.3",
         "With CheckQuorum, a server that has just heard from a leader neither starts an election nor votes for another server";
     RestartedVoterQuiet, "restarted-voter-quiet", Safety, "thesis §4.2.3",
@@ -96,15 +96,15 @@ rules! {
     JointNeedsBothMajorities, "joint-needs-both-majorities", Safety, "§6",
         "In a joint configuration, every decision needs a majority of the old voters and a majority of the new ones";
     LearnersDoNotCount, "learners-do-not-count", Safety, "thesis §4.2.1",
-        "Learners' votes and copies do not count";
+        "Learners are non-voting members, so their votes and copies do not count toward a majority";
     SessionSerialCheck, "session-serial-check", Safety, "§8",
         "A command of a session is executed once, even if the log contains it several times";
     SessionsInSnapshot, "sessions-in-snapshot", Safety, "thesis §6.3",
         "A snapshot contains the clients' sessions as well as the state machine";
     SnapshotCarriesConfiguration, "snapshot-carries-configuration", Safety, "§7",
-        "A snapshot contains the configuration at its last entry, and a server that installs it uses that configuration";
+        "A snapshot records the configuration as of its last entry, and a server that installs the snapshot adopts it";
     CommitWithinRequest, "commit-within-request", Safety, "Figure 2",
-        "A follower's commit index never exceeds the last entry of the leader's message";
+        "A follower commits only up to the last entry that the leader's AppendEntries has shown to match";
     TransferEndsLease, "transfer-ends-lease", Safety, "thesis §6.4.1",
         "A leader's lease ends when it asks another server to campaign";
     LeaseStartsAtSending, "lease-starts-at-sending", Safety, "thesis §6.4.1",
@@ -114,11 +114,11 @@ rules! {
     CheckQuorumRenewsLease, "check-quorum-renews-lease", Safety, "thesis §6.4.1",
         "When CheckQuorum is switched on, only heartbeats that are sent afterwards give a lease";
     ReadStartsRound, "read-starts-round", Safety, "thesis §6.4",
-        "A read waits for heartbeats that the leader sends after the read arrived";
+        "To answer a read, a leader needs replies to heartbeats that it sent after the read arrived";
     IgnoreOldResponses, "ignore-old-responses", Safety, "§5.1",
-        "A leader ignores append responses of earlier terms";
+        "A leader ignores replies to AppendEntries from earlier terms";
     RefuseOnlyWithoutEffect, "refuse-only-without-effect", Safety, "thesis §6.2",
-        "A server does not refuse a forwarded request that it may have appended as leader";
+        "A former leader never reports a forwarded request as refused if it might have appended it";
 }
 
 impl fmt::Display for Rule {

@@ -610,7 +610,9 @@ fn an_unknown_name_is_answered_with_those_there_are() {
     let scenes = save::shipped_names().collect::<Vec<_>>().join(", ");
     assert_eq!(
         error,
-        format!("there is no save called `figure7`. Did you mean `figure-7`? The scenes are {scenes}")
+        format!(
+            "there is no scene or save called `figure7`. Did you mean `figure-7`? The scenes are {scenes}"
+        )
     );
     assert!(
         !shelf

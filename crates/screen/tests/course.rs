@@ -172,7 +172,7 @@ fn check_claims(course: &Course, learner: &Learner) -> usize {
         format!("{all} {}", harm.text)
     });
     let picture = learner.words().replace(&then.replace('*', ""), "");
-    let mut claims = vec![("you wait".to_owned(), picture.contains(": waits"))];
+    let mut claims = vec![("you wait".to_owned(), picture.contains(": pending"))];
     for answer in ["answered “ok”", "you got “ok”", "said “ok”"] {
         claims.push((answer.to_owned(), picture.contains(": ok")));
     }
@@ -205,7 +205,7 @@ fn check_claims(course: &Course, learner: &Learner) -> usize {
             ),
             (
                 format!("{id} reaches a majority"),
-                leads && picture.contains(": waits"),
+                leads && picture.contains(": pending"),
             ),
         ]);
     }
@@ -373,7 +373,7 @@ fn each_level_is_won_with_keys_and_builds_only_on_the_core() {
         };
 
         screens.push(look(learner.press("Enter")));
-        screens.push(look(learner.press("?").sees(&["The next hint gives a move"])));
+        screens.push(look(learner.press("?").sees(&["The next hint names a move"])));
         while learner.panel().next.is_none() {
             screens.push(look(learner.press("?").sees(&["Hint: use"])));
             let wanted = learner.panel().wanted;
@@ -604,7 +604,7 @@ fn the_first_screen_says_what_raft_is_for_until_the_user_acts() {
     learner.sees(&["Raft keeps the same data on"]).press("Space");
     (0..60).for_each(|_| learner.frame());
     assert!(
-        learner.words().contains("New to Raft? H teaches you"),
+        learner.words().contains("New to Raft? Press H to learn"),
         "{}",
         learner.screen()
     );

@@ -80,7 +80,7 @@ fn thursday_plays_as_it_stands() {
     assert!(!teacher.words().contains("vote first"));
 
     turn(&mut teacher, true);
-    teacher.sees(&["B) No. Two of five", "S1 ★ (stale)", "x=1 waits"]);
+    teacher.sees(&["B) No. Two of five", "S1 ★ (stale)", "x=1 pending"]);
     turn(&mut teacher, true);
     teacher.sees(&["It was never committed", "(x=1 is lost)"]);
     turn(&mut teacher, true);

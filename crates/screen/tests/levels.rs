@@ -337,7 +337,7 @@ fn each_true_stall_wins_the_level_of_the_stubborn_leader() {
 fn a_full_disk_blocks_a_write_for_ever_but_not_with_snapshots() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
-    make(learner.command("learn snapshots"), "c2 r3 n1").sees(&["★ You won", "x=17 → S1: waits"]);
+    make(learner.command("learn snapshots"), "c2 r3 n1").sees(&["★ You won", "x=17 → S1: pending"]);
     learner.press("Enter").watch().sees(&["x=17 → S1: ok"]);
 
     // Neither time nor a restart helps.
@@ -580,7 +580,7 @@ fn a_failed_try_says_what_has_happened() {
         ("disk", "g1 g2", "S3 has voted for S1"),
         ("partition", "p1 g2", "S3 ignores that higher term"),
         ("who-may-win", "c3 n1 r3", "S1 sent x=2 to S3"),
-        ("majority", "g2", "S2 starts no election here"),
+        ("majority", "g2", "In this level, S2 can't start an election"),
         ("retries", "n1 c1", "only “Timer” starts an election"),
         ("retries", "n1 n1", "too early to retry"),
         ("majority", &["p1 h"; 25].join(" "), "A try ends after 50 moves"),

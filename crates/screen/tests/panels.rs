@@ -27,12 +27,12 @@ fn the_picture_shows_a_read_that_an_old_leader_cannot_answer() {
         .command("open stale-read")
         .run(30)
         .command("propose 2 x=2")
-        .sees(&["client x=2 → S2: waits"]);
+        .sees(&["client x=2 → S2: pending"]);
     learner
         .run(20)
         .command("read 1 x")
         .run(10)
-        .sees(&["client x=2 → S2: ok", "client read x → S1: waits"]);
+        .sees(&["client x=2 → S2: ok", "client read x → S1: pending"]);
     assert_eq!(learner.values(), ["x=1", "x=2", "x=2"], "{}", learner.screen());
 }
 
@@ -42,7 +42,7 @@ fn the_picture_shows_a_command_that_is_applied_twice() {
     let mut learner = Learner::new(folder.path());
     learner
         .command("open duplicate-command")
-        .sees(&["╭ client", "x+a", "waits"]);
+        .sees(&["╭ client", "x+a", "pending"]);
     learner
         .command("crash 2")
         .run(50)

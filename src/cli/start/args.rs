@@ -12,7 +12,8 @@ use crate::consensus::RuleSet;
 // The rules of a cluster. A doc comment here would replace the description of the command.
 #[derive(Clone, Debug, Default, Args)]
 pub(crate) struct RuleArgs {
-    /// Follow plain Figure 2 of the paper: a new leader skips the no-op, and each refusal lowers nextIndex by one
+    /// Follow Figure 2 of the paper exactly: a new leader adds no no-op entry, and each rejected
+    /// AppendEntries lowers nextIndex by one
     #[arg(long = "figure-2")]
     pub(crate) is_figure_2: bool,
     /// Break a rule of Raft from the start. Can be repeated
@@ -49,19 +50,20 @@ pub(crate) struct OpenArgs {
     /// Start from a scene, a save, `last`, or another file
     #[arg(long, value_name = "SAVE", num_args = 0..=1, default_missing_value = "", value_parser = values::save_name(), hide_possible_values = true)]
     pub(crate) load: Option<String>,
-    /// Start with these logs: one term per entry, / between servers, - if empty: "1 1 2 / - / 1 3"
+    /// Start with these logs. Write each entry's term, `/` between servers, and `-` for an empty log.
+    /// Example: "1 1 2 / - / 1 3"
     #[arg(long, value_name = "LOGS", allow_hyphen_values = true)]
     pub(crate) logs: Option<String>,
     /// Start with the cluster of this task
     #[arg(long, value_name = "TASK", value_parser = values::task_name(), hide_possible_values = true)]
     pub(crate) task: Option<String>,
-    /// Take this student's variant of the task
+    /// Use this student's variant of the task
     #[arg(long, value_name = "NAME", value_parser = values::student)]
     pub(crate) student: Option<String>,
     /// Play a lecture or a lesson
     #[arg(long, value_name = "LECTURE", value_parser = values::lecture_name(), hide_possible_values = true)]
     pub(crate) lecture: Option<String>,
-    /// Play a share code
+    /// Replay the run in a share code
     #[arg(long, value_name = "CODE")]
     pub(crate) share: Option<String>,
 }

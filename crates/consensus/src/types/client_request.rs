@@ -256,7 +256,7 @@ impl fmt::Display for ChangeRefusal {
             Self::NotLeader { leader: Some(leader) } => {
                 write!(formatter, "{leader} is the leader")
             }
-            Self::NotLeader { leader: None } => formatter.write_str("it knows no leader"),
+            Self::NotLeader { leader: None } => formatter.write_str("it knows of no leader"),
             Self::Transferring { target } => {
                 write!(formatter, "it is transferring its leadership to {target}")
             }
@@ -312,7 +312,7 @@ impl fmt::Display for TransferRefusal {
             Self::NotLeader { leader: Some(leader) } => {
                 write!(formatter, "{leader} is the leader")
             }
-            Self::NotLeader { leader: None } => formatter.write_str("it knows no leader"),
+            Self::NotLeader { leader: None } => formatter.write_str("it knows of no leader"),
             Self::NoSuchTarget => formatter.write_str("the target is not another member of the cluster"),
             Self::NoVote { target } => {
                 write!(formatter, "{target} is not a voter in the latest configuration")

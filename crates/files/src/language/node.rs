@@ -30,7 +30,7 @@ pub(super) fn on_nodes(
         named
     };
     if nodes.is_empty() {
-        return Err("No server is in a state that this command would change.".to_owned());
+        return Err("This command would not change any server.".to_owned());
     }
     Ok(nodes.into_iter().map(command).collect())
 }

@@ -68,7 +68,7 @@ fn without_synonym(fields: &[&'static str]) -> &'static [&'static str] {
 #[derive(Debug, thiserror::Error)]
 pub enum SaveError {
     /// There is no save with this name.
-    #[error("there is no save called `{name}`.{hint} The scenes are {shipped}")]
+    #[error("there is no scene or save called `{name}`.{hint} The scenes are {shipped}")]
     Unknown {
         /// The name.
         name: String,

@@ -211,7 +211,7 @@ fn begun<'a>(head: &str, rest: &'a str) -> Result<(Begun, &'a str), ShareError> 
         ["fresh", nodes, seed] => {
             let nodes = nodes.parse().ok().filter(|nodes| (1..=NODES_MAX).contains(nodes));
             let nodes =
-                nodes.ok_or_else(|| ShareError::Begun(format!("a cluster has 1 to {NODES_MAX} nodes")))?;
+                nodes.ok_or_else(|| ShareError::Begun(format!("a cluster has 1 to {NODES_MAX} servers")))?;
             let seed = seed.parse().map_err(|_| ShareError::Damaged)?;
             Ok((Begun::Fresh { nodes, seed }, rest))
         }
@@ -311,7 +311,7 @@ mod tests {
         }
         assert!(refused("").contains("not a share code"));
         assert!(refused("rp1.@@").contains("damaged"));
-        assert!(refused(&packed("fresh 500 1\n(commands: [])")).contains("1 to 25 nodes"));
+        assert!(refused(&packed("fresh 500 1\n(commands: [])")).contains("1 to 25 servers"));
         assert!(refused(&packed("scene ../../etc/passwd\n(commands: [])")).contains("does not have"));
         assert!(refused(&packed("save 999\n(nodes: 3)")).contains("damaged"));
         assert!(refused(&packed("save 12\n(nodes: 300)(commands: [])")).contains("save: "));

@@ -471,7 +471,7 @@ impl Shelf {
             own.push("and more".to_owned());
         }
         if !own.is_empty() {
-            hint = format!("{hint} Your saves are {}.", own.join(", "));
+            hint = format!("{hint} Your saves: {}.", own.join(", "));
         }
         SaveError::Unknown {
             name: neutralised(name),

@@ -27,10 +27,10 @@ pub(crate) fn sent(request: &ClientBar) -> String {
     format!("{serial}{}{again}", request.words)
 }
 
-/// Describes what the client has got: `ok`, `x is 1`, `waits`.
+/// Describes what the client has got: `ok`, `x is 1`, `pending`.
 pub(crate) fn outcome(request: &ClientBar) -> String {
     match (&request.end, key(request)) {
-        (BarEnd::Waiting, _) => "waits".to_owned(),
+        (BarEnd::Waiting, _) => "pending".to_owned(),
         (BarEnd::Refused(_), _) => "refused".to_owned(),
         (BarEnd::Unknown(_), _) => "no answer".to_owned(),
         (BarEnd::Answered { answer, .. }, None) if answer.is_empty() => "ok".to_owned(),

@@ -152,7 +152,7 @@ pub(crate) fn obstacle(snapshot: &Snapshot, story: &Story, passed: usize) -> Opt
         return Some("No server runs".to_owned());
     }
     if !can_elect(snapshot) {
-        return Some("No server reaches a majority, so none can win".to_owned());
+        return Some("No server is connected to a majority, so none can win".to_owned());
     }
     if let Some(outsider) = of_outsider(snapshot, story.names()) {
         return Some(outsider);
@@ -189,6 +189,7 @@ fn without_leader(snapshot: &Snapshot, story: &Story, passed: usize) -> String {
     let reason = obstacle(snapshot, story, passed).unwrap_or_else(|| match candidates[..] {
         [] => "The first timer to expire starts an election".to_owned(),
         [one] => format!("{} asks for votes", names.of(one)),
+        [one, other] => format!("{} and {} ask for votes", names.of(one), names.of(other)),
         _ => format!("{} ask for votes", list_of(names, &candidates)),
     });
     format!("No leader. {reason}.")
@@ -208,7 +209,7 @@ fn with_leader(leader: &NodeView, snapshot: &Snapshot, story: &Story, status_of:
             format!("No working leader. {name} does not know yet that term {term} is over.")
         }
         _ if !reach.is_enough() => {
-            let reason = format!("{name} leads term {term}, but reaches only {}", reach.shares());
+            let reason = format!("{name} leads term {term}, but can reach only {}", reach.shares());
             if let Some(entry) = waiting(leader, story, status_of) {
                 return so_it_waits(&reason, entry);
             }
@@ -216,7 +217,7 @@ fn with_leader(leader: &NodeView, snapshot: &Snapshot, story: &Story, status_of:
         }
         _ if !reach.is_all() => {
             format!(
-                "{name} leads term {term}. It reaches {}, which is a majority.",
+                "{name} leads term {term}. It can reach {} voters, which is a majority.",
                 reach.shares()
             )
         }
@@ -240,8 +241,8 @@ fn with_leaders(
     let name = |node: &NodeView| story.names().of(node.id);
     // The leaders are ordered by term, the highest first.
     let reason = match strong[..] {
-        [] => "None reaches a majority".to_owned(),
-        [one] => format!("Only {} reaches a majority", name(one)),
+        [] => "None can reach a majority".to_owned(),
+        [one] => format!("Only {} can reach a majority", name(one)),
         [one, other, ..] if one.term == other.term => {
             format!("{} and {} both lead term {}", name(one), name(other), one.term)
         }

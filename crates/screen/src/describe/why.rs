@@ -22,6 +22,8 @@ pub(crate) struct Explanation {
     pub(crate) row: usize,
     /// The words of the row, longest first.
     pub(crate) titles: Vec<String>,
+    /// True if the row is a command without an outcome, such as a crash. It has no cause to ask for.
+    pub(crate) is_command: bool,
     /// In the order of time. There is at least one.
     pub(crate) steps: Vec<ChainStep>,
     /// The line of the command without which it would not have happened.
@@ -71,6 +73,7 @@ impl Explanation {
         Self {
             row: place,
             titles: titles_of(row, passed),
+            is_command: matches!(row.latest(), Outcome::Actions(_)),
             steps,
             blamed,
             verdict,

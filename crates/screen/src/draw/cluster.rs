@@ -98,7 +98,7 @@ fn legend(scene: &Scene<'_>) -> String {
     } else if !scene.cut_links().is_empty() {
         format!("{} cut link", glyph::DOWN)
     } else if has_verdict(scene) {
-        "in ( ): known only to you".to_owned()
+        "only you can see the (notes)".to_owned()
     } else if is_tied(snapshot) {
         "line: a vote".to_owned()
     } else if snapshot.is_observed {

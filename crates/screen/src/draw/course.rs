@@ -188,7 +188,7 @@ fn draw_text(panel: &Panel, theme: &Theme, area: Rect, buffer: &mut Buffer) {
         Some(next) => format!("{}: {}", next.key, next.label),
         None if panel.choices.is_empty() => match panel.wanted {
             Some(key) => format!("Press {key}"),
-            None => "A digit selects a server (▸), and a key below acts on it".to_owned(),
+            None => "Press a server's number to select it (▸), then an action key".to_owned(),
         },
         None if panel.choices.len() == 2 => "Predict: press 1 or 2".to_owned(),
         None => format!("Predict: press 1 to {}", panel.choices.len()),

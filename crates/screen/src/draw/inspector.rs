@@ -10,7 +10,6 @@ use ratatui::layout::Rect;
 
 use super::pane;
 use crate::draw::theme::Theme;
-use crate::state::servers::Servers;
 use crate::state::view::{Scene, Tab};
 
 pub fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
@@ -25,13 +24,7 @@ pub fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
         (Tab::Disk, None) => "Disk".to_owned(),
         (Tab::Clients, _) => "Clients".to_owned(),
     };
-    let inner = pane::draw(
-        &name,
-        &hint(scene.view.tab, scene.view.servers),
-        theme,
-        area,
-        buffer,
-    );
+    let inner = pane::draw(&name, hint(scene.view.tab), theme, area, buffer);
     match (scene.view.tab, selected) {
         (Tab::Node, Some(node)) => {
             let left_out = node::draw(node, scene, theme, inner, buffer);
@@ -54,17 +47,17 @@ pub fn writes_in_view(scene: &Scene<'_>, area: Rect) -> Option<(u64, u64)> {
 /// Counts what a pane leaves out, and names the way to a larger one.
 pub(super) fn more(count: usize, what: &str, scene: &Scene<'_>) -> String {
     let way = if scene.view.zoom.is_none() {
-        ": type :zoom inspector"
+        " (type :zoom inspector)"
     } else {
         ""
     };
     format!("{count} {what}{way}")
 }
 
-/// Names the other tabs: `Tab: branches`.
-fn hint(shown: Tab, servers: Servers) -> String {
-    let next = std::iter::successors(Some(shown.next(servers)), |tab| Some(tab.next(servers)));
-    let names: Vec<&str> = next.take_while(|tab| *tab != shown).map(Tab::name).collect();
-    let scrolls = if shown == Tab::Disk { "[ ] scroll · " } else { "" };
-    format!("{scrolls}Tab: {}", names.join(", "))
+/// Names the keys of a tab.
+fn hint(shown: Tab) -> &'static str {
+    match shown {
+        Tab::Disk => "[ ] scroll · Tab: next view",
+        Tab::Node | Tab::Branches | Tab::Clients => "Tab: next view",
+    }
 }

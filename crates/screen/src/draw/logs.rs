@@ -86,12 +86,12 @@ fn hint(scene: &Scene<'_>, table: &Table<'_>, theme: &Theme, room: u16) -> Strin
                 table.heading.name_of(leader.id, scene)
             )
         }),
-        has(glyph::CHECK).then(|| format!("{} known committed", glyph::CHECK)),
+        has(glyph::CHECK).then(|| format!("{} marked as committed", glyph::CHECK)),
         (is_course && table.columns.iter().any(|column| column.measures.number > 0))
-            .then(|| "t: term".to_owned()),
+            .then(|| "t1: term 1".to_owned()),
         (!is_course && cells.iter().any(|cell| cell.is_committed)).then_some(commits),
         has(glyph::PENDING).then(|| format!("{} not on disk yet", glyph::PENDING)),
-        (!is_course && is_folded).then(|| "[ unfolds".to_owned()),
+        (!is_course && is_folded).then(|| "[ shows all entries".to_owned()),
         (!is_course && table.columns.iter().any(has_both))
             .then(|| format!("term{}command", cell::divider(scene, theme))),
     ];

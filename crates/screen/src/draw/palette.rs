@@ -93,7 +93,7 @@ pub fn draw(palette: &Palette, theme: &Theme, screen: Rect, buffer: &mut Buffer)
     let shown = pane::window(palette.candidates.len(), highlighted.unwrap_or(0), list.height);
     let inner = pane::draw_window(
         &pane::list_name("Commands", &shown, palette.candidates.len()),
-        "↓ select · ↑ earlier · Tab complete · Enter run · Esc",
+        "↓ select · ↑ history · Tab complete · Enter run · Esc",
         theme,
         form.area,
         buffer,

@@ -78,7 +78,7 @@ impl Form {
 pub(super) fn draw(palette: &Palette, theme: &Theme, screen: Rect, buffer: &mut Buffer) -> Option<Position> {
     let form = Form::of(palette, screen);
     let name = pane::list_name("Rules", &form.shown, palette.candidates.len());
-    let keys = "↓ select · Enter break it · ? see the harm · Esc";
+    let keys = "↓ select · Enter break the rule · ? see an example · Esc";
     let inner = pane::draw_window(&name, keys, theme, form.area, buffer);
 
     let list = pane::below_typed(form.area);

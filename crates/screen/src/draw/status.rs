@@ -88,7 +88,7 @@ pub(super) fn outcome(bar: &ClientBar, theme: &Theme, room: u16) -> (String, Sty
     (fit(&request::outcome(bar), room).into_owned(), style)
 }
 
-/// Describes a request: `client x=1 → S2: waits (will be lost)`.
+/// Describes a request: `client x=1 → S2: pending (will be lost)`.
 fn of_request(bar: &ClientBar, scene: &Scene<'_>, theme: &Theme, room: u16) -> Part {
     let receiver = request::receiver(bar).map(|id| scene.story.names().of(id));
     let to = receiver.map_or_else(|| ": ".to_owned(), |to| format!(" → {to}: "));

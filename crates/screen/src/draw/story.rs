@@ -68,7 +68,7 @@ pub(super) fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Bu
     }
     if scene.view.welcomes && !scene.story.played().is_own() {
         let key = keymap::key_for("learn").unwrap_or_else(|| ":learn".to_owned());
-        pane::foot(&format!("New to Raft? {key} teaches you"), theme, area, buffer);
+        pane::foot(&format!("New to Raft? Press {key} to learn"), theme, area, buffer);
     }
     if scene.story.shown_len() == 0 {
         for (row, line) in (0..).zip(wrap(empty(scene), inner.width.saturating_sub(2))) {

@@ -158,7 +158,7 @@ impl Tool {
 
         Some(match self {
             Self::Restart if is_up => format!("{id} is running already."),
-            Self::CutOff if is_alone => format!("{id} is alone already."),
+            Self::CutOff if is_alone => format!("{id} is already cut off."),
             Self::Repair if snapshot.cut.is_empty() => "No link is cut.".to_owned(),
             Self::Deliver if stuck(snapshot).is_none() => "No message is stuck.".to_owned(),
             Self::Write | Self::Read | Self::Crash | Self::CutPower | Self::Timer if !is_up => {
@@ -170,7 +170,9 @@ impl Tool {
             Self::Timer if place == Some(Place::Outsider) => {
                 format!("{id} is removed, so it starts no election.")
             }
-            Self::Timer if place == Some(Place::Learner) => format!("{id} starts no election here."),
+            Self::Timer if place == Some(Place::Learner) => {
+                format!("In this level, {id} can't start an election.")
+            }
             _ => return None,
         })
     }

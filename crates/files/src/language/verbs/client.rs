@@ -20,7 +20,7 @@ pub(super) static VERBS: &[Verb] = &[
     verb(
         "workload",
         "workload RATE",
-        "requests per second: 5 keys 3 skew 80",
+        "send requests all the time, such as 5 per second",
         Kind::Propose,
         workload,
     )
@@ -65,7 +65,7 @@ pub(super) static VERBS: &[Verb] = &[
     verb(
         "read",
         "read KEY",
-        "read x; at server 3: 3 x; x by log, index or lease",
+        "read a key; “read 3 x” asks S3 for x",
         Kind::Read,
         read,
     )

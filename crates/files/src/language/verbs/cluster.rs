@@ -217,7 +217,7 @@ pub(super) static VERBS: &[Verb] = &[
     verb(
         "break",
         "break RULE",
-        "break a rule of Raft at every server",
+        "make all servers ignore a rule of Raft",
         Kind::Break,
         break_rule,
     )

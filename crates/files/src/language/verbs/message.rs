@@ -60,7 +60,7 @@ pub(super) static VERBS: &[Verb] = &[
     verb(
         "finish-write",
         "finish-write N",
-        "complete a server's current write",
+        "finish a server's pending disk write",
         Kind::Time,
         |text, cluster| node_command(text, cluster, Command::FinishWrite),
     )

@@ -55,7 +55,7 @@ pub fn wrong_alone(
     {
         let (earlier, later) = (earlier.term, later.term);
         return Some(format!(
-            "In the log of {id}, entry {index} has term {later} after term {earlier}. Terms never decrease in a log (§5.3)."
+            "In the log of {id}, entry {index} has term {later}, but the entry before it has term {earlier}. Terms never decrease in a log (§5.3)."
         ));
     }
     let last = log.last();

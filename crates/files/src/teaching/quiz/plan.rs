@@ -185,7 +185,7 @@ impl FromStr for Plan {
                 "This seed needs generator {later}, but this program has up to 4. Use a newer raft-play"
             )),
             _ => Err(
-                "The seed of a quiz is a number, or the code on an answer sheet: g4-7, g4-7-hard-votes"
+                "The seed of a quiz is a number, or a code from an answer sheet, such as g4-7 or g4-7-hard-votes"
                     .to_owned(),
             ),
         }

@@ -1,4 +1,4 @@
-//! The examples in `docs/PROTOCOL.md` must match the program.
+//! The examples in `docs/PROTOCOL.md` and in its optional parts must match the program.
 
 use serde_json::Value;
 
@@ -8,9 +8,11 @@ use crate::types::Payload;
 
 /// Returns the JSON examples: the events, then the answers.
 fn examples() -> Vec<&'static str> {
-    let blocks = include_str!("../../../../../docs/PROTOCOL.md")
-        .split("```json\n")
-        .skip(1);
+    let pages = [
+        include_str!("../../../../../docs/PROTOCOL.md"),
+        include_str!("../../../../../docs/reference/extensions.md"),
+    ];
+    let blocks = pages.into_iter().flat_map(|page| page.split("```json\n").skip(1));
     let blocks = blocks.map(|rest| rest.split("```").next().unwrap_or_default());
     blocks.collect()
 }

@@ -82,7 +82,7 @@ fn kept_write(turn: &Turn) -> Sentence {
         running => {
             let state = format!(
                 "{} {write}.",
-                with_verb(&running, "still runs, and has", "still run, and have")
+                with_verb(&running, "is still up, and has", "are still up, and have")
             );
             (running, state)
         }
@@ -327,7 +327,10 @@ fn complete_leader(turn: &Turn) -> Sentence {
             ""
         };
         let voters = list(&first.log.configuration().voters);
-        format!("{threat} For {}, the voters are {voters}{timer}.", first.id)
+        format!(
+            "{threat} {} still thinks that the voters are {voters}{timer}.",
+            first.id
+        )
     };
     Sentence::new(text).marking(&lacking, from_ref(&missing))
 }
@@ -351,7 +354,7 @@ fn same_entries(turn: &Turn) -> Sentence {
                  The missing check is only about the entry before those that are sent.",
                 entry.position.index
             ),
-            None => "no two logs have different entries at one index.".to_owned(),
+            None => "the logs have no conflicting entries.".to_owned(),
         });
     };
 
@@ -443,8 +446,10 @@ fn single_write(turn: &Turn) -> Sentence {
         Some((id, own)) if own.is_empty() => Sentence::new(format!(
             "{name} has no answer, but the leader {id} lacks it. Sent again, it would count once."
         )),
-        Some((id, own)) => Sentence::new(format!("{name} has no answer, and is in {id}'s log only once."))
-            .marking(&[id], &own),
+        Some((id, own)) => Sentence::new(format!(
+            "the write {name} has no answer, and is in {id}'s log only once."
+        ))
+        .marking(&[id], &own),
         None => Sentence::new(format!("{name} has no answer, but no leader can take it again.")),
     }
 }
@@ -452,7 +457,7 @@ fn single_write(turn: &Turn) -> Sentence {
 fn no_tie(turn: &Turn) -> String {
     let seen = &turn.seen;
     let Some(group) = connected_majority(seen) else {
-        return "no majority runs and is connected, so there is nothing to tie.".to_owned();
+        return "a tie needs a majority of servers that are up and connected.".to_owned();
     };
     let leads = |node: &&&NodeView| seen.leaders().iter().any(|leader| leader.id == node.id);
     let Some(leader) = group.iter().find(leads).map(|node| node.id) else {

@@ -349,7 +349,7 @@ fn stalled_write(seen: &Snapshot, requests: &[ClientBar], journal: &Journal) -> 
     let leader = *seen.leaders().first()?;
     let write = waiting_at(leader.id, requests).filter(|_| is_majority(&group_of(leader, seen), seen))?;
     let harm = Harm::new(format!(
-        "{} waits, though {} reaches a majority.",
+        "{} gets no answer, though {} can reach a majority.",
         write.words, leader.id
     ));
     Some(harm.about(entry_of(write, seen).as_ref(), &[], seen))

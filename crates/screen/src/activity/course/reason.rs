@@ -124,7 +124,7 @@ impl<'a> Step<'a> {
             }
             (true, _) if !lacking.is_empty() => {
                 format!(
-                    "{entry} gets “ok”, although {} it.",
+                    "The write {entry} will get “ok”, although {} it.",
                     with_verb(&lacking, "lacks", "lack")
                 )
             }
@@ -154,7 +154,7 @@ impl<'a> Step<'a> {
                 cargo: Cargo::Entries(entries),
                 ..
             } => Some(format!(
-                "That stops {} on its way, so {to}'s log does not become more up-to-date.",
+                "That stops {} on its way. Otherwise, {to}'s log would be too new to vote for a rival.",
                 wording::entries(entries)
             )),
             News::Ended { request, .. } if self.promise == Promise::Once => Some(format!(
@@ -210,7 +210,7 @@ impl<'a> Step<'a> {
             }
             Promise::FreshReads if led && self.leads(&self.end().seen) => {
                 return Some(format!(
-                    "{id} then hears of no new leader, and still thinks that it leads."
+                    "If another server is elected, {id} won't know, and will still act as the leader."
                 ));
             }
             Promise::Answers if led => {
@@ -227,7 +227,7 @@ impl<'a> Step<'a> {
                 Some(format!("{id} then misses a later write, {entry}."))
             }
             News::Missed { servers, .. } if servers.len() + 1 == self.before.nodes.len() => {
-                Some(format!("A later write at {id} then reaches no follower."))
+                Some(format!("After that, a write at {id} won't reach any follower."))
             }
             _ => None,
         });
@@ -257,7 +257,7 @@ impl<'a> Step<'a> {
         }
         if self.promise == Promise::Elects && self.before.current_leader().is_some() {
             return format!(
-                "Each heartbeat then starts {id}'s timer at the same moment as the other timers."
+                "Each heartbeat will then reset the timers of {id} and the other followers together."
             );
         }
 
@@ -275,7 +275,7 @@ impl<'a> Step<'a> {
             .until(&[Tool::Crash, Tool::CutPower])
             .find_map(|news| match news {
                 News::Election(own) if own.is_won && own.candidate == id => {
-                    Some("must be up to become a candidate.".to_owned())
+                    Some("can become a candidate only if it is running.".to_owned())
                 }
                 News::Election(own) if own.is_won && own.supporters().contains(&id) => {
                     Some(format!("must be up to vote for {}.", own.candidate))
@@ -305,7 +305,7 @@ impl<'a> Step<'a> {
             _ => None,
         });
         if election.ballots.values().any(|ballot| *ballot == Ballot::Ignored) {
-            format!("{id} moves on to term {term}, which the others ignore. So they disagree on who leads.")
+            format!("{id} will move on to term {term}. The others ignore that, and stay in their old term.")
         } else if let Some(leader) = deposed {
             format!("{id} does not win, but its term {term} makes {leader} give way.")
         } else {

@@ -278,7 +278,7 @@ fn sentence(news: &News, turn: &Turn) -> Sentence {
             "{leader} heard of term {term} from {from}, and stepped down."
         )),
         News::Rejoined { server } => Sentence::new(format!(
-            "Only one server is cut off at a time, so {server} is back."
+            "Only one server can be cut off at a time, so {server} is connected again."
         )),
     }
 }

@@ -76,19 +76,20 @@ fn one_sentence_states_the_situation() {
 
     assert_eq!(
         after(&["loss 100%"], 0),
-        "S5 leads term 1, but reaches only 1 of 5, so it can't commit."
+        "S5 leads term 1, but can reach only 1 of 5, so it can't commit."
     );
     assert_eq!(
         after(&["loss 0%", "isolate 5", "x=2"], 0),
-        "S5 leads term 1, but reaches only 1 of 5, so x=2 waits."
+        "S5 leads term 1, but can reach only 1 of 5, so x=2 is pending."
     );
     let two = after(&["speed 1", "run"], 1_000);
     assert!(
-        two.starts_with("Two leaders. Only S") && two.ends_with(" reaches a majority, so x=2 will be lost."),
+        two.starts_with("Two leaders. Only S")
+            && two.ends_with(" can reach a majority, so x=2 will be lost."),
         "{two}"
     );
     assert_eq!(
         after(&["crash 5", "partition 1,2|3,4|5", "crash leader"], 1_000),
-        "No leader. No server reaches a majority, so none can win."
+        "No leader. No server is connected to a majority, so none can win."
     );
 }

@@ -93,7 +93,7 @@ const IGNORANCE: [(&[&str], &str, &str, &str); 7] = [
     (
         &["isolate 5", "wait 1s", "propose 5 x=2", "wait 50ms"],
         "client",
-        "x=2 waits",
+        "x=2 pending",
         "(x=2 will be lost)",
     ),
     (
@@ -153,7 +153,11 @@ fn a_healthy_cluster_has_no_verdict() {
 fn a_small_screen_keeps_the_verdicts() {
     let mut keyboard = after(&["isolate 5", "wait 1s", "propose 5 x=2", "wait 50ms"]);
     let screen = screen(&mut keyboard, 80, 24);
-    for words in ["S5 ★ (stale)", "x=2 → S5: waits (will be lost)", "x=2 has 1 copy"] {
+    for words in [
+        "S5 ★ (stale)",
+        "x=2 → S5: pending (will be lost)",
+        "x=2 has 1 copy",
+    ] {
         assert!(screen.contains(words), "{screen}");
     }
 }

@@ -64,7 +64,11 @@ fn numbers_on_one_screen_agree() {
     // A write needs fewer events, but there can be heartbeats in between.
     for _ in 0..100 {
         let screen = super::screen(&mut keyboard, 200, 50);
-        let phrases = [" known copy, needs 3", " known copies, needs 3", ", and needs 3"];
+        let phrases = [
+            " confirmed copy, needs 3",
+            " confirmed copies, needs 3",
+            ", and needs 3",
+        ];
         let phrases = phrases.iter().flat_map(|phrase| screen.match_indices(phrase));
         let counts: Vec<&str> = phrases
             .filter_map(|(at, _)| screen[..at].rsplit(' ').find(|word| is_count(word)))
@@ -240,7 +244,7 @@ fn a_command_can_name_several_servers() {
     assert_eq!(down_after(":restart all").0, [0; 0]);
     assert_eq!(
         down_after(":restart all").1,
-        "No server is in a state that this command would change."
+        "This command would not change any server."
     );
     down_after(":partition 1-2|3-5");
     let ids = crate::testing::fixture::ids;

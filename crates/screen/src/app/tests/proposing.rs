@@ -36,7 +36,7 @@ fn a_write_without_a_leader_is_refused_in_a_row() {
     let rows = keyboard.app.scene().story.rows().all();
     assert_eq!(
         rows[0].text(),
-        "You write x=1 at S1: refused (S1 knows no leader)"
+        "You write x=1 at S1: refused (S1 knows of no leader)"
     );
 }
 

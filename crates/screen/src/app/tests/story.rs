@@ -118,7 +118,7 @@ fn headline_card_and_story_have_one_word_for_a_write() {
     let mut keyboard = after(&["notes hide", "isolate 5", "propose 5 x=2"]);
     let screen = screen(&mut keyboard, 120, 36);
     assert_eq!(screen.matches("will be lost").count(), 3, "{screen}");
-    assert!(!screen.contains("waits"), "{screen}");
+    assert!(!screen.contains("pending"), "{screen}");
 }
 
 #[test]
@@ -157,7 +157,7 @@ fn a_full_story_shows_that_its_last_leader_has_stepped_down() {
         [
             "S5 steps down: it hears 1 of 5",
             "No winner yet in terms 2–8",
-            "S5 reaches no other voter"
+            "S5 can't reach any other voter"
         ]
     );
 }

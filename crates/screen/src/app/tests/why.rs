@@ -292,8 +292,8 @@ fn the_headline_says_why_no_leader_lasts() {
 #[test]
 fn a_stuck_row_has_its_reason_beneath_it() {
     for (lines, row, reason) in [
-        (&["crash 1,2,3", "x=1"][..], "waits", "S5 can reach only S4"),
-        (&["crash 3,4,5"], "terms 2–", "reaches only 2 of 5 voters"),
+        (&["crash 1,2,3", "x=1"][..], "pending", "S5 can reach only S4"),
+        (&["crash 3,4,5"], "terms 2–", "can reach only 2 of 5 voters"),
         (
             &["crash 1,2,3", "remove 4", "remove 1"],
             "refused",
@@ -355,6 +355,6 @@ fn the_copies_of_learners_are_not_counted() {
     let rows = keyboard.app.scene().story.rows().all();
     assert_eq!(
         rows.last().unwrap().text(),
-        "You write x=1 at S5: waits, 2 copies, needs 3"
+        "You write x=1 at S5: pending, with 2 of the 3 copies it needs"
     );
 }

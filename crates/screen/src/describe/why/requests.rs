@@ -44,7 +44,7 @@ fn wait(chain: &mut Chain<'_>, request: &Request, passed: usize) -> String {
 
     let uncounted = &request.holders - &request.counted_holders().collect();
     if uncounted.is_empty() {
-        return format!("It waits, because {}.", wait.words);
+        return format!("It is pending, because {}.", wait.words);
     }
 
     // A learner has never counted, but a removed server has.
@@ -57,7 +57,7 @@ fn wait(chain: &mut Chain<'_>, request: &Request, passed: usize) -> String {
     let change = last_change(story, passed).filter(|_| uncounted.iter().any(is_removed));
     chain.follow_all([change.map(|change| change.lines.sent)]);
     format!(
-        "It waits, because {}. Only voters count, so a copy at {} doesn't help.",
+        "It is pending, because {}. Only voters count, so a copy at {} doesn't help.",
         wait.words,
         list_of(story.names(), &uncounted)
     )

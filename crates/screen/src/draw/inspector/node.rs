@@ -238,13 +238,13 @@ fn why_not_committed(node: &NodeView, snapshot: &Snapshot, names: &Names) -> Ans
             let answer = if node.log.last_index() == LogIndex::GENESIS {
                 "the log is empty".to_owned()
             } else {
-                format!("yes, everything in {name}'s log")
+                "yes".to_owned()
             };
-            return ("Is everything committed?".to_owned(), answer);
+            return ("Is its whole log committed?".to_owned(), answer);
         }
         CommitOutlook::Down => {
             let answer =
-                "unknown: the commit index is not on disk. After a restart, the leader sends it again";
+                "unknown: a server does not save its commit index. When it restarts, the leader tells it";
             return ("What is committed?".to_owned(), answer.to_owned());
         }
         CommitOutlook::NoLeader => {
@@ -257,7 +257,7 @@ fn why_not_committed(node: &NodeView, snapshot: &Snapshot, names: &Names) -> Ans
         CommitOutlook::LeaderKnows { leader } => {
             let question = format!("Is entry {} committed?", node.commit.next());
             let answer = format!(
-                "yes, but {name} will only learn that from {}'s next message",
+                "yes, but {name} won't know until a message from {} arrives",
                 names.of(leader)
             );
             return (question, answer);
@@ -288,7 +288,7 @@ fn why_not_committed(node: &NodeView, snapshot: &Snapshot, names: &Names) -> Ans
                     format!(
                         "entry {own}, of term {}: {}",
                         node.term,
-                        acks.full("known copy", "known copies")
+                        acks.full("confirmed copy", "confirmed copies")
                     )
                 }
                 None => format!("an entry of term {}", node.term),
@@ -305,7 +305,7 @@ fn why_not_committed(node: &NodeView, snapshot: &Snapshot, names: &Names) -> Ans
         CommitOutlook::Waits { known, missing } => {
             format!(
                 "{}: {}",
-                known.full("known copy", "known copies"),
+                known.full("confirmed copy", "confirmed copies"),
                 reasons(node.id, &missing, names)
             )
         }
@@ -489,7 +489,7 @@ fn other_reads(node: &NodeView, snapshot: &Snapshot, names: &Names) -> String {
             return match (leader.map(|id| names.of(id)), is_passed_on) {
                 (Some(leader), true) => format!("Other reads go to {leader}"),
                 (Some(leader), false) => format!("It refuses other reads, because {leader} leads"),
-                (None, _) => "It refuses other reads, because it knows no leader".to_owned(),
+                (None, _) => "It refuses other reads, because it knows of no leader".to_owned(),
             };
         }
         ReadOutlook::Here {

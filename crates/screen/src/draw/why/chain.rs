@@ -92,7 +92,8 @@ pub(in crate::draw) fn draw(
     let sheet = Sheet::of(scene, explanation, layout, *buffer.area());
     let chosen = scene.view.explained();
     let title = longest(&explanation.titles, sheet.area.width.saturating_sub(10));
-    let inner = draw_window(&format!("Why? {title}"), theme, sheet.area, layout, buffer);
+    let question = if explanation.is_command { "" } else { "Why? " };
+    let inner = draw_window(&format!("{question}{title}"), theme, sheet.area, layout, buffer);
 
     let mut rows = 0..inner.height;
     for (own, row) in sheet.visible(chosen).iter().zip(rows.by_ref()) {

@@ -59,18 +59,18 @@ impl Failure {
     pub fn words(self, names: &Names) -> String {
         let candidate = names.of(self.candidate);
         match self.kind {
-            FailureKind::Removed => format!("the removed server {candidate} gets too few votes"),
+            FailureKind::Removed => format!("{candidate} was removed, so it gets too few votes"),
             FailureKind::TooFew {
                 reached: 0 | 1,
                 voters,
             } if voters > 1 => {
-                format!("{candidate} reaches no other voter")
+                format!("{candidate} can't reach any other voter")
             }
             FailureKind::TooFew { reached, voters } if 2 * reached > voters => {
-                format!("{candidate} reaches no majority of both the old and the new voters")
+                format!("{candidate} can't reach a majority of both the old and the new voters")
             }
             FailureKind::TooFew { reached, voters } => {
-                format!("{candidate} reaches only {reached} of {voters} voters")
+                format!("{candidate} can reach only {reached} of {voters} voters")
             }
             FailureKind::OldLog => format!("the log of {candidate} is not up-to-date"),
             FailureKind::Ignored => format!("the voters still hear a leader, and ignore {candidate}"),

@@ -45,7 +45,7 @@ pub(super) fn commanded(memory: &Memory, describe: Describe<'_>, command: &Comma
         Command::Tear(node) => tear(memory, name(node)),
         Command::Restart(node) => restart(name(node)),
         Command::Freeze(node) => pause(name(node), "freeze", "it keeps its memory, but does nothing"),
-        Command::Thaw(node) => pause(name(node), "thaw", "it continues"),
+        Command::Thaw(node) => pause(name(node), "thaw", "it resumes where it stopped"),
         Command::FireTimer(node) => fire(name(node)),
         Command::TieTimers(tied) => tie(names, tied),
         Command::SpreadTimers => spread(),
@@ -80,7 +80,7 @@ pub(super) fn commanded(memory: &Memory, describe: Describe<'_>, command: &Comma
         ),
         Command::Transfer(target) => transfer(name(target)),
         Command::Join => act("you add a new server".to_owned())
-            .long("you add a new server as a learner, which can't vote yet".to_owned())
+            .long("you add a new server as a non-voting learner".to_owned())
             .because("A joining server gets its ID from the log. IDs are never reused", "thesis §4.4"),
         Command::Promote(id) => member(name(id), format!("you make {} a voter", name(id))),
         Command::ForcePromote(id) => member(name(id), format!("you force {} to be a voter", name(id))),
@@ -125,7 +125,7 @@ pub(super) fn commanded(memory: &Memory, describe: Describe<'_>, command: &Comma
             "With a lease, a leader answers reads without asking the others: a majority ignores other candidates for that time",
             "thesis §6.4.1",
         ),
-        Command::PreVote(switch) => switched("PreVote", *switch, "servers ask if they could win before an election").because(
+        Command::PreVote(switch) => switched("PreVote", *switch, "before starting an election, a server asks if it could win").because(
             "With PreVote, a server asks if it would win before it increases its term",
             "thesis §9.6",
         ),
@@ -137,7 +137,7 @@ pub(super) fn commanded(memory: &Memory, describe: Describe<'_>, command: &Comma
         Command::Break(rule) => act(format!("you break {rule}"))
             .long(format!("you break the rule {rule}"))
             .because(
-                &format!("Servers ignore this rule from now on: {}", rule.sentence()),
+                &format!("This rule no longer applies: {}", rule.sentence()),
                 rule.section(),
             ),
         Command::Keep(rule) => {
@@ -237,8 +237,8 @@ fn way_of(way: ReadWay) -> (&'static str, &'static str) {
             "A read through the log has an entry of its own",
         ),
         ReadWay::Index => (
-            "by ReadIndex: the leader first asks a majority if it still leads",
-            "For a ReadIndex read, the leader asks a majority if it still leads",
+            "by ReadIndex: before it answers, the leader checks that it still leads",
+            "For a ReadIndex read, a majority must confirm that the server is still the leader",
         ),
         ReadWay::Lease => (
             "by lease",
@@ -284,7 +284,7 @@ fn compact(entries: Option<u64>, bytes: Option<u64>, keep: u64) -> Telling {
         act("you switch snapshots off".to_owned())
     } else {
         act(format!("you set snapshots: every {}", every.join(", "))).long(format!(
-            "you set snapshots: every {}, keeping the last {keep} entries in the log",
+            "you make servers take a snapshot every {}, and keep {keep} old entries in the log",
             every.join(", ")
         ))
     };
@@ -422,7 +422,7 @@ fn pause(node: Name<'_>, verb: &str, effect: &str) -> Telling {
 
 fn fire(node: Name<'_>) -> Telling {
     Telling::act(Some(node), format!("you make {node} time out")).because(
-        "A leader's timer sends heartbeats. Other servers' timers start elections",
+        "On a timeout, a follower or a candidate starts an election. A leader only sends heartbeats",
         "§5.2",
     )
 }
@@ -456,7 +456,7 @@ fn part(names: &Names, groups: &[Vec<NodeId>]) -> Telling {
         [one, others] | [others, one] if one.len() == 1 && others.len() > 1 => {
             format!("you cut {} off", names.of(one[0]))
         }
-        _ => format!("you partition {}", sides.join(" ▒ ")),
+        _ => format!("you partition {}", sides.join(" | ")),
     };
     let short = if columns(&listed) <= SHORT_WIDTH {
         listed.clone()
@@ -490,7 +490,9 @@ fn on_link(verb: &str, from: Name<'_>, sign: &str, to: Name<'_>) -> Telling {
 
 fn cut_one_way(from: Name<'_>, to: Name<'_>) -> Telling {
     on_link("cut", from, "→", to)
-        .long(format!("you cut {from} → {to}, in this direction only"))
+        .long(format!(
+            "you cut the link from {from} to {to}, in that direction only"
+        ))
         .mark(Mark::Cut)
 }
 
@@ -500,7 +502,7 @@ fn network(node: Option<Name<'_>>, text: String) -> Telling {
             "Raft stays safe even if links are cut and messages are lost",
             "§2",
         )
-        .otherwise("A group with a majority continues. Without a majority, nothing is committed.")
+        .otherwise("A group that contains a majority keeps working. A smaller group can't commit anything.")
 }
 
 fn link(from: Option<Name<'_>>, to: Option<Name<'_>>, settings: &LinkSettings) -> Telling {

@@ -281,7 +281,7 @@ impl Causes {
                         self.faults.reach(own, members).origins.first().copied(),
                     ),
                     None => (
-                        format!("{name} knows no leader"),
+                        format!("{name} knows of no leader"),
                         self.elections.why_no_leader(cx, own),
                     ),
                 }

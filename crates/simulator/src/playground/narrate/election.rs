@@ -30,7 +30,7 @@ pub(super) fn started(
     // The log of another implementation can tell one candidacy in two lines.
     let again = node.role() == RoleName::Candidate && !memory.are_disks_unknown;
     let short = if again {
-        format!("{own} tries again: candidate, term {term}")
+        format!("{own} tries again in term {term}")
     } else {
         format!("{own} timed out: candidate, term {term}")
     };
@@ -38,16 +38,21 @@ pub(super) fn started(
         .long(long_start(node, own, term, again))
         .mark(Mark::Election)
         .because(
-            "A server that hears from no leader for an election timeout starts an election in a new term",
+            "If a server's timer runs out before it hears from a leader, it starts an election in a new term",
             "§5.2",
         )
         .value(format!("{own}'s term: {} before, {term} now", node.term))
         .value(format!("{own}'s last entry: {last}"))
-        .value(format!("{own} votes for itself, once that is on its disk"));
-    let telling = match (node.waited, node.is_forced) {
-        (_, true) => telling.value("its timer was made to expire".to_owned()),
-        (Some(waited), false) => telling.value(format!("its election timeout was {}", duration(waited))),
-        (None, false) => telling,
+        .value(format!("{own}'s own vote counts once it is saved to disk"));
+    if node.is_forced {
+        return telling
+            .value("its timer was made to expire".to_owned())
+            .otherwise("Without that command, its timer would still be running.");
+    }
+
+    let telling = match node.waited {
+        Some(waited) => telling.value(format!("its election timeout was {}", duration(waited))),
+        None => telling,
     };
     telling.otherwise("With a heartbeat in that time, it would have remained a follower.")
 }
@@ -55,7 +60,7 @@ pub(super) fn started(
 fn asked_to_stand(own: Name<'_>, term: Term, last: LogPosition) -> Telling {
     Telling::turn(own, format!("{own} is asked to lead: term {term}"))
         .long(format!(
-            "{own} starts an election, as the leader asked: candidate, term {term}"
+            "{own} starts an election for term {term}, as the leader asked"
         ))
         .mark(Mark::Election)
         .because(
@@ -69,27 +74,29 @@ fn asked_to_stand(own: Name<'_>, term: Term, last: LogPosition) -> Telling {
 fn sure_to_win(own: Name<'_>, term: Term, last: LogPosition) -> Telling {
     Telling::step(own, format!("{own} is a candidate, term {term}"))
         .long(format!(
-            "{own} has a majority of pre-votes: candidate, term {term}"
+            "{own} has a majority of pre-votes, and is now a candidate in term {term}"
         ))
         .because(
             "After a majority of pre-votes, a server starts an election",
             "thesis §9.6",
         )
         .value(format!("{own}'s last entry: {last}"))
-        .value(format!("{own} votes for itself, once that is on its disk"))
+        .value(format!("{own}'s own vote counts once it is saved to disk"))
 }
 
 fn long_start(node: &NodeMemory, own: Name<'_>, term: Term, again: bool) -> String {
     match (node.waited, again) {
-        (_, _) if node.is_forced => format!("{own} was made to time out: candidate, term {term}"),
-        (None, false) => format!("{own} timed out: candidate, term {term}"),
-        (None, true) => format!("{own} got no majority: candidate again, term {term}"),
+        (_, _) if node.is_forced => {
+            format!("{own} was made to time out, and is now a candidate in term {term}")
+        }
+        (None, false) => format!("{own} timed out, and is now a candidate in term {term}"),
+        (None, true) => format!("{own} did not win, so it tries again in term {term}"),
         (Some(waited), false) => format!(
-            "{own} timed out after {} of silence: candidate, term {term}",
+            "{own} timed out after {} of silence, and is now a candidate in term {term}",
             duration(rounded(waited))
         ),
         (Some(waited), true) => format!(
-            "{own} got no majority in {}: candidate again, term {term}",
+            "{own} did not win within {}, so it tries again in term {term}",
             duration(rounded(waited))
         ),
     }
@@ -147,6 +154,9 @@ pub(super) fn asks(memory: &Memory, names: &Names, envelope: &Envelope) -> Optio
     }
     let out_of_reach = match (cut.is_empty(), down.is_empty()) {
         (true, true) => String::new(),
+        (false, _) if asked.len() > 1 && cut.len() + down.len() == asked.len() => {
+            ", but can't reach any of them".to_owned()
+        }
         (false, true) => format!(", but can't reach {}", nodes(names, &cut)),
         (true, false) => format!(", but {} {} down", nodes(names, &down), is_or_are(&down)),
         (false, false) => format!(", but can't reach {}", nodes(names, &(&cut | &down))),
@@ -235,9 +245,9 @@ pub(super) fn vote_refused(own: Name<'_>, candidate: Name<'_>, reason: VoteRefus
                 ))
                 .rule(Rule::OneVotePerTerm)
                 .value(format!("{own}'s vote in this term: {vote}"))
-                .value(format!("{candidate} asks for it too"))
+                .value(format!("{candidate} now asks for that vote"))
                 .otherwise(format!(
-                    "If {candidate}'s request had come first, it could have got the vote."
+                    "If {candidate} had asked before {own} voted, it could have won that vote."
                 ))
         }
         VoteRefusal::Quiet(quiet) => {
@@ -354,18 +364,21 @@ pub(super) fn adopted(
         .received
         .as_ref()
         .map_or(before.next().max(node.term), |envelope| envelope.term);
+    // "S2's vote" would sound as if S2 had granted it.
+    let message = match kind {
+        MessageKind::RequestVoteResponse => "reply",
+        other => other.name(),
+    };
     let telling = match role {
         RoleName::Follower => Telling::routine(own, format!("{own} adopts term {term} from {from}")),
         RoleName::PreCandidate | RoleName::Candidate => {
             Telling::step(own, format!("{own} gives up: {from} is in term {term}")).long(format!(
-                "{own} is no longer a candidate: {from}'s {} has the higher term {term}",
-                kind.name()
+                "{own} is no longer a candidate: {from}'s {message} has a higher term ({term})"
             ))
         }
         RoleName::Leader => {
             Telling::turn(own, format!("{own} sees term {term}, and steps down")).long(format!(
-                "{own} steps down: {from}'s {} has term {term}, higher than {before}",
-                kind.name()
+                "{own} steps down: {from}'s {message} has term {term}, and {own} was still in term {before}"
             ))
         }
     };

@@ -112,7 +112,7 @@ pub(super) fn message_lost(
     let (cause, is_known) = match reason {
         Loss::Cut => ("the link is cut", is_known_lost(memory, envelope)),
         Loss::ReceiverDown => (
-            "that server is down",
+            "the receiver is down",
             is_known_lost(memory, envelope) || is_repeated(&envelope.message),
         ),
         Loss::Chance => ("the network lost it", false),

@@ -33,11 +33,12 @@ pub(super) fn appended(
     };
 
     let needed = needed(own.names, after);
+    let members = in_words(own.names, after);
     let before = configuration_with_names(before, own.names);
     let after = configuration_with_names(after, own.names);
     Telling::turn(own, format!("{own} appends entry {index}: {after}"))
         .long(format!(
-            "{own} appends entry {index}, configuration {after}{brief}"
+            "{own} appends entry {index}, a new configuration with {members}{brief}"
         ))
         .rule(Rule::ConfigurationAtAppend)
         .value(format!("before: {before}"))
@@ -46,6 +47,24 @@ pub(super) fn appended(
         .value(format!("needed: {needed}"))
         .otherwise("If it is truncated before it is committed, the previous configuration is valid again.")
         .about(index)
+}
+
+/// Names the members with their roles: `voters S1 S2, and non-voting S3`.
+fn in_words(names: &Names, configuration: &Configuration) -> String {
+    let voters: Vec<String> = configuration
+        .electorates()
+        .map(|voters| nodes(names, voters))
+        .collect();
+    let voters = match &voters[..] {
+        [new, old] => format!("old voters {old} and new voters {new}"),
+        all => format!("voters {}", all.concat()),
+    };
+
+    let learners = &configuration.members() - &configuration.all_voters();
+    if learners.is_empty() {
+        return voters;
+    }
+    format!("{voters}, and non-voting {}", nodes(names, &learners))
 }
 
 /// Formats the required majorities: `2 of S1 S2 S3`, or `2 of S2 S3 S4 and 2 of S1 S2 S3`.
@@ -73,10 +92,11 @@ pub(super) fn changed(own: Name<'_>, before: &Configuration, after: &Configurati
     };
 
     let needed = needed(own.names, after);
+    let members = in_words(own.names, after);
     let before = configuration_with_names(before, own.names);
     let after = configuration_with_names(after, own.names);
     Telling::step(own, format!("{own} uses {after} now"))
-        .long(format!("{own} now uses configuration {after}, in which it is {place}"))
+        .long(format!("{own} now uses the configuration with {members}. It is {place}"))
         .rule(Rule::ConfigurationAtAppend)
         .value(format!("before: {before}"))
         .value(format!("needed: {needed}"))
@@ -116,7 +136,7 @@ pub(super) fn refused(own: Name<'_>, reason: ChangeRefusal) -> Telling {
 pub(super) fn removed_itself(own: Name<'_>, index: LogIndex) -> Telling {
     Telling::turn(own, format!("{own} steps down: no longer a voter"))
         .long(format!(
-            "{own} steps down: entry {index}, which takes away its vote, is committed"
+            "{own} steps down: it is no longer a voter, now that entry {index} is committed"
         ))
         .because(
             "A leader that is not a voter in the new configuration steps down once that is committed",
@@ -140,7 +160,7 @@ pub(super) fn caught_up(
         CatchUpVerdict::Slow => "too slow to become a voter yet",
     };
     Telling::step(own, format!("{learner} catches up, round {round}: {took}"))
-        .long(format!("{learner} caught up with {own}'s log in {took} (round {round}): {judged}"))
+        .long(format!("{learner} caught up with {own}'s log in {took}. That is {judged}"))
         .because(
             "A new server receives the log in rounds. It can vote once a round takes less than an election timeout",
             "thesis §4.2.1",

@@ -20,7 +20,7 @@ pub(super) fn pre_vote_started(
 ) -> Telling {
     Telling::turn(own, format!("{own} asks for pre-votes, term {asked}"))
         .long(format!(
-            "{own} timed out and asks {} for pre-votes for term {asked}",
+            "{own} timed out, and asks {} if they would vote for it in term {asked} (pre-votes)",
             nodes(own.names, voters)
         ))
         .mark(Mark::Election)
@@ -63,7 +63,7 @@ pub(super) fn pre_vote_refused(own: Name<'_>, candidate: Name<'_>, reason: VoteR
     let (short, why) = match reason {
         VoteRefusal::StaleTerm { theirs, own: its } => (
             format!("{own} denies a pre-vote: term {its}"),
-            format!("{candidate} wants to start term {theirs}, but {own} is already in term {its}"),
+            format!("{candidate} wants to start term {theirs}, but {own} has already seen term {its} begin"),
         ),
         VoteRefusal::AlreadyVoted { vote } => {
             let vote = own.names.of(vote);
@@ -93,7 +93,7 @@ pub(super) fn pre_vote_refused(own: Name<'_>, candidate: Name<'_>, reason: VoteR
 pub(super) fn pre_vote_counted(own: Name<'_>, from: Name<'_>, verdict: Verdict, tally: &Tally) -> Telling {
     let has = share(&tally.configuration, &tally.granted);
     let telling = match verdict {
-        Verdict::Granted if tally.is_won() => Telling::step(own, format!("{own} has {has} pre-votes")),
+        Verdict::Granted if tally.is_won() => Telling::step(own, format!("{own} has pre-votes from {has}")),
         Verdict::Granted => Telling::routine(own, format!("{own} has {from}'s pre-vote: {has}")),
         Verdict::Refused => Telling::routine(own, format!("{from} denied {own}: it has {has}")),
     };
@@ -125,7 +125,7 @@ pub(super) fn reason_of(own: Name<'_>, quiet: Quiet) -> String {
             time(ago_nanos),
             time(promise_nanos)
         ),
-        Quiet::Leads => format!("{own} is the leader, and a majority answered recently"),
+        Quiet::Leads => format!("{own} is the leader, and has recently heard from a majority"),
         Quiet::NoVoter => format!("{own} is not a voter in its configuration"),
         Quiet::NoTermLeft => format!("{own} is in the highest possible term"),
         Quiet::Installing => format!("{own}'s snapshot is not on its disk yet"),
@@ -192,7 +192,10 @@ pub(super) fn stayed(memory: &Memory, own: Name<'_>, quiet: Quiet) -> Telling {
         }
     };
     line(own, format!("{own} waits: {}", briefly(quiet)))
-        .long(format!("{own} waits: {}", reason_of(own, quiet)))
+        .long(format!(
+            "{own} does not start an election: {}",
+            reason_of(own, quiet)
+        ))
         .rule(rule_of(quiet))
         .value(reason_of(own, quiet))
         .otherwise(otherwise)
@@ -223,10 +226,10 @@ pub(super) fn transfer_started(
     let missing = last.since(matched);
     Telling::turn(own, format!("{own} transfers to {target}"))
         .long(match missing {
-            0 => format!("{own} transfers its leadership to {target}, whose log is complete"),
+            0 => format!("{own} starts to transfer its leadership to {target}, which has all of its entries"),
             missing => {
                 let entries = if missing == 1 { "entry" } else { "entries" };
-                format!("{own} prepares to hand over to {target}, which may still lack {missing} {entries}")
+                format!("{own} prepares to make {target} the leader, but {target} might still lack {missing} {entries}")
             }
         })
         .because(

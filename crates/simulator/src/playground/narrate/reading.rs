@@ -27,13 +27,13 @@ pub(super) fn waits(own: Name<'_>, round: Round, index: Option<LogIndex>) -> Tel
     let telling = match index {
         Some(index) => Telling::step(own, format!("{own} checks that it still leads"))
             .long(format!(
-                "{own} asks if it still leads, to answer a read ({round})"
+                "{own} asks if it still leads, to answer a read ({round}): it sends a round of heartbeats"
             ))
             .rule(Rule::ReadIndexQuorum)
             .value(format!("the commit index when the read arrived: {index}")),
-        None => Telling::step(own, format!("{own} delays a read: new leader"))
+        None => Telling::step(own, format!("{own} delays a read: no commit yet"))
             .long(format!(
-                "{own} delays a read until it has committed an entry of its term ({round})"
+                "{own} delays a read until it has committed an entry of its own term"
             ))
             .rule(Rule::NoopBeforeReads),
     };
@@ -45,13 +45,13 @@ pub(super) fn waits(own: Name<'_>, round: Round, index: Option<LogIndex>) -> Tel
 pub(super) fn round_confirmed(own: Name<'_>, round: Round, by: &BTreeSet<NodeId>) -> Telling {
     Telling::step(own, format!("{own} confirms that it still leads"))
         .long(format!(
-            "{own} was still the leader when {round} began: {} confirm it",
+            "{own} was still the leader when {round} began, which is when it sent heartbeats for a read: {} confirm it",
             nodes(own.names, by)
         ))
         .rule(Rule::ReadIndexQuorum)
         .value(format!("{round} answered by: {}", nodes(own.names, by)))
         .otherwise(
-            "If another leader had been elected before, one of them would have answered with a higher term.",
+            "If a newer leader existed, one of these servers would have replied with a higher term.",
         )
 }
 
@@ -90,7 +90,7 @@ pub(super) fn no_lease(own: Name<'_>) -> Telling {
 
 pub(super) fn refused(own: Name<'_>, reason: ProposalRefusal) -> Telling {
     let why = match reason {
-        ProposalRefusal::NotLeader { leader: None } => "it knows no leader".to_owned(),
+        ProposalRefusal::NotLeader { leader: None } => "it knows of no leader".to_owned(),
         ProposalRefusal::NotAMember => return refused_by_outsider(own, "the read"),
         other => refusal(own.names, other),
     };
@@ -121,7 +121,7 @@ pub(super) fn answered(describe: Describe<'_>, own: Name<'_>, applied: LogIndex,
     );
     Telling::step(own, format!("{own} answers the read: {brief}"))
         .long(format!(
-            "{own} answers the read: {answer} (as of entry {applied})"
+            "{own} answers the read with “{answer}”, its value as of entry {applied}"
         ))
         .because(
             "A read sees every write that was acknowledged before it began",

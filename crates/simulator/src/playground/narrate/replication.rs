@@ -36,7 +36,10 @@ pub(super) fn proposed(
     telling
         .value(format!("{own} leads term {term}"))
         .value(format!("the entry: index {index}, term {term}"))
-        .value(format!("{own}'s own disk: up to {}", memory.node(own.id).durable))
+        .value(format!(
+            "{own} has saved its log up to entry {}",
+            memory.node(own.id).durable
+        ))
         .about(index)
 }
 
@@ -62,7 +65,7 @@ fn command_appended(memory: &Memory, own: Name<'_>, index: LogIndex, carried: Op
     Telling::step(own, format!("{own} appends {}", carried.unwrap_or(range)))
         .long(format!("{own} appends {named}{rest}"))
         .because(
-            "A leader saves a proposal and replicates it at the same time",
+            "A leader sends a new entry to the followers while it saves the entry to its own disk",
             "§5.3, thesis §10.2.1",
         )
         .otherwise(format!(
@@ -110,14 +113,14 @@ pub(super) fn refused(
         ),
         None => (
             format!("{own} refuses: there is no leader"),
-            "it knows no leader".to_owned(),
+            "it knows of no leader".to_owned(),
         ),
     };
     Telling::step(own, short)
         .long(format!(
             "{own} refuses {what}, because it is not the leader: {knows}"
         ))
-        .because("Only the leader accepts proposals", "§8")
+        .because("Only the leader accepts commands from clients", "§8")
         .value(format!(
             "{own}: {}, term {}",
             role_name(memory.node(own.id).role()),
@@ -138,7 +141,7 @@ fn overloaded(own: Name<'_>, weight: u64, limit: u64) -> Telling {
         )
         .value(format!("uncommitted: {weight} bytes"))
         .value(format!("the limit: {limit}"))
-        .otherwise("After the next commit, it accepts proposals again.")
+        .otherwise("After the next commit, it accepts commands again.")
 }
 
 fn too_long(own: Name<'_>, bytes: u64, limit: u64) -> Telling {
@@ -159,7 +162,7 @@ fn refused_for_transfer(own: Name<'_>, target: Name<'_>) -> Telling {
         ))
         .because("During a transfer, a leader accepts no proposals", "thesis §3.10")
         .value(format!("{own} transfers to {target}"))
-        .otherwise("After the transfer, a leader accepts proposals again.")
+        .otherwise("After the transfer, a leader accepts commands again.")
 }
 
 pub(super) fn stored(
@@ -243,7 +246,7 @@ pub(super) fn flushed(
             .long(format!("{own}'s own disk has {what}: {counts}"))
             .rule(Rule::LeaderCountsFlushedOnly)
             .value(format!(
-                "known to be on the disks of: {}",
+                "copies that {own} knows of: {}",
                 nodes(
                     own.names,
                     &with(memory.node(own.id).holders_of(own.id, through), own.id)
@@ -329,7 +332,7 @@ pub(super) fn check_failed(
         ),
         None => (
             format!("{own} rejects: it has no entry {at}"),
-            format!("{own} rejects {leader}'s entries: it lacks the previous entry, {at}"),
+            format!("{own} rejects {leader}'s entries: it lacks entry {at}, which comes before them"),
             format!("{own}'s log does not reach {at}"),
         ),
     };
@@ -369,7 +372,7 @@ pub(super) fn match_advanced(
 pub(super) fn backed(own: Name<'_>, follower: Name<'_>, rejected: LogIndex, next: LogIndex) -> Telling {
     Telling::step(own, format!("{own} resends to {follower} from entry {next}"))
         .long(format!(
-            "{own} resends to {follower} from entry {next} (nextIndex = {next})"
+            "{own} resends its log to {follower}, starting at entry {next} (nextIndex = {next})"
         ))
         .because(
             "After a rejection, the leader decreases nextIndex until the logs match",
@@ -535,9 +538,7 @@ pub(super) fn commit_learned(
         )
         .value(format!("{leader}'s commit index: {leaders}"))
         .value(format!("{own}'s commit index now: {through}"))
-        .otherwise(
-            "A follower never commits past the last entry of the message, even if the leader has committed more.",
-        )
+        .otherwise("A follower commits only entries that it knows to match the leader's log.")
         .about(through)
 }
 
@@ -588,7 +589,7 @@ pub(super) fn ignored(
             ("A server accepts only messages addressed to it", ""),
         ),
         IgnoreReason::NotAMember => (
-            "that server is not a member".to_owned(),
+            "the sender is not a member".to_owned(),
             true,
             (
                 "A server accepts responses only from members of its configuration",

@@ -99,7 +99,7 @@ pub(super) fn answer_came(own: Name<'_>, leader: Name<'_>, outcome: ProposalOutc
 pub(super) fn refusal(names: &Names, reason: ProposalRefusal) -> String {
     match reason {
         ProposalRefusal::NotLeader { leader: Some(leader) } => format!("{} leads", names.of(leader)),
-        ProposalRefusal::NotLeader { leader: None } => "it is no longer the leader".to_owned(),
+        ProposalRefusal::NotLeader { leader: None } => "it can't confirm that it is the leader".to_owned(),
         ProposalRefusal::NotAMember => "this server is not a member".to_owned(),
         ProposalRefusal::Transferring { target } => {
             format!("it is transferring its leadership to {}", names.of(target))
@@ -124,9 +124,9 @@ pub(super) fn answer_lost(own: Name<'_>, leader: Name<'_>) -> Telling {
 
 pub(super) fn waits_ended(own: Name<'_>, requests: usize, commit: LogIndex, is_removed: bool) -> Telling {
     let requests = if requests == 1 {
-        "1 waiting request".to_owned()
+        "a pending request".to_owned()
     } else {
-        format!("{requests} waiting requests")
+        format!("{requests} pending requests")
     };
     let why = if is_removed {
         "it is not a member"

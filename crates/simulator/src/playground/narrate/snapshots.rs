@@ -26,7 +26,7 @@ pub(super) fn taken(
         |(first, through)| format!("it discards {}", entries(first, through)),
     );
     Telling::step(own, short.clone())
-        .long(format!("{short} ({bytes} bytes): {gone}"))
+        .long(format!("{own} takes a snapshot up to entry {} ({bytes} bytes): {gone}", last.index))
         .because(
             "After a snapshot, a server can discard the entries that it covers",
             "§7",
@@ -61,7 +61,7 @@ pub(super) fn needed(
 ) -> Telling {
     Telling::step(own, format!("{own} sends {follower} its snapshot"))
         .long(format!(
-            "{own} sends {follower} its snapshot, because it has discarded entry {next}"
+            "{follower} needs entry {next}, which {own} has discarded, so {own} sends its snapshot"
         ))
         .because(
             "A leader sends its snapshot if it has discarded the next entry that the follower needs",
@@ -116,7 +116,7 @@ pub(super) fn piece(
 ) -> Telling {
     Telling::step(own, format!("{own} has {bytes} of {total} of a snapshot"))
         .long(format!(
-            "{own} has {} of {leader}'s snapshot up to {}",
+            "{own} has received {} of {leader}'s snapshot, which ends at entry {}",
             share(bytes, total),
             last.index
         ))
@@ -166,7 +166,7 @@ pub(super) fn installed(
             ))
             .otherwise("The snapshot contains the committed ones. The others can never be committed."),
         (None, None) => telling
-            .long(format!("{short}: its log begins there now"))
+            .long(format!("{short}, and its log continues after that entry"))
             .because(
                 "A snapshot replaces the log up to its last entry, including the state and the configuration",
                 "§7, Figure 13",

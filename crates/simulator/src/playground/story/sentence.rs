@@ -80,7 +80,9 @@ impl Row {
     pub fn sentences(&self, passed: usize) -> Vec<Sentence> {
         let names = &*self.names;
         let texts = match self.after(passed) {
-            Outcome::Event(EventKind::NewServer(id), _) => vec![format!("{} is new", names.of(*id))],
+            Outcome::Event(EventKind::NewServer(id), _) => {
+                vec![format!("{} starts as a new server", names.of(*id))]
+            }
             Outcome::Event(_, 1) => forms(&self.head, names).to_vec(),
             Outcome::Event(_, count) => forms(&self.head, names)
                 .map(|text| format!("{text} ({count} times)"))
@@ -339,7 +341,13 @@ fn of_election(election: &Election, names: &Names) -> Vec<String> {
     let fail = who("fails", "fail");
 
     match (election.is_real, election.is_pending) {
-        (false, true) => vec![format!("{} for pre-votes", who("asks", "ask"))],
+        (false, true) => vec![
+            format!(
+                "{} win an election (PreVote)",
+                who("asks if it could", "ask if they could")
+            ),
+            format!("{} for pre-votes", who("asks", "ask")),
+        ],
         (false, false) => vec![format!("{} too few pre-votes", who("gets", "get"))],
         // The last term can still be won.
         (true, true) if first < last => vec![

@@ -54,7 +54,7 @@ pub struct WorldOptions {
 #[derive(Debug, thiserror::Error)]
 pub enum WorldError {
     /// The number of nodes is out of range.
-    #[error("a cluster has 1 to {NODES_MAX} nodes, not {0}")]
+    #[error("a cluster has 1 to {NODES_MAX} servers, not {0}")]
     Nodes(u64),
     /// A setting is invalid.
     #[error("{0}")]

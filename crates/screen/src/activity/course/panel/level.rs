@@ -162,13 +162,13 @@ fn text(learning: &Learning, attack: &Attack) -> Text {
             text.add(ParagraphKind::Text, Sentence::new(&step.text));
             text.add(
                 ParagraphKind::Task,
-                Sentence::new(format!("Hint: {} The next hint gives a move.", level.idea)),
+                Sentence::new(format!("Hint: {} The next hint names a move.", level.idea)),
             );
             return text;
         }
         (_, Some(Advice::Step(_, words)), _) => text.add(ParagraphKind::Task, Sentence::new(words)),
         (State::Running, None, Some(made)) => {
-            text.add(ParagraphKind::Text, Sentence::new(format!("Your move: {made}.")));
+            text.add(ParagraphKind::Text, Sentence::new(format!("You used {made}.")));
             return text;
         }
         (State::Lost, None, _) => {

@@ -50,7 +50,7 @@ fn conflicts_refusals_and_withheld_commits_name_both_sides() {
             "S5 deletes entries 3–4: its entry 3 has term 2, but S1's has term 3",
             "S4 denies S1 its vote: S1's last entry 3 (term 2) is older than S4's entry 4 (term 3)",
             "S2 refuses a proposal, because it is not the leader: S3 leads",
-            "S4 rejects S3's entries: it lacks the previous entry, 6",
+            "S4 rejects S3's entries: it lacks entry 6, which comes before them",
         ]
     );
     assert_eq!(

@@ -8,8 +8,8 @@ fn an_election_reads_as_the_sketch_of_the_screen() {
     assert_eq!(
         long,
         [
-            "you partition S1 S2 ▒ S3 S4 S5",
-            "S3 timed out after 187 ms of silence: candidate, term 4",
+            "you partition S1 S2 | S3 S4 S5",
+            "S3 timed out after 187 ms of silence, and is now a candidate in term 4",
             "S3 asks S1 S2 S4 S5 for votes, but can't reach S1 S2",
             "S4 votes for S3: both logs end with entry 4 (term 3)",
             "S3 leads term 4, elected by S3 S4 S5 (3 of 5)",
@@ -19,7 +19,7 @@ fn an_election_reads_as_the_sketch_of_the_screen() {
     assert_eq!(
         short,
         [
-            "you partition S1 S2 ▒ S3 S4 S5",
+            "you partition S1 S2 | S3 S4 S5",
             "S3 timed out: candidate, term 4",
             "S3 asks S1 S2 S4 S5 for votes",
             "S4 votes for S3: equal logs",

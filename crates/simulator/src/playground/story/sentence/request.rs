@@ -12,7 +12,7 @@ impl Status {
     /// Returns the word that each view has for it.
     pub fn word(self) -> Piece {
         match self {
-            Self::Waits => piece("waits", Tone::Waiting),
+            Self::Waits => piece("pending", Tone::Waiting),
             Self::Unanswered => piece("no answer", Tone::Waiting),
             Self::Refused => piece("refused", Tone::Bad),
             Self::Done => piece("ok", Tone::Good),
@@ -26,8 +26,7 @@ impl Status {
     pub fn predicate(self, count: usize) -> Piece {
         let Piece { text, tone } = self.word();
         let text = match (self, count) {
-            (Self::Doomed, _) | (Self::Waits, 1) => text,
-            (Self::Waits, _) => "wait".to_owned(),
+            (Self::Doomed, _) => text,
             (Self::Unanswered, 1) => format!("gets {text}"),
             (Self::Unanswered, _) => format!("get {text}"),
             (_, 1) => format!("is {text}"),
@@ -63,7 +62,9 @@ fn details(request: &Request, row: &Row) -> Vec<String> {
     let down = row.lifelines.iter().filter(|own| own.standing == Standing::Down);
     let holders: Vec<_> = request.counted_holders().collect();
     let count = holders.len();
-    let copies = match down.filter(|own| holders.contains(&own.id)).count() {
+    let down = down.filter(|own| holders.contains(&own.id)).count();
+    let is_all_up = down == 0;
+    let copies = match down {
         _ if count == 0 || !matches!(request.ask, Ask::Write(_)) => String::new(),
         0 => format!(", {}", counted(count, "copy", "copies")),
         down => format!(", {} ({down} down)", counted(count, "copy", "copies")),
@@ -78,11 +79,15 @@ fn details(request: &Request, row: &Row) -> Vec<String> {
         (Status::Waits, _) if request.is_withheld() => {
             vec![format!("{copies}, but of an old term"), copies]
         }
-        (Status::Waits, _) => match request
-            .needs()
-            .filter(|needs| count < *needs && !copies.is_empty())
-        {
-            Some(needs) => vec![format!("{copies}, needs {needs}"), copies],
+        (Status::Waits, _) => match request.needs().filter(|_| !copies.is_empty()) {
+            Some(needs) if count < needs && is_all_up => vec![
+                format!(", with {count} of the {needs} copies it needs"),
+                format!("{copies}, needs {needs}"),
+                copies,
+            ],
+            Some(needs) if count < needs => vec![format!("{copies}, needs {needs}"), copies],
+            // Alone, a sufficient number of copies would contradict the status.
+            Some(_) => vec![format!("{copies}, but too few replies yet")],
             None => vec![copies],
         },
         (Status::Committed, Some(Answer::Unknown)) => {

@@ -14,7 +14,7 @@ pub(super) fn words() -> Vec<Word> {
         word(
             "cut-one-way",
             "cut-one-way",
-            "ask for a link to cut one way",
+            "choose a link, and cut it in one direction",
             |text, _| bare(text, Action::Ask(Question::Link { one_way: true })),
         ),
         verb("restore"),

@@ -9,12 +9,7 @@ use crate::state::action::{Action, Question};
 
 pub(super) fn words() -> Vec<Word> {
     vec![
-        word(
-            "why",
-            "why",
-            "explain the last event; also why 3, why vote 3",
-            why,
-        ),
+        word("why", "why", "explain the last event; “why 3” explains S3", why),
         word(
             "point",
             "point",
@@ -63,7 +58,7 @@ pub(super) fn words() -> Vec<Word> {
         word(
             "scroll",
             "scroll WAY",
-            "scroll the logs or the disk: back, on",
+            "scroll the logs or the disk “back” or “on”",
             |text, _| {
                 one_of(
                     text,
@@ -77,7 +72,7 @@ pub(super) fn words() -> Vec<Word> {
         word(
             "notes",
             "notes WAY",
-            "next or previous note: on, back, hide, show",
+            "go “on” or “back” a note; “hide” or “show” them",
             notes,
         ),
         word(

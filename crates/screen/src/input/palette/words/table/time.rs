@@ -59,9 +59,12 @@ pub(super) fn words() -> Vec<Word> {
             "let time run until: a leader, entry x=1 committed",
             |text, scope| Wait::until(required(text)?, &scope.cluster()).map(Intent::Wait),
         ),
-        intent("wait", "wait TIME", "let this much time run: 300ms", |text, _| {
-            Wait::time(required(text)?).map(Intent::Wait)
-        }),
+        intent(
+            "wait",
+            "wait TIME",
+            "advance the clock, such as by 300ms",
+            |text, _| Wait::time(required(text)?).map(Intent::Wait),
+        ),
         word("undo", "undo", "undo the last action", |text, _| {
             bare(text, Action::Undo)
         }),
@@ -86,10 +89,10 @@ pub(super) fn words() -> Vec<Word> {
             |text, _| speed(text),
         )
         .with(speeds),
-        word("slower", "slower", "the next slower speed", |text, _| {
+        word("slower", "slower", "slow down by one step", |text, _| {
             bare(text, Action::Slower)
         }),
-        word("faster", "faster", "the next faster speed", |text, _| {
+        word("faster", "faster", "speed up by one step", |text, _| {
             bare(text, Action::Faster)
         }),
     ]
