@@ -25,7 +25,8 @@ pub use teaching::{homework, lecture};
 use raft_consensus as consensus;
 use raft_consensus::types;
 use raft_play_syntax as syntax;
-use raft_play_syntax::{nearest, spelling};
+use raft_play_syntax::__private as spelling;
+use raft_play_syntax::nearest;
 #[cfg(feature = "system")]
 use raft_server as server;
 use raft_server::{machine, node, storage};

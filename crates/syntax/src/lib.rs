@@ -8,8 +8,14 @@
 
 mod context;
 pub mod nearest;
-pub mod spelling;
+mod spelling;
 mod unit;
+
+/// Items that only the other crates of raft-play use.
+#[doc(hidden)]
+pub mod __private {
+    pub use crate::spelling::{is_same_name, name_begins_with, plain};
+}
 
 use ron::error::{Error, Position, SpannedError};
 
