@@ -19,8 +19,8 @@ Examples:
 #[derive(Clone, Debug, Args)]
 #[non_exhaustive]
 pub struct LearnArgs {
-    /// Where to start: a lesson (`core`), a level (`who-may-win`) or one step (`core-log.committed`) [default: where
-    /// you left off]
+    /// The lesson (`core`), level (`who-may-win`) or step (`core-log.committed`) to open [default: the step at
+    /// which you left off]
     #[arg(value_name = "CHAPTER")]
     place: Option<String>,
     #[command(flatten)]

@@ -51,6 +51,27 @@ fn a_write_is_committed_below_the_restarts_that_allow_it() {
 }
 
 #[test]
+fn a_forced_timeout_is_not_told_as_silence() {
+    let folder = tempfile::tempdir().unwrap();
+    let told = |script: &str, time: &str| {
+        fs::write(folder.path().join("script.txt"), script).unwrap();
+        let mut command = Command::new(program());
+        command.args("run --nodes 3 --seed 42 --commands script.txt --for".split(' '));
+        let output = command.arg(time).current_dir(folder.path()).output().unwrap();
+        let text = String::from_utf8(output.stdout).unwrap();
+        ["was made to time out", "of silence"].map(|words| text.matches(words).count())
+    };
+
+    assert_eq!(told("wait 20ms\nelect 2", "25ms"), [1, 0]);
+    assert_eq!(told("wait 20ms\ntie-timers 1,2", "25ms"), [2, 0]);
+    assert_eq!(told("wait 20ms\ntie-timers", "25ms"), [3, 0]);
+
+    // The leader has no election timer at the tie. Later, it times out by itself.
+    let deposed = "elect 1\nwait 50ms\ntie-timers\nwait 20ms\ncrash 2,3";
+    assert_eq!(told(deposed, "400ms"), [3, 1]);
+}
+
+#[test]
 fn only_the_users_own_commands_are_told_as_you() {
     let folder = tempfile::tempdir().unwrap();
     let scene = r#"(nodes: 3, then: [(at: 0.1, do: Crash(1)), (at: 0.8, do: Propose(command: "x=1"))])"#;

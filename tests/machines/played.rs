@@ -350,6 +350,8 @@ fn the_screen_writes_crashes_goes_back_and_saves() {
 
     let save = person.folder().join("one.ron");
     let mut again = on_screen("", &format!("--load {}", save.display()));
+    // The number of later rows depends on the moment of the pause, so the small pane may not reach back.
+    again.sees("You crash").types(":zoom story\r");
     again.sees("You write Serve").types("q");
     again.leaves(0);
 }

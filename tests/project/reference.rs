@@ -295,7 +295,7 @@ fn fields_of_a_scene() {
         let fields = table(["field", "type", "meaning"], chosen);
         by_hand += &section(
             heading,
-            &format!("This is the type `{part}`, which has these fields:\n\n{fields}"),
+            &format!("The tables call this part `{part}`. It has these fields:\n\n{fields}"),
         );
     }
     assert_current("scene", "Fields of a scene", &by_hand);

@@ -19,7 +19,7 @@ use crate::playground::record::{Loss, Record, Stop, TraceEvent};
 use crate::playground::snapshot::{NodeView, Snapshot};
 use crate::types::{
     AppendEntriesResponse, Entries, Entry, Envelope, LogIndex, Message, MessageKind, NodeId, Payload,
-    ProposalId, SessionCommand, Term,
+    ProposalId, SessionCommand, Term, VirtualTime,
 };
 
 /// Maximum number of remembered proposals.
@@ -211,6 +211,7 @@ impl Memory {
     /// Updates the memory. Must be called after the record was converted into a line.
     pub(super) fn note(&mut self, record: &Record) {
         match &record.what {
+            TraceEvent::Commanded(Command::TieTimers(tied)) => self.note_tie(tied, record.at),
             TraceEvent::Commanded(command) | TraceEvent::ClientAsked(command) => self.note_command(command),
             TraceEvent::Started {
                 node,
@@ -221,7 +222,9 @@ impl Memory {
             } => self.note_start(*node, *term, last.index, *snapshot),
             TraceEvent::Stopped { node, how } => self.note_stop(*node, how),
             TraceEvent::Node { node, event } => self.note_event(*node, event),
-            TraceEvent::TimerFired { node, timer, after } => self.node_mut(*node).note_timer(*timer, *after),
+            TraceEvent::TimerFired { node, timer, after } => {
+                self.node_mut(*node).note_timer(*timer, *after, record.at)
+            }
             TraceEvent::Sent { envelope, .. } => self.note_sent(envelope),
             TraceEvent::Delivered { envelope, .. } => self.note_delivered(envelope),
             TraceEvent::Lost { envelope, reason, .. } => self.note_lost(envelope, *reason),
@@ -314,6 +317,15 @@ impl Memory {
             Command::Break(rule) => self.rules = self.rules.without(*rule),
             Command::Keep(rule) => self.rules = self.rules.with(*rule),
             _ => {}
+        }
+    }
+
+    /// An empty list means all servers.
+    fn note_tie(&mut self, tied: &[NodeId], now: VirtualTime) {
+        for (id, node) in &mut self.nodes {
+            if tied.is_empty() || tied.contains(id) {
+                node.tied_at = Some(now);
+            }
         }
     }
 

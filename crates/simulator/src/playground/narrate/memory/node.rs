@@ -10,7 +10,7 @@ use crate::playground::record::Timer;
 use crate::playground::snapshot::{Condition, NodeView, RoleView};
 use crate::types::{
     AppendEntries, AppendEntriesResponse, Configuration, Entry, Envelope, LogIndex, LogPosition, Message,
-    MessageKind, NodeId, Payload, Term,
+    MessageKind, NodeId, Payload, Term, VirtualTime,
 };
 
 /// Maximum number of remembered entries per server.
@@ -36,6 +36,8 @@ pub(in crate::playground::narrate) struct NodeMemory {
     pub(in crate::playground::narrate) waited: Option<Duration>,
     /// True if the user fired the timer.
     pub(in crate::playground::narrate) is_forced: bool,
+    /// The moment at which the user last made its election timer expire together with others.
+    pub(super) tied_at: Option<VirtualTime>,
     /// True if the server is not a voter in the last known configuration.
     pub(in crate::playground::narrate) has_no_vote: bool,
     /// True if the election timer expired without an election, and no message has arrived since.
@@ -215,8 +217,9 @@ impl NodeMemory {
         }
     }
 
-    pub(super) fn note_timer(&mut self, timer: Timer, after: Duration) {
-        self.is_forced = false;
+    pub(super) fn note_timer(&mut self, timer: Timer, after: Duration, now: VirtualTime) {
+        // A tie also names servers without an election timer. Their next timeout is a natural one.
+        self.is_forced = timer == Timer::Election && self.tied_at == Some(now);
         self.waited = match timer {
             Timer::Election => Some(after),
             Timer::Heartbeat => None,
