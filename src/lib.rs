@@ -44,9 +44,6 @@
 // have promised them, but an application does not need them.
 #[cfg(feature = "cli")]
 #[doc(hidden)]
-pub mod bench;
-#[cfg(feature = "cli")]
-#[doc(hidden)]
 pub mod cli;
 #[cfg(feature = "cli")]
 mod error;
@@ -68,6 +65,9 @@ pub use linearizability as linear;
 pub use linearizability::{nearest, syntax};
 #[doc(no_inline)]
 pub use raft_consensus::types;
+#[cfg(feature = "cli")]
+#[doc(hidden)]
+pub use raft_play_bench::bench;
 #[cfg(feature = "cli")]
 use raft_play_files::digest;
 #[cfg(feature = "cli")]

@@ -386,6 +386,24 @@ const CRATES: &[Crate] = &[
         top: Some(&["__private", "lib"]),
     },
     Crate {
+        folder: "crates/bench",
+        never: SCREENS,
+        layers: &[Layer {
+            module: "bench",
+            may_use: &[
+                "types",
+                "consensus",
+                "storage",
+                "machine",
+                "node",
+                "server",
+                "playground",
+            ],
+            never: SCREENS,
+        }],
+        top: Some(&["lib"]),
+    },
+    Crate {
         folder: "crates/service",
         never: SCREENS,
         layers: &[
@@ -438,19 +456,6 @@ const CRATES: &[Crate] = &[
         folder: "",
         never: &[],
         layers: &[
-            Layer {
-                module: "bench",
-                may_use: &[
-                    "types",
-                    "consensus",
-                    "storage",
-                    "machine",
-                    "node",
-                    "server",
-                    "playground",
-                ],
-                never: SCREENS,
-            },
             Layer {
                 module: "experiment",
                 may_use: &[

@@ -1,0 +1,14 @@
+//! The measurements of `raft-play bench`.
+//!
+//! They have a crate of their own, because a release build does not optimise the command line.
+//!
+//! **This crate is internal to raft-play, and not meant for outside use.** Use its module through
+//! `raft_play`.
+
+pub mod bench;
+
+use raft_consensus as consensus;
+use raft_consensus::types;
+use raft_server as server;
+use raft_server::{machine, node, storage};
+use raft_simulator::playground;
