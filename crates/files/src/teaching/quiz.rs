@@ -4,6 +4,7 @@
 mod forms;
 pub(crate) mod item;
 pub(crate) mod plan;
+mod printed;
 
 use raft_simulator::fuzz::Random;
 

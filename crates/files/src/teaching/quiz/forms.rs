@@ -3,6 +3,7 @@
 
 use raft_simulator::fuzz::Random;
 
+use super::printed::sentence_of;
 use super::{Exercise, Item, Plan, TRIES, TRIES_MAX, candidate, rule_of_thumb};
 use crate::consensus::Rule;
 use crate::playground::node_names;
@@ -294,7 +295,7 @@ impl Try<'_> {
         Item {
             text: format!(
                 "This rule is off: {}.{assumption} What is the worst that can happen?",
-                story.rule.sentence()
+                sentence_of(story.rule)
             ),
             logs: None,
             rule: Some(story.rule),

@@ -223,7 +223,7 @@ impl Memory {
             TraceEvent::Stopped { node, how } => self.note_stop(*node, how),
             TraceEvent::Node { node, event } => self.note_event(*node, event),
             TraceEvent::TimerFired { node, timer, after } => {
-                self.node_mut(*node).note_timer(*timer, *after, record.at)
+                self.node_mut(*node).note_timer(*timer, *after, record.at);
             }
             TraceEvent::Sent { envelope, .. } => self.note_sent(envelope),
             TraceEvent::Delivered { envelope, .. } => self.note_delivered(envelope),
