@@ -11,7 +11,7 @@ pub mod nearest;
 mod spelling;
 mod unit;
 
-/// Items that only the other crates of raft-play use.
+/// Items for the other crates of raft-play. This module is no API: it can change in any release.
 #[doc(hidden)]
 pub mod __private {
     pub use crate::spelling::{is_same_name, name_begins_with, plain};
