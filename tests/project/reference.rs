@@ -142,7 +142,7 @@ fn window_keys() -> String {
 
 fn commands() -> String {
     let mut body =
-        "Press `:` and type a command, or any unambiguous prefix of it. In the tables below, `N` stands for a\n\
+        "Press `:` and type a command, or any unambiguous prefix of it. In the tables below, `N` is a\n\
         server: `3`, `S3` or `leader`. `1-4` is the link between S1 and S4, and `1>4` is only the direction\n\
         from S1 to S4. So `:latency 1>4 99` delays one link by 99 ms.\n"
             .to_owned();
@@ -225,7 +225,7 @@ fn script_commands() -> String {
     "In scripts, scenes and experiments, `do` takes one of [the commands](keys.md#commands) in quotation marks,\n\
         as in `do: \"isolate leader\"`.\n\n\
         Commands are grouped into kinds. In a task's `permit` field, and in conditions such as `you crash`, you\n\
-        can name a kind or any command of that kind. Both stand for all commands in the same row of this table.\n\n"
+        can name a kind or any command of that kind. Both mean all commands in the same row of this table.\n\n"
         .to_owned()
         + &table(["kind", "commands"], kinds)
 }
