@@ -15,6 +15,8 @@ use raft_play::ui::narrated::NarratedWorld;
 use raft_play::ui::view::Speed;
 use raft_play_screen::__private::blank_desk;
 use raft_play_screen::state::opening::Opening;
+use ratatui::Terminal;
+use ratatui::backend::TestBackend;
 
 pub struct Screen(pub App<NarratedWorld<KeyValue>>);
 
@@ -80,6 +82,13 @@ impl Screen {
         toast
             .filter(|toast| toast.is_error)
             .map_or("", |toast| &toast.text)
+    }
+
+    /// Returns what a terminal of 120×40 shows.
+    pub fn drawn(&self) -> String {
+        let mut terminal = Terminal::new(TestBackend::new(120, 40)).unwrap();
+        terminal.draw(|frame| self.0.draw(&[], frame)).unwrap();
+        terminal.backend().to_string()
     }
 
     pub fn hash(&self) -> u128 {

@@ -1,6 +1,7 @@
 //! What a release has stored opens and shows the same, and its options and words still exist.
 
 mod answers;
+mod handle;
 mod interfaces;
 mod own_store;
 mod teaching;
@@ -161,6 +162,13 @@ fn saves_and_scenes_open_with_their_messages() {
 #[test]
 fn scripts_lead_to_the_same_violations() {
     for (file, expected) in stored("scripts", "ron").chain(stored("lab", "ron").filter(|_| !lacks_python())) {
+        let plain = Path::new(&file).with_extension("txt");
+        let file = if plain.exists() {
+            plain.display().to_string()
+        } else {
+            file
+        };
+
         let own: Vec<String> = texts(&expected["arguments"])
             .iter()
             .map(|word| word.replace("python3", python()))
@@ -223,7 +231,7 @@ fn solutions_keep_their_grades() {
         // These solutions name their task by the file that the student had.
         let folder = tempfile::tempdir().unwrap();
         let mut task = expected["task"].as_str().unwrap().to_owned();
-        let is_renamed = ["7a663fb6", "794a0aa5", "6b9bcba0"]
+        let is_renamed = ["7a663fb6", "794a0aa5", "6b9bcba0", "a705a8cf"]
             .iter()
             .any(|name| file.contains(name));
         if task.ends_with(".task.ron") && is_renamed {
@@ -404,22 +412,22 @@ fn experiments_keep_their_fields_and_columns() {
 #[test]
 fn data_folders_continue() {
     for (file, expected) in stored("data-dirs", "tar.gz") {
-        assert_shows(
-            &report(
-                unpacked(file).path(),
-                &["run", "--data-dir", "cluster", "--for", "0s"],
-            ),
-            &expected["shows"],
-            "",
-        );
+        let folder = unpacked(file);
+        let arguments = ["run", "--data-dir", "cluster", "--for", "0s", "--save", "end.ron"];
+        assert_shows(&report(&folder, &arguments), &expected["shows"], "");
+
+        let saved = fs::read_to_string(folder.path().join("end.ron")).unwrap();
+        for text in each(&expected["keeps"]).filter_map(Value::as_str) {
+            assert!(saved.contains(text), "{text}");
+        }
     }
 }
 
 #[test]
 fn folders_of_the_library_continue_twice() {
     for (file, expected) in stored("library-dirs", "tar.gz") {
-        // This folder has a state machine of its own. See `answers`.
-        if expected.get("prints").is_some() {
+        // These have state machines of their own, in the modules of the same names.
+        if file.ends_with("answers.tar.gz") || file.ends_with("handle.tar.gz") {
             continue;
         }
 

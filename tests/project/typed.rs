@@ -140,20 +140,21 @@ fn each_name_and_alias_has_its_effect() {
 fn the_new_commands_of_each_release_can_be_typed() {
     // The lists of the first releases also have names without their arguments.
     let is_whole = |path: &Path| {
-        ["7a663fb6", "794a0aa5", "6b9bcba0"]
+        ["7a663fb6", "794a0aa5", "6b9bcba0", "a705a8cf"]
             .iter()
             .any(|name| path.ends_with(format!("{name}/help/palette.txt")))
     };
-    // The name of a lesson is relative to the current folder, which is the checkout.
-    let in_folder = |line: &str, folder: &Path| match line.strip_prefix("save ") {
-        Some(name) => format!("save {}", folder.join(name).display()),
-        None => line.to_owned(),
+    // The name of a lesson or a picture is relative to the current folder, which is the checkout.
+    let in_folder = |line: &str, folder: &Path| match line.split_once(' ') {
+        Some((verb @ ("save" | "screenshot"), name)) => format!("{verb} {}", folder.join(name).display()),
+        _ => line.to_owned(),
     };
 
     for file in files("help").iter().filter(|path| is_whole(path)) {
         for line in fs::read_to_string(file).unwrap().lines() {
+            let before = if line == "revive 2" { "crash 2" } else { "" };
             let folder = tempfile::tempdir().unwrap();
-            let mut typed = started(folder.path(), "");
+            let mut typed = started(folder.path(), before);
             types(&mut typed, &in_folder(line, folder.path()));
             let error = match &typed.0.scene().view.overlay {
                 Some(Overlay::Palette(palette)) => palette.error.clone().unwrap_or_default(),
@@ -161,7 +162,7 @@ fn the_new_commands_of_each_release_can_be_typed() {
             };
 
             let folder = tempfile::tempdir().unwrap();
-            let mut called = started(folder.path(), "");
+            let mut called = started(folder.path(), before);
             called.does(&in_folder(line, folder.path()));
             assert_eq!((typed.hash(), &*error), (called.hash(), called.error()), "{line}");
         }

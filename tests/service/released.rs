@@ -45,7 +45,7 @@ fn json(url: &str) -> Value {
 fn folders_keep_values_tags_sessions_and_members() {
     for (file, expected) in stored("serve-dirs", "tar.gz") {
         let folder = unpacked(file);
-        for _day in 0..2 {
+        for day in 0..2 {
             let paths = (1..=3).map(|id| folder.path().join(format!("s{id}")));
             let _servers: Vec<Program> = paths
                 .filter(|path| path.exists())
@@ -60,12 +60,25 @@ fn folders_keep_values_tags_sessions_and_members() {
                     let answer = patiently("PUT", &format!("{server}/kv/once"), &headers, "first");
                     assert_eq!(answer.0, request["status"]);
                 }
+                if let Some(count) = expected.get("keys") {
+                    let found = json(&format!("{server}/kv"));
+                    assert_eq!(found["keys"].as_array().unwrap().len(), *count);
+                }
                 if let Some(members) = expected.get("members") {
                     let found = json(&format!("{server}/members"));
                     for field in ["cluster", "members"] {
                         assert_eq!(found[field], members[field]);
                     }
                 }
+            }
+
+            // The write changes the tag, so it comes last.
+            if day == 1
+                && let Some(key) = expected["tag_still_matches"].as_str()
+            {
+                let url = format!("http://127.0.0.1:{}/kv/{key}", expected["http_ports"][0]);
+                let tag = expected["values"][key]["etag"].as_str().unwrap();
+                assert_eq!(patiently("PUT", &url, &[("If-Match", tag)], "new").0, 204);
             }
         }
     }

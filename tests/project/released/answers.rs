@@ -42,7 +42,7 @@ impl StateMachine for Forgetful {
 fn a_repeated_command_gets_its_stored_answer() {
     let mut folders = stored("library-dirs", "tar.gz");
     let (file, expected) = folders
-        .find(|(_, expected)| expected.get("prints").is_some())
+        .find(|(file, _)| file.ends_with("answers.tar.gz"))
         .unwrap();
     let folder = unpacked(file);
     let path = folder.path().join("cluster");

@@ -84,6 +84,27 @@ fn options_words_and_fields_stay() {
     }
 }
 
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn synonyms_keep_their_meanings() {
+    let folder = tempfile::tempdir().unwrap();
+    for (_, expected) in stored("synonyms", "json") {
+        for case in expected["lines"].as_array().unwrap() {
+            let hash_with = |line: &Value| {
+                let mut script = texts(&expected["first"]);
+                script.extend(each(&case["before"]).filter_map(Value::as_str));
+                script.push(line.as_str().unwrap());
+                script.extend(texts(&expected["last"]));
+                fs::write(folder.path().join("script.txt"), script.join("\n")).unwrap();
+
+                let found = report(&folder, &["run", "script.txt"]);
+                found["trace_hash"].as_str().unwrap().to_owned()
+            };
+            assert_eq!(hash_with(&case["line"]), hash_with(&case["means"]), "{case}");
+        }
+    }
+}
+
 /// Runs each mode once, for the fields of all releases.
 #[test]
 #[ignore = "slow; ./check runs it"]

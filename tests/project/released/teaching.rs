@@ -2,7 +2,10 @@
 
 use std::collections::BTreeMap;
 use std::fs;
+use std::path::Path;
 
+use raft_play_files::__private::lessons::Place;
+use raft_play_screen::__private::show_place;
 use raft_play_screen::state::opening::Opening;
 use serde_json::Value;
 
@@ -79,17 +82,21 @@ fn the_course_continues_at_its_step() {
         let text = expected["text"].as_str().unwrap();
         let today = moved.iter().find(|(old, _)| text.starts_with(*old));
         let shown = panel.paragraphs[0].text.replace(['*', '`'], "");
-        assert!(
-            shown.starts_with(today.map_or(text, |(_, today)| today)),
-            "{panel:?}"
-        );
+        let place = shown.find(today.map_or(text, |(_, today)| today));
+        // The sample of that release quotes a later sentence of its step.
+        let may_be_later = file.contains("a705a8cf");
+        assert!(place.is_some_and(|place| place == 0 || may_be_later), "{panel:?}");
 
         // Opening the step has stored the progress again.
         let progress = fs::read_to_string(folder.path().join("raft-play/course.ron")).unwrap();
-        let step = [("6b9bcba0", "retry"), ("794a0aa5", "entries")]
-            .into_iter()
-            .find(|(release, _)| file.contains(release))
-            .map_or("puzzle", |(_, step)| step);
+        let step = [
+            ("a705a8cf", "read"),
+            ("6b9bcba0", "retry"),
+            ("794a0aa5", "entries"),
+        ]
+        .into_iter()
+        .find(|(release, _)| file.contains(release))
+        .map_or("puzzle", |(_, step)| step);
         assert!(progress.contains(&format!("name:{step:?}")), "{progress}");
         for list in ["finished", "solved"] {
             for chapter in each(&expected[list]) {
@@ -99,6 +106,12 @@ fn the_course_continues_at_its_step() {
             }
         }
     }
+}
+
+/// Returns the numbers of a slide's scene and note.
+fn numbers_of(slide: &Value) -> (usize, usize) {
+    let (scene, note) = slide["from"].as_str().unwrap().split_once('.').unwrap();
+    (scene.parse().unwrap(), note.parse().unwrap())
 }
 
 #[test]
@@ -118,13 +131,57 @@ fn lessons_keep_their_slides() {
     for (file, expected) in stored("lessons", "md") {
         assert_eq!(raft_play(".", &["check", &file]).0, 0);
         for slide in each(&expected["slides"]) {
-            let (scene, note) = slide["from"].as_str().unwrap().split_once('.').unwrap();
-            let from = (scene.parse().unwrap(), note.parse().unwrap());
-            assert_slide(Opening::Lecture(file.clone(), from), slide);
+            assert_slide(Opening::Lecture(file.clone(), numbers_of(slide)), slide);
         }
 
         let link = fs::read_to_string(file.replace(".md", ".txt")).unwrap();
         let code = link.trim().strip_prefix("#share=").unwrap();
         assert_slide(Opening::Code(code.to_owned()), &expected["slides"][0]);
+    }
+}
+
+/// Checks the words that the audience sees on a slide, and its cluster.
+fn assert_audience_sees(screen: &mut Screen, folder: &Path, slide: &Value, hidden: &[&str]) {
+    screen.0.catch_up();
+    let drawn = screen.drawn();
+
+    // Bullets and the lines of a table can stand between the words.
+    let mut rest = drawn.as_str();
+    for word in slide["text"].as_str().unwrap().split(' ') {
+        (_, rest) = rest
+            .split_once(word)
+            .unwrap_or_else(|| panic!("no {word} in\n{drawn}"));
+    }
+    for word in hidden {
+        assert!(!drawn.contains(word), "{word} in\n{drawn}");
+    }
+    if let Some(shows) = slide.get("shows") {
+        assert_shows(&super::shown(screen, folder), shows, "");
+    }
+}
+
+#[test]
+fn slides_keep_their_words_and_hide_their_notes() {
+    for (file, expected) in stored("slides", "md") {
+        let (code, checked) = raft_play(".", &["check", &file]);
+        assert!(code == 0 && !checked.contains("remark"), "{checked}");
+        assert_shows(&report(".", &["run", &file]), &expected["ends"], "");
+
+        let hidden = texts(&expected["hidden"]);
+        let link = fs::read_to_string(Path::new(&file).with_extension("txt")).unwrap();
+        for slide in each(&expected["slides"]) {
+            let folder = tempfile::tempdir().unwrap();
+            let mut screen = Screen::new(folder.path(), 1);
+            screen
+                .0
+                .open(Opening::Lecture(file.clone(), numbers_of(slide)))
+                .unwrap();
+            assert_audience_sees(&mut screen, folder.path(), slide, &hidden);
+
+            let link = format!("{}&from={}", link.trim(), slide["from"].as_str().unwrap());
+            let mut screen = Screen::shared(folder.path(), &link);
+            show_place(&mut screen.0, Place::in_link(&link).unwrap()).unwrap();
+            assert_audience_sees(&mut screen, folder.path(), slide, &hidden);
+        }
     }
 }
