@@ -6,7 +6,9 @@
 mod released;
 mod source;
 
+use std::collections::BTreeMap;
 use std::path::Path;
+use std::sync::LazyLock;
 
 use released::RELEASED;
 use source::{Source, sources_under};
@@ -508,9 +510,14 @@ const SCREEN: [&str; 10] = [
 ];
 
 impl Crate {
-    fn sources(&self) -> Vec<Source> {
-        let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-        sources_under(&root.join(self.folder).join("src"))
+    fn sources(&self) -> &'static [Source] {
+        // Scanning takes seconds, so the tests share the result.
+        static SOURCES: LazyLock<BTreeMap<&str, Vec<Source>>> = LazyLock::new(|| {
+            let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+            let scan = |row: &Crate| (row.folder, sources_under(&root.join(row.folder).join("src")));
+            CRATES.iter().chain([&released::WEB]).map(scan).collect()
+        });
+        &SOURCES[self.folder]
     }
 
     /// Names a source file in a finding.
@@ -572,7 +579,7 @@ fn modules_use_only_what_stands_below_them() {
     let mut findings = Vec::new();
     for row in CRATES {
         for source in row.sources() {
-            let Some(layer) = row.layer_of(&source) else {
+            let Some(layer) = row.layer_of(source) else {
                 continue;
             };
             // Any module may export the earlier names of its own items.
@@ -585,7 +592,7 @@ fn modules_use_only_what_stands_below_them() {
                 let is_own =
                     is_within(&used, layer.module) || layer.module.rsplit("::").next() == Some(&used[0]);
                 if !is_own && !layer.may_use.iter().any(|allowed| is_within(&used, allowed)) {
-                    findings.push(format!("{} uses crate::{}", row.name(&source), used.join("::")));
+                    findings.push(format!("{} uses crate::{}", row.name(source), used.join("::")));
                 }
             }
         }
@@ -598,9 +605,9 @@ fn modules_touch_nothing_that_makes_them_differ_from_run_to_run() {
     let mut findings = Vec::new();
     for row in CRATES {
         for source in row.sources() {
-            let forbidden = row.layer_of(&source).map_or(row.never, |layer| layer.never);
+            let forbidden = row.layer_of(source).map_or(row.never, |layer| layer.never);
             for name in source.names_among(forbidden) {
-                findings.push(format!("{} uses {name}", row.name(&source)));
+                findings.push(format!("{} uses {name}", row.name(source)));
             }
         }
     }
@@ -614,7 +621,7 @@ fn no_import_of_the_screen_points_upwards() {
     let screen = screen.expect("the screen has its row");
     let mut findings = Vec::new();
     for source in screen.sources() {
-        let name = screen.name(&source);
+        let name = screen.name(source);
         let Some(own) = place(&source.module()) else {
             assert!(
                 ["__private", "lib", "released", "testing"].contains(&&*source.module()),
@@ -650,7 +657,7 @@ fn threads_of_the_playground_live_in_its_host() {
     for source in simulator.sources() {
         if source.module() == "playground" && !source.path.starts_with("playground/host") {
             for name in source.names_among(THREADS) {
-                findings.push(format!("{} uses {name}", simulator.name(&source)));
+                findings.push(format!("{} uses {name}", simulator.name(source)));
             }
         }
     }
@@ -665,8 +672,8 @@ fn every_module_has_its_row() {
             continue;
         };
         for source in row.sources() {
-            if row.layer_of(&source).is_none() && !top.contains(&source.module().as_str()) {
-                unknown.push(row.name(&source));
+            if row.layer_of(source).is_none() && !top.contains(&source.module().as_str()) {
+                unknown.push(row.name(source));
             }
         }
     }

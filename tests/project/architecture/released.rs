@@ -7,7 +7,7 @@ use super::{CRATES, Crate, assert_none};
 pub const RELEASED: [&str; 2] = ["released", "renamed"];
 
 /// The crate of the web page is not in `crates`, and has no layers.
-const WEB: Crate = Crate {
+pub const WEB: Crate = Crate {
     folder: "web",
     never: &[],
     layers: &[],
@@ -75,8 +75,8 @@ fn our_own_code_stays_out_of_released_modules() {
     let mut findings = Vec::new();
     for row in CRATES.iter().chain([&WEB]) {
         for source in row.sources() {
-            if !is_released(&source) && uses_released(&source) {
-                findings.push(format!("{} uses a released module", row.name(&source)));
+            if !is_released(source) && uses_released(source) {
+                findings.push(format!("{} uses a released module", row.name(source)));
             }
         }
     }
