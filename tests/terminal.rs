@@ -1,5 +1,8 @@
 //! The program in a real terminal. The tests start the real binary in a pseudo-terminal, and an
 //! emulator shows what a user would see.
+//!
+//! While time runs, the speed of the machine decides which moments are drawn. So a test that checks
+//! content pauses first, and advances time with `:wait` or `:until`.
 
 pub mod person;
 mod restricted;
@@ -15,18 +18,31 @@ use crate::common::program::program;
 /// Number of window resizes while the user presses keys.
 const ROUNDS: u16 = 60;
 
+/// Starts a cluster, and pauses it at a fixed time after its first election.
+fn paused_with_leader(nodes: u64, seed: u64) -> Person {
+    let mut person = Person::starts(&[
+        "--nodes",
+        &nodes.to_string(),
+        "--seed",
+        &seed.to_string(),
+        "--paused",
+    ]);
+    person.sees("PAUSED").types(":wait 600ms\r");
+    person.sees("0.600 s").sees("leads term");
+    person
+}
+
 /// Proposes a value, crashes the leader and waits for another one, with the keyboard.
 #[test]
 fn a_first_session() {
-    let mut person = Person::starts(&["--nodes", "5", "--seed", "42", "--speed", "5"]);
+    let mut person = paused_with_leader(5, 42);
     person.sees("★ S5");
     person.types("n");
     person.sees("x=1");
-    person.types(" ").sees("PAUSED");
     person.types("c").sees("You crash S5");
-    person.types(" ").sees_not("★ S5");
+    person.types(":until a new leader\r").sees_not("★ S5");
     person.sees_any(&["★ S1", "★ S2", "★ S3", "★ S4"]);
-    person.types("r").sees("S5");
+    person.types("r").sees("You restart S5");
     person.types("q");
     person.leaves(0);
     assert!(
@@ -51,16 +67,29 @@ fn a_run_on_a_terminal() {
     assert!(rows[long + 1].ends_with("has term 0"), "{rows:#?}");
 }
 
+/// After Ctrl-C, the fuzzer still prints its results so far.
+#[test]
+fn ctrl_c_ends_a_search_and_not_what_is_told_of_it() {
+    let mut person = Person::starts(&["fuzz", "--for", "2s", "--threads", "1"]);
+    person.sees("seeds, ").signals("INT");
+    person.leaves(130);
+
+    let last: Vec<&str> = person.printed().lines().rev().take(3).collect();
+    assert_eq!(last[..2], ["Ctrl-C ended the run", "no guarantee was violated"]);
+    assert!(last[2].contains(" seeds in "), "{}", last[2]);
+}
+
 /// Goes back to before a crash and executes another command. The old run is still available.
 #[test]
 fn going_back_and_branching() {
-    let mut person = Person::starts(&["--nodes", "5", "--seed", "42", "--speed", "5"]);
+    let mut person = paused_with_leader(5, 42);
     person.sees("★ S5");
-    person.types(" ").sees("PAUSED");
     let before = person.clock();
     person.types("c").sees("You crash S5");
-    person.types(" ").sees_any(&["t2", "t3", "t4"]);
-    person.types(" ").sees("PAUSED");
+    person
+        .types(":until a new leader\r")
+        .sees("leads term 2")
+        .sees("PAUSED");
     person.types("u").sees("back to").sees("PAST");
     assert_eq!(person.clock(), before);
     person.types("\x1b[H").sees("0.000");
@@ -82,9 +111,7 @@ fn going_back_and_branching() {
 /// Drops a message, and holds and releases another one, with the keyboard.
 #[test]
 fn a_message_in_the_hand() {
-    let mut person = Person::starts(&["--nodes", "3", "--seed", "1", "--speed", "10"]);
-    person.sees("leads term");
-    person.types(" ").sees("PAUSED");
+    let mut person = paused_with_leader(3, 1);
     person.types("n").sees("You propose x=1");
     person.types("m").sees("Messages on their way").sees("x drop");
     person.types("f").sees("You hold").sees("r release");
@@ -92,7 +119,6 @@ fn a_message_in_the_hand() {
     person.types("x").sees("You drop");
     person.types("u").sees("back to").sees("PAST");
     person.types("\x1b").sees_not("Messages on their way");
-    // Which messages are on their way depends on the moment of the pause.
     person.types(":drop ").sees("→S");
     person.types("\x1b").types("q");
     person.leaves(0);
@@ -101,9 +127,7 @@ fn a_message_in_the_hand() {
 /// `Enter` on a message explains why it was sent. `Esc` returns to the list.
 #[test]
 fn why_of_a_message() {
-    let mut person = Person::starts(&["--nodes", "3", "--seed", "1", "--speed", "10"]);
-    person.sees("leads term");
-    person.types(" ").sees("PAUSED");
+    let mut person = paused_with_leader(3, 1);
     person.types("n").sees("You propose x=1");
     person.types("m").sees("Messages on their way").sees("Enter why");
     person.types("\r").sees("Why?").sees("sent ");
@@ -123,9 +147,7 @@ fn why_of_a_message() {
 /// A filter hides other events, also for the arrow keys, until `Esc` clears it.
 #[test]
 fn a_filtered_story() {
-    let mut person = Person::starts(&["--nodes", "3", "--seed", "1", "--speed", "10"]);
-    person.sees("leads term");
-    person.types(" ").sees("PAUSED");
+    let mut person = paused_with_leader(3, 1);
     person.types("/").sees("Show only");
     person.types("votes for").sees("only votes for");
     person.types("\r").sees("Esc all events");
@@ -140,22 +162,17 @@ fn a_filtered_story() {
 /// A request waits and gets an answer. The clients tab shows both.
 #[test]
 fn what_clients_see() {
-    let mut person = Person::starts(&["--nodes", "3", "--seed", "42", "--speed", "5"]);
+    let mut person = paused_with_leader(3, 42);
     person.sees("leads term 1");
     person
         .types(":tab clients\r:zoom inspector\r")
         .sees("No requests yet");
     person.sees_not(":zoom");
     person
-        .types("n")
+        .types("n:wait 100ms\r")
         .sees("linearizable so far: one order explains all answers");
     person.sees("Client 1 sends x=1 to").sees(" s: ok");
-    person.types(" ").sees("PAUSED");
-    person
-        .types("0c")
-        .sees("no leader")
-        .sees("linearizable so far")
-        .types(" ");
+    person.types("0c").sees("no leader").sees("linearizable so far");
     person.types("q");
     person.leaves(0);
 }
@@ -164,10 +181,11 @@ fn what_clients_see() {
 /// the layout for lecture halls.
 #[test]
 fn a_load_in_a_lecture_hall() {
-    let mut person = Person::starts(&["--nodes", "3", "--seed", "42", "--speed", "5"]);
+    let mut person = paused_with_leader(3, 42);
     person.sees("leads term 1");
     person.types(":workload ").sees("5 requests per second");
-    person.types("20 keys 2 skew 80\r").sees("Clients");
+    person.types("20 keys 2 skew 80\r").sees("You start a workload");
+    person.types(":wait 1s\r").sees("1.600 s").sees("Clients");
     person
         .types(":tab clients\r:zoom inspector\r")
         .sees("; 20 a second)");
@@ -182,9 +200,8 @@ fn a_load_in_a_lecture_hall() {
 /// Compares two branches at the same time.
 #[test]
 fn comparing_branches() {
-    let mut person = Person::starts(&["--nodes", "5", "--seed", "42", "--speed", "5"]);
+    let mut person = paused_with_leader(5, 42);
     person.sees("★ S5");
-    person.types(" ").sees("PAUSED");
     person.types("c").sees("You crash S5");
     person.types("u").sees("back to");
     person.types("f").sees("New branch b1");
@@ -197,9 +214,7 @@ fn comparing_branches() {
 /// A share code contains the whole run. Opening it leads to the moment at which it was created.
 #[test]
 fn a_share_code() {
-    let mut person = Person::starts(&["--nodes", "3", "--seed", "7", "--speed", "5"]);
-    person.sees("leads term");
-    person.types(" ").sees("PAUSED");
+    let mut person = paused_with_leader(3, 7);
     person.types("n").sees("You propose x=1");
     let time = person.clock();
     person.types("y").sees("Copied");
@@ -232,9 +247,7 @@ fn a_share_code_without_end() {
 /// The records on a disk. A power failure loses those below the mark and keeps those above it.
 #[test]
 fn what_stands_on_a_disk() {
-    let mut person = Person::starts(&["--nodes", "3", "--seed", "42", "--speed", "5"]);
-    person.sees("leads term");
-    person.types(" ").sees("PAUSED");
+    let mut person = paused_with_leader(3, 42);
     person.types("0n").sees("You propose x=1");
     person
         .types(":tab disk\r")
@@ -259,9 +272,7 @@ fn what_stands_on_a_disk() {
 /// The cursor in the logs explains an entry and a server, with the keyboard.
 #[test]
 fn why_of_what_is_pointed_at() {
-    let mut person = Person::starts(&["--nodes", "3", "--seed", "42", "--speed", "5"]);
-    person.sees("leads term");
-    person.types(" ").sees("PAUSED");
+    let mut person = paused_with_leader(3, 42);
     person.types("0n").sees("You propose x=1");
     person.types("e").sees("edit: + - term");
     person.types("\r").sees("entry 2 of").sees("Why?");
@@ -275,38 +286,33 @@ fn why_of_what_is_pointed_at() {
 /// Solves a task on the screen and writes a script. `raft-play grade` accepts it.
 #[test]
 fn homework() {
-    let mut person = Person::starts(&["--task", "lost-value", "--speed", "1"]);
+    let mut person = Person::starts(&["--task", "lost-value"]);
     person.sees("PAUSED").sees("A client sends x=lost");
-    person.types(" ").sees("★ S3");
+    person.types(":wait 600ms\r").sees("★ S3");
     person.types(":partition 1,3|2,4,5\r").sees("a majority");
     person.types(":propose 3 x=lost\r").sees("x=lost");
     person.types(":answer 2 3\r").sees("Answer 2 is stored");
     person.types(":answer 1 it was not committed\r");
     person.sees("Answer 1 is stored");
-    person.sees("S3 ★ (stale)");
+    person.types(":wait 1s\r").sees("S3 ★ (stale)");
+    person.types(" ").sees("RUNNING");
     // After quitting, the user continues at the same point. The grade includes everything since the
     // start of the task.
     person.types("q");
     person.leaves(0);
-    let mut person = person.starts_again(&["--load", "last", "--speed", "1"]);
-    person.sees("RUNNING").sees("S3 ★ (stale)").sees("x=lost");
+    let mut person = person.starts_again(&["--load", "last"]);
+    person.sees("RUNNING").types(" ").sees("PAUSED");
+    person.sees("S3 ★ (stale)").sees("x=lost");
     // The majority needs a leader before it can accept the command.
     person.sees_any(&["★ S2", "★ S4", "★ S5"]);
     person.types("N").types("x=kept\r").sees("x=kept");
-    person.sees_any(&["x=kept → S2: ok", "x=kept → S4: ok", "x=kept → S5: ok"]);
+    person
+        .types(":wait 100ms\r")
+        .sees_any(&["x=kept → S2: ok", "x=kept → S4: ok", "x=kept → S5: ok"]);
     person.types(":crash 1\r").sees("does not allow");
     person.types("\x1b").sees_not("Commands");
-    person.types("h").sees_not("stale");
-    person.types(":grade\r").sees_any(&["4 of 4 goals", "Not yet"]);
-    // The last goal is met when S3 has received the entry.
-    for _ in 0..100 {
-        if person.screen().contains("4 of 4 goals") {
-            break;
-        }
-        person.types(":grade\r").sees_any(&["4 of 4 goals", "Not yet"]);
-    }
-    person.sees("4 of 4 goals");
-    person.types(" ").sees("PAUSED");
+    person.types("h:wait 500ms\r").sees_not("stale");
+    person.types(":grade\r").sees("4 of 4 goals");
     person.types(":hand-in\r").sees("lost-value-");
     person.types(":script homework.ron\r").sees("homework.ron");
     person.types("q");
@@ -373,7 +379,8 @@ fn manual_mode() {
         .sees("You make")
         .sees("'s disk");
     for _ in 0..8 {
-        person.types("g");
+        // The program drops the repeats of a key whose action was slow. Ctrl-L only repaints.
+        person.types("\x0cg");
     }
     person.sees("leads term 1");
     assert_eq!(person.clock(), time, "time stands");
@@ -388,9 +395,8 @@ fn manual_mode() {
 /// A save can be opened by its name, from the dialog, and as `last`.
 #[test]
 fn saving_and_loading() {
-    let mut person = Person::starts(&["--nodes", "3", "--seed", "1", "--speed", "10"]);
-    person.sees("leads term");
-    person.types(" nn").sees("PAUSED");
+    let mut person = paused_with_leader(3, 1);
+    person.types("n").sees("x=1").types("n").sees("x=2");
     person.types("s").sees("Save as");
     person.types("mine\r").sees("Saved as");
     assert!(person.folder().join("mine.ron").is_file());
@@ -546,7 +552,7 @@ fn a_program_that_panics() {
 fn standing_still_costs_nothing() {
     let mut person = Person::starts(&["--nodes", "5", "--seed", "42", "--paused"]);
     person.sees("PAUSED");
-    std::thread::sleep(std::time::Duration::from_millis(300));
+    person.waits_until_it_rests();
     let before = person.work_done();
     std::thread::sleep(std::time::Duration::from_secs(2));
     assert_eq!(person.work_done(), before);

@@ -268,7 +268,12 @@ fn a_mistake_that_occurs_in_half_of_the_runs_opens_with_its_two_states() {
 #[ignore = "slow; ./check runs it"]
 fn a_second_ctrl_c_ends_a_screen_whose_apply_hangs() {
     let mut person = on_screen("loop", "--nodes 1 --seed 42 --speed 5");
-    person.sees("leads term 1").types("nn").sees("tickets[bob]");
+    person
+        .sees("leads term 1")
+        .types("n")
+        .sees("tickets[")
+        .types("n")
+        .sees("tickets[bob]");
     person.presses(":write serve\r");
 
     // An earlier press would still quit in the usual way.
@@ -310,10 +315,11 @@ fn fuzz_does_not_pass_without_a_command() {
 
 #[test]
 fn the_screen_writes_crashes_goes_back_and_saves() {
-    let mut person = on_screen("", "--nodes 3 --seed 42 --speed 5");
-    person.sees("leads term 1").types(":snapshot leader\r");
+    let mut person = on_screen("", "--nodes 3 --seed 42 --paused");
+    person.sees("PAUSED").types(":wait 600ms\r").sees("leads term 1");
+    person.types(":snapshot leader\r");
     person
-        .types("n")
+        .types("n:wait 100ms\r")
         .sees("Come(\"ann\")")
         .types("N")
         .sees("come ann · come bob");
@@ -322,13 +328,15 @@ fn the_screen_writes_crashes_goes_back_and_saves() {
         .sees("`x=1` is no command: type")
         .types("\x1b")
         .sees_not("Propose at");
+    for _ in 0..3 {
+        person.types("n:wait 100ms\r");
+    }
     person
-        .types("nnn:write serve\r")
+        .types(":write serve\r:wait 100ms\r")
         .sees("ticket 1")
         .types(":snapshot leader\r");
     person
-        .types(" ")
-        .sees("PAUSED")
+        .types(":wait 100ms\r")
         .types("c")
         .sees("You crash")
         .types("u")
@@ -350,7 +358,6 @@ fn the_screen_writes_crashes_goes_back_and_saves() {
 
     let save = person.folder().join("one.ron");
     let mut again = on_screen("", &format!("--load {}", save.display()));
-    // The number of later rows depends on the moment of the pause, so the small pane may not reach back.
     again.sees("You crash").types(":zoom story\r");
     again.sees("You write Serve").types("q");
     again.leaves(0);
@@ -358,11 +365,9 @@ fn the_screen_writes_crashes_goes_back_and_saves() {
 
 #[test]
 fn a_panic_on_the_screen_names_its_entry() {
-    let mut person = on_screen("panic", "--nodes 3 --seed 42 --speed 5");
-    person
-        .sees("leads term 1")
-        .types(":write serve\r")
-        .sees("At entry 2 (Serve)");
+    let mut person = on_screen("panic", "--nodes 3 --seed 42 --paused");
+    person.sees("PAUSED").types(":wait 600ms\r").sees("leads term 1");
+    person.types(":write serve\r ").sees("At entry 2 (Serve)");
 
     // Going back runs the servers on the screen's own thread.
     person

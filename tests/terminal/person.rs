@@ -5,7 +5,7 @@ use std::num::NonZeroU16;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::rc::Rc;
-use std::sync::mpsc::{Receiver, channel};
+use std::sync::mpsc::{Receiver, Sender, channel};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -103,17 +103,11 @@ impl Person {
             command.env(name, value);
         }
         let child = pair.slave.spawn_command(command).unwrap();
-        let mut reader = pair.master.try_clone_reader().unwrap();
+        let reader = pair.master.try_clone_reader().unwrap();
         let (sender, output) = channel();
-        let reading = move || {
-            let mut buffer = [0; 8_192];
-            while let Ok(count) = reader.read(&mut buffer) {
-                if count == 0 || sender.send(buffer[..count].to_vec()).is_err() {
-                    return;
-                }
-            }
-        };
-        thread::Builder::new().spawn(reading).unwrap();
+        thread::Builder::new()
+            .spawn(move || pass_on_frames(reader, &sender))
+            .unwrap();
         Self {
             home,
             parser: Parser::new(cells(24), cells(80), 0),
@@ -217,9 +211,24 @@ impl Person {
     /// Waits until the program exits with this code. Checks that the terminal is restored.
     pub fn leaves(&mut self, code: u32) {
         let status = self.waits_for_the_end();
-        self.looks(Duration::from_millis(200));
+        self.reads_the_rest();
         assert_eq!(status.exit_code(), code, "{}", self.printed());
         assert!(self.has_terminal_back());
+    }
+
+    /// Processes all output of a program that has ended.
+    fn reads_the_rest(&mut self) {
+        // The terminal echoes this after the program's last byte. macOS ends the output instead.
+        const MARK: &str = "<end>";
+        let _ = self.keyboard.write_all(MARK.as_bytes());
+
+        while !self.printed.ends_with(MARK) {
+            let Ok(bytes) = self.output.recv_timeout(PATIENCE) else {
+                return;
+            };
+            self.takes_in(&bytes);
+        }
+        self.printed.truncate(self.printed.len() - MARK.len());
     }
 
     fn waits_for_the_end(&mut self) -> ExitStatus {
@@ -290,6 +299,23 @@ impl Person {
         String::from_utf8(output.unwrap().stdout).unwrap()
     }
 
+    /// Waits until no thread of the program has run, or waited for a core or a disk, for a moment.
+    #[cfg(target_os = "linux")]
+    pub fn waits_until_it_rests(&mut self) {
+        let begun = Instant::now();
+        loop {
+            let before = self.work_done();
+            thread::sleep(Duration::from_millis(300));
+
+            let arguments = ["-L", "-o", "state=", "-p", &self.process().to_string()];
+            let states = Command::new("ps").args(arguments).output().unwrap().stdout;
+            if self.work_done() == before && !states.contains(&b'R') && !states.contains(&b'D') {
+                return;
+            }
+            assert!(begun.elapsed() < PATIENCE, "it never rests");
+        }
+    }
+
     /// Returns the CPU time of the program, in ticks.
     #[cfg(target_os = "linux")]
     pub fn work_done(&self) -> u64 {
@@ -342,6 +368,27 @@ impl Drop for Person {
         // The program has already ended, unless the test has failed.
         let _ = self.child.kill();
         let _ = self.child.wait();
+    }
+}
+
+/// Passes the output on, but no unfinished frame, as a terminal with synchronized updates does.
+fn pass_on_frames(mut reader: impl Read, sender: &Sender<Vec<u8>>) {
+    const FRAME_START: &[u8] = b"\x1b[?2026h";
+    const FRAME_END: &[u8] = b"\x1b[?2026l";
+
+    let mut buffer = [0; 8_192];
+    let mut pending = Vec::new();
+    while let Ok(count @ 1..) = reader.read(&mut buffer) {
+        pending.extend_from_slice(&buffer[..count]);
+
+        let last = |mark: &[u8]| pending.windows(mark.len()).rposition(|bytes| bytes == mark);
+        let finished = match last(FRAME_START) {
+            Some(start) if Some(start) > last(FRAME_END) => start,
+            _ => pending.len(),
+        };
+        if sender.send(pending.drain(..finished).collect()).is_err() {
+            return;
+        }
     }
 }
 

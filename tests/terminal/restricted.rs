@@ -7,8 +7,11 @@ const IMPOSSIBLE: &str = "/dev/null/folder";
 
 #[test]
 fn starts_without_a_temporary_folder() {
-    let mut person = Person::starts_with(&[("TMPDIR", IMPOSSIBLE)], &["--seed", "42"]);
-    person.sees("run without files").sees("★ S5");
+    let mut person = Person::starts_with(&[("TMPDIR", IMPOSSIBLE)], &["--seed", "42", "--paused"]);
+    person
+        .sees("run without files")
+        .types(":until a leader\r")
+        .sees("★ S5");
     person.types("q").leaves(0);
 }
 

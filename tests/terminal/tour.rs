@@ -93,9 +93,11 @@ fn every_step_of_the_tour_does_what_the_readme_says_and_has_its_note() {
         .step("Partition the network")
         .sees("5/5")
         .sees("to partition");
+    // The value must reach the old leader, however slowly the keys arrive.
+    reader.person.types(" ").sees("PAUSED");
     reader.press("p");
     reader.press("Enter").sees("a majority").sees("then heal");
-    reader.press("n").sees("x=2").sees("stale");
+    reader.press("n").sees("x=2").types(" ").sees("stale");
     reader
         .press("h")
         .sees_not("stale")

@@ -178,7 +178,7 @@ fn slowly(to: Address) -> Address {
 
 /// Each frame takes more than four election timeouts.
 #[test]
-#[ignore = "slow; ./check runs it"]
+#[ignore = "needs a quiet machine; tools/long-tests runs it"]
 fn a_long_command_passes_a_slow_link() {
     let links = [1, 2, 3].map(|id| (NodeId::new(id), free_address()));
     let peers = links.clone().map(|(id, address)| (id, slowly(address)));
