@@ -25,14 +25,9 @@ jobs:
           # The newest version that `golab` supports.
           go-version: "1.26"
           cache: false
-      - run: sudo apt-get update && sudo apt-get install --yes fonts-liberation nlohmann-json3-dev
       - uses: taiki-e/install-action@v2
         with:
-          tool: mdbook@0.5
-      - run: cargo test --locked
-      - run: tools/lint
-      - run: ./check
-      - run: tools/compatible --all
-      - uses: EmbarkStudios/cargo-deny-action@v2
-        with:
-          command: check bans licenses sources
+          tool: cargo-deny,mdbook@0.5
+      - run: .ci/run
+      # Also the programs of earlier releases. This folder has the dependencies that .ci/run has checked.
+      - run: CARGO_TARGET_DIR=$PWD/target/beside tools/compatible --all
