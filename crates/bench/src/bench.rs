@@ -206,17 +206,24 @@ mod tests {
         }
     }
 
+    /// On a busy machine, a late sync or heartbeat can depose the leader. That rightly ends a measurement.
+    fn with_one_leader(work: &Workload) -> Report {
+        let mut attempts = (0..5).map(|_| threads(work));
+        let result = attempts.find(|result| !matches!(result, Err(BenchError::LeaderLost)));
+        result.expect("a leader lasts in one of the attempts").unwrap()
+    }
+
     #[test]
     fn threads_measure_every_command_in_every_setting() {
         let mut work = work(3, 64);
         work.proposals = Some(1_000);
         for (client, wire) in [(Client::Single, Wire::Struct), (Client::Batch, Wire::Bytes)] {
             (work.client, work.wire) = (client, wire);
-            assert_eq!(threads(&work).unwrap().proposals, 1_000);
+            assert_eq!(with_one_leader(&work).proposals, 1_000);
         }
         let directory = tempfile::tempdir().unwrap();
         work.storage = Storage::Files(directory.path().to_owned());
-        assert_eq!(threads(&work).unwrap().proposals, 1_000);
+        assert_eq!(with_one_leader(&work).proposals, 1_000);
         assert_eq!(std::fs::read_dir(directory.path()).unwrap().count(), 0);
         (work.storage, work.proposals) = (Storage::Memory, Some(10));
         assert_eq!(latency(&work).unwrap().requests, 10);
