@@ -95,6 +95,15 @@ impl Experiment {
             })?;
         }
 
+        // Records only tell the player when it must check a condition.
+        if matches!(
+            self.measure,
+            Measure::Answered { .. } | Measure::Terms { until: None }
+        ) && skips_messages
+        {
+            world.keep_no_records();
+        }
+
         let end = world.now().after(self.time);
         let rehearsal = Rehearsal::new(world, &[]).up_to(EVENTS_MAX);
         let mut trial = Trial {

@@ -338,8 +338,26 @@ fn number_of(word: &str) -> Option<u64> {
     u64::from_str_radix(&digits, radix).ok()
 }
 
+/// Whether the cluster of a save must be started once, to see that it is possible.
+#[derive(Clone, Copy)]
+enum TestStart {
+    Needed,
+    /// It has started with another seed. A seed only draws times, and a start costs as much as a short run.
+    Done,
+}
+
 /// Creates a save from its structure. Errors contain the position in the text.
 fn save_of(file: SaveFile, text: &str, name: &str, played: &Played) -> Result<Save, SaveError> {
+    build_save(file, text, name, played, TestStart::Needed)
+}
+
+fn build_save(
+    file: SaveFile,
+    text: &str,
+    name: &str,
+    played: &Played,
+    test_start: TestStart,
+) -> Result<Save, SaveError> {
     let refused = |problem: String| SaveError::Scene {
         name: name.to_owned(),
         place: String::new(),
@@ -371,8 +389,11 @@ fn save_of(file: SaveFile, text: &str, name: &str, played: &Played) -> Result<Sa
         place: place_in(text, place),
         problem: problem.0,
     })?;
-    let trial = (played.try_image)(image.clone());
-    let trial = trial.map_err(|source| SaveError::Image {
+    let objection = match test_start {
+        TestStart::Needed => (played.try_image)(image.clone()).map(Some),
+        TestStart::Done => Ok(None),
+    };
+    let objection = objection.map_err(|source| SaveError::Image {
         name: name.to_owned(),
         place: place_in(text, source.node().map(Place::Node)),
         source: Box::new(source),
@@ -383,7 +404,9 @@ fn save_of(file: SaveFile, text: &str, name: &str, played: &Played) -> Result<Sa
         problem: error.problem,
     })?;
     // The notes of a running cluster can be about servers that joined or will join.
-    if !is_continued && let Some((place, problem)) = impossible_note(&notes, &trial, image.nodes.len() as u64)
+    if !is_continued
+        && let Some(objection) = objection
+        && let Some((place, problem)) = impossible_note(&notes, &objection, image.nodes.len() as u64)
     {
         return Err(SaveError::Scene {
             name: name.to_owned(),
@@ -517,7 +540,7 @@ impl Template {
             seed,
             ..(*self.file).clone()
         };
-        save_of(file, "", &self.name, Played::key_value())
+        build_save(file, "", &self.name, Played::key_value(), TestStart::Done)
     }
 }
 

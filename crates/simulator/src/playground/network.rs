@@ -231,6 +231,19 @@ impl Network {
         is_cut || self.crosses_partition(link)
     }
 
+    /// Returns the links between these nodes that are cut or cross the partition.
+    pub(super) fn blocked_links(&self, ids: &[NodeId]) -> BTreeSet<LinkId> {
+        // Each check of a condition asks for them, and usually there are none.
+        if self.partition.is_empty() && !self.links.values().any(|link| link.is_cut) {
+            return BTreeSet::new();
+        }
+
+        let pairs = ids.iter().flat_map(|&from| ids.iter().map(move |&to| (from, to)));
+        pairs
+            .filter(|link| link.0 != link.1 && self.is_blocked(*link))
+            .collect()
+    }
+
     /// True if the partition separates two nodes.
     fn crosses_partition(&self, (from, to): LinkId) -> bool {
         !self.partition.is_empty() && self.group_of(from) != self.group_of(to)

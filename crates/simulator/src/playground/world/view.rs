@@ -30,16 +30,12 @@ impl<M: Inspect + Default> World<M> {
                 (None, None) => Whereabouts::Arrived,
             },
         });
-        let pairs = ids.iter().flat_map(|&from| ids.iter().map(move |&to| (from, to)));
-        let cut = pairs
-            .filter(|link| link.0 != link.1 && self.network.is_blocked(*link))
-            .collect();
         Snapshot {
             now: self.now,
             seed: self.draws.seed(),
             settings: self.settings.clone(),
             messages: messages.collect(),
-            cut,
+            cut: self.network.blocked_links(&ids),
             partition: self.network.partition.clone(),
             gossip: self
                 .nodes
