@@ -8,6 +8,7 @@ mod indexed;
 mod indices;
 mod label;
 mod names;
+mod numbered;
 mod pieces;
 mod row;
 mod rows;
@@ -61,6 +62,7 @@ pub(crate) enum Doubt {
     ReadAsIndices,
     ReadAsLog,
     ReadAsIndexAndTerm,
+    ReadAsTerms,
     LeaderIsOnlyAName,
 }
 
@@ -76,6 +78,9 @@ impl fmt::Display for Doubt {
             Self::ReadAsIndexAndTerm => {
                 "Entries such as 2:T3 are read as an index and a term. To be sure, write 2:t3 for that, or 2:\"T3\" for a term and a command."
             }
+            Self::ReadAsTerms => {
+                "The first number of each row is read as a term. If it is the server's number, write `1:`, `2:` and so on."
+            }
             Self::LeaderIsOnlyAName => "`Leader:` is only a name. To make it lead, write `leader` after its log.",
         })
     }
@@ -90,6 +95,10 @@ pub(crate) enum BoardError {
     Row { server: String, problem: RowError },
     #[error("The first row can be the indices or a log. Write `index:` or `S1:` before it")]
     TwoReadings,
+    #[error(
+        "The first number of each row can be a server or a term. Begin each row with a name, as in `S1: 1 1 2`"
+    )]
+    NumberedRows,
     #[error("The index begins at {0}. It must begin at 1 to {ENTRIES_MAX}, as in Figure 2")]
     FirstIndex(u64),
     #[error(
@@ -112,6 +121,7 @@ impl FromStr for Board {
 
     fn from_str(text: &str) -> Result<Self, BoardError> {
         let (text, is_figure_2) = rows::without_word(text, FIGURE_2);
+        let first_column = numbered::check(&text)?;
         let mut texts = rows::of(&text);
         let header = indices::take(&mut texts, rows::is_pasted(&text))?;
         if texts.len() as u64 > NODES_MAX {
@@ -151,7 +161,10 @@ impl FromStr for Board {
                 unwritten: header.unwritten,
             },
             is_figure_2,
-            doubts: header.doubt.into_iter().chain(only_a_name).collect(),
+            doubts: [header.doubt, first_column, only_a_name]
+                .into_iter()
+                .flatten()
+                .collect(),
         })
     }
 }

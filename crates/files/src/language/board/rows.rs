@@ -24,14 +24,17 @@ pub(super) fn is_pasted(text: &str) -> bool {
     text.trim().contains(['\n', '\r']) && !text.contains('/')
 }
 
+/// Returns the lines that say something.
+pub(super) fn lines(text: &str) -> impl Iterator<Item = &str> {
+    // A line can end with a separator, and a pasted text can have empty lines.
+    text.split(['\n', '\r'])
+        .map(|line| without_bullet(line.trim()).trim_end_matches([';', ',']))
+        .filter(|line| !line.is_empty() && !is_rule(line))
+}
+
 /// Returns the text of each row.
 pub(super) fn of(text: &str) -> Vec<String> {
-    // A line can end with a separator, and a pasted text can have empty lines.
-    let lines = text
-        .split(['\n', '\r'])
-        .map(|line| without_bullet(line.trim()).trim_end_matches([';', ',']))
-        .filter(|line| !line.is_empty() && !is_rule(line));
-    let rows: Vec<&str> = lines.flat_map(|line| line.split(['/', ';'])).collect();
+    let rows: Vec<&str> = lines(text).flat_map(|line| line.split(['/', ';'])).collect();
 
     match rows[..] {
         [] => vec![String::new()],

@@ -195,6 +195,41 @@ fn typos_and_limits_are_refused() {
 }
 
 #[test]
+fn rows_that_begin_with_the_numbers_of_servers_are_refused() {
+    for text in [
+        "| | 1 | 2 | 3 |\n|---|---|---|---|\n| 1 | 1 | 1 | 2 |\n| 2 | 1 | | |\n| 3 | 1 | 1 | |",
+        "| server | 1 | 2 |\n|-|-|-|\n| 1 | 3 | 3 |\n| 2 | 4 | |",
+        "| Server | Log |\n|---|---|\n| 1 | 1 1 2 |\n| 2 | 1 |",
+        "1 | 1 1 2\n2 | 1 1\n3 | 1",
+        "1\t1\t1\t2\r\n2\t1\r\n3\t1\t1\r\n",
+        "id,1,2,3\n1,1,1,2\n2,1,,\n3,1,1,",
+        "1;1;1;2\n2;1\n3;1;1",
+        "1 1 1 2\n2 1",
+        "  10 11 12\n1  3\n2  3 3 4\n3  3 3 5",
+        "1 1 1\n2 1\n3 -\nindex: 1 2",
+        "3 1 1 leader\n1 1\n5 1 down",
+        "[1] 1 1\n[2] 1\n[3] 1",
+        "1 [1, 1, 2]\n2 [1]",
+        "leader 1 1 2\nfollower 1 1 1\nfollower 2 1",
+    ] {
+        assert!(read(text).contains("`S1: 1 1 2`"), "{text}: {}", read(text));
+    }
+
+    for (text, expected) in [
+        ("1: 1 1\n2: 1\n3: 1", "S1: 1 1 / S2: 1 / S3: 1"),
+        ("S1: 1 1\nS2: 2 1\nS3: 3 1", "S1: 1 1 / S2: 2 1 / S3: 3 1"),
+        ("1 1 / 2 1 / 3 1", "S1: 1 1 / S2: 2 1 / S3: 3 1"),
+        ("1\n2\n3", "S1: 1 / S2: 2 / S3: 3"),
+        ("1 1\n1 2\n3 3", "S1: 1 1 / S2: 1 2 / S3: 3 3"),
+        ("| 1 | 1 |\n| 1 | 2 |", "S1: 1 1 / S2: 1 2"),
+        ("1 1\n2 2\n3 3", "S1: 1 1 / S2: 2 2 / S3: 3 3 (ReadAsTerms)"),
+        ("1 3\n2 3", "S1: 1 3 / S2: 2 3 (ReadAsTerms)"),
+    ] {
+        assert_eq!(read(text), expected, "{text}");
+    }
+}
+
+#[test]
 fn the_word_for_plain_figure_2_can_stand_first_or_last() {
     for text in ["figure-2 1 1 / 1", "figure-2\n1 1\n1", "1 1 / 1 / figure-2"] {
         assert_eq!(read(text), "S1: 1 1 / S2: 1");

@@ -1,0 +1,98 @@
+//! Notices pasted rows that begin with the numbers of their servers. Those look like terms.
+//!
+//! The logs of a cluster nearly always begin with the same term, and the numbers of its servers never do.
+
+use std::collections::BTreeSet;
+
+use super::label::{self, Attribute, is_attribute};
+use super::{BoardError, Doubt, rows};
+use crate::playground::NODES_MAX;
+
+/// The numbers in a line that has no name.
+struct Numbers {
+    /// At least one.
+    all: Vec<u64>,
+    /// True for a row of indices, and for one that begins with `leader`. Neither needs a server's number.
+    may_be_header: bool,
+    /// True if bars or tabs separate its words, as in a table.
+    has_cells: bool,
+}
+
+/// Refuses a first column that probably has the servers, and doubts one that may have them.
+pub(super) fn check(text: &str) -> Result<Option<Doubt>, BoardError> {
+    // A `/` between the logs is our own notation, in which each number is a term.
+    let lines = rows::lines(text).filter(|line| !line.contains('/'));
+    let lines: Vec<Numbers> = lines.filter_map(Numbers::of).collect();
+
+    let rows = match &lines[..] {
+        [first, rest @ ..] if first.may_be_header && rest.len() > 1 && !counts_servers(&lines) => rest,
+        all => all,
+    };
+    let has_logs = rows.iter().any(|row| row.all.len() > 1);
+    if !has_logs || !(2..=NODES_MAX).contains(&(rows.len() as u64)) || first_column(rows).len() < rows.len() {
+        return Ok(None);
+    }
+
+    // Two logs that can't occur together are a common exercise, so they need more evidence.
+    let is_table = rows.iter().all(|row| row.has_cells);
+    let has_falling_term = rows.iter().any(|row| !row.all.is_sorted());
+    let are_servers = match (counts_servers(rows), rows.len()) {
+        (true, 2) => is_table || has_falling_term,
+        (true, _) => is_table || has_falling_term || breaks_log_matching(rows),
+        (false, 2) => is_table && has_falling_term,
+        (false, _) => has_falling_term,
+    };
+
+    if are_servers {
+        return Err(BoardError::NumberedRows);
+    }
+    Ok(counts_servers(rows).then_some(Doubt::ReadAsTerms))
+}
+
+fn first_column(rows: &[Numbers]) -> BTreeSet<u64> {
+    rows.iter().map(|row| row.all[0]).collect()
+}
+
+/// True if the rows begin with 1, 2, 3 and so on, in any order.
+fn counts_servers(rows: &[Numbers]) -> bool {
+    first_column(rows).into_iter().eq(1..=rows.len() as u64)
+}
+
+/// Logs that begin differently never have the same term at the same index (§5.3).
+fn breaks_log_matching(rows: &[Numbers]) -> bool {
+    let entries = || rows.iter().flat_map(|row| row.all.iter().enumerate());
+    entries().collect::<BTreeSet<_>>().len() < entries().count()
+}
+
+impl Numbers {
+    fn of(line: &str) -> Option<Self> {
+        if label::name_in(line).is_some() {
+            return None;
+        }
+
+        let is_gap = |sign: char| sign.is_whitespace() || "|,;()[]{}".contains(sign);
+        let words: Vec<&str> = line.split(is_gap).filter(|word| !word.is_empty()).collect();
+        let first = words.iter().position(|word| !is_attribute(word))?;
+
+        // An entry can have a command, as in `1:add`. A word such as `commit` ends the log.
+        let log = words[first + 1..]
+            .iter()
+            .take_while(|word| !is_attribute(word) || is_role(word));
+        let mut all: Vec<u64> = vec![words[first].parse().ok()?];
+        all.extend(log.filter_map(|word| word.split(':').next()?.parse::<u64>().ok()));
+
+        let counts_up = all.windows(2).all(|pair| pair[0].checked_add(1) == Some(pair[1]));
+        Some(Self {
+            all,
+            may_be_header: counts_up || label::is_leader(words[0]),
+            has_cells: line.contains(['|', '\t']),
+        })
+    }
+}
+
+fn is_role(word: &str) -> bool {
+    matches!(
+        Attribute::of(word),
+        Some(Attribute::Leader | Attribute::Follower | Attribute::Down)
+    )
+}
