@@ -20,6 +20,7 @@ mod broken_rules;
 mod every_scene;
 mod field_names;
 mod homework;
+mod loaded_checks;
 mod named_servers;
 mod possible;
 mod save_exact;

@@ -4,7 +4,7 @@ pub use crate::fuzz::brink::brink_under;
 pub use crate::fuzz::coverage::examined_in;
 pub use crate::fuzz::plan::unusual_start;
 pub use crate::playground::caught::{Panic, caught, note_if_caught};
-pub use crate::playground::data_dir::stored_nodes_of;
+pub use crate::playground::data_dir::{has_figure_2, stored_nodes_of};
 pub use crate::playground::history::history_in;
 pub use crate::playground::names::frozen::{configuration_with_names, detail_with_names, error_with_names};
 pub use crate::playground::names::{Name, Names, is_name};

@@ -16,6 +16,7 @@
 //! overwritten.
 
 mod archive;
+mod beginning;
 mod checks;
 mod clients;
 mod fact;
@@ -29,10 +30,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use archive::{Archive, Committed};
+use beginning::Beginning;
 use requests::RequestLedger;
 use server::Server;
 use sessions::SessionLedger;
 
+pub(crate) use beginning::Loaded;
 pub use fact::{Ballot, Base, Effect, Fact, Found, Kept, WrongAnswer};
 pub use outline::Outline;
 pub use violation::{Property, Violation};
@@ -80,9 +83,7 @@ pub struct Checker {
     /// The last change of the configuration. It is checked after the step that made it, because
     /// that step can also commit entries.
     change: Option<Change>,
-    /// True if the cluster was already running. Then entries can be committed of which the checker
-    /// does not know.
-    began_late: bool,
+    beginning: Beginning,
     /// Servers that are programs. Their disks hold bytes of their own, so only their reports are known.
     programs: BTreeSet<NodeId>,
     /// True after the first violation. Later ones can follow from it.
@@ -110,7 +111,7 @@ impl Checker {
             ledger: SessionLedger::default(),
             requests: RequestLedger::default(),
             change: None,
-            began_late: false,
+            beginning: Beginning::WithCluster,
             programs: BTreeSet::new(),
             has_reported: false,
             found: None,
@@ -161,7 +162,7 @@ impl Checker {
                 log,
             } => self.on_started(node, ballot, base, log),
             Fact::Found(found) => {
-                self.began_late = true;
+                self.beginning = Beginning::Late;
                 self.on_found(&found);
             }
             Fact::Stopped { node } => self.server(node).leads = None,

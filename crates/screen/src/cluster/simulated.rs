@@ -513,12 +513,20 @@ impl<M: Inspect + Default> Playable for NarratedWorld<M> {
     }
 
     fn is_edit_of(&mut self, other: &mut Self) -> bool {
+        // The release that wrote the save may have missed a violation that today's checks find.
+        let without_violations = |world: &mut World<M>| {
+            let mut image = world.image().ok()?;
+            image.violations.clear();
+            Some(image)
+        };
+
         // A state without records, such as that of a share code, has no trace.
         // The snapshots of a user's state machine can have other bytes each time.
         self.world.happened() > 0
             && M::machine_name().is_none()
             && self.world.trace_hash() == other.world.trace_hash()
-            && (self.world.image().ok() != other.world.image().ok() || self.agenda().ne(other.agenda()))
+            && (without_violations(&mut self.world) != without_violations(&mut other.world)
+                || self.agenda().ne(other.agenda()))
     }
 
     fn sync_files(&mut self) {

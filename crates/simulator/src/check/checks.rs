@@ -10,6 +10,7 @@ use std::sync::Arc;
 
 use super::Checker;
 use super::archive::Fit;
+use super::beginning::Beginning;
 use super::fact::{Ballot, Base, Found};
 use super::outline::Outline;
 use super::server::Server;
@@ -152,6 +153,10 @@ impl Checker {
             self.report(violation.and(first).in_term(term));
         }
         self.server(node).lead(term);
+        if let Beginning::AtSave(loaded) = &mut self.beginning {
+            loaded.note_leader(term, self.servers[&node].log.last_index());
+        }
+
         let vote = Some(node);
         self.note_vote(node, Ballot { term, vote });
         self.check_election(node, term);

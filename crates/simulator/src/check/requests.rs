@@ -20,10 +20,6 @@ pub(super) struct RequestLedger {
     open: BTreeMap<ProposalId, Bytes>,
     /// Last index that was counted. Every server applies each entry, but it counts only once.
     counted: LogIndex,
-    /// True if all requests are known, although the checker began late.
-    is_complete: bool,
-    /// True if requests came before the checker. They can still be pending, even if all logs are empty.
-    has_missed_some: bool,
 }
 
 /// Number of requests with the same command.
@@ -47,12 +43,6 @@ impl Checker {
     /// Declares that each entry after `last` comes from a request that the checker will see.
     pub(crate) fn count_requests_after(&mut self, last: LogIndex) {
         self.requests.counted = last;
-        self.requests.is_complete = true;
-    }
-
-    /// Declares that clients have sent requests before.
-    pub(crate) fn note_missed_requests(&mut self) {
-        self.requests.has_missed_some = true;
     }
 
     pub(super) fn on_command_sent(&mut self, request: ProposalId, command: &Bytes) {
@@ -77,17 +67,18 @@ impl Checker {
             return;
         }
         self.requests.counted = index;
-        if let Some(requests) = self.requests.commands.get_mut(command) {
+        if self.has_seen_request(index)
+            && let Some(requests) = self.requests.commands.get_mut(command)
+        {
             (requests.applied, requests.last) = (requests.applied + 1, index);
             let requests = *requests;
             self.check_requests(node, command, requests);
         }
     }
 
-    /// Checks the numbers of a command. Nothing is checked if earlier requests are unknown.
+    /// Checks the numbers of a command.
     fn check_requests(&mut self, node: NodeId, command: &Bytes, requests: Requests) {
-        let is_partial = self.requests.has_missed_some || self.began_late && !self.requests.is_complete;
-        if requests.is_possible() || is_partial {
+        if requests.is_possible() {
             return;
         }
         let Requests {

@@ -7,11 +7,16 @@ use std::path::{Path, PathBuf};
 use serde::{Deserialize, Serialize};
 
 use super::played::Played;
+use crate::consensus::__private::is_plain_figure_2;
+use crate::consensus::RuleSet;
 use crate::storage::Syncing;
 use crate::types::NodeId;
 
 /// Name of the file that describes the cluster.
 const NOTE: &str = "cluster.ron";
+/// An empty file that marks a cluster with plain Figure 2. Earlier releases refuse a new field in the
+/// description, but they ignore a further file.
+const FIGURE_2: &str = "figure-2";
 
 /// The latest version of the directory's layout. It names a state machine other than the key-value store.
 const VERSION: u32 = 2;
@@ -146,6 +151,26 @@ pub fn stored_nodes(folder: &Path) -> Result<Option<u64>, DataDirError> {
 /// Like [`stored_nodes`], for a folder of the state machine `played`.
 pub fn stored_nodes_of(played: &Played, folder: &Path) -> Result<Option<u64>, DataDirError> {
     Ok(stored_note(played, folder)?.map(|note| note.nodes))
+}
+
+/// True if the cluster in a data directory last ran with plain Figure 2.
+pub fn has_figure_2(folder: &Path) -> bool {
+    folder.join(FIGURE_2).exists()
+}
+
+/// Notes whether the cluster runs with plain Figure 2.
+pub(super) fn note_rules(data_dir: &DataDir, rules: RuleSet) -> Result<(), DataDirError> {
+    let path = data_dir.path.join(FIGURE_2);
+    let changed = match (is_plain_figure_2(rules), path.exists()) {
+        (true, false) => fs::write(&path, ""),
+        (false, true) => fs::remove_file(&path),
+        (true, true) | (false, false) => return Ok(()),
+    };
+
+    let synced = changed.and_then(|()| data_dir.syncing.folder(&data_dir.path));
+    synced
+        .map(drop)
+        .map_err(|source| DataDirError::Io { path, source })
 }
 
 fn stored_note(played: &Played, folder: &Path) -> Result<Option<Note>, DataDirError> {

@@ -13,7 +13,7 @@ impl Checker {
     /// Checks that a leader has votes from a majority, or from both majorities of a joint
     /// configuration. This is skipped if votes could have been sent before the checker began.
     pub(super) fn check_election(&mut self, node: NodeId, term: Term) {
-        if self.began_late {
+        if !self.has_seen_election(node, term) {
             return;
         }
         // The leader wrote entries of its own term after the election, so they don't count.

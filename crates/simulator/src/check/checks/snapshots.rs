@@ -4,6 +4,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 
 use crate::check::Checker;
+use crate::check::beginning::Beginning;
 use crate::check::fact::{Base, Kept};
 use crate::check::outline::Outline;
 use crate::check::violation::{Property, Violation};
@@ -69,7 +70,7 @@ impl Checker {
         let end = committed.last_index();
         // If the checker joined a running cluster, entries can be committed of which it does not
         // know.
-        let may_be_committed = self.began_late || end == LogIndex::GENESIS;
+        let may_be_committed = !self.would_see_commit(last.index) || end == LogIndex::GENESIS;
         if !committed.knows(last.index) || (last.index > end && may_be_committed) {
             return;
         }
@@ -106,8 +107,14 @@ impl Checker {
     /// Returns the configuration after the committed entries up to `index`, if it is known.
     fn configuration_through(&self, index: LogIndex) -> Option<&Configuration> {
         let committed = self.committed.log();
-        let is_known = committed.knows(LogIndex::GENESIS) && committed.last_index() >= index;
         let latest = self.latest_configuration(committed, |position| position.index <= index);
+
+        // A save can lack the first entries, but it has each configuration from its snapshots on.
+        let since = match (&self.beginning, latest) {
+            (Beginning::AtSave(_), Some((position, _))) => position.index,
+            _ => LogIndex::GENESIS,
+        };
+        let is_known = committed.knows(since) && committed.last_index() >= index;
         is_known.then(|| latest.map_or(&*self.genesis, |(_, configuration)| configuration))
     }
 }

@@ -171,6 +171,41 @@ fn the_snapshot_of_a_save_shows_what_was_committed() {
 }
 
 #[test]
+fn after_a_save_only_a_snapshot_of_its_own_entries_is_trusted() {
+    let snapshot_through = |index: u64| {
+        let mut scene = Scene::led_by_s1();
+        scene.commit(S1, 1).unwrap();
+        scene.checker.begin_at_save(Loaded::default());
+        let next = scene.checker.servers[&S1].log.last_index().next();
+        scene.append(S1, next.number(), &[2, 2]).unwrap();
+
+        let index = LogIndex::new(index);
+        let snapshot = &Snapshot {
+            last: LogPosition::new(index, scene.checker.servers[&S1].log.term_at(index).unwrap()),
+            configuration: Arc::new(Configuration::of_voters([S1, S2, S3])),
+            data: Bytes::new().into(),
+        };
+        scene.checker.observe(&Fact::Wrote {
+            node: S1,
+            sequence: WriteSequence::new(scene.sequence + 1),
+            ballot: None,
+            snapshot: Some(Kept {
+                snapshot,
+                replayed: None,
+            }),
+            compact: None,
+            truncate: None,
+            append: &run(1, &[]),
+        })
+    };
+    assert_eq!(snapshot_through(2), Ok(()));
+    assert_eq!(
+        snapshot_through(4).unwrap_err().property,
+        Property::SnapshotEqualsPrefix
+    );
+}
+
+#[test]
 fn a_save_is_trusted_and_later_changes_are_checked() {
     let mut checker = Checker::new(Configuration::of_voters([S1, S2, S3]));
     let log = &run(1, &[1, 1, 2]);

@@ -2,9 +2,11 @@
 //! exactly.
 
 mod restore;
+mod under_way;
 mod validate;
 
 pub use self::restore::restore_world;
+pub(super) use self::under_way::UnderWay;
 
 pub use validate::COUNT_MAX;
 

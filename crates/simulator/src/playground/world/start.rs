@@ -175,6 +175,9 @@ impl<M: Inspect + Default> World<M> {
             world.sync_mirrors();
             data_dir::mark(folder, nodes, stored.founders)?;
         }
+        if let Some(folder) = &data_dir {
+            data_dir::note_rules(folder, world.settings.rules)?;
+        }
         world.data_dir = data_dir;
         Ok(world)
     }

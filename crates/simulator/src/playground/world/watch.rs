@@ -7,6 +7,7 @@ use bytes::Bytes;
 
 use super::super::program::WrongStep;
 use super::examiner::Finding;
+use super::image::UnderWay;
 use super::reference_machine::Comparison;
 use super::replica::Replica;
 use crate::check::{Ballot, Base, Checker, Effect, Fact, Found, Kept, Outline, Property, Violation};
@@ -112,8 +113,12 @@ impl Watch {
         self.checker.count_requests_after(last);
     }
 
-    pub(super) fn note_missed_requests(&mut self) {
-        self.checker.note_missed_requests();
+    /// Begins all checks, after the servers of a save were found.
+    pub(super) fn begin_at_save(&mut self, under_way: UnderWay) {
+        self.checker.begin_at_save(under_way.bounds);
+        for (_, request, ref command) in under_way.requests {
+            self.observe(&Fact::CommandSent { request, command });
+        }
     }
 
     /// Returns the earlier violations, and those that last stopped time.

@@ -14,7 +14,9 @@ use super::super::super::trace::Trace;
 use super::super::start::{WorldError, lay_files, node_settings, open_folder};
 use super::super::{BacklogEvent, RunningTimer, ScheduledEvent, Server, Slot, World};
 use super::validate::{check_snapshot, check_timer, check_writes};
-use super::{BacklogImage, ImageError, MessageImage, NodeImage, ProcessImage, TimerImage, WorldImage};
+use super::{
+    BacklogImage, ImageError, MessageImage, NodeImage, ProcessImage, TimerImage, UnderWay, WorldImage,
+};
 use crate::machine::Inspect;
 use crate::node::{self, Node, NodeSettings};
 use crate::storage::Syncing;
@@ -87,21 +89,12 @@ impl<M: Inspect + Default> World<M> {
             .next
             .map(|(at, order)| world.restore_event(at, order, ScheduledEvent::Client));
         world.restore_network(&image);
+
+        let under_way = UnderWay::in_image(&image);
         for node in image.nodes {
             world.restore_node(node)?;
         }
-
-        // Before the first request, only the logs can have commands that the checks have not seen.
-        if image.next_proposal.number() > 1 {
-            world.watch.note_missed_requests();
-        } else if image.messages.is_empty() {
-            let ends = world
-                .snapshot()
-                .nodes
-                .into_iter()
-                .map(|node| node.log.last_index());
-            world.watch.count_requests_after(ends.max().unwrap_or_default());
-        }
+        world.watch.begin_at_save(under_way);
 
         // A violation in an edited state stops time at once.
         world.is_halted = image.is_halted || !world.watch.take_new_violations().is_empty();
@@ -153,6 +146,7 @@ impl<M: Inspect + Default> World<M> {
                 self.mirror_errors.push(mirror_error);
             }
         }
+        data_dir::note_rules(folder, self.settings.rules)?;
         data_dir::mark(
             folder,
             self.nodes.len() as u64,
