@@ -7,6 +7,7 @@ mod limits;
 mod protocol;
 mod recipes;
 mod released;
+mod upgrade;
 #[cfg(feature = "tui")]
 mod watch;
 
@@ -34,10 +35,14 @@ impl Program {
     }
 
     fn start_with(environment: &[(&str, &str)], arguments: &[&str]) -> Self {
+        Self::start_as(crate::common::program::program(), environment, arguments)
+    }
+
+    fn start_as(program: &str, environment: &[(&str, &str)], arguments: &[&str]) -> Self {
         // Tests run at the same time, so they can't share the default ports.
         let is_usual = arguments.contains(&"--join") && !arguments.contains(&"--listen");
         let free = ["--listen", "127.0.0.1:0", "--http", "127.0.0.1:0"];
-        let mut process = Command::new(crate::common::program::program())
+        let mut process = Command::new(program)
             // Nothing listens there, so all tests fail if servers use the proxy.
             .envs(["http_proxy", "https_proxy", "ALL_PROXY"].map(|name| (name, "http://127.0.0.1:0")))
             .env_remove("no_proxy")
@@ -126,6 +131,16 @@ fn ask_with(
         tag,
         response.body_mut().read_to_string()?,
     ))
+}
+
+/// Returns the number in an `ETag` or in another header.
+fn number_in(text: &str) -> u64 {
+    text.trim_matches('"').parse().unwrap()
+}
+
+/// Returns the number in a header of the answer to a `GET`.
+fn header_of(url: &str, name: &str) -> u64 {
+    number_in(agent().get(url).call().unwrap().headers()[name].to_str().unwrap())
 }
 
 /// Repeats a request until the cluster has a leader again.

@@ -19,6 +19,17 @@ pub fn program() -> &'static str {
     &PATH
 }
 
+/// Returns the folder with the source of the previous release. `tools/previous-release` has the options.
+#[cfg(all(unix, any(feature = "tui", feature = "serve")))]
+pub fn previous_release(options: &[&str]) -> std::path::PathBuf {
+    let made = Command::new(format!("{ROOT}/tools/previous-release"))
+        .args(options)
+        .output()
+        .unwrap();
+    assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
+    String::from_utf8(made.stdout).unwrap().trim_end().into()
+}
+
 /// Reserves the ports that servers use by default. A test needs this if it depends on getting them,
 /// or if it starts `serve --demo`, which takes them if they are free.
 #[expect(clippy::disallowed_types, reason = "tests take turns, and share no data")]

@@ -219,11 +219,59 @@ fn a_stop_answers_the_clients_that_wait() {
 }
 
 #[test]
-fn no_tag_of_another_cluster_matches() {
-    let [(old, _), (new, server)] = ["old", "new"].map(|value| {
+fn a_tag_is_the_index_of_its_write() {
+    let server = Single::with(&[]);
+    let tag = number_in(&server.ask("PUT /kv/x", &[], "1").1.unwrap());
+    assert_eq!(tag, header_of(&format!("{}/kv/x", server.url), "raft-applied"));
+
+    // A later cluster can have the same tag for another value.
+    assert!(
+        exchange(server.host(), "GET /kv/x HTTP/1.1", "")
+            .concat()
+            .contains("no-store")
+    );
+}
+
+#[test]
+fn a_loop_of_waits_notices_a_new_cluster() {
+    let [old, new] = [&["a", "b", "old"][..], &["new"]].map(|values| {
         let server = Single::with(&[]);
-        (server.ask("PUT /kv/x", &[], value).1.unwrap(), server)
+        for value in values {
+            server.ask("PUT /kv/x", &[], value);
+        }
+        server
     });
+    let [old_key, new_key] = [&old, &new].map(|server| format!("{}/kv/x", server.url));
+
+    let after = header_of(&old_key, "raft-applied");
+    let next = header_of(&format!("{new_key}?after={after}&wait=0"), "raft-applied");
+    assert_eq!(
+        new.ask(&format!("GET /kv/x?after={next}&wait=0"), &[], "").2,
+        "new"
+    );
+    assert_eq!(
+        new.ask(&format!("GET /kv/gone?after={after}&wait=0"), &[], "").0,
+        404
+    );
+
+    // A local read can't tell a new cluster from a server that lags.
+    let local = format!("{new_key}?after={after}&wait=0&read=local");
+    assert_eq!(header_of(&local, "raft-applied"), after);
+    assert_ne!(
+        header_of(&local, "raft-cluster"),
+        header_of(&old_key, "raft-cluster")
+    );
+    assert_eq!(
+        header_of(&new_key, "raft-cluster"),
+        new.json("GET /members")["cluster"]
+    );
+}
+
+#[test]
+fn no_tag_with_the_base_of_another_cluster_matches() {
+    let old = format!("\"{}\"", (1_u64 << 52) + 3);
+    let server = Single::with(&[]);
+    let new = server.ask("PUT /kv/x", &[], "new").1.unwrap();
     let server = server.restart();
 
     let read = server.ask("GET /kv/x", &[("If-None-Match", &old)], "");

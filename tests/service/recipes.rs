@@ -17,7 +17,7 @@ struct Site {
 }
 
 /// Systems hand out higher ports by themselves, so other tests can't get that of a stopped server.
-fn free(host: &str) -> String {
+pub(super) fn free(host: &str) -> String {
     static NEXT: AtomicU32 = AtomicU32::new(29_000);
     let mut addresses = std::iter::repeat_with(|| format!("{host}:{}", NEXT.fetch_add(1, Ordering::Relaxed)));
     addresses

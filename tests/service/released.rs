@@ -1,6 +1,8 @@
 //! The folders, backups, routes and metrics of released versions.
 
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
+use std::mem::discriminant;
 
 use super::*;
 use crate::common::stored::{files, stored, unpacked};
@@ -94,6 +96,42 @@ fn backups_are_restored() {
         assert_values("http://127.0.0.1:17199", &expected);
         let keys = json("http://127.0.0.1:17199/kv");
         assert_eq!(keys["keys"].as_array().unwrap().len(), expected["keys"]);
+        assert_tags_rise("http://127.0.0.1:17199", &expected);
+    }
+}
+
+#[test]
+fn tags_rise_after_a_cluster_with_a_base_is_recovered() {
+    let mut folders = stored("serve-dirs", "tar.gz");
+    let (file, expected) = folders.find(|(file, _)| file.contains("random-base")).unwrap();
+    let folder = unpacked(file);
+    let ran = crate::common::program::run(&folder, "serve --data-dir s1 --recover --accept-data-loss");
+    assert_eq!(ran.code, 0, "{}", ran.error);
+
+    let path = folder.path().join("s1");
+    let options = "serve --listen 127.0.0.1:0 --http 127.0.0.1:0 --data-dir".split(' ');
+    let mut server = Program::start(&options.chain(path.to_str()).collect::<Vec<_>>());
+    let url = url_of(&mut server);
+    assert_values(&url, &expected);
+    assert_tags_rise(&url, &expected);
+}
+
+/// In a restored cluster, old and new tags work alike. A new one is an index, and is higher.
+fn assert_tags_rise(server: &str, expected: &Value) {
+    let url = format!("{server}/kv/x");
+    let mut tag = expected["values"]["x"]["etag"].as_str().unwrap().to_owned();
+    for _ in 0..2 {
+        let wait = format!("{url}?wait=0&after={}", number_in(&tag));
+        assert_eq!(patiently("GET", &wait, &[], "").0, 304);
+
+        let next = patiently("PUT", &url, &[("If-Match", &tag)], "new").1.unwrap();
+        assert!(
+            (number_in(&tag) + 1..1 << 53).contains(&number_in(&next)),
+            "{tag}, then {next}"
+        );
+        assert_eq!(number_in(&next), header_of(&url, "raft-applied"));
+        assert_eq!(patiently("GET", &wait, &[], "").0, 200);
+        tag = next;
     }
 }
 
@@ -138,8 +176,10 @@ fn routes_and_metrics_stay() {
         let leader = &json(&format!("{}/status", servers[0].0))["leader"];
         let follower = &servers[usize::from(*leader == 1)].0;
         patiently("GET", &format!("{follower}/kv/x"), &[], "");
+
+        let mut tags = BTreeMap::new();
         for route in serde_json::from_slice::<Vec<Value>>(&std::fs::read(routes).unwrap()).unwrap() {
-            assert_route(follower, &route);
+            assert_route(follower, &route, &mut tags);
         }
         let metrics: String = servers
             .iter()
@@ -152,9 +192,17 @@ fn routes_and_metrics_stay() {
     }
 }
 
-fn assert_route(server: &str, route: &Value) {
+/// `tags` has the number of today's tag for each that the release has sent.
+fn assert_route(server: &str, route: &Value, tags: &mut BTreeMap<u64, u64>) {
     let (method, path) = route["request"].as_str().unwrap().split_once(' ').unwrap();
     let body = route["send"].as_str().unwrap_or_default();
+    let applied = || {
+        json(&format!("{server}/status"))["applied_index"]
+            .as_u64()
+            .unwrap()
+    };
+    let before = applied();
+
     let mut response = request(method, &format!("{server}{path}"), &route["send_headers"], body);
     assert_eq!(response.status().as_u16(), route["status"], "{route}");
     let names = route["headers"].as_array().into_iter().flatten();
@@ -162,12 +210,63 @@ fn assert_route(server: &str, route: &Value) {
     for name in names.filter_map(Value::as_str).chain(etag) {
         assert!(response.headers().contains_key(name), "{route}: {name}");
     }
-    if let Ok(Value::Object(fields)) = serde_json::from_str(route["body"].as_str().unwrap()) {
-        let found: Value = serde_json::from_slice(&response.body_mut().read_to_vec().unwrap()).unwrap();
+
+    let header = |name: &str| Some(response.headers().get(name)?.to_str().unwrap());
+    assert!(header("cache-control").unwrap().contains("no-cache"), "{route}");
+    let latest = || header_of(&format!("{server}/kv/x"), "raft-applied");
+
+    // A read has all that the server had applied before it. A wait without a result has no state.
+    let is_idle_wait = path.contains("after=") && response.status() == 304;
+    if let (Some(index), false) = (header("raft-applied").map(number_in), is_idle_wait) {
+        assert!((before..=latest()).contains(&index), "{route}: {index}");
+    }
+
+    // A tag is the index of a write. So tags are equal, or in order, as they were in the release.
+    if let Some(released) = route["etag"].as_str().map(number_in) {
+        let tag = number_in(header("etag").unwrap());
+        let first = if method == "PUT" { before + 1 } else { 1 };
+        assert!((first..=latest()).contains(&tag), "{route}: {tag}");
+        assert_eq!(*tags.entry(released).or_insert(tag), tag, "{route}");
         assert!(
-            fields.keys().all(|name| found.get(name).is_some()),
-            "{route}: {found}"
+            tags.values().is_sorted_by(|one, next| one < next),
+            "{route}: {tags:?}"
         );
+    }
+
+    let is_json = header("content-type") == Some("application/json");
+    let found = response.body_mut().read_to_vec().unwrap();
+    match serde_json::from_str(route["body"].as_str().unwrap()) {
+        Ok(released @ Value::Object(_)) => {
+            assert!(is_json, "{route}");
+            assert_fields(&serde_json::from_slice(&found).unwrap(), &released, tags);
+        }
+        _ if path.starts_with("/kv/") => {
+            assert_eq!(String::from_utf8(found).unwrap(), route["body"], "{route}");
+        }
+        _ => {}
+    }
+}
+
+/// Each released field keeps its type. One that does not depend on the cluster also keeps its value.
+fn assert_fields(found: &Value, released: &Value, tags: &BTreeMap<u64, u64>) {
+    for (name, released) in released.as_object().unwrap() {
+        let own = found.get(name).unwrap_or_else(|| panic!("no {name} in {found}"));
+        let tag = |value: &Value| number_in(value.as_str().unwrap());
+        match name.as_str() {
+            "effect" | "timeout" | "key" | "bytes" | "next" | "encrypted" => {
+                assert_eq!(own, released, "{found}");
+            }
+            "etag" => assert_eq!(tag(own), tags[&tag(released)], "{found}"),
+            "keys" => {
+                let [own, released] = [own, released].map(|keys| keys.as_array().unwrap());
+                assert_eq!(own.len(), released.len(), "{found}");
+                for (own, released) in own.iter().zip(released) {
+                    assert_fields(own, released, tags);
+                }
+            }
+            _ if own.is_null() || released.is_null() => {}
+            _ => assert_eq!(discriminant(own), discriminant(released), "{name} in {found}"),
+        }
     }
 }
 

@@ -1,5 +1,6 @@
 //! Items for the other crates of raft-play. This module is no API: it can change in any release.
 
+pub use crate::identity::recovery::found_beyond;
 pub use crate::machine::applying::{advance_time, apply_command};
 #[cfg(feature = "simulation")]
 pub use crate::machine::progress::{Progress, RunningCall};

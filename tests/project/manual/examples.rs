@@ -9,7 +9,7 @@ use clap::CommandFactory as _;
 use super::blocks::{Block, blocks};
 use super::reader::Reader;
 use super::{guides, pages};
-use crate::common::program::ROOT;
+use crate::common::program::{ROOT, previous_release, usual_ports};
 use crate::common::tools::skip;
 
 /// Maximum number of console blocks that no test runs.
@@ -54,19 +54,9 @@ pages! {
     fn manual_of_scenes() reads "docs/SCENES.md";
 }
 
-/// Does what a page says, from top to bottom.
-fn follow(name: &str) {
-    let path = Path::new(ROOT).join(name);
-    let page = fs::read_to_string(&path).unwrap();
-    let blocks = blocks(&page);
-
-    let has_servers = blocks
-        .iter()
-        .flat_map(|block| &block.needs)
-        .any(|need| need == "serve");
-    let _ports = has_servers.then(crate::common::program::usual_ports);
-
-    let mut reader = Reader::new();
+/// Does what a page says, from top to bottom. Returns the page with the real output.
+fn followed(page: &str, reader: &mut Reader) -> String {
+    let blocks = blocks(page);
     let mut real = String::new();
     let mut copied = 0;
     for block in &blocks {
@@ -79,8 +69,24 @@ fn follow(name: &str) {
             copied = block.range.end;
         }
     }
-    real += &page[copied..];
-    assert_current(&path, &real);
+    real + &page[copied..]
+}
+
+fn has_servers(page: &str) -> bool {
+    blocks(page)
+        .iter()
+        .flat_map(|block| &block.needs)
+        .any(|need| need == "serve")
+}
+
+/// Checks a page of today's manual.
+fn follow(name: &str) {
+    let path = Path::new(ROOT).join(name);
+    let page = fs::read_to_string(&path).unwrap();
+
+    let _ports = has_servers(&page).then(usual_ports);
+    let mut reader = Reader::new(Path::new(ROOT));
+    assert_current(&path, &followed(&page, &mut reader));
 
     // A picture in `assets` is the one that a command of the page has drawn under the same name.
     for file in fs::read_dir(reader.folder()).unwrap() {
@@ -90,6 +96,47 @@ fn follow(name: &str) {
             assert_current(&Path::new(ROOT).join(shown), &fs::read_to_string(drawn).unwrap());
         }
     }
+}
+
+/// The commands in the previous release's manual whose output differs on purpose. Their exit codes stay.
+const REWORDED: &[&str] = &[];
+
+#[test]
+#[ignore = "it needs the history of the repository; tools/long-tests runs it"]
+fn the_manual_of_the_previous_release_still_holds() {
+    let source = previous_release(&[]);
+    let examples = |page: &str| {
+        console_blocks(page)
+            .flat_map(|block| block.examples())
+            .collect::<Vec<_>>()
+    };
+
+    let folders = ["", "docs", "docs/reference"].map(|folder| fs::read_dir(source.join(folder)).unwrap());
+    let mut paths: Vec<_> = folders
+        .into_iter()
+        .flatten()
+        .map(|file| file.unwrap().path())
+        .collect();
+    paths.retain(|path| path.extension().is_some_and(|ending| ending == "md"));
+    paths.sort();
+
+    let mut changed = Vec::new();
+    for path in paths {
+        let page = fs::read_to_string(path).unwrap();
+        let _ports = has_servers(&page).then(usual_ports);
+        let real = followed(&page, &mut Reader::new(&source));
+
+        for (printed, real) in examples(&page).into_iter().zip(examples(&real)) {
+            if printed.output != real.output {
+                println!(
+                    "$ {}\n{}is now:\n{}",
+                    printed.command, printed.output, real.output
+                );
+                changed.push(printed.command);
+            }
+        }
+    }
+    assert_eq!(changed, REWORDED);
 }
 
 fn assert_current(path: &Path, real: &str) {

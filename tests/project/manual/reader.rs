@@ -13,7 +13,7 @@ use snapbox::filter::NormalizeToExpected;
 use tempfile::TempDir;
 
 use super::blocks::{Block, Ending, Example};
-use crate::common::program::{ROOT, program};
+use crate::common::program::program;
 use crate::common::tools::python;
 use crate::terminal::person::Person;
 
@@ -28,10 +28,12 @@ pub struct Reader {
     folder: Rc<TempDir>,
     /// Has the commands `raft-play` and `python3`, and the output of each process.
     own: TempDir,
+    /// The source code that belongs to the page.
+    source: PathBuf,
 }
 
 impl Reader {
-    pub fn new() -> Self {
+    pub fn new(source: &Path) -> Self {
         let own = tempfile::tempdir().unwrap();
         symlink(program(), own.path().join("raft-play")).unwrap();
         if Path::new(python()).is_absolute() {
@@ -41,6 +43,7 @@ impl Reader {
             servers: Vec::new(),
             folder: Rc::new(tempfile::tempdir().unwrap()),
             own,
+            source: source.to_owned(),
         }
     }
 
@@ -114,7 +117,7 @@ impl Reader {
             .args(["-c", line])
             .current_dir(self.folder())
             .env("PATH", self.path())
-            .env("SOURCE", ROOT)
+            .env("SOURCE", &self.source)
             .env("XDG_CONFIG_HOME", self.folder().join(".config"))
             .env("XDG_STATE_HOME", self.folder().join(".local/state"))
             .env("no_proxy", "127.0.0.1")

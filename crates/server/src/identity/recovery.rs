@@ -141,9 +141,17 @@ impl Recovery {
     ///
     /// Returns an error if the state machine or the disk fails. The call can then be repeated.
     pub fn found_new_cluster(
-        mut self,
+        self,
         machine: impl StateMachine,
         used: LogIndex,
+    ) -> Result<ClusterId, ServerError> {
+        self.found(machine, |_| used)
+    }
+
+    fn found<M: StateMachine>(
+        mut self,
+        machine: M,
+        used: impl FnOnce(&M) -> LogIndex,
     ) -> Result<ClusterId, ServerError> {
         let mut machine = Sessions::around(machine);
         let mut applied = LogIndex::GENESIS;
@@ -155,7 +163,7 @@ impl Recovery {
             machine.apply(index, &entry.payload, SerialCheck::Kept);
         }
         machine.check().map_err(StartError::from)?;
-        let beyond = used
+        let beyond = used(machine.machine_mut())
             .max(self.last().index)
             .number()
             .saturating_add(INDEX_GAP + fastrand::u64(..INDEX_GAP));
@@ -203,6 +211,15 @@ impl Recovery {
         drop(self.wal.close());
         Ok(())
     }
+}
+
+/// Like [`Recovery::found_new_cluster`], if the used indices depend on the recovered state.
+pub fn found_beyond<M: StateMachine>(
+    recovery: Recovery,
+    machine: M,
+    used: impl FnOnce(&M) -> LogIndex,
+) -> Result<ClusterId, ServerError> {
+    recovery.found(machine, used)
 }
 
 fn state_of(machine: &mut impl StateMachine, index: LogIndex) -> io::Result<bytes::Bytes> {

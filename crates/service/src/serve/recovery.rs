@@ -8,12 +8,13 @@ use tokio::sync::watch;
 
 use super::stored::{Origin, Stored};
 use super::{DATA, RunError, ServeError, SetupError, unreadable};
+use crate::server::__private::found_beyond;
 use crate::server::{Begin, Recovery};
 use crate::service::{Store, read_backup};
 use crate::storage::Syncing;
 use crate::storage::real::RealDisk;
 use crate::storage::wal::Identity;
-use crate::types::{Configuration, LogIndex};
+use crate::types::Configuration;
 
 fn failed(error: impl std::error::Error + Send + Sync + 'static) -> RunError {
     RunError::Recovery(Box::new(error))
@@ -48,7 +49,7 @@ pub fn restore(backup: &Path, stored: &Stored, directory: &Path) -> Result<(), S
         .prepare(RealDisk::open(&data).map_err(failed)?, identity, options.wal)
         .map_err(failed)?;
     Recovery::open(options, &data)
-        .and_then(|recovery| recovery.found_new_cluster(store, index))
+        .and_then(|recovery| found_beyond(recovery, store, |store| index.max(store.end_of_tags())))
         .map_err(failed)?;
     std::fs::rename(data, done)?;
     Syncing::Required.folder(directory)?;
@@ -87,9 +88,7 @@ pub fn run(
         )?;
         return Ok(ExitCode::SUCCESS);
     }
-    recovery
-        .found_new_cluster(Store::new(watch::Sender::default()), LogIndex::GENESIS)
-        .map_err(failed)?;
+    found_beyond(recovery, Store::new(watch::Sender::default()), Store::end_of_tags).map_err(failed)?;
     stored.origin = Origin::Founded(vec![id]);
     stored.may_be_copy = true;
     let mut stored = updated(stored)?;

@@ -41,7 +41,7 @@ impl Conditions {
             (None, None) => Some(Condition::None),
             (None, Some(excluded)) if *excluded == IfNoneMatch::any() => Some(Condition::Missing),
             (Some(required), None) if required.is_any() => Some(Condition::Exists),
-            (Some(_), None) => tags.index(self.number?).map(Condition::Written),
+            (Some(_), None) => Some(Condition::Written(tags.index(self.number?))),
             (_, Some(_)) => None,
         }
     }

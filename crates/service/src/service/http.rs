@@ -135,6 +135,7 @@ impl Service {
         options: ServiceOptions,
         policy: Policy,
     ) -> io::Result<Self> {
+        let known_tags = KnownTags::of(&server);
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(2)
             .enable_all()
@@ -155,7 +156,7 @@ impl Service {
             is_encrypted: options.is_encrypted,
             address: options.server_address,
             waiters: Waiters::new(http_server::connections_max() / 2, stop.clone()),
-            known_tags: KnownTags::default(),
+            known_tags,
             uploads: Semaphore::new(UPLOAD_BYTES_MAX),
             backups: Arc::new(Semaphore::new(1)),
             store_bytes: AtomicU64::new(0),
@@ -201,8 +202,8 @@ async fn answer(
     is_local: bool,
 ) -> Result<Response, Infallible> {
     let mut response = route(&shared, router, request, is_local).await?;
-    // A proxy may keep an answer, but must ask again before it uses it.
-    let no_cache = HeaderValue::from_static("no-cache");
+    // A new cluster at this address uses the same tags again, and a cache can't know (RFC 9110, 8.8.1).
+    let no_cache = HeaderValue::from_static("no-cache, no-store");
     response.headers_mut().insert(CACHE_CONTROL, no_cache);
     Ok(response)
 }

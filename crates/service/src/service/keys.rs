@@ -119,7 +119,10 @@ pub(super) async fn handle(
     )?;
     match head.method {
         // The future of each request would otherwise be as large as that of a wait.
-        Method::GET | Method::HEAD => Box::pin(read(shared, key, head)).await,
+        Method::GET | Method::HEAD => {
+            let response = Box::pin(read(shared, key, head)).await?;
+            Ok(([(CLUSTER, shared.server.health().cluster.number())], response).into_response())
+        }
         Method::PUT => {
             let late = |_| {
                 Failure::new(
@@ -227,6 +230,8 @@ async fn read_now(
 
 /// The index up to which the state that was read contains the log.
 const APPLIED: &str = "raft-applied";
+/// The number of the cluster to whose log that index belongs.
+const CLUSTER: &str = "raft-cluster";
 
 async fn answer(
     shared: &Shared,
@@ -398,6 +403,9 @@ async fn change(
         });
     }
     let done = done?;
+
+    // If the store was empty, a server of 0.1.6 can have drawn a base just before this write.
+    let tags = shared.tags(ReadLevel::Linearizable).await.unwrap_or(tags);
     let written = Outcome::index_in(&done.answer)
         .filter(|_| is_write)
         .map(|index| (ETAG, tags.tag(index)));

@@ -13,7 +13,7 @@ use tokio::sync::watch;
 pub(super) use self::question::{Listed, Question};
 use self::recent::Recent;
 pub(super) use self::recent::{BUCKETS, Deletion, News, bucket_of};
-use super::tags::BASE_KEY;
+use super::tags::{BASE_KEY, Tags};
 use crate::machine::{MachineSnapshot, RestoreError, SnapshotTask, StateMachine};
 use crate::types::LogIndex;
 
@@ -198,6 +198,16 @@ impl Store {
             snapshot: None,
             applied,
         }
+    }
+
+    /// Returns `None` if the cluster has drawn no base.
+    fn tags(&self) -> Option<Tags> {
+        Tags::of(&Value::decode(self.values.get(BASE_KEY)?.clone())?)
+    }
+
+    /// Returns the index beyond which a new cluster with these values must begin, so that its tags rise.
+    pub(crate) fn end_of_tags(&self) -> LogIndex {
+        self.tags().unwrap_or_default().end()
     }
 
     fn change(&mut self, index: LogIndex, change: Change) -> Outcome {

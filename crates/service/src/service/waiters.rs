@@ -74,7 +74,7 @@ pub(super) async fn follow_store(shared: Arc<Shared>, mut applied: watch::Receiv
 pub(super) enum Waited {
     /// The state at this index has another value.
     Changed(LogIndex, Option<Value>),
-    /// The key has not changed up to this index.
+    /// The key has not changed, and the client's next wait begins after this index.
     Unchanged(LogIndex),
 }
 
@@ -139,11 +139,17 @@ async fn watch_key(
     let mut end = pin!(end);
     let mut existed = false;
     let mut is_over = false;
+    let mut is_unreached = false;
     loop {
         let changed = shared.waiters.buckets[bucket_of(key)].notified();
         let (applied, value) = shared
             .read(key, if is_over { level } else { ReadLevel::Local })
             .await?;
+        if applied < after && !is_unreached {
+            is_unreached = is_beyond_cluster(shared, after, level).await;
+        }
+        let is_missing = value.is_none();
+
         // A client of the old cluster can have seen a later value than that of the backup.
         let is_restored = applied.since(after) >= RESTORE_GAP;
         let is_seen = |written| written == after || (written < after && !is_restored);
@@ -155,7 +161,13 @@ async fn watch_key(
             value => return Ok(Waited::Changed(applied, value)),
         }
         if is_over {
-            return Ok(Waited::Unchanged(applied.max(after)));
+            // The client may have waited for a future index, or may have its index from an earlier cluster.
+            // In the second case it needs today's value, which a wait after index 0 gets at once.
+            return Ok(match (is_unreached, is_missing) {
+                (true, true) => Waited::Changed(applied, None),
+                (true, false) => Waited::Unchanged(LogIndex::GENESIS),
+                (false, _) => Waited::Unchanged(applied.max(after)),
+            });
         }
         is_over = tokio::select! {
             biased;
@@ -163,6 +175,15 @@ async fn watch_key(
             () = changed => false,
         };
     }
+}
+
+/// True if the leader confirms that no server of this cluster can have told a client this index.
+async fn is_beyond_cluster(shared: &Shared, index: LogIndex, level: ReadLevel) -> bool {
+    if matches!(level, ReadLevel::Local) {
+        return false;
+    }
+    let read = shared.query(Bytes::new(), level).await;
+    read.is_ok_and(|read| read.applied < index)
 }
 
 /// If the server does not know, the client must look again. After index 0, it has seen no value.

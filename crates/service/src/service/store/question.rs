@@ -6,7 +6,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use super::{Records, Store, Value};
-use crate::service::tags::{BASE_KEY, Tags};
+use crate::service::tags::BASE_KEY;
 
 /// No key from HTTP begins like this, because it is not UTF-8.
 const PREFIX: &[u8] = b"\xffraft-play question\xff";
@@ -21,7 +21,7 @@ pub(in crate::service) enum Question {
     News {
         seen: u64,
     },
-    /// The [`Tags`] if the cluster has drawn a base, and true if it has any value.
+    /// The tags if the cluster has drawn a base, and true if it has any value.
     Tags,
     /// The last [`Deletion`](super::Deletion) of a key.
     Deletion(Vec<u8>),
@@ -58,7 +58,7 @@ impl Question {
         match self {
             Self::Size => json(&store.size),
             Self::News { seen } => json(&(store.size, store.recent.news(seen))),
-            Self::Tags => json(&(tags_of(store), !store.values.is_empty())),
+            Self::Tags => json(&(store.tags(), !store.values.is_empty())),
             Self::Deletion(key) => json(&store.recent.deletion(&key)),
             Self::List { prefix, start, count } => {
                 let pairs = store.values.range(Bytes::from(start.max(prefix.clone()))..);
@@ -66,7 +66,7 @@ impl Question {
                     .take_while(|(key, _)| key.starts_with(prefix.as_bytes()))
                     .filter(|(key, _)| **key != BASE_KEY)
                     .take(count);
-                let tags = tags_of(store).unwrap_or_default();
+                let tags = store.tags().unwrap_or_default();
                 let listed = pairs.filter_map(|(key, value)| {
                     let value = Value::decode(value.clone())?;
                     Some(Listed {
@@ -97,10 +97,6 @@ impl Question {
             }
         }
     }
-}
-
-fn tags_of(store: &Store) -> Option<Tags> {
-    Tags::of(&Value::decode(store.values.get(BASE_KEY)?.clone())?)
 }
 
 fn json(value: &impl Serialize) -> Bytes {
