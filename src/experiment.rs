@@ -88,6 +88,8 @@ pub struct Case {
     /// Maximum number of trials, for cases that take long.
     pub trials_max: Option<u32>,
     start: Template,
+    /// The settings that its own `start` takes from another one, if they change it.
+    inherited: Vec<String>,
     commands: Vec<Order>,
 }
 
@@ -120,6 +122,15 @@ pub enum Measure {
 }
 
 impl Measure {
+    /// Returns the condition that it watches.
+    pub(crate) const fn condition(&self) -> Option<&Condition> {
+        match self {
+            Self::Time { until } | Self::Terms { until: Some(until) } => Some(until),
+            Self::Share { of } => Some(of),
+            Self::Terms { until: None } | Self::Answered { .. } => None,
+        }
+    }
+
     /// Returns the unit, as in the names of columns: `ms`, `terms` or `percent`.
     pub fn unit(&self) -> &'static str {
         match self {
@@ -154,6 +165,24 @@ impl Case {
 }
 
 impl Experiment {
+    /// Returns a remark if a case inherits settings, because 0.1.5 gave it the defaults.
+    pub(crate) fn remark_on_settings(&self) -> Option<String> {
+        let mut heirs = self.cases.iter().filter(|case| !case.inherited.is_empty());
+        let first = heirs.next()?;
+        let others = match heirs.count() {
+            0 => String::new(),
+            1 => " One more case inherits settings.".to_owned(),
+            count => format!(" {count} more cases inherit settings."),
+        };
+
+        Some(format!(
+            "The case {} inherits `{}` from an earlier `start`, so its results can differ from those of \
+             raft-play 0.1.5.{others} To be explicit, write the settings into each value's `start`",
+            first.name(),
+            first.inherited.join("`, `")
+        ))
+    }
+
     /// Changes the rules of all trials.
     pub(crate) fn with_rules(self, is_figure_2: bool, broken: &[AnyRule]) -> Self {
         Self {

@@ -8,6 +8,7 @@ use std::process::ExitCode;
 
 use clap::Args;
 use raft_play_files::__private::labels_in;
+use raft_play_files::__private::language::ambiguities_in;
 use raft_play_files::__private::lessons::{Finding, check_scene, check_script, has_marks, line_of_note};
 use raft_play_files::__private::lessons::{First, Loss, write_lesson};
 use raft_play_screen::__private::lesson;
@@ -252,7 +253,17 @@ fn of_experiment(name: &str, args: &CheckArgs, out: &mut impl Write) -> Result<C
     }
 
     let experiment = experiment::named(name)?.with_rules(args.rules.is_figure_2, &args.rules.broken);
-    if let Some(remark) = experiment.cases.iter().find_map(|case| case.labels().remark()) {
+    let on_names = experiment.cases.iter().find_map(|case| case.labels().remark());
+    let mut remarks = Vec::from_iter(on_names.map(str::to_owned));
+    remarks.extend(experiment.remark_on_settings());
+    remarks.extend(
+        experiment
+            .measure
+            .condition()
+            .into_iter()
+            .flat_map(ambiguities_in),
+    );
+    for remark in remarks {
         writeln!(out, "{}: remark: {remark}", neutralised(name))?;
     }
 

@@ -90,6 +90,10 @@ pub(super) fn run(
         return list(out);
     };
     let experiment = experiment::named(name)?.with_rules(rules.is_figure_2, &rules.broken);
+    if let Some(remark) = experiment.remark_on_settings() {
+        super::warn(&remark);
+    }
+
     let results = results(args, &experiment)?;
     if let Some(path) = &args.svg {
         save::write_text(path, &svg::svg(&experiment, &results), Overwrite::Replace)?;

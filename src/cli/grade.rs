@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use raft_play_files::__private::Scale;
 use raft_play_files::__private::labels_of_task;
+use raft_play_files::__private::language::ambiguities_in;
 use rayon::iter::{IntoParallelIterator, ParallelIterator};
 
 use super::progress::ProgressLine;
@@ -108,7 +109,11 @@ pub(super) fn check_task(
     out: &mut impl Write,
 ) -> Result<ExitCode, CliError> {
     let task = text.task(student)?;
-    if let Some(remark) = labels_of_task(&task).remark() {
+    let goals = task.goals.iter().map(|goal| goal.aim.condition());
+    let conditions = goals.chain(task.notes.iter().flat_map(|note| &note.until));
+
+    let on_names = labels_of_task(&task).remark().map(str::to_owned);
+    for remark in on_names.into_iter().chain(conditions.flat_map(ambiguities_in)) {
         writeln!(out, "{}: remark: {remark}", neutralised(text.name()))?;
     }
     check::check(&task, &Scale::of(&task, text), out)

@@ -297,10 +297,8 @@ impl ExperimentFile<'_> {
 
     /// Describes a condition that can't be met, because a server does not exist in one of the cases.
     fn check_condition(&self, measure: &Measure, cases: &[Case]) -> Result<Option<String>, SaveError> {
-        let condition = match measure {
-            Measure::Time { until } | Measure::Terms { until: Some(until) } => until,
-            Measure::Share { of } => of,
-            Measure::Terms { until: None } | Measure::Answered { .. } => return Ok(None),
+        let Some(condition) = measure.condition() else {
+            return Ok(None);
         };
         for case in cases {
             let nodes = case.start.save()?.image.nodes.len() as u64;
@@ -331,14 +329,16 @@ impl ExperimentFile<'_> {
         let common = Template::parse_start(self.start, text, name)?;
         let case_of = |values: &Vec<&ValueFile<'_>>| {
             let (mut start, mut earlier) = (common.clone(), vec![self.start]);
+            let mut inherited = Vec::new();
             for own in values.iter().filter_map(|value| value.start) {
-                start = start_after(&earlier, own, text, name)?;
+                (start, inherited) = start_after(&earlier, own, text, name)?;
                 earlier.push(own);
             }
             Ok(Case {
                 values: values.iter().map(|value| value.name.clone()).collect(),
                 trials_max: values.iter().filter_map(|value| value.trials).min(),
                 start,
+                inherited,
                 commands: values
                     .iter()
                     .flat_map(|value| &value.commands.0)

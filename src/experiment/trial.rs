@@ -96,11 +96,7 @@ impl Experiment {
         }
 
         // Records only tell the player when it must check a condition.
-        if matches!(
-            self.measure,
-            Measure::Answered { .. } | Measure::Terms { until: None }
-        ) && skips_messages
-        {
+        if skips_messages && self.measure.condition().is_none() {
             world.keep_no_records();
         }
 

@@ -208,3 +208,87 @@ fn a_refusal_recommends_only_what_the_task_allows() {
         screen.0.update(Action::Back);
     }
 }
+
+#[test]
+fn only_the_value_that_a_goal_names_decides_what_its_number_means() {
+    let is_met = |goal: &str, lines: &[&str]| {
+        let task = format!("(title: \"T\", start: \"1 leader / 1 / 1\", time: 9, goals: [(end: {goal:?})])");
+        let timed = lines
+            .iter()
+            .zip(1..)
+            .map(|(line, at)| format!("(at: {at}.0, do: {line:?})"));
+        let timed = timed.collect::<Vec<_>>().join(", ");
+        let solution = format!("(commands: [{timed}], until: {}.0)", lines.len() + 1);
+
+        let folder = folder_with(&[("task.ron", task), ("solution.ron", solution)]);
+        let graded = run(&folder, "grade task.ron solution.ron");
+        assert!(graded.code < 2, "{}", graded.error);
+        graded.code == 0
+    };
+
+    for other in ["write S1 x=1", "write S1 42"] {
+        for goal in ["entry 3 committed", "entry 3 at S2"] {
+            assert!(
+                is_met(goal, &[other, "write x=2", "write x=3"]),
+                "{goal}, {other}"
+            );
+            assert!(!is_met(goal, &[other]), "{goal}, {other}");
+        }
+    }
+    assert!(is_met("entry 42 committed", &["write S1 42"]));
+
+    // The goal is still about the value when another entry has replaced it.
+    let lost = ["isolate S1", "write S1 2", "write x=1", "heal"];
+    assert!(is_met("entry 2 nowhere and index 2 committed", &lost));
+    assert!(!is_met("entry 2 committed", &lost));
+}
+
+#[test]
+fn check_recommends_the_clear_form_of_a_condition() {
+    for form in [
+        "(title: \"T\", start: (nodes: 3), time: 0.01,\ngoals: [\"@\"])",
+        "(title: \"T\", start: (nodes: 3), time: 0.01, goals: [\"2 leaders\"], notes: [(text: \"A\", until: \"@\")])",
+        "(title: \"E\", start: (nodes: 3), measure: Time(until: \"@\"))",
+        "(nodes: 3, notes: [(text: \"A\", until: \"@\")])",
+        "(nodes: 3, notes: [(text: \"A\", lecture: (show: \"A\", until: \"@\"))])",
+    ] {
+        for (condition, is_unclear) in [("entry 1 committed earlier", true), ("index 1 committed", false)] {
+            let checked = run(
+                folder_with(&[("a.ron", form.replace('@', condition))]),
+                "check a.ron",
+            );
+            assert_eq!(checked.code, 0, "{}{}", checked.out, checked.error);
+            assert_eq!(checked.out.contains("`index 1 committed`"), is_unclear, "{form}");
+        }
+    }
+}
+
+#[test]
+fn a_value_that_inherits_a_setting_gets_a_remark() {
+    for (common, own, is_inherited) in [
+        ("(300, 600)", "(nodes: 5)", true),
+        ("(300, 600)", "\"1 / 1\"", true),
+        (
+            "(300, 600)",
+            "(nodes: 5, settings: (election_timeout_ms: (200, 400)))",
+            false,
+        ),
+        ("(150, 300)", "(nodes: 5)", false),
+    ] {
+        let text = format!(
+            "(title: \"E\", start: (nodes: 3, settings: (election_timeout_ms: {common})), trials: 1,
+            vary: [(name: \"size\", values: [(name: \"own\", start: {own})])], measure: Time(until: \"a leader\"))"
+        );
+        let folder = folder_with(&[("a.ron", text)]);
+        let ran = run(&folder, "experiment a.ron --format json");
+        assert_eq!(ran.json().len(), 1);
+
+        for remarks in [ran.error, run(&folder, "check a.ron").out] {
+            assert_eq!(
+                remarks.contains("`election_timeout_ms`"),
+                is_inherited,
+                "{common} {own}"
+            );
+        }
+    }
+}

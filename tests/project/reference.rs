@@ -211,9 +211,15 @@ fn conditions() {
         rows(CONDITIONS),
         section("Combined", &rows(COMBINED))
     );
+    let body = body + &section("A bare number", BARE_NUMBER);
     let body = body + &section("Commands in files", &script_commands());
     assert_current("conditions", "Conditions and commands in files", &body);
 }
+
+const BARE_NUMBER: &str = "\
+After a typed `until`, the 3 in `entry 3 committed` and `entry 3 at S2` is an index. In a task, a scene or an
+experiment, it means the command `3` once any log has had that command. Write `index 3` to avoid this.
+";
 
 fn script_commands() -> String {
     let kinds = CommandKind::ALL.iter().map(|kind| {

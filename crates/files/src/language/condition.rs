@@ -181,6 +181,16 @@ pub fn time_of(condition: &Condition) -> Option<VirtualTime> {
     }
 }
 
+/// Returns a remark for the author on each claim that has two meanings.
+pub fn ambiguities_in(condition: &Condition) -> impl Iterator<Item = String> {
+    condition.facts().filter_map(|fact| {
+        let by_index = index_in(fact)?;
+        Some(format!(
+            "The number in `{fact}` can be an index or a command. Write `{by_index}`, or use a command such as x=1"
+        ))
+    })
+}
+
 /// Returns the server for whose answer to a request a condition waits.
 pub fn decider_of(condition: &Condition) -> Option<NodeId> {
     condition.signs().find_map(Sign::decider)

@@ -6,7 +6,7 @@ use super::migration::value::{split, without_comments};
 use super::{SaveError, Template, place_of, shipped_text, typed};
 
 /// Like [`Template::parse_start`]. A setting that `start` does not name is that of the last of the `earlier`
-/// starts that has it in `text`.
+/// starts that has it in `text`. Also returns the names of such settings, if they make a difference.
 ///
 /// # Errors
 ///
@@ -16,7 +16,7 @@ pub fn start_after(
     start: &RawValue,
     text: &str,
     name: &str,
-) -> Result<Template, SaveError> {
+) -> Result<(Template, Vec<String>), SaveError> {
     let kept = [earlier.first().copied(), Some(start)].map(|start| start.map(without_settings));
     if earlier
         .iter()
@@ -39,7 +39,7 @@ pub fn start_after(
     };
     let common = earlier.iter().filter_map(settings_of);
     let Some(common) = common.reduce(|below, above| merged(&below, &above)) else {
-        return Template::parse_start(start, text, name);
+        return Ok((Template::parse_start(start, text, name)?, Vec::new()));
     };
 
     let own = match start.into_rust::<String>() {
@@ -49,11 +49,40 @@ pub fn start_after(
         Err(_) => Some(start.get_ron().to_owned()),
     };
     let own = without_comments(&own.unwrap_or_default());
-    Template::parse(&merged(&common, &own), name).map_err(|error| {
-        // The positions in the merged text mean nothing to the user.
-        let own_error = Template::parse_start(start, text, name).err();
-        own_error.unwrap_or_else(|| typed::at_start(error, place_of(text, "start")))
-    })
+    let alone = Template::parse_start(start, text, name);
+    let template = match Template::parse(&merged(&common, &own), name) {
+        Ok(template) => template,
+        Err(error) => {
+            // The positions in the merged text mean nothing to the user.
+            alone?;
+            return Err(typed::at_start(error, place_of(text, "start")));
+        }
+    };
+
+    let inherited = match alone {
+        Ok(alone) if alone.save()?.image.settings != template.save()?.image.settings => {
+            lacking(&common, &own)
+        }
+        Ok(_) | Err(_) => Vec::new(),
+    };
+    Ok((template, inherited))
+}
+
+/// Returns the names of the innermost fields that [`merged`] takes from `below`.
+fn lacking(below: &str, above: &str) -> Vec<String> {
+    let (Some(below), Some(own)) = (fields(below), fields(above)) else {
+        return Vec::new();
+    };
+
+    let mut names = Vec::new();
+    for (name, value) in below {
+        match own.iter().find(|(other, _)| *other == name) {
+            Some((_, own)) => names.extend(lacking(value, own)),
+            None if fields(value).is_some() => names.extend(lacking(value, "()")),
+            None => names.push(name.to_owned()),
+        }
+    }
+    names
 }
 
 /// Returns what a start says beyond its settings, without blanks.

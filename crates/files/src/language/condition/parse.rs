@@ -57,7 +57,7 @@ impl ConditionError {
 enum Numbers {
     /// After a typed `until`.
     Indices,
-    /// In a field of a file, where a released scene can mean the command `3`. The logs decide.
+    /// In a field of a file, where a released scene can mean the command `3`.
     IndicesOrCommands,
 }
 

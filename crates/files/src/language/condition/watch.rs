@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::parse::index_in;
-use super::sign::Before;
+use super::sign::{Before, Sign};
 use super::{Claim, Condition, EntryPlace, Fact, SignClaim, Tense, Timing};
 use crate::language::command_kind::CommandKind;
 use crate::machine::KeyValueCommand;
@@ -30,6 +30,8 @@ struct History {
     /// Since when it holds without interruption.
     since: Option<VirtualTime>,
     was_true: bool,
+    /// True if it is a claim such as `entry 3 committed`, and a log has had the command `3`.
+    names_command: bool,
 }
 
 impl History {
@@ -159,7 +161,7 @@ struct Moment<'a> {
 impl Moment<'_> {
     fn has_fact(&self, claim: &Claim, history: &mut History) -> bool {
         let fact = claim.fact.plain();
-        let by_index = index_in(fact).filter(|_| !has_numbers_as_commands(self.snapshot));
+        let by_index = self.index_meant(fact, history);
         let is_true = |fact: &Fact| holds(fact, self.snapshot, self.commands);
         let holds = match (fact, by_index) {
             (_, Some(sign)) => sign.shows(self.snapshot, self.before),
@@ -181,17 +183,25 @@ impl Moment<'_> {
         history.note(holds, self.snapshot.now, lasting, tense) != claim.is_negated
     }
 
+    /// Returns the meaning of a fact such as `entry 3 committed`, if its number is an index.
+    ///
+    /// Released files mean the command `3` by it, or the index. Only that very command decides, and it
+    /// decides for good: other writes can replace its entry, or move it into a snapshot.
+    fn index_meant(&self, fact: &Fact, history: &mut History) -> Option<Sign> {
+        let (Fact::Entry(command, _), Some(sign)) = (fact, index_in(fact)) else {
+            return None;
+        };
+
+        if !history.names_command {
+            history.names_command = self.snapshot.nodes.iter().any(|node| has_entry(node, command));
+        }
+        (!history.names_command).then_some(sign)
+    }
+
     fn has_sign(&self, claim: &SignClaim, history: &mut History) -> bool {
         let holds = claim.sign.shows(self.snapshot, self.before);
         history.note(holds, self.snapshot.now, Duration::ZERO, claim.tense) != claim.is_negated
     }
-}
-
-/// True if a client has proposed a bare number, as the clients of a counter do.
-fn has_numbers_as_commands(snapshot: &Snapshot) -> bool {
-    let entries = snapshot.nodes.iter().flat_map(|node| node.log.iter());
-    let mut commands = entries.filter_map(|(_, entry)| entry.payload.command());
-    commands.any(|command| !command.is_empty() && command.iter().all(u8::is_ascii_digit))
 }
 
 /// Returns the leader of the highest term.

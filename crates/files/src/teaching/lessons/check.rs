@@ -1,7 +1,7 @@
 //! Plays a scene or a script, to find what would fail in front of a class.
 
 use super::{Finding, MISTAKES_TOLD};
-use crate::language::{Order, OrderError, TimedOrder};
+use crate::language::{Order, OrderError, TimedOrder, ambiguities_in};
 use crate::lecture::notes_of;
 use crate::lesson::LectureNote;
 use crate::playground::ImageError;
@@ -31,6 +31,12 @@ pub fn check_scene(scene: &Save, text: &str, is_in_lecture: bool) -> Result<Vec<
     let mut findings = check_script(Rehearsal::of(&bare)?, &scheduled);
     for finding in &mut findings {
         finding.line = locate(text, Place::Field("then")).map_or(1, |(line, _)| line);
+    }
+
+    for (place, step) in scene.notes.iter().enumerate() {
+        let in_lecture = step.lecture.iter().flat_map(|note| &note.until);
+        let remarks = step.until.iter().chain(in_lecture).flat_map(ambiguities_in);
+        findings.extend(remarks.map(|remark| Finding::remark(line_of_note(text, place), remark)));
     }
 
     let is_scripted = scene.notes.iter().any(|step| step.lecture.is_some());
