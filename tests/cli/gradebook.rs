@@ -386,3 +386,13 @@ fn a_handout_has_no_answer_of_a_note() {
         (texts(&original), original.start_hash())
     );
 }
+
+#[test]
+fn a_part_of_a_number_names_no_column() {
+    let book = "Student,ID,Section,Homework1 (11),HW10 (12)\nPoints Possible,,,10,20\n\"Li, Anna\",7,A,,\n";
+    let folder = class(book, &[("lianna_7_1_", "Anna", ["2", ""])]);
+
+    let refused = run(&folder, &format!("{GRADE} --column HW1"));
+    assert_eq!((refused.code, &*refused.out), (2, ""));
+    assert!(refused.error.contains("Homework1"), "{}", refused.error);
+}

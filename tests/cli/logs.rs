@@ -488,3 +488,14 @@ fn a_cas_from_nil_succeeds_once() {
         assert_eq!(ran.code, code, "{}{}", ran.out, ran.error);
     }
 }
+
+#[test]
+fn a_comment_does_not_change_the_format_of_a_history() {
+    let history = "{:process 0, :type :invoke, :f :read, :value nil}\n\
+                   {:process 0, :type :ok, :f :read, :value 2}\n\
+                   ; 3 :invoke :write 1\n";
+    assert_eq!(
+        run(folder_with(&[("a.edn", history)]), "check-history a.edn").code,
+        1
+    );
+}

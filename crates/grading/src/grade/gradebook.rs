@@ -204,6 +204,14 @@ fn column(head: &[String], among: &[usize], name: &str) -> Result<usize, Gradebo
     let is_name = |own: &str| own.trim().to_lowercase() == name.trim().to_lowercase();
     only(&is_name)
         .or_else(|| only(&|own| assignment_of(own).is_some_and(is_name)))
-        .or_else(|| only(&|own| own.contains(name)))
+        .or_else(|| only(&|own| has_part(own, name)))
         .ok_or_else(|| GradebookError::Column(among.iter().map(|place| line_of(&head[*place])).collect()))
+}
+
+/// True if a title contains a part, without cutting a number in two: `HW 1` is no part of `HW 10`.
+fn has_part(title: &str, part: &str) -> bool {
+    let joins =
+        |left: &str, right: &str| left.ends_with(char::is_numeric) && right.starts_with(char::is_numeric);
+    let mut places = title.match_indices(part);
+    places.any(|(at, _)| !joins(&title[..at], part) && !joins(part, &title[at + part.len()..]))
 }

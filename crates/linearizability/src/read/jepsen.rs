@@ -164,8 +164,12 @@ fn atom(value: &Edn<'_>) -> Result<String, String> {
 }
 
 /// Splits a line of a log into its process, its type, and the rest. A logger can write anything
-/// before them. Returns `None` if the line has no event.
+/// before them. Returns `None` if the line has no event, or is a comment of EDN.
 fn parts_of(line: &str) -> Option<(&str, &str, &str)> {
+    if line.trim_start().starts_with(';') {
+        return None;
+    }
+
     line.match_indices(':').find_map(|(at, _)| {
         let (kind, rest) = line[at + 1..]
             .split_once(char::is_whitespace)
