@@ -16,7 +16,7 @@ pub(super) fn check(played: &'static Played, line: &CommandLine) -> Result<(), C
     check_collisions(played, line)
 }
 
-/// Returns an error if the name of an output promises another format.
+/// Warns or fails if the name of an output promises another format.
 fn check_formats(line: &CommandLine) -> Result<(), CliError> {
     let exports = match &line.subcommand {
         Some(Subcommand::Run { args, .. }) => vec![
@@ -38,6 +38,9 @@ fn check_formats(line: &CommandLine) -> Result<(), CliError> {
 }
 
 pub(super) fn check_format(path: &Path, export: Export) -> Result<(), CliError> {
+    if let Some(warning) = export.warning(path) {
+        super::warn(&format!("{}: {warning}", path.display()));
+    }
     export
         .check(path)
         .map_err(|error| CliError::Usage(error.to_string()))

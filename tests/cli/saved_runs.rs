@@ -307,6 +307,55 @@ fn no_file_gets_the_name_of_another_format() {
 }
 
 #[test]
+fn a_name_under_which_a_file_still_opens_gets_only_a_warning() {
+    let folder = tempfile::tempdir().unwrap();
+    for (command, file, format) in [
+        ("run --for 1s --lamport", "a.html", ".svg"),
+        ("experiment split-votes --trials 1 --svg", "a.HTM", ".svg"),
+        ("experiment split-votes --trials 1 --csv", "a.xls", ".csv"),
+        ("quiz --sheet", "exam.doc", ".html"),
+    ] {
+        let ran = crate::common::program::run(&folder, &format!("{command} {file}"));
+        assert_eq!(ran.code, 0, "{}", ran.error);
+        assert!(
+            ran.error.contains("warning") && ran.error.contains(format),
+            "{}",
+            ran.error
+        );
+        assert!(folder.path().join(file).exists());
+    }
+
+    let path = folder.path().join("b.html");
+    let mut screen = Screen::new(folder.path(), 1);
+    screen.does(&format!("500; lamport {}", path.display()));
+    assert!(
+        screen
+            .0
+            .scene()
+            .view
+            .toast
+            .as_ref()
+            .unwrap()
+            .text
+            .contains(".svg")
+    );
+    assert!(fs::read_to_string(path).unwrap().contains("<svg"));
+}
+
+/// 0.1.6 wrote this save. It lacks "Elected by a majority", which the replay of its past finds.
+#[test]
+fn a_save_keeps_its_past_if_its_release_has_missed_a_violation() {
+    let folder = tempfile::tempdir().unwrap();
+    let save = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cases/missed-violation.ron");
+    let mut screen = Screen::load(folder.path(), save);
+    assert_eq!(screen.error(), "");
+    assert_eq!(screen.0.scene().snapshot.now.nanos(), 100_000_000);
+
+    screen.does("go 0");
+    assert_eq!((screen.error(), screen.0.scene().snapshot.now.nanos()), ("", 0));
+}
+
+#[test]
 fn unreadable_files_and_inputs_are_never_replaced() {
     let (folder, newer) = (tempfile::tempdir().unwrap(), "(version: 99, nodes: 3)");
     fs::create_dir(folder.path().join("raft-play")).unwrap();

@@ -1,5 +1,5 @@
-//! The formats of the files that commands write. Other programs go by the extension, so it must not name
-//! another format.
+//! The formats of the files that commands write. Other programs go by the extension, so it must not name a
+//! format whose programs can't open the file.
 
 use std::path::Path;
 
@@ -35,7 +35,7 @@ impl Export {
     ///
     /// # Errors
     ///
-    /// If its extension is that of another format.
+    /// If its extension is that of a format whose programs can't open the file.
     pub fn check(self, path: &Path) -> Result<(), OtherFormat> {
         let own: &[&str] = match self {
             Self::Picture => &["svg"],
@@ -43,9 +43,9 @@ impl Export {
             Self::Table => &["csv", "txt"],
             Self::Text => &["ron", "txt", "json", "md", "yaml"],
         };
-        let extension = path.extension().unwrap_or_default();
-        let extension = extension.to_string_lossy().to_lowercase();
-        if own.contains(&&*extension) || FORMATS.split(' ').all(|format| format != extension) {
+        let extension = extension_of(path);
+        let opens = own.contains(&&*extension) || self.tolerated().contains(&&*extension);
+        if opens || FORMATS.split(' ').all(|format| format != extension) {
             return Ok(());
         }
 
@@ -54,6 +54,25 @@ impl Export {
             extension,
             export: self,
         })
+    }
+
+    /// Returns a warning if a name promises another format, but the file is of use anyway.
+    pub fn warning(self, path: &Path) -> Option<String> {
+        let extension = extension_of(path);
+        let (what, advice) = self.words();
+        self.tolerated()
+            .contains(&&*extension)
+            .then(|| format!("{what} is not really a .{extension} file. Prefer {advice}"))
+    }
+
+    /// Returns the extensions of other formats whose programs look at the content.
+    const fn tolerated(self) -> &'static [&'static str] {
+        match self {
+            Self::Picture => &["html", "htm", "md", "txt"],
+            Self::Sheet => &["doc", "md", "txt"],
+            Self::Table => &["xls", "ods", "tsv"],
+            Self::Text => &["key"],
+        }
     }
 
     /// Returns what the file is, and its format with a way to get another one.
@@ -65,4 +84,11 @@ impl Export {
             Self::Text => ("this text", ".ron, or .txt for a share code"),
         }
     }
+}
+
+fn extension_of(path: &Path) -> String {
+    path.extension()
+        .unwrap_or_default()
+        .to_string_lossy()
+        .to_lowercase()
 }

@@ -2,6 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
+use raft_play_files::__private::Export;
+
 use super::{App, AppRequest};
 use crate::cluster::session::Playable;
 use crate::export::animation::Shot;
@@ -37,7 +39,7 @@ impl<W: Playable> App<W> {
         // Otherwise a user who looks at the past could hand in half of a solution.
         let is_past = self.session.journey().past.is_some();
         let now = self.session.snapshot().now;
-        self.report(written, &if is_past {
+        self.report(written, Export::Text, &if is_past {
             format!("This is the past, so only your commands up to {now} s are saved. End goes to the end. The file is")
         } else {
             "Your commands are saved in".to_owned()
@@ -83,7 +85,7 @@ impl<W: Playable> App<W> {
             } else {
                 "The run is too long. A share code that begins at this moment is in"
             };
-            return self.report(written, what);
+            return self.report(written, Export::Text, what);
         }
         if self.view.host == Host::Page {
             // The web page itself tells the user whether the browser has copied the link.
@@ -96,7 +98,7 @@ impl<W: Playable> App<W> {
             return;
         }
         let place = self.shared_place().filter(|place| *place != Place::FIRST);
-        let from = place.map(|place| format!(" --from {}", Place::before(place.numbers)));
+        let from = place.map(|place| format!(" --from {place}"));
         let from = from.unwrap_or_default();
         self.tell(format!(
             "Copied {} letters. raft-play --share CODE{from} opens them.{past} \
@@ -126,7 +128,11 @@ impl<W: Playable> App<W> {
             slide: None,
         };
         let drawn = self.files.get_mut().diagram(file, run, stretch);
-        self.report(drawn, &format!("The diagram of {from} to {} is in", stretch.1));
+        self.report(
+            drawn,
+            Export::Picture,
+            &format!("The diagram of {from} to {} is in", stretch.1),
+        );
     }
 
     /// Records a part of the run, as the screen shows it now.
@@ -154,7 +160,11 @@ impl<W: Playable> App<W> {
             slide: slide.as_ref(),
         };
         let recorded = self.files.get_mut().animation(file, run, shot);
-        self.report(recorded, &format!("The recording of {from} to {to} is in"));
+        self.report(
+            recorded,
+            Export::Picture,
+            &format!("The recording of {from} to {to} is in"),
+        );
     }
 
     pub(super) fn export(&mut self, name: &str) {
@@ -176,12 +186,19 @@ impl<W: Playable> App<W> {
 
         let file = written.as_ref().ok().and_then(|path| path.file_name());
         self.exported = file.map(|file| file.to_string_lossy().into_owned());
-        self.report(written, "The picture is in");
+        self.report(written, Export::Picture, "The picture is in");
     }
 
-    fn report(&mut self, written: Result<PathBuf, FileError>, what: &str) {
+    fn report(&mut self, written: Result<PathBuf, FileError>, export: Export, what: &str) {
         match written {
-            Ok(path) => self.tell(format!("{what} {}", path.display())),
+            Ok(path) => {
+                let warning = export.warning(&path).map(|warning| format!(", but {warning}"));
+                self.tell(format!(
+                    "{what} {}{}",
+                    path.display(),
+                    warning.unwrap_or_default()
+                ));
+            }
             Err(error) => self.complain(error),
         }
     }
