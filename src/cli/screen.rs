@@ -214,7 +214,9 @@ fn screen_of<M: Inspect + Default>(
     let script = first.rehearse::<M>(&shelf, args)?;
     let is_lecture = matches!(first.opening, Opening::Lecture(..));
     let place = match &first.opening {
-        Opening::Code(_) | Opening::Name(_) if args.from.is_some() => args.from.map(Place::before),
+        Opening::Code(_) | Opening::Name(_) if first.from.is_some() => first.from,
+        // This opening names its slide itself, but not the answer.
+        Opening::Lecture(..) => first.from.filter(|place| place.is_played),
         Opening::Code(link) if link.contains("&from=") => {
             let problem = "The end of this link is damaged. It must look like &from=3.2";
             Some(Place::in_link(link).ok_or_else(|| CliError::Usage(problem.to_owned()))?)

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches, Id, ValueEnum};
+use raft_play_files::__private::lessons::Place;
 
 use super::start::{OpenArgs, Options, RuleArgs};
 use super::values;
@@ -42,7 +43,7 @@ pub struct ScreenArgs {
     /// comma-separated list of scenes. Press `PgDn` to advance
     #[arg(long, value_name = "LECTURE", value_parser = values::lecture_name(), hide_possible_values = true, help_heading = OPEN)]
     pub lecture: Option<String>,
-    /// Begin the lecture at this scene (3), or at one of its notes (3.2)
+    /// Begin the lecture at this scene (3), at one of its slides (3.2), or at its answer (3.2a)
     #[arg(long, value_name = "SCENE", value_parser = values::lecture_place, help_heading = OPEN)]
     pub from: Option<(usize, usize)>,
     /// Open a run from its share code. Press `y` during a run to get one
@@ -107,6 +108,8 @@ pub(super) struct FileArg {
     pub(super) file: Option<String>,
     /// True if it is the only argument. The other structs take their values away, so this one must be first.
     pub(super) is_alone: bool,
+    /// True if the value of `--from` ends with `a`.
+    is_from_answer: bool,
 }
 
 impl Args for FileArg {
@@ -128,7 +131,9 @@ impl Args for FileArg {
 impl FromArgMatches for FileArg {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
         let is_written = |id: &&Id| matches.value_source(id.as_str()) == Some(ValueSource::CommandLine);
+        let mut from = matches.try_get_raw("from").ok().flatten().into_iter().flatten();
         Ok(Self {
+            is_from_answer: from.any(|place| place.to_string_lossy().ends_with('a')),
             file: matches.get_one("file").cloned(),
             is_alone: matches.ids().filter(is_written).eq(["file"]),
         })
@@ -160,6 +165,10 @@ impl ScreenArgs {
             rules: added.rules.clone(),
             commands: self.commands.as_deref(),
             data_dir: self.data_dir.as_deref(),
+            from: self.from.map(|numbers| Place {
+                numbers,
+                is_played: file.is_from_answer,
+            }),
             has_programs: !self.programs.is_empty(),
         }
     }

@@ -19,7 +19,7 @@ mod world;
 
 use std::path::{Path, PathBuf};
 
-use raft_play_files::__private::lessons::{Head, Origin};
+use raft_play_files::__private::lessons::{Head, Origin, Place};
 use raft_play_files::__private::played_by;
 
 pub(super) use self::args::Options;
@@ -62,6 +62,8 @@ pub(super) struct Start {
     solution: Option<Solution>,
     student: Option<String>,
     data_dir: Option<PathBuf>,
+    /// The first slide to show.
+    pub(super) from: Option<Place>,
     /// Warnings for the user.
     pub(super) remarks: Vec<String>,
 }
@@ -104,6 +106,7 @@ impl Start {
             solution: None,
             student: options.open.student,
             data_dir: options.data_dir.map(Path::to_owned),
+            from: options.from,
             remarks: Vec::new(),
         };
         let has_task = subjects

@@ -114,13 +114,15 @@ pub(super) fn lecture_name() -> Suggesting<StringValueParser> {
     Suggesting { names, parser }
 }
 
-/// Parses a scene of a lecture and its note, such as `3.2`. Without a note, it is the first one.
+/// Parses a scene of a lecture and its note, such as `3.2`. Without a note, it is the first one. The released
+/// type has no room for the `a` of `3.2a`, so `FileArg` reads that.
 pub(super) fn lecture_place(text: &str) -> Result<(usize, usize), String> {
+    let text = text.strip_suffix('a').unwrap_or(text);
     let (scene, note) = text.split_once('.').unwrap_or((text, "1"));
     let number = |text: &str| text.parse().ok().filter(|number| *number > 0);
     let place = number(scene).zip(number(note));
     place.ok_or_else(|| {
-        "this must be the number of a scene, such as 3, or of a note in it, such as 3.2".to_owned()
+        "this must be the number of a slide, such as 3 or 3.2, or of its answer, such as 3.2a".to_owned()
     })
 }
 

@@ -222,3 +222,59 @@ fn a_lesson_goes_on_after_a_violation() {
     let (_, after) = ran.out.split_once("Violated").expect(&ran.out);
     assert!(ran.code == 1 && after.contains("you crash S3"), "{}", ran.out);
 }
+
+#[test]
+fn a_lesson_has_the_violations_of_its_script() {
+    let lines = "nodes 3\nbreak one-vote-per-term\ntie-timers\nwait 100ms\n";
+    let lesson = format!("Watch.\n```raft\n{lines}```\nDone.\n");
+    let folder = folder_with(&[("lines.txt", lines), ("lesson.md", &lesson)]);
+
+    let [of_script, of_lesson] = ["lines.txt", "lesson.md"]
+        .map(|file| run(&folder, &format!("run {file} --format json")).json()[0]["violations"].to_string());
+    assert!(of_script.contains("ElectedByMajority"), "{of_script}");
+    assert_eq!(of_lesson, of_script);
+}
+
+#[test]
+fn a_data_folder_keeps_plain_figure_2() {
+    let folder = folder_with(&[("off.txt", "figure-2 off\n"), ("logs.txt", "figure-2\n1\n1\n1\n")]);
+    let appends_no_op = |options: &str| {
+        let ran = run(&folder, &format!("run --for 1s --data-dir {options}"));
+        assert!(ran.out.contains("leads term"), "{options}: {}", ran.error);
+        ran.out.contains("appends entry")
+    };
+
+    for (options, expected) in [
+        ("a --figure-2", false),
+        ("a", false),
+        ("a --commands off.txt", true),
+        ("a", true),
+        ("a --figure-2", false),
+        ("a", false),
+        ("b logs.txt", false),
+        ("b", false),
+    ] {
+        assert_eq!(appends_no_op(options), expected, "{options}");
+    }
+    assert!(
+        run(&folder, "run --for 1ms --data-dir b")
+            .error
+            .contains("Figure 2")
+    );
+}
+
+#[test]
+fn a_comment_does_not_change_the_kind_of_a_script() {
+    let link = include_str!("../released/a705a8cf/slides/lists.txt").trim();
+    let played = |comment: &str| {
+        run(
+            folder_with(&[("a.txt", format!("{LINES}{comment}\n"))]),
+            "run a.txt",
+        )
+        .out
+    };
+
+    for comment in ["# Copy this into a ```raft block", &format!("# See {link}")] {
+        assert_eq!(played(comment), played(""), "{comment}");
+    }
+}

@@ -236,3 +236,51 @@ fn a_data_folder_keeps_the_names_of_typed_logs() {
     let line = format!("'{}' --data-dir kept", program());
     Person::types_command(&home, "/usr/bin:/bin", &line).sees("Bob");
 }
+
+fn opens(files: &[(&str, &str)], arguments: &str) -> Person {
+    let line = format!("'{}' {arguments}", program());
+    Person::types_command(
+        &Rc::new(folder_with(files)),
+        &std::env::var("PATH").unwrap(),
+        &line,
+    )
+}
+
+#[test]
+fn a_solution_opens_with_its_goals_met() {
+    let files = [
+        (
+            "task.ron",
+            "(title: \"T\", start: (nodes: 3), goals: [\"S2 is down\"])",
+        ),
+        (
+            "solved.ron",
+            "(task: \"task.ron\", commands: [(at: 0.1, do: Crash(2))], until: 0.2)",
+        ),
+    ];
+    opens(&files, "solved.ron")
+        .sees("✓ S2 is down")
+        .types("q")
+        .leaves(0);
+}
+
+#[test]
+fn from_takes_the_numbers_that_check_prints_and_slides_show() {
+    let lesson = "## One\nFirst.\n\nSecond.\n## Two\nThird?\n- [x] Yes\n- [ ] No\n```raft\nelect S3\n```\n";
+    let files = [("a.md", lesson)];
+    assert!(
+        crate::common::program::run(folder_with(&files), "check a.md")
+            .out
+            .contains("\n2.1a ")
+    );
+
+    for start in ["a.md", "--lecture a.md"] {
+        let mut person = opens(&files, &format!("{start} --from 2.1a"));
+        person.sees("✓").sees("2.1 / 2.1").types("q").leaves(0);
+    }
+    opens(&files, "a.md --from 1.2")
+        .sees("Second.")
+        .sees("1.2 / 2.1")
+        .types("q")
+        .leaves(0);
+}

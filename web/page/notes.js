@@ -65,7 +65,7 @@ export function partsOf(text) {
 /** The button of a lecture. It does what `PgDn` does next: `NextTurn` in crates/screen/src/app/lecture.rs. */
 const NEXT_TURNS = { skip: "Skip ›", answer: "Answer", note: "Next ›", scene: "Next scene ›" };
 
-const placeOf = ({ number, lecture, title }) => `${number.join(" / ")}${lecture === title ? "" : ` · ${lecture}`}`;
+const placeOf = ({ labels, lecture, title }) => `${labels.join(" / ")}${lecture === title ? "" : ` · ${lecture}`}`;
 
 /** The label of the button that goes on, or `undefined` if there is none. */
 function forward({ number, of, asks, waits, nextTurn }, isNew, runs) {
@@ -125,7 +125,7 @@ export function drawNote(element, note, { runs, now, story, here, slide }) {
         ];
         return [
             ...(slide?.version ? [] : [make("p", {}, ...parts, ...votes)]),
-            make("div", { class: "turns" }, make("small", {}, slide?.version ? placeOf(slide) : `${number}/${of}`), ...turns.filter(Boolean)),
+            make("div", { class: "turns" }, make("small", {}, slide?.version ? placeOf(slide) : (slide?.labels ?? [number, of]).join("/")), ...turns.filter(Boolean)),
         ];
     });
 }

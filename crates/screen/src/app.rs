@@ -362,6 +362,16 @@ impl<W: Playable> App<W> {
     /// Repeats the run that was scheduled by [`repeat_later`](Self::repeat_later). If this fails,
     /// the screen shows why. Also continues to recover the past of an opened save.
     pub fn catch_up(&mut self) {
+        let is_behind = self.recovery.is_some() || self.to_repeat.is_some();
+        self.recover_and_repeat();
+
+        // A paused screen gets no tick, so the goals of a task would wait for the next key.
+        if is_behind {
+            self.follow(Some(std::time::Duration::ZERO));
+        }
+    }
+
+    fn recover_and_repeat(&mut self) {
         self.recover_for_a_frame();
         // The recovered past replaces the session, so it must be complete before commands follow.
         while self.recovery.is_some() && self.to_repeat.is_some() {

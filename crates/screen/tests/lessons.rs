@@ -248,7 +248,7 @@ fn a_slide_about_a_copied_entry_shows_it_on_the_disk() {
 }
 
 #[test]
-fn the_manuals_split_vote_is_one_and_the_slides_of_all_parts_are_counted() {
+fn the_manuals_split_vote_is_one_and_each_slide_shows_its_number() {
     let folder = tempfile::tempdir().unwrap();
     let split = "nodes 4\nelect S1\nelect S2\ndrop 1>4\ndrop 2>3";
     let mut teacher = presents(
@@ -257,9 +257,14 @@ fn the_manuals_split_vote_is_one_and_the_slides_of_all_parts_are_counted() {
     );
     assert_eq!(teacher.screen().matches("2 of 4: S").count(), 2);
 
-    teacher.sees(&["A 1 / 2", "Tie", "PgDn next"]);
+    teacher.sees(&["A 1.1 / 2.1", "Tie", "PgDn next"]);
     turn(&mut teacher, true);
-    assert!(!teacher.sees(&["B 2 / 2", "End"]).words().contains("PgDn next"));
+    assert!(
+        !teacher
+            .sees(&["B 2.1 / 2.1", "End"])
+            .words()
+            .contains("PgDn next")
+    );
 }
 
 #[test]

@@ -105,6 +105,7 @@ pub(super) fn options<'a>(args: &'a RunArgs, added: &AddedRunArgs, written: Writ
         rules: added.rules.clone(),
         commands: args.commands.as_deref(),
         data_dir: args.data_dir.as_deref(),
+        from: None,
         has_programs: !args.programs.is_empty(),
     }
 }

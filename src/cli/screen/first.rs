@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use raft_play_files::__private::lessons::INCLUDED_NAME;
+use raft_play_files::__private::lessons::{INCLUDED_NAME, Place};
 use raft_play_files::__private::{Referee, labelled, played_by, with_machine};
 use raft_play_files::possible::State;
 use raft_play_screen::__private::DataFolder;
@@ -26,6 +26,8 @@ pub(super) struct First {
     pub(super) scripted: Option<Cluster>,
     /// The typed logs that `opening` is, with another seed or other rules.
     pub(super) typed: Option<State>,
+    /// The slide that `--from` names.
+    pub(super) from: Option<Place>,
     pub(super) remarks: Vec<String>,
     /// The options that give `run` the same start, if `opening` can't say them.
     pub(super) options: Option<String>,
@@ -38,6 +40,7 @@ impl From<Opening> for First {
             folder: None,
             scripted: None,
             typed: None,
+            from: None,
             remarks: Vec::new(),
             options: None,
         }
@@ -68,6 +71,7 @@ impl First {
         if let Some(opening) = as_it_is(&start, args) {
             return Ok(Self {
                 folder,
+                from: start.from,
                 ..opening.into()
             });
         }
@@ -104,6 +108,7 @@ impl First {
                 start.remarks
             },
             typed,
+            from: start.from,
             options: Some(options),
         })
     }

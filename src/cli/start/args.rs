@@ -4,6 +4,7 @@ use std::path::Path;
 
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, Command, FromArgMatches};
+use raft_play_files::__private::lessons::Place;
 use raft_play_files::__private::{AnyRule, with_plain_figure_2};
 
 use crate::cli::values;
@@ -79,6 +80,7 @@ pub(crate) struct Options<'a> {
     pub(crate) rules: RuleArgs,
     pub(crate) commands: Option<&'a Path>,
     pub(crate) data_dir: Option<&'a Path>,
+    pub(crate) from: Option<Place>,
     pub(crate) has_programs: bool,
 }
 

@@ -8,7 +8,7 @@ use raft_play_files::__private::typed::remarks_on;
 use raft_play_files::__private::{
     Joined, Referee, joined_in, labelled, labels_in, labels_of_task, played_by, with_plain_figure_2,
 };
-use raft_simulator::__private::{Played, restore_world, stored_nodes_of};
+use raft_simulator::__private::{Played, has_figure_2, restore_world, stored_nodes_of};
 
 use super::script::{Commands, Form, Schedule};
 use super::{Begun, NODES, SEED, Source, Start, Subject, begin, slides};
@@ -56,7 +56,10 @@ impl Start {
     /// gets the data folder.
     pub(crate) fn clusters<M: Inspect + Default>(&mut self, saves: &Shelf) -> Result<Vec<Cluster>, CliError> {
         let mut clusters = match self.subject.clone() {
-            Subject::New => vec![self.new_cluster::<M>(played_by(saves))?],
+            Subject::New => {
+                self.adopt_figure_2();
+                vec![self.new_cluster::<M>(played_by(saves))?]
+            }
             Subject::Logs(state) => {
                 self.remarks.extend(remarks_on(&state));
                 vec![self.changed(Origin::Logs(state))?]
@@ -98,6 +101,18 @@ impl Start {
             rules
         };
         self.rules.applied_to(rules)
+    }
+
+    /// Goes on with plain Figure 2 if the cluster in the data folder had it, and the user has not chosen.
+    fn adopt_figure_2(&mut self) {
+        let has_chosen = self.rules.is_figure_2 || self.is_whole_raft;
+        if !has_chosen && self.data_dir.as_deref().is_some_and(has_figure_2) {
+            self.rules.is_figure_2 = true;
+            self.remarks.push(
+                "This cluster continues with plain Figure 2. To end that, delete the file `figure-2` in its folder"
+                    .to_owned(),
+            );
+        }
     }
 
     /// True if the data folder has a cluster already.

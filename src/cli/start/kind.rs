@@ -67,14 +67,19 @@ impl Kind {
             return known.map_or(Self::Save, |(_, kind)| *kind);
         }
 
+        // A script can have a link in a comment.
+        let is_script =
+            || around(shelf, name, |around| PlainScript::has_command(text, around)).unwrap_or(false);
+        let has_bare_code = text.lines().map(without_comment).any(is_code);
+
         // `crash 2` is also the log of a server called `crash`, so commands come before logs.
-        if is_code(text) {
+        if has_bare_code || (is_code(text) && !is_script()) {
             Self::Code
         } else if linear::read(text, None).is_ok() {
             Self::History
         } else if text.trim_start().starts_with('{') {
             Self::Trace
-        } else if around(shelf, name, |around| PlainScript::has_command(text, around)).unwrap_or(false) {
+        } else if is_script() {
             Self::Script
         } else if is_logs(text) {
             Self::Logs
@@ -82,6 +87,12 @@ impl Kind {
             Self::Unknown
         }
     }
+}
+
+/// A link has `#` and `//` too, but no space after them.
+fn without_comment(line: &str) -> &str {
+    let start = ["# ", "// "].into_iter().filter_map(|mark| line.find(mark)).min();
+    &line[..start.unwrap_or(line.len())]
 }
 
 /// True if a text begins as a file in RON does. A plain line such as `Crash(3)` has no field.

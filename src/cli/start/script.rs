@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use raft_play_files::__private::language::{Rehearsal, Run, WrittenScript};
-use raft_play_files::__private::lessons::{Finding, Performance, PlainScript};
+use raft_play_files::__private::lessons::{Finding, Performance, PlainScript, has_block};
 
 use super::kind::is_ron;
 use super::slides::around;
@@ -84,7 +84,7 @@ impl ScriptText {
         // A text without any command is more likely broken RON, whose reader knows its usual mistakes.
         let is_called_ron = self.path.extension() == Some("ron".as_ref());
         let name = self.path.display().to_string();
-        if self.text.contains("```raft") && !is_ron(&self.text) {
+        if has_block(&self.text) && !is_ron(&self.text) {
             let name = neutralised(&name);
             return Err(CliError::Usage(format!(
                 "{name} is a lesson, not a script. Leave out --commands"

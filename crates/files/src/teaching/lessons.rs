@@ -114,5 +114,10 @@ pub fn is_lesson_name(name: &str) -> bool {
 /// True if a file is a lesson. Earlier releases wrote saves under any name, and some editors add `.txt`.
 pub fn is_lesson(name: &str, text: &str) -> bool {
     let is_save = skip_blank(text).starts_with('(') && text.trim_end().ends_with(')');
-    !is_save && (is_lesson_name(name) || text.contains("```raft"))
+    !is_save && (is_lesson_name(name) || has_block(text))
+}
+
+/// True if a text has a block of commands. A script can mention one in a comment.
+pub fn has_block(text: &str) -> bool {
+    text.lines().any(|line| line.trim_start().starts_with("```raft"))
 }

@@ -33,9 +33,10 @@ impl<W: Playable> App<W> {
             self.view.notes = Notes::default();
         }
 
+        // A recorded lesson has one part.
         let number = self.session.journey().bookmarks.len();
         self.tell(format!(
-            "Slide {number}: {} · :save NAME.md writes the lesson",
+            "Slide 1.{number}: {} · :save NAME.md writes the lesson",
             brief(text)
         ));
     }

@@ -102,11 +102,13 @@ pub(crate) fn letters_of(slide: &ShownSlide) -> String {
 }
 
 fn number_of(slide: &ShownSlide, plan: &Plan) -> String {
-    let (number, all) = slide.number;
+    let ShownSlide {
+        label, last_label, ..
+    } = slide;
     match plan.screenfuls() {
-        ..=1 => format!("{number} / {all}"),
+        ..=1 => format!("{label} / {last_label}"),
         count => format!(
-            "{number} ({} of {count}) / {all}",
+            "{label} ({} of {count}) / {last_label}",
             slide.screenful.min(count - 1) + 1
         ),
     }

@@ -71,15 +71,14 @@ impl Handout {
                 )
             }
             Links::Command(name) => {
-                let from = Place::before(place.numbers);
                 format!(
-                    "<code>raft-play --lecture {} --from {from}</code>",
+                    "<code>raft-play --lecture {} --from {place}</code>",
                     encode_text(name)
                 )
             }
         };
 
-        let number = slide.number.0;
+        let number = &slide.label;
         let step = if place.is_played { ", afterwards" } else { "" };
         let cluster = cluster.unwrap_or_default();
         // Writing to a string can't fail.

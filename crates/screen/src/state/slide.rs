@@ -45,8 +45,12 @@ pub(crate) struct ShownSlide {
     pub(crate) title: Option<String>,
     /// The title of the whole lecture.
     pub(crate) lecture: String,
-    /// Its number, from 1, and the number of all slides.
+    /// Its position, from 1, and the number of all slides.
     pub(crate) number: (usize, usize),
+    /// Its number as the audience sees it, which is the one for `--from` and links: `3.2`, or `3` in a deck.
+    pub(crate) label: String,
+    /// The same for the last slide.
+    pub(crate) last_label: String,
     pub(crate) blocks: Vec<Block>,
     /// The texts that take the same place before or after it, so that the cluster stays still.
     pub(crate) neighbours: Vec<Vec<Block>>,

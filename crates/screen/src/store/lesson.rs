@@ -114,16 +114,10 @@ pub fn text_of(store: &impl Store, name: &str) -> Option<Result<String, String>>
     store.__private_lesson(name).or_else(included)
 }
 
-/// Rehearses the lesson in a file. It can open the saves and the pictures in its folder, and nothing outside.
+/// Rehearses the lesson in a file. It can open any save, as a task can, but only the pictures in its folder.
 pub fn read_file(store: &impl Store, name: &str, text: &str) -> Lesson {
     let folder = folder_of(store, name);
-    let load = |save: &str| {
-        let path = store.path(&folder.join(save).to_string_lossy(), "ron");
-        if store.__private_leaves(&folder, &path) {
-            return Err("A lesson can open only the files in its folder. Copy this one there".to_owned());
-        }
-        load_beside(store, &folder, save)
-    };
+    let load = |save: &str| load_beside(store, &folder, save);
     let picture = |path: &Path| {
         let path = folder.join(path);
         if store.__private_leaves(&folder, &path) {

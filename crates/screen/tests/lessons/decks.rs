@@ -1,10 +1,10 @@
-//! Decks of other tools keep their slides, and no lesson reaches beyond its folder or into a page.
+//! Decks of other tools keep their slides, and no lesson shows more than it should.
 
 use std::fs;
 
-use raft_play_files::__private::lessons::{Block, Loss};
+use raft_play_files::__private::lessons::{Backdrop, Block, Loss};
 use raft_play_files::save::Shelf;
-use raft_play_screen::__private::lesson::read_file;
+use raft_play_screen::__private::lesson::{read_file, read_shared};
 use raft_play_screen::__private::{blank_desk, handout, slide_html};
 use raft_play_screen::state::opening::Opening;
 use raft_simulator::playground::HostKind;
@@ -77,6 +77,77 @@ fn in_lecture_notes_a_paragraph_begins_a_slide_and_a_quotation_is_for_the_speake
     );
 }
 
+/// Returns the lines of the remarks on a lesson.
+fn remarked(text: &str) -> Vec<usize> {
+    read(text).findings.iter().map(|finding| finding.line).collect()
+}
+
+#[test]
+fn a_quotation_is_a_speaker_note_unless_the_file_names_another_tool() {
+    const SLIDES: &str = "Why?\n\n> Answer\n\n---\n\nNext\n\n";
+
+    for (before, after, remarks) in [
+        ("", "", &[][..]),
+        ("---\ntitle: T\n---\n", "", &[6]),
+        ("---\nauthor: Me\nmarp: false\nlayout: post\n---\n", "", &[8]),
+        ("", "Note: terms only grow.", &[3]),
+        ("", "???", &[3]),
+        ("", "`<!-- .slide: x -->`", &[3]),
+    ] {
+        let text = [before, SLIDES, after].concat();
+        assert_eq!(parts(&text)[0], ": Why? (Answer)", "{text}");
+        assert_eq!(remarked(&text), remarks, "{text}");
+        assert_eq!(read_shared(&text).parts[0].slides[0].note.show, "Why?");
+    }
+
+    for (before, after) in [
+        ("---\nmarp: true\n---\n", ""),
+        ("---\ntheme: seriph\n---\n", ""),
+        ("---\nrevealOptions:\n  transition: fade\n---\n", ""),
+        ("---\nformat:\n  revealjs: default\n---\n", ""),
+        ("", "<!-- .slide: data-state=\"x\" -->"),
+    ] {
+        let text = [before, SLIDES, after].concat();
+        assert_eq!(
+            (&*parts(&text)[0], remarked(&text)),
+            (": Why? / Answer", vec![]),
+            "{text}"
+        );
+    }
+}
+
+#[test]
+fn a_speaker_note_can_be_indented_below_an_item() {
+    let text = "Why?\n\n- [ ] Yes\n- [x] No\n  > Answer\n";
+    assert_eq!(parts(text), [": Why? / A) Yes   B) No (Answer)"]);
+    assert_eq!(remarked(text), [3]);
+}
+
+#[test]
+fn slides_keep_their_numbers_when_a_quotation_becomes_a_note() {
+    let slides =
+        "> a\n\n---\n\n> b\n\n```raft\nelect 1\n```\n\n> c\n\n---\n\nd\n```raft\nheal\n```\n> e\n\nf\n";
+    let steps = |setting: &str| {
+        let lesson = read(&format!("---\n{setting}\n---\n{slides}"));
+        lesson
+            .parts
+            .iter()
+            .map(|part| part.slides.len())
+            .collect::<Vec<_>>()
+    };
+    assert_eq!([steps("marp: true"), steps("title: T")], [[1, 2, 2]; 2]);
+}
+
+#[test]
+fn a_heading_of_any_level_keeps_the_cluster() {
+    for heading in ["##", "###", "####"] {
+        let lesson = read(&format!(
+            "## One\n```raft\nelect 1\n```\nA\n\n{heading} Question\nWho leads?\n"
+        ));
+        assert_eq!(lesson.parts[1].slides[0].backdrop, Backdrop::IfRoom, "{heading}");
+    }
+}
+
 #[test]
 fn html_gives_its_words_and_what_only_looks_like_html_stays() {
     let html = "<table><tr><td>a &amp; b</td><td><b>c</b></td></tr></table>\n\n<ul>\n<li>d</li>\n</ul>\n\n\
@@ -104,7 +175,7 @@ fn deep_nesting_keeps_its_words() {
 }
 
 #[test]
-fn a_lesson_reads_only_pictures_and_saves_in_its_folder() {
+fn a_lesson_on_disk_opens_any_save_but_only_the_pictures_in_its_folder() {
     let outer = tempfile::tempdir().unwrap();
     let folder = outer.path().join("week 9");
     fs::create_dir_all(folder.join("img")).unwrap();
@@ -145,10 +216,11 @@ fn a_lesson_reads_only_pictures_and_saves_in_its_folder() {
     }
     for path in outside {
         assert_eq!(picture(&format!("{path}.png")), Some(Loss::Unshown), "{path}");
+        assert_eq!(save(&format!("{path}.ron")), None, "{path}");
+
+        let from_link = read_shared(&format!("```raft\nopen {path}.ron\n```\nA"));
         assert!(
-            save(&format!("{path}.ron"))
-                .unwrap()
-                .contains("only the files in its folder"),
+            from_link.findings[0].text.contains("only included scenes"),
             "{path}"
         );
     }

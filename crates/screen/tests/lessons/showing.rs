@@ -284,11 +284,11 @@ fn a_narrow_table_keeps_its_words_whole() {
 #[test]
 fn the_cluster_of_an_earlier_example_stays_away() {
     let lesson = "## A\n```raft\nnodes 3\n```\nFirst\n\nNext\n- new logs\n```raft\nlogs 1 / 1\n```\n\
-                  ## B\nA caption\n\n### C\nAnother topic\n\n## D\n- a list";
+                  ## B\nA caption\n\n### C\nA question\n\n## D\n- a list";
     let folder = tempfile::tempdir().unwrap();
     let screens = screens(&mut presents(folder.path(), lesson), 100, 30);
     let has_cluster: Vec<bool> = screens.iter().map(|screen| screen.contains("follower")).collect();
-    assert_eq!(has_cluster, [true, false, true, true, false, false]);
+    assert_eq!(has_cluster, [true, false, true, true, true, false]);
 }
 
 #[test]

@@ -161,6 +161,10 @@ impl<'a> Compiler<'a> {
                 Element::Content(block) => self.add_content(block, line),
                 Element::Choices(choices) => self.ask(choices, line),
                 Element::SpeakerNotes(notes) => self.prompt(notes),
+                Element::FormerQuotation(notes) => {
+                    self.reserve_slide(line);
+                    self.prompt(notes);
+                }
                 Element::Commands(..) if self.gives_up() => break,
                 Element::Commands(lines, stamp) => {
                     let ends_part = elements.peek().is_none_or(|(_, next)| self.ends_part(next));

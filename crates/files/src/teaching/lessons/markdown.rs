@@ -45,6 +45,8 @@ pub(super) enum Element {
     /// Each choice, and true for a right one.
     Choices(Vec<(Text, bool)>),
     SpeakerNotes(Vec<String>),
+    /// Speaker notes that 0.1.6 showed. Its links count the slides that had nothing else.
+    FormerQuotation(Vec<String>),
     /// The lines of a block marked `raft`, and its stamp with that line.
     Commands(Vec<Line>, Option<(usize, Stamp)>),
 }

@@ -71,7 +71,15 @@ impl Playback<Lecture> {
 
     fn shown(&self, is_deck: bool, chosen: Option<Chosen>) -> ShownSlide {
         let slides = self.slides(is_deck);
+        let label = |position| match self.source.numbers_of(position) {
+            (part, _) if is_deck => part.to_string(),
+            numbers => Place::before(numbers).to_string(),
+        };
+        let in_last_part = self.scenes.last().map_or(0, |part| part.slides.len());
+
         ShownSlide {
+            label: label((self.at.scene + 1, self.at.note + 1)),
+            last_label: label((self.scenes.len(), in_last_part)),
             neighbours: slides.captions(self.at.scene),
             ..slides.shown(self.at, chosen)
         }

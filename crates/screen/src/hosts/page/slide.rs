@@ -15,8 +15,10 @@ pub(super) struct Slide {
     title: Option<String>,
     /// The title of the whole lecture.
     lecture: String,
-    /// Its number, from 1, and the number of all slides.
+    /// Its position, from 1, and the number of all slides.
     number: (usize, usize),
+    /// The numbers by which links name it and the last slide.
+    labels: [String; 2],
     /// A hash of its text. Pictures make the text large, so the page asks for it only after a change. `None`
     /// for the note of a scene, which has only a plain text.
     version: Option<String>,
@@ -40,6 +42,7 @@ impl Slide {
             title: slide.title.clone(),
             lecture: slide.lecture.clone(),
             number: slide.number,
+            labels: [slide.label.clone(), slide.last_label.clone()],
             version: (!slide.is_note).then(version),
             cluster: match backdrop {
                 Backdrop::Hidden => "hidden",

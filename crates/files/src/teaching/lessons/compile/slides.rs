@@ -26,6 +26,8 @@ pub(super) struct Draft {
     answer: Option<String>,
     /// Speaker notes for the next slide.
     notes: Vec<String>,
+    /// The line of a slide that must come next, even if no text does.
+    reserved: Option<usize>,
     last_block: LastBlock,
 }
 
@@ -51,6 +53,7 @@ impl Draft {
             is_named: false,
             answer: None,
             notes: Vec::new(),
+            reserved: None,
             last_block: LastBlock::None,
         }
     }
@@ -146,9 +149,6 @@ impl Compiler<'_> {
             if draft.last_block != LastBlock::None {
                 draft.last_block = LastBlock::InEarlierSection;
             }
-        } else if !self.lesson.is_deck && draft.part.beginning.is_none() {
-            // Notes that go on under a small heading are rarely about the last example.
-            draft.last_block = LastBlock::None;
         }
 
         draft.part.title.clone_from(&text);
@@ -233,6 +233,7 @@ impl Compiler<'_> {
 
     fn add_slide(&mut self, show: String, line: usize) -> &mut Slide {
         let draft = &mut self.draft;
+        draft.reserved = None;
         if draft.part.beginning.is_none() {
             draft.part.beginning = Some(self.stage.beginning());
         }
@@ -283,6 +284,13 @@ impl Compiler<'_> {
         slide.solution = last.solution;
     }
 
+    /// Makes sure that a slide is open before the next block, or before the part ends.
+    pub(super) fn reserve_slide(&mut self, line: usize) {
+        if !self.draft.is_open() {
+            self.draft.reserved = Some(line);
+        }
+    }
+
     /// Adds choices to the last slide.
     pub(in crate::teaching::lessons) fn ask(&mut self, choices: Vec<(Text, bool)>, line: usize) {
         // A deck can have several lists with boxes on one slide.
@@ -311,7 +319,7 @@ impl Compiler<'_> {
 
     /// Must be called before a block is played. Returns true if it prepares its part unseen.
     pub(super) fn prepare_block(&mut self, line: usize) -> bool {
-        let is_unseen = self.draft.part.beginning.is_none();
+        let is_unseen = self.draft.part.beginning.is_none() && self.draft.reserved.is_none();
         if !is_unseen {
             // The slide must note the cluster as it is before the block.
             self.open_slide(line);
@@ -343,6 +351,9 @@ impl Compiler<'_> {
     }
 
     pub(super) fn end_part(&mut self) {
+        if let Some(line) = self.draft.reserved {
+            self.open_slide(line);
+        }
         if self.draft.part.slides.is_empty() {
             // Before the first `##`, there may be nothing, or only a block that prepares the cluster. A slide
             // of a deck can have only a cluster.

@@ -12,15 +12,29 @@ use std::ops::Range;
 use pulldown_cmark::{CodeBlockKind, Event, Options, Parser, Tag};
 
 use super::OPTIONS;
-use super::html::lost_setting;
+use super::html::{is_among, lost_setting};
 use crate::teaching::lessons::{Finding, Loss};
+
+/// Settings in the front matter that only tools for slides have. Any document can have a `title`.
+const SETTINGS_OF_TOOLS: &str = "\
+    drawings headingDivider highlighter highlightTheme paginate revealOptions separator slideOptions theme \
+    transition verticalSeparator";
+
+/// The meaning of `>`.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Quotations {
+    SpeakerNotes,
+    /// Speaker notes that 0.1.6 showed, because front matter or a line with `Note:` suggested another tool.
+    FormerlyShown,
+    /// The file has a mark of another tool, which shows them.
+    Shown,
+}
 
 /// A lesson in pieces.
 pub(super) struct Deck<'a> {
     /// False for lecture notes, which are one piece.
     pub(super) has_slides: bool,
-    /// True if it was written for another tool, in which `>` is a quotation.
-    pub(super) shows_quotations: bool,
+    pub(super) quotations: Quotations,
     pub(super) title: Option<String>,
     pub(super) pieces: Vec<Piece<'a>>,
     pub(super) findings: Vec<Finding>,
@@ -48,6 +62,8 @@ struct Landmarks {
     headings: Vec<(usize, Range<usize>)>,
     /// Code and comments, whose lines mean nothing.
     literal: Vec<Range<usize>>,
+    /// True if a comment has attributes for reveal.js.
+    has_attributes: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -80,11 +96,19 @@ impl<'a> Deck<'a> {
         };
         let cuts = tool.map_or_else(Vec::new, |tool| landmarks.cuts(body, tool, &front));
 
-        let has_attributes = body.contains("<!-- .slide:") || body.contains("<!-- .element:");
-        let is_foreign = !front.text.is_empty() || has_attributes || cuts.iter().any(|cut| cut.begins_notes);
+        // A note can have the answer to a question, so it stays hidden in any doubt.
+        let has_hint =
+            !front.text.is_empty() || has_attributes(body) || cuts.iter().any(|cut| cut.begins_notes);
+        let quotations = match tool {
+            Some(Tool::Presenterm | Tool::Marp) => Quotations::Shown,
+            Some(Tool::Reveal) if landmarks.has_attributes || front.is_for_slides() => Quotations::Shown,
+            Some(Tool::Reveal) if has_hint => Quotations::FormerlyShown,
+            Some(Tool::Reveal) | None => Quotations::SpeakerNotes,
+        };
+
         let mut deck = Self {
             has_slides: tool.is_some(),
-            shows_quotations: tool.is_some_and(|tool| tool != Tool::Reveal || is_foreign),
+            quotations,
             title: front.get("title").map(str::to_owned),
             pieces: Vec::new(),
             findings: front.losses(),
@@ -161,6 +185,24 @@ impl<'a> FrontMatter<'a> {
         Some(value.trim().trim_matches(['"', '\''])).filter(|value| !matches!(*value, "" | "|" | ">"))
     }
 
+    /// True if a setting belongs to a tool for slides, or asks Quarto, R Markdown or `HackMD` for slides.
+    fn is_for_slides(&self) -> bool {
+        const FORMATS: [&str; 6] = ["beamer", "ioslides", "revealjs", "slide", "slidy", "xaringan"];
+
+        // An indented line belongs to the setting above it.
+        let mut setting = "";
+        self.text.lines().any(|line| {
+            if !line.starts_with(char::is_whitespace) {
+                setting = line.split(':').next().unwrap_or_default();
+            }
+            let mut words = line.split(|sign: char| !sign.is_alphabetic());
+            match setting {
+                "format" | "output" | "type" => words.any(|word| FORMATS.contains(&word)),
+                name => is_among(name, SETTINGS_OF_TOOLS),
+            }
+        })
+    }
+
     fn losses(&self) -> Vec<Finding> {
         let loss = |(line, number)| Some(Finding::of_loss(Loss::Unshown, number, lost_setting(line)?));
         self.text.lines().zip(1..).filter_map(loss).collect()
@@ -195,6 +237,9 @@ impl Landmarks {
                     landmarks.headings.push((*level as usize, range));
                 }
                 Event::Start(Tag::CodeBlock(CodeBlockKind::Fenced(_))) => landmarks.literal.push(range),
+                Event::Html(html) | Event::InlineHtml(html) => {
+                    landmarks.has_attributes |= has_attributes(html);
+                }
                 Event::Start(Tag::HtmlBlock) if is_long_comment(&body[range.clone()]) => {
                     landmarks.literal.push(range);
                 }
@@ -251,6 +296,10 @@ impl Landmarks {
         cuts.sort_by_key(|cut| cut.range.start);
         cuts
     }
+}
+
+fn has_attributes(html: &str) -> bool {
+    html.contains("<!-- .slide:") || html.contains("<!-- .element:")
 }
 
 fn is_end_of_slide(line: &str) -> bool {

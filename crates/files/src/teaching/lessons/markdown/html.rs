@@ -107,7 +107,7 @@ impl<'a> Tag<'a> {
     }
 }
 
-fn is_among(word: &str, words: &str) -> bool {
+pub(super) fn is_among(word: &str, words: &str) -> bool {
     words.split_whitespace().any(|own| own == word)
 }
 

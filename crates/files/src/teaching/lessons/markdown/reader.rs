@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use pulldown_cmark::{CodeBlockKind, Event, Parser, Tag};
 
-use super::deck::{Deck, Piece};
+use super::deck::{Deck, Piece, Quotations};
 use super::inline::{HTML_BREAK, Inline, is_inline};
 use super::{Element, Outline, lines_of, printable};
 use crate::teaching::lessons::content::{Alignment, Block, Item, Span, Text};
@@ -53,7 +53,10 @@ impl<'a, 'p> Reader<'a, 'p> {
             let element = self.element(&event, &range);
 
             // The audience misses nothing in the speaker notes.
-            if matches!(element, Some(Element::SpeakerNotes(_))) {
+            if matches!(
+                element,
+                Some(Element::SpeakerNotes(_) | Element::FormerQuotation(_))
+            ) {
                 self.inline.findings.retain(|finding| finding.loss.is_none());
             }
             outline.elements.extend(element.map(|element| (line, element)));
@@ -77,10 +80,27 @@ impl<'a, 'p> Reader<'a, 'p> {
             return Some(self.commands(range));
         }
 
-        let block = self.block(0)?;
-        let is_quoted_note = matches!(block, Block::Quotation(_)) && !self.deck.shows_quotations;
-        if self.piece.is_notes || is_quoted_note {
+        let mut block = self.block(0)?;
+        if self.piece.is_notes {
             return Some(Element::SpeakerNotes(block.lines()));
+        }
+
+        match (self.deck.quotations, &block) {
+            (Quotations::Shown, _) => {}
+            (Quotations::SpeakerNotes, Block::Quotation(_)) => {
+                return Some(Element::SpeakerNotes(block.lines()));
+            }
+            (Quotations::FormerlyShown, Block::Quotation(_)) => {
+                self.remark_on_former_quotation(range);
+                return Some(Element::FormerQuotation(block.lines()));
+            }
+            (Quotations::SpeakerNotes | Quotations::FormerlyShown, _) => {
+                let notes = take_quotations(&mut block);
+                if !notes.is_empty() {
+                    self.remark_on_former_quotation(range);
+                }
+                self.inline.notes.extend(notes);
+            }
         }
 
         Some(match (event, block) {
@@ -95,6 +115,14 @@ impl<'a, 'p> Reader<'a, 'p> {
             (_, Block::List { start, items }) => self.list_or_choices(start, items, range),
             (_, block) => Element::Content(block),
         })
+    }
+
+    fn remark_on_former_quotation(&mut self, range: &Range<usize>) {
+        const SHOWN: &str = "The text after `>` is a speaker note, but raft-play 0.1.6 showed it to the audience. \
+            To show it, remove the `>`. To hide it in 0.1.6 too, write it as <!-- a comment -->";
+
+        let remark = Finding::remark(self.line_at(range.start), SHOWN);
+        self.inline.findings.push(remark);
     }
 
     fn list_or_choices(&mut self, start: Option<u64>, items: Vec<Item>, range: &Range<usize>) -> Element {
@@ -317,6 +345,26 @@ impl<'a, 'p> Reader<'a, 'p> {
         let stamp = lines.find_map(|(number, line)| Some((number, Stamp::in_line(line)?)));
         Element::Commands(lines_of(&content, first + 1), stamp)
     }
+}
+
+/// Removes the quotations from the items of a list, and returns their lines.
+fn take_quotations(block: &mut Block) -> Vec<String> {
+    let Block::List { items, .. } = block else {
+        return Vec::new();
+    };
+
+    let mut lines = Vec::new();
+    for item in items {
+        for mut block in std::mem::take(&mut item.blocks) {
+            if matches!(block, Block::Quotation(_)) {
+                lines.extend(block.lines());
+            } else {
+                lines.extend(take_quotations(&mut block));
+                item.blocks.push(block);
+            }
+        }
+    }
+    lines
 }
 
 fn filled<T>(parts: Vec<T>) -> Option<Vec<T>> {
