@@ -278,3 +278,22 @@ fn a_comment_does_not_change_the_kind_of_a_script() {
         assert_eq!(played(comment), played(""), "{comment}");
     }
 }
+
+#[test]
+fn a_file_with_numbered_rows_is_told_the_form_that_works() {
+    let table = "| server | 1 | 2 |\n|---|---|---|\n| @1 | 1 | 1 |\n| @2 | 1 | |\n| @3 | 1 | |\n";
+    let ran = |prefix| {
+        run(
+            folder_with(&[("a.txt", table.replace('@', prefix))]),
+            "run a.txt --format json",
+        )
+    };
+
+    let refused = ran("");
+    assert!(
+        refused.code == 2 && refused.error.contains("`S1: 1 1 2`"),
+        "{}",
+        refused.error
+    );
+    assert_eq!(ran("S").json()[0]["nodes"].as_array().unwrap().len(), 3);
+}

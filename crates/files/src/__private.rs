@@ -47,6 +47,7 @@ pub mod lessons {
 
 /// Typed logs: their labels, their setting, and questions about them.
 pub mod typed {
+    pub use crate::language::board::has_numbered_rows;
     pub use crate::possible::question::Asked;
     pub use crate::possible::typed::{
         asked_of, for_screen, is_part_of_a_cluster, labels_of, remarks_on, scene_of, screen_legend,

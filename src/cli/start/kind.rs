@@ -1,6 +1,7 @@
 //! Tells our files apart by their content.
 
 use raft_play_files::__private::lessons::{PlainScript, is_lesson};
+use raft_play_files::__private::typed::has_numbered_rows;
 use raft_play_files::possible::State;
 
 use super::slides::around;
@@ -81,7 +82,7 @@ impl Kind {
             Self::Trace
         } else if is_script() {
             Self::Script
-        } else if is_logs(text) {
+        } else if is_logs(text) || has_numbered_rows(text) {
             Self::Logs
         } else {
             Self::Unknown

@@ -105,7 +105,7 @@ pub(crate) enum BoardError {
         "Write spaces between the terms: 1 1 2. If a log has only one entry, of a high term, add the server's current term: 12 t12"
     )]
     NoSpaces,
-    #[error("Two logs have the name `{0}`. Write each log once, as its terms: 1 1 2")]
+    #[error("Two logs have the name `{0}`. Write each log once, with a name of its own, as in `S1: 1 1 2`")]
     SameName(String),
 }
 
@@ -167,6 +167,11 @@ impl FromStr for Board {
                 .collect(),
         })
     }
+}
+
+/// True if a text is refused because its rows seem to begin with the numbers of their servers.
+pub fn has_numbered_rows(text: &str) -> bool {
+    numbered::check(text).is_err()
 }
 
 /// Reads the terms of a single log, which can follow its indices: `10 11 12 / 3 3 4`. Returns `None` if the

@@ -20,8 +20,9 @@ struct Numbers {
 
 /// Refuses a first column that probably has the servers, and doubts one that may have them.
 pub(super) fn check(text: &str) -> Result<Option<Doubt>, BoardError> {
-    // A `/` between the logs is our own notation, in which each number is a term.
-    let lines = rows::lines(text).filter(|line| !line.contains('/'));
+    // Within several lines, `;` can be the separator of a spreadsheet.
+    let separators: &[char] = if rows::is_pasted(text) { &[] } else { &['/', ';'] };
+    let lines = rows::lines(text).flat_map(|line| line.split(separators));
     let lines: Vec<Numbers> = lines.filter_map(Numbers::of).collect();
 
     let rows = match &lines[..] {
@@ -43,6 +44,11 @@ pub(super) fn check(text: &str) -> Result<Option<Doubt>, BoardError> {
         (false, _) => has_falling_term,
     };
 
+    // One line is our own notation, in which people also ask about logs that can't occur.
+    if !rows::is_pasted(text) && !is_table {
+        let is_doubtful = counts_servers(rows) && rows.len() > 2 && has_falling_term;
+        return Ok(is_doubtful.then_some(Doubt::ReadAsTerms));
+    }
     if are_servers {
         return Err(BoardError::NumberedRows);
     }
@@ -70,7 +76,7 @@ impl Numbers {
             return None;
         }
 
-        let is_gap = |sign: char| sign.is_whitespace() || "|,;()[]{}".contains(sign);
+        let is_gap = |sign: char| sign.is_whitespace() || "|,;()[]{}.*".contains(sign);
         let words: Vec<&str> = line.split(is_gap).filter(|word| !word.is_empty()).collect();
         let first = words.iter().position(|word| !is_attribute(word))?;
 
