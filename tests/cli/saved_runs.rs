@@ -283,6 +283,7 @@ fn no_file_gets_the_name_of_another_format() {
         ("run --history", "a.csv", ".ron"),
         ("possible figure-7 S1 leads next --save", "a.svg", ".ron"),
         ("run --lamport", "a.png", ".svg"),
+        ("run --lamport", "lesson.md", ".svg"),
         ("check-history h.ron --picture", "a.jpg", ".svg"),
         ("experiment split-votes --trials 1 --svg", "a.pdf", ".svg"),
         ("experiment split-votes --trials 1 --csv", "a.xlsx", ".csv"),

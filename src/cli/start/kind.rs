@@ -114,7 +114,9 @@ pub(super) fn is_ron(text: &str) -> bool {
 /// True for the logs of several servers. Their reader takes any word for a name, even one in a broken save.
 fn is_logs(text: &str) -> bool {
     let has_log = |row: &str| row.contains(|sign: char| sign.is_ascii_digit() || "-?".contains(sign));
-    let mut rows = text.lines().filter(|row| !row.trim().is_empty());
+    let mut rows = text
+        .lines()
+        .filter(|row| !row.trim().trim_matches('`').is_empty());
     rows.all(|row| has_log(row) || row.trim_end().ends_with([':', ')']))
         && !text.contains("nodes:")
         && text.parse::<State>().is_ok_and(|state| state.servers.len() > 1)

@@ -127,7 +127,7 @@ fn the_manual_of_the_previous_release_still_holds() {
         let real = followed(&page, &mut Reader::new(&source));
 
         for (printed, real) in examples(&page).into_iter().zip(examples(&real)) {
-            if printed.output != real.output {
+            if printed.output != real.output && !printed.command.ends_with("--version") {
                 println!(
                     "$ {}\n{}is now:\n{}",
                     printed.command, printed.output, real.output

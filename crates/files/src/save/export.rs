@@ -68,8 +68,8 @@ impl Export {
     /// Returns the extensions of other formats whose programs look at the content.
     const fn tolerated(self) -> &'static [&'static str] {
         match self {
-            Self::Picture => &["html", "htm", "md", "txt"],
-            Self::Sheet => &["doc", "md", "txt"],
+            Self::Picture => &["html", "htm"],
+            Self::Sheet => &["doc"],
             Self::Table => &["xls", "ods", "tsv"],
             Self::Text => &["key"],
         }

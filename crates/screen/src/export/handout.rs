@@ -78,13 +78,12 @@ impl Handout {
             }
         };
 
-        let number = &slide.label;
         let step = if place.is_played { ", afterwards" } else { "" };
         let cluster = cluster.unwrap_or_default();
         // Writing to a string can't fail.
         let _ = writeln!(
             self.sections,
-            "<section><header><h2>{title}</h2><small>Slide {number}{step} · {link}</small></header>\n\
+            "<section><header><h2>{title}</h2><small>Slide {place}{step} · {link}</small></header>\n\
              <div class=\"slide-text\">{text}</div>\n{cluster}</section>"
         );
     }

@@ -91,6 +91,7 @@ fn a_quotation_is_a_speaker_note_unless_the_file_names_another_tool() {
         ("---\ntitle: T\n---\n", "", &[6]),
         ("---\nauthor: Me\nmarp: false\nlayout: post\n---\n", "", &[8]),
         ("", "Note: terms only grow.", &[3]),
+        ("---\ntheme: dark\n---\n", "", &[6]),
         ("", "???", &[3]),
         ("", "`<!-- .slide: x -->`", &[3]),
     ] {

@@ -17,8 +17,11 @@ use crate::teaching::lessons::{Finding, Loss};
 
 /// Settings in the front matter that only tools for slides have. Any document can have a `title`.
 const SETTINGS_OF_TOOLS: &str = "\
-    drawings headingDivider highlighter highlightTheme paginate revealOptions separator slideOptions theme \
+    drawings headingDivider highlighter highlightTheme paginate revealOptions separator slideOptions \
     transition verticalSeparator";
+/// The themes of Marp, reveal.js and Slidev. One such as `dark` could also be meant for raft-play.
+const THEMES_OF_TOOLS: &str = "\
+    beige black blood dracula gaia league moon night serif seriph simple sky solarized uncover white";
 
 /// The meaning of `>`.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -198,6 +201,7 @@ impl<'a> FrontMatter<'a> {
             let mut words = line.split(|sign: char| !sign.is_alphabetic());
             match setting {
                 "format" | "output" | "type" => words.any(|word| FORMATS.contains(&word)),
+                "theme" => words.any(|word| is_among(word, THEMES_OF_TOOLS)),
                 name => is_among(name, SETTINGS_OF_TOOLS),
             }
         })
