@@ -139,6 +139,9 @@ fn assert_same_violations(seeds: Range<u64>) {
 fn a_loaded_run_has_the_same_later_violations() {
     assert_same_violations(0..40);
 
+    // Here a restarted server has kept entries from before a change of the configuration.
+    assert_eq!(later_violations(None, 750), []);
+
     // Here a snapshot gets a wrong configuration, after a save with compacted logs.
     let later = later_violations(Some(Rule::OneVotePerTerm), 2_461);
     assert!(

@@ -25,13 +25,20 @@ impl Checker {
     /// replaced.
     pub(super) fn note_base(&mut self, node: NodeId, base: Base<'_>) {
         self.archive.begin_after(base.position);
-        if let Some(configuration) = base.configuration
-            && base.position.index > LogIndex::GENESIS
-            && self.configuration_through(base.position.index).is_none()
+
+        // A log can keep entries that its snapshot covers. After a restart, it takes the snapshot's
+        // configuration for the one before them, although one of them may have changed it.
+        let (position, configuration) = match base.snapshot {
+            Some(snapshot) => (snapshot.last, Some(&snapshot.configuration)),
+            None => (base.position, base.configuration),
+        };
+        if let Some(configuration) = configuration
+            && position.index > LogIndex::GENESIS
+            && self.configuration_through(position.index).is_none()
         {
-            self.configurations
-                .insert(base.position, Arc::clone(configuration));
+            self.configurations.insert(position, Arc::clone(configuration));
         }
+
         if let Some(snapshot) = base.snapshot {
             self.note_state(node, snapshot);
         }
