@@ -142,6 +142,9 @@ fn a_loaded_run_has_the_same_later_violations() {
     // Here a restarted server has kept entries from before a change of the configuration.
     assert_eq!(later_violations(None, 750), []);
 
+    // Here a server still writes entries that a leader's snapshot has replaced in its memory.
+    assert_eq!(later_violations(None, 6_078), []);
+
     // Here a snapshot gets a wrong configuration, after a save with compacted logs.
     let later = later_violations(Some(Rule::OneVotePerTerm), 2_461);
     assert!(

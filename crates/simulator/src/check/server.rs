@@ -52,6 +52,8 @@ struct PendingWrite {
     sequence: WriteSequence,
     removals: Removals,
     append: SmallVec<[Term; 2]>,
+    /// True if it installs a snapshot, and is from a save. That lacks the entries of the writes before it.
+    hides_earlier_writes: bool,
 }
 
 /// The part of a write that removes or replaces data.
@@ -135,6 +137,7 @@ impl Server {
                     ..Removals::default()
                 },
                 append: log.terms(first, last).collect(),
+                hides_earlier_writes: installs,
             }
         });
         let under_way = under_way.collect();
@@ -172,6 +175,7 @@ impl Server {
             sequence,
             removals,
             append: SmallVec::new(),
+            hides_earlier_writes: false,
         });
     }
 
@@ -196,6 +200,13 @@ impl Server {
             write.removals.apply(&mut self.disk.log);
             self.disk.log.extend(write.append);
         }
+    }
+
+    /// True if it is known whether the disk has an entry at this index.
+    pub(super) fn knows_disk(&self, index: LogIndex) -> bool {
+        let is_hidden =
+            index < self.snapshot && self.under_way.iter().any(|write| write.hides_earlier_writes);
+        self.disk.log.knows(index) && !is_hidden
     }
 
     /// Records that the server has acknowledged all entries up to `through`.

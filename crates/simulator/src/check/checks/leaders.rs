@@ -57,7 +57,7 @@ impl Checker {
         let own = self.servers[&node].log.term_at(through);
         let has_it = |server: &Server, own: Term| {
             let disk = &server.disk.log;
-            !disk.knows(through)
+            !server.knows_disk(through)
                 || (through <= disk.last_index() && disk.holds(LogPosition::new(through, own)))
         };
         let is_true = match (self.servers.get(&follower), own) {

@@ -86,8 +86,8 @@ impl Checker {
         if server.ballot.term == term {
             server.acknowledge(through);
         }
-        let disk = &self.server(node).disk;
-        if disk.ballot.is_none_or(|ballot| ballot.term != term) || !disk.log.knows(through) {
+        let disk = &server.disk;
+        if disk.ballot.is_none_or(|ballot| ballot.term != term) || !server.knows_disk(through) {
             return;
         }
         let blame = |detail| {
