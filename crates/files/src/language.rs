@@ -27,7 +27,7 @@ mod wording;
 pub(crate) use self::arguments::number_of_node;
 pub use self::arguments::{Cluster, LEADER, bare, count, optional, required, server_number};
 pub use self::cluster::switch;
-pub use self::condition::{ambiguities_in, condition_with_names, decider_of, time_of};
+pub use self::condition::{News, ambiguities_in, condition_with_names, decider_of, time_of};
 pub use self::faults::{Disks, remedies};
 pub(crate) use self::message::empty_link;
 pub use self::message::{message_kind, message_label};

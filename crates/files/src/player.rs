@@ -229,7 +229,7 @@ impl Player {
                     if !cluster.step() {
                         return Stop::Limit;
                     }
-                    self.goal.note_event(self.commands.is_empty(), cluster.has_news());
+                    self.goal.note_event(self.commands.is_empty(), cluster.news());
                     may_go_on = goes_on(cluster, Step::Event);
                 }
                 Next::Command => {

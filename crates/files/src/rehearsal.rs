@@ -14,7 +14,7 @@ use raft_simulator::__private::Played;
 pub(crate) use self::effect::{comes_first, takes_time};
 pub use self::facts::why_unmet;
 use crate::language::board::Names;
-use crate::language::condition::{Condition, Watch, latest_leader};
+use crate::language::condition::{Condition, News, Watch, latest_leader};
 use crate::language::{Cluster, Naming, Order, OrderError, TimedOrder, WAIT_MAX, Wait};
 use crate::language::{commands_of, empty_link, spelling_of};
 use crate::lesson::{CommandKind, LectureNote};
@@ -264,7 +264,7 @@ impl<M: Inspect + Default> Rehearsal<M> {
 
     /// True if the last event can have changed a condition.
     pub fn can_have_changed(&self, condition: &Condition) -> bool {
-        self.has_news() || condition.follows_messages()
+        self.news() >= condition.least_news()
     }
 
     /// Lets time run.
@@ -460,7 +460,10 @@ impl<M: Inspect + Default> Simulation for Rehearsal<M> {
         &self.progress.given
     }
 
-    fn has_news(&self) -> bool {
-        !self.skips_messages || self.records.iter().any(news::can_change_a_fact)
+    fn news(&self) -> News {
+        if !self.skips_messages {
+            return News::Anything;
+        }
+        self.records.iter().map(news::of).max().unwrap_or(News::Message)
     }
 }

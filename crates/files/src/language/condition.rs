@@ -38,6 +38,17 @@ pub struct Condition {
     timing: Option<Timing>,
 }
 
+/// How much an event can have changed, from least to most.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum News {
+    /// It has only moved a message, or counted a vote or a copy.
+    Message,
+    /// A server that did not lead has entered a new term.
+    Term,
+    /// Any fact can have changed.
+    Anything,
+}
+
 /// A sign, or its opposite.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct SignClaim {
@@ -112,12 +123,21 @@ impl Condition {
         }
     }
 
-    /// True if an event such as a vote or a heartbeat can make it true or false.
-    pub(crate) fn follows_messages(&self) -> bool {
-        // Such events also mark the moments at which a duration is checked.
+    /// Returns the smallest news that can make it true or false.
+    pub(crate) fn least_news(&self) -> News {
+        // Messages also mark the moments at which a duration is checked.
         let is_timed = |fact: &Fact| matches!(fact, Fact::NoLeader { .. } | Fact::Time(_));
         let has_sign = self.has_signs() || self.facts().any(|fact| index_in(fact).is_some());
-        has_sign || self.timing.is_some() || self.facts().any(is_timed)
+        let is_about_terms =
+            |fact: &Fact| matches!(fact, Fact::Reached(_) | Fact::ReachedAt(..) | Fact::Candidates(_));
+
+        if has_sign || self.timing.is_some() || self.facts().any(is_timed) {
+            News::Message
+        } else if self.facts().any(is_about_terms) {
+            News::Term
+        } else {
+            News::Anything
+        }
     }
 
     /// Describes a part that can't be true, because a server does not exist. `nodes` are the possible

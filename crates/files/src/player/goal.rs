@@ -1,7 +1,7 @@
 //! The point at which a player is done.
 
 use super::Simulation;
-use crate::language::condition::{Condition, Watch};
+use crate::language::condition::{Condition, News, Watch};
 use crate::language::time_of;
 use crate::types::VirtualTime;
 
@@ -23,8 +23,8 @@ pub(super) struct Awaited {
     earliest: VirtualTime,
     /// The number of commands that the condition is not about.
     skipped: usize,
-    /// True if no event of the simulation may be left out.
-    follows_messages: bool,
+    /// An event with smaller news needs no check.
+    least_news: News,
     /// True if the watch has seen the cluster since the last step. A further check between two events would
     /// make a duration depend on the frames of the screen.
     is_checked: bool,
@@ -35,7 +35,7 @@ impl Goal {
         let condition = watch.as_ref().map(Watch::condition);
         Self::Condition(Box::new(Awaited {
             earliest: earliest.max(condition.and_then(time_of).unwrap_or_default()),
-            follows_messages: condition.is_none_or(Condition::follows_messages),
+            least_news: condition.map_or(News::Message, Condition::least_news),
             watch,
             skipped,
             is_checked: false,
@@ -66,10 +66,10 @@ impl Goal {
     }
 
     /// Notes an event. It `counts` if it comes after the last command.
-    pub(super) fn note_event(&mut self, counts: bool, has_news: bool) {
+    pub(super) fn note_event(&mut self, counts: bool, news: News) {
         match self {
             Self::Events(left) if counts => *left -= 1,
-            Self::Condition(awaited) if has_news || awaited.follows_messages => awaited.is_checked = false,
+            Self::Condition(awaited) if news >= awaited.least_news => awaited.is_checked = false,
             Self::Events(_) | Self::Condition(_) | Self::Moment(..) | Self::Reached => {}
         }
     }

@@ -1,5 +1,6 @@
 //! The operations of a cluster that the player needs.
 
+use crate::language::News;
 use crate::machine::Inspect;
 use crate::playground::{Command, CommandError, Snapshot, TimedCommand, World};
 use crate::types::VirtualTime;
@@ -38,9 +39,9 @@ pub trait Simulation {
         &[]
     }
 
-    /// False if the last event has only moved a message or counted a vote. Most conditions need no check then.
-    fn has_news(&self) -> bool {
-        true
+    /// Returns how much the last event can have changed. Most conditions need no check after small news.
+    fn news(&self) -> News {
+        News::Anything
     }
 
     /// True if the next event is before `time`, or is one of the first `events` at `time`.

@@ -1,28 +1,31 @@
 //! Tells the events that can change a fact from the far more frequent ones that can't.
 
-use crate::consensus::Event;
+use crate::consensus::{Event, RoleName};
+use crate::language::News;
 use crate::playground::{Record, TraceEvent};
 
-/// Returns false for a record that only moves a message, or counts a vote or a copy.
-pub(super) fn can_change_a_fact(record: &Record) -> bool {
+/// Returns how much a record can have changed.
+pub(super) fn of(record: &Record) -> News {
     match &record.what {
         TraceEvent::Sent { .. }
         | TraceEvent::Delivered { .. }
         | TraceEvent::Lost { .. }
         | TraceEvent::TimerFired { .. }
         | TraceEvent::WriteBegun { .. }
-        | TraceEvent::Answered { .. } => false,
-        TraceEvent::Node { event, .. } => !matches!(
-            event,
+        | TraceEvent::Answered { .. } => News::Message,
+        TraceEvent::Node { event, .. } => match event {
             Event::OwnVoteCounted { .. }
-                | Event::VoteGranted { .. }
-                | Event::VoteRefused { .. }
-                | Event::VoteCounted { .. }
-                | Event::RoundConfirmed { .. }
-                | Event::MatchAdvanced { .. }
-                | Event::Flushed { .. }
-                | Event::Ignored { .. }
-        ),
-        _ => true,
+            | Event::VoteGranted { .. }
+            | Event::VoteRefused { .. }
+            | Event::VoteCounted { .. }
+            | Event::RoundConfirmed { .. }
+            | Event::MatchAdvanced { .. }
+            | Event::Flushed { .. }
+            | Event::Ignored { .. } => News::Message,
+            Event::ElectionStarted { .. } => News::Term,
+            Event::AdoptedTerm { role, .. } if *role != RoleName::Leader => News::Term,
+            _ => News::Anything,
+        },
+        _ => News::Anything,
     }
 }
