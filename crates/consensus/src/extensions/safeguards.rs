@@ -63,6 +63,7 @@ impl Raft {
     /// - The entries behind a snapshot weigh at most 32 MiB, or
     ///   [`Compaction::weight`](crate::Compaction::weight) if that is less.
     /// - The timeout of a session begins at most 100 ms before its last use.
+    /// - A new leader continues the cluster time from its log, not from what it has applied.
     /// - Reads that wait at the end of a leadership transfer go to the next leader.
     /// - Forwarded requests get another second for each MiB that is on its way to the leader.
     /// - A follower answers heartbeats without waiting for its disk.

@@ -11,7 +11,7 @@ use crate::event::{Event, Observer, emit};
 use crate::raft::Raft;
 use crate::rule::Rule;
 use crate::state::Role;
-use crate::types::{ClusterTime, Entry, Payload};
+use crate::types::{ClusterTime, Entry, LogIndex, Payload};
 
 /// Minimum time between two entries with the cluster time.
 const TIME_ENTRY_INTERVAL: Duration = Duration::from_secs(1);
@@ -27,7 +27,34 @@ impl Raft {
     /// commit would fill its log. It also appends none when it would refuse proposals: during a
     /// leadership transfer, or if too much is uncommitted.
     pub(crate) fn append_cluster_time(&mut self, latest: ClusterTime, observer: &mut impl Observer) {
+        let latest = self.catch_up_with_log(latest);
         self.append_time_after(TIME_ENTRY_INTERVAL, latest, observer);
+    }
+
+    /// Returns the time from which a leader with [safeguards](Raft::enable_safeguards) continues.
+    ///
+    /// After a restart, the state machine is far behind the log. If the leader counted on from there, the
+    /// cluster's time would stand still until it had caught up with the times in the log.
+    fn catch_up_with_log(&mut self, applied: ClusterTime) -> ClusterTime {
+        let (Some(_), Role::Leader(leader)) = (&self.safeguards, &mut self.state.role) else {
+            return applied;
+        };
+        if let Some((time, _)) = &mut leader.stamped {
+            // The search below can't see the entries that have left memory.
+            *time = applied.max(*time);
+            return applied;
+        }
+
+        let log = &self.state.persistent.log;
+        let unapplied = self.state.volatile.applied.next().number()..=log.last_index().number();
+        let mut newest_first = unapplied.rev().map_while(|index| log.entry(LogIndex::new(index)));
+        let logged = newest_first.find_map(|entry| {
+            let Payload::ClusterTime(time) = entry.payload else {
+                return None;
+            };
+            Some(time)
+        });
+        applied.max(logged.unwrap_or_default())
     }
 
     /// Stops the cluster time, because no session is open. Otherwise the quiet time would count against

@@ -9,7 +9,7 @@ use crate::consensus::Persistent;
 use crate::consensus::durable::{Metadata, Store, Write};
 use crate::identity::begin::{Begin, BeginError};
 use crate::identity::{addresses, founding};
-use crate::machine::{SerialCheck, SessionTable, Sessions, StateMachine};
+use crate::machine::{SerialCheck, Sessions, StateMachine};
 use crate::node::{StartError, recovered_state, snapshot};
 use crate::options::ServerOptions;
 use crate::reporting::journal::unix_time;
@@ -135,7 +135,8 @@ impl Recovery {
     ///
     /// The log is applied to `machine`, and replaced by a snapshot. The old cluster may have used
     /// further indices, and clients may remember them. So the new log begins far beyond this one and
-    /// beyond `used`, at least at the number of microseconds since 1970. All sessions end.
+    /// beyond `used`, at least at the number of microseconds since 1970. All sessions end, and the
+    /// cluster's time continues.
     ///
     /// # Errors
     ///
@@ -175,7 +176,7 @@ impl Recovery {
                 last_id: self.configuration().last_id.max(self.id),
                 ..Configuration::of_voters([self.id])
             }),
-            data: snapshot::encode(&SessionTable::default(), &state).into(),
+            data: snapshot::encode(&machine.table().without_sessions(), &state).into(),
         };
         let cluster = self.separate()?;
         self.write(Some(snapshot), Entries::new(index.next(), Vec::new()))?;

@@ -295,6 +295,14 @@ impl SessionTable {
         self.open.is_empty()
     }
 
+    /// Returns a table with the same time.
+    pub(crate) fn without_sessions(&self) -> Self {
+        Self {
+            time: self.time,
+            open: BTreeMap::new(),
+        }
+    }
+
     pub(crate) fn len(&self) -> usize {
         self.open.len()
     }
@@ -351,7 +359,11 @@ impl SessionTable {
         // A client can't acknowledge the answer to the command that it is sending.
         let acknowledged = guarded.acknowledged.min(guarded.serial);
         session.acknowledged = session.acknowledged.max(acknowledged);
-        session.answers = session.answers.split_off(&session.acknowledged);
+        while let Some(oldest) = session.answers.first_entry()
+            && *oldest.key() < session.acknowledged
+        {
+            oldest.remove();
+        }
         Ok(session)
     }
 }
