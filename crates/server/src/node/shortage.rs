@@ -17,6 +17,8 @@ pub enum Shortage {
     Memory,
     /// The volume of the log is nearly full, or the last snapshot did not fit. The server still takes
     /// commands for a while, so that you can delete data. Stop sending those that add to the state.
+    ///
+    /// While snapshots fail, the room for the next one counts as taken.
     #[error("the disk is nearly full, or has no room for a snapshot")]
     Disk,
     /// The server leads, but too many voters do not store its entries. The health of each voter says why.
@@ -32,7 +34,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 
     pub(crate) fn shortage(&self, now: LocalTime) -> Option<Shortage> {
         // A full disk or a stalled majority also fills the memory, so name these causes first.
-        if self.volume.is_short() {
+        if self.volume.is_short() || self.is_log_stuck() {
             Some(Shortage::Disk)
         } else if self.raft.__private_lacks_storing_majority(now) {
             Some(Shortage::Majority)

@@ -85,23 +85,39 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     /// True if commands of this length fit on the disk.
     pub(crate) fn has_disk_room(&self, bytes: u64) -> bool {
         let room = self.volume.space.room_for_commands();
-        let with_snapshot = self.room_for_next_snapshot().saturating_add(bytes);
-        self.fits(with_snapshot, room) || (self.fits(bytes, room) && !self.is_snapshot_coming())
+        // The weight of the whole log is known without a search.
+        let whole_log = self.state().persistent.log.weight();
+        let leaves_room = |entries| self.fits(self.room_for_snapshot_of(entries).saturating_add(bytes), room);
+        leaves_room(whole_log)
+            || leaves_room(self.weight_after_snapshot())
+            || (self.fits(bytes, room) && !self.is_snapshot_coming())
     }
 
-    /// Returns what a snapshot of the last one's size needs beyond the room that commands leave anyway.
-    fn room_for_next_snapshot(&self) -> u64 {
-        self.snapshot_bytes() + self.volume.space.reserve() / 4
+    /// True if snapshots fail, and the log will soon have taken all but the room for the next one.
+    pub(super) fn is_log_stuck(&self) -> bool {
+        self.snapshot_retry.has_failed() && self.can_compact() && self.is_disk_tight()
     }
 
-    /// True if a snapshot will free the log of a tight disk. Writers must then leave it its room, because
-    /// they can be much faster. If snapshots fail, only deletions can help.
-    fn is_snapshot_coming(&self) -> bool {
+    /// Returns what the next snapshot needs beyond the room that commands leave anyway.
+    ///
+    /// Its size is unknown. But if it is larger than both the last one and the entries since, and does not
+    /// fit, then the state takes more than a third of the disk.
+    fn room_for_snapshot_of(&self, entries: u64) -> u64 {
+        self.snapshot_bytes().max(entries) + self.volume.space.reserve() / 2
+    }
+
+    fn weight_after_snapshot(&self) -> u64 {
         let log = &self.state().persistent.log;
-        let replaceable = log.weight() - log.weight_between(log.base().index, self.snapshot_index());
-        self.can_compact()
-            && !self.snapshot_retry.has_failed()
-            && replaceable >= self.volume.space.reserve() / 2
+        log.weight() - log.weight_between(log.base().index, self.snapshot_index())
+    }
+
+    /// True if a snapshot will free the log of a tight disk. Writers must then leave it its room, however long
+    /// it takes and however often it fails. If the last one did not fit, only deletions can help.
+    fn is_snapshot_coming(&self) -> bool {
+        let is_wanted = self.taking.is_some()
+            || self.snapshot_retry.has_failed()
+            || self.weight_after_snapshot() >= self.volume.space.reserve() / 2;
+        is_wanted && self.can_compact() && !self.volume.lacks_room_for_snapshot
     }
 
     /// Returns the answer to a writer whose commands do not fit on the disk.
