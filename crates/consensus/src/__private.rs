@@ -1,6 +1,7 @@
 //! Items for the other crates of raft-play. This module is no API: it can change in any release.
 
 pub use crate::extensions::safeguards::retention::compact_through_snapshot;
+pub use crate::extensions::safeguards::take_contradicting_leader;
 pub use crate::extensions::setbacks::take_failing_follower;
 pub use crate::extensions::throttle::Room;
 pub use crate::rule::pitfall::{AnyRule, Pitfall};

@@ -137,8 +137,12 @@ impl Raft {
     }
 
     /// True for a request that only a leader without a committed entry can have made.
-    pub(super) fn is_from_broken_cluster(&self, request: &AppendEntries) -> bool {
-        self.contradicts_commit(request)
+    pub(super) fn is_from_broken_cluster(&mut self, request: &AppendEntries) -> bool {
+        let is_broken = self.contradicts_commit(request);
+        if is_broken {
+            self.note_contradiction();
+        }
+        is_broken
     }
 
     /// Returns a piece of the snapshot for a follower whose next entry was compacted.

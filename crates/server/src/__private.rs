@@ -5,3 +5,5 @@ pub use crate::machine::applying::{advance_time, apply_command};
 #[cfg(feature = "simulation")]
 pub use crate::machine::progress::{Progress, RunningCall};
 pub use crate::machine::typed::parts::{Nested, Part, without_field_names};
+pub use crate::network::hosts::{is_same_socket, is_wildcard};
+pub use crate::options::require_distinct_addresses;

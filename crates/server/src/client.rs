@@ -14,6 +14,7 @@ pub(crate) mod typed;
 mod waiting;
 pub(crate) mod watch;
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -28,11 +29,11 @@ use self::waiting::block_on;
 use self::watch::Watch;
 use crate::consensus::ReadWay;
 use crate::engine::mailbox::{Reply, Request, ServerMessage};
-use crate::node::{ClientAnswer, Query};
+use crate::node::{ClientAnswer, Closure, Query};
 use crate::reporting::journal::JournalPage;
 use crate::reporting::status::{Health, Status};
 use crate::server::Ended;
-use crate::types::{ClientRequest, JoinToken, MembershipChange, NodeId, SessionCommand, SessionId};
+use crate::types::{ClientRequest, JoinToken, LogIndex, MembershipChange, NodeId, SessionCommand, SessionId};
 
 /// Sends requests to a server of this process.
 ///
@@ -75,6 +76,13 @@ impl Client {
     fn ask_local(&self, query: Query) -> Ticket<ReadDone> {
         let (sender, receiver) = oneshot::channel();
         self.mailbox.send(ServerMessage::ReadLocal(query, sender));
+        Ticket::new(receiver, ticket::read)
+    }
+
+    /// Asks a closure about each state after the entry `seen`, until it has its result.
+    fn await_condition(&self, closure: Arc<Closure>, seen: LogIndex) -> Ticket<ReadDone> {
+        let (sender, receiver) = oneshot::channel();
+        self.mailbox.send(ServerMessage::Await(closure, seen, sender));
         Ticket::new(receiver, ticket::read)
     }
 
@@ -122,6 +130,11 @@ impl Client {
     /// Replicates and applies a command of a session. It takes effect at most once.
     pub fn propose_in(&self, guarded: SessionCommand) -> Ticket<Done> {
         self.send_request(Request::Client(ClientRequest::ProposeIn(guarded)), ticket::done)
+    }
+
+    /// The same for a command that this server's own state machine has encoded.
+    fn propose_verified(&self, guarded: SessionCommand) -> Ticket<Done> {
+        self.send_request(Request::Verified(guarded), ticket::done)
     }
 
     /// Sends a query to the state machine. The read is linearizable: it sees all writes

@@ -27,6 +27,7 @@
 pub(crate) mod admission;
 pub(crate) mod apply;
 pub(crate) mod clock;
+mod conditions;
 pub(crate) mod deferring;
 pub(crate) mod gauge;
 pub(crate) mod handover;

@@ -1,11 +1,12 @@
 //! Which server is this, and of which cluster? The answers are stored beside the log.
 //!
 //! A server with an empty directory is either new or has lost its data. The directory can't tell, so the
-//! caller states it with `Begin`. Small files support this:
+//! caller states it with `Begin`, and the peers [object](lost_folder) if they know better. Small files
+//! support this:
 //!
 //! - `origin` holds the founding configuration. It is written after the empty log and before the first
 //!   start. So a directory with `origin` and without a log has lost its log.
-//! - `founding` holds the number of the cluster, and `addresses` the addresses of the other servers.
+//! - `founding` holds the number of the cluster, and `addresses` what is known of the other servers.
 //!   `has-founding` tells a lost `founding` from an old folder without one.
 //! - `owner` holds the ID of a server with a store of the application. Our own log has it in its headers.
 //! - `newest-segment` names the newest segment of the log, and how much of it was synced when the log was
@@ -20,6 +21,7 @@ pub(crate) mod addresses;
 pub(crate) mod adoption;
 pub(crate) mod begin;
 pub(crate) mod founding;
+pub(crate) mod lost_folder;
 pub(crate) mod newcomers;
 pub(crate) mod owner;
 pub(crate) mod recovery;

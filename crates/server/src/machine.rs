@@ -20,6 +20,7 @@ pub use snapshot::{MachineSnapshot, RestoreError, SnapshotError, SnapshotTask, S
 pub use typed::{Context, EncodingError, Machine, Typed};
 pub(crate) use typed::{WHOLE_STATE, answered};
 
+use std::any::Any;
 use std::error::Error;
 use std::io::{self, Read};
 use std::path::Path;
@@ -129,6 +130,10 @@ pub trait StateMachine: Send + 'static {
 
     #[doc(hidden)]
     fn __private_advance_time(&mut self, _index: LogIndex, _time: ClusterTime) {}
+
+    /// Tells a [`Typed`] that a real server runs it. This is no API.
+    #[doc(hidden)]
+    fn __private_host(&mut self) {}
 }
 
 /// A state machine that the playground can display.
@@ -219,6 +224,12 @@ pub fn is_hidden(character: char) -> bool {
             '\u{ad}' | '\u{61c}' | '\u{180e}' | '\u{200b}'..='\u{200f}' | '\u{2028}'..='\u{202e}'
             | '\u{2060}'..='\u{206f}' | '\u{feff}' | '\u{fff9}'..='\u{fffb}'
             | '\u{e0000}'..='\u{e00ff}' | '\u{e01f0}'..='\u{e0fff}')
+}
+
+pub(crate) fn message_of_panic(payload: &(dyn Any + Send)) -> &str {
+    let text = payload.downcast_ref::<String>().map(String::as_str);
+    let text = text.or_else(|| payload.downcast_ref::<&str>().copied());
+    text.unwrap_or("without a message")
 }
 
 fn hex_digit(nibble: u8) -> Option<char> {

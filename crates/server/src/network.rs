@@ -9,6 +9,7 @@
 //! to two minutes between its attempts, so a server would miss its leader long after the network works
 //! again.
 
+pub(crate) mod hosts;
 pub(crate) mod links;
 pub(crate) mod tcp;
 pub(crate) mod transport;

@@ -27,7 +27,7 @@ mod work;
 #[cfg(feature = "simulation")]
 pub use image::NodeImage;
 pub use io::{Applied, ClientAnswer, Effects, NodeError, NodeInput, Sent, StartError};
-pub(crate) use query::Query;
+pub(crate) use query::{Closure, Query};
 pub use routes::{KnownRoute, ROUTES_MOST, RouteEvent, RouteRefusal, Routes};
 pub use start::{PrepareError, Started, first_nodes, inspect, list, prepare, recovered_log, recovered_state};
 pub use work::{Applying, Work, Worked};
@@ -44,6 +44,7 @@ use self::proposals::Proposals;
 use self::snapshot::{Backlog, SnapshotInProgress};
 use self::volume::VolumeState;
 use self::work::MachinePlace;
+use crate::consensus::__private::take_contradicting_leader;
 use crate::consensus::durable::{Driver, PendingSend, Store};
 use crate::consensus::{Input, Observer, Output, Raft, Settings, State};
 use crate::machine::{Execution, SerialCheck, SessionTable, StateMachine};
@@ -161,6 +162,17 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         observer: &mut impl Observer,
     ) -> Result<(), NodeError<S::Error>> {
         self.substitute_commands(&mut input);
+        self.absorb_substituted(now, input, effects, observer)
+    }
+
+    /// Like [`absorb`](Self::absorb), for a host that [substitutes](Self::substitute_commands) commands itself.
+    pub(crate) fn absorb_substituted(
+        &mut self,
+        now: LocalTime,
+        input: NodeInput<S>,
+        effects: &mut Effects<S>,
+        observer: &mut impl Observer,
+    ) -> Result<(), NodeError<S::Error>> {
         let input = match input {
             NodeInput::Receive { cluster, message } if cluster != self.settings.cluster => {
                 effects.routes.push(foreign(cluster, message.get()));
@@ -286,6 +298,16 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     /// although its ID was assigned.
     pub fn has_removed(&self, id: NodeId) -> bool {
         self.raft.has_removed(id)
+    }
+
+    /// True if this server knows that it was removed, and so gets no further entries.
+    pub(crate) fn is_removed(&self) -> bool {
+        self.raft.is_removed()
+    }
+
+    /// Returns a leader whose log has contradicted a committed entry since the last call.
+    pub(crate) fn take_contradicting_leader(&mut self) -> Option<NodeId> {
+        take_contradicting_leader(&mut self.raft)
     }
 
     /// Returns the state machine.

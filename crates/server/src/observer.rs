@@ -3,6 +3,7 @@
 use crate::consensus::{Event, Observer};
 use crate::network::links::LinkError;
 use crate::node::shortage::Shortage;
+use crate::reporting::report::Alert;
 use crate::types::{LogIndex, NodeId, Term};
 
 /// Logs the events of one server.
@@ -34,6 +35,11 @@ impl TracingObserver {
     pub(super) fn data_lost(self, follower: NodeId, acknowledged: LogIndex) {
         let advice = "remove it from the cluster, and add a new server under a new id";
         tracing::error!(node = %self.node, %follower, %acknowledged, advice, "a follower lost data that it had acknowledged");
+    }
+
+    /// Logs trouble that only an operator can end.
+    pub(super) fn alert(self, alert: Alert) {
+        tracing::error!(node = %self.node, "{alert}");
     }
 
     /// Logs that a follower falls further behind.
@@ -117,6 +123,9 @@ impl TracingObserver {
 
     #[expect(clippy::unused_self, reason = "the feature `tracing` needs the node")]
     pub(super) fn data_lost(self, _: NodeId, _: LogIndex) {}
+
+    #[expect(clippy::unused_self, reason = "the feature `tracing` needs the node")]
+    pub(super) fn alert(self, _: Alert) {}
 
     #[expect(clippy::unused_self, reason = "the feature `tracing` needs the node")]
     pub(super) fn follower_behind(self, _: NodeId, _: u64) {}

@@ -92,6 +92,13 @@ pub struct ServerOptions {
     pub(super) versions: Versions,
     /// Tests replace the clock to simulate sleep.
     pub(super) clock: Clock,
+    pub(super) needs_distinct_addresses: bool,
+}
+
+/// Keeps a learner at the address of a voter from catching up. An application's own transport may give all
+/// servers one address, so this is not the default.
+pub fn require_distinct_addresses(options: &mut ServerOptions) {
+    options.needs_distinct_addresses = true;
 }
 
 impl ServerOptions {
@@ -127,6 +134,7 @@ impl ServerOptions {
             applying: Applying::Here,
             versions: Versions::SUPPORTED,
             clock: clock::system,
+            needs_distinct_addresses: false,
         }
     }
 

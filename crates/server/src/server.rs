@@ -28,15 +28,15 @@ use crate::engine::mailbox::{Mailbox, ServerMessage};
 use crate::engine::open_requests::OpenRequests;
 use crate::engine::reads::Reads;
 use crate::engine::run::Engine;
+use crate::engine::run::peers::Peers;
 use crate::engine::snapshots::SnapshotThread;
 use crate::engine::sync::{FinishedSyncs, Syncer};
 use crate::engine::timers::Timers;
 use crate::identity::addresses::Addresses;
 use crate::identity::begin::{Begin, BeginError};
 use crate::identity::founding::{self, Founding};
-use crate::identity::newcomers::Newcomers;
 use crate::identity::{owner, starts};
-use crate::machine::{AnswerFile, StateMachine};
+use crate::machine::{AnswerFile, StateMachine, message_of_panic};
 use crate::network::links::{ClosedLinks, Links, PeerVersions};
 use crate::network::transport::Transport;
 use crate::node::cache::Cache;
@@ -85,20 +85,18 @@ pub enum ServerError {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ServerFailure {
     /// The disk or the state machine failed. Fix the cause, and start the server again from its
-    /// directory.
+    /// directory. Or a peer knows that the server has lost its directory, and the message says so.
     #[error("{0}")]
     Failed(String),
     /// A thread of the server panicked, for example in the state machine. This is the message of the
-    /// panic.
+    /// panic. For a [`Machine`](crate::Machine), the entry and advice follow.
     #[error("a thread of the server panicked: {0}")]
     Panicked(String),
 }
 
 impl ServerFailure {
     pub(super) fn of_panic(payload: &(dyn Any + Send)) -> Self {
-        let text = payload.downcast_ref::<String>().map(String::as_str);
-        let text = text.or_else(|| payload.downcast_ref::<&str>().copied());
-        Self::Panicked(text.unwrap_or("without a message").to_owned())
+        Self::Panicked(message_of_panic(payload).to_owned())
     }
 }
 
@@ -177,6 +175,7 @@ impl<M: StateMachine, S: GroupSync> Node<M, S> {
     pub(crate) fn host(&mut self, options: &ServerOptions, cache: Option<Cache>) {
         self.set_applying(options.applying);
         self.set_hosted();
+        self.host_machine();
         self.enable_safeguards();
         self.set_budget(options.budget(), cache);
     }
@@ -369,6 +368,7 @@ impl Server {
         let links = Links::new(&mailbox, options.election_timeout);
         let watch = Watch::new(Status::of(&node, 0, &links, timers.now()), health.clone());
         let engine = Engine {
+            peers: Peers::new(&node, options),
             node,
             effects,
             transport: connect(mailbox.clone()),
@@ -383,7 +383,6 @@ impl Server {
             now: timers.now(),
             timers,
             founding,
-            newcomers: Newcomers::new(options.election_timeout),
             addresses,
             health,
             observer,

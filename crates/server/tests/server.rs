@@ -2,6 +2,7 @@
 
 mod client;
 mod identity;
+mod lost_folder;
 mod recovery;
 
 use std::collections::{BTreeMap, BTreeSet};

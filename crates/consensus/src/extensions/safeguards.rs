@@ -41,6 +41,8 @@ pub(crate) struct Safeguards {
     round: Round,
     /// The answer to requests for which the host has no room.
     refusal: Option<ProposalRefusal>,
+    /// A leader whose log contradicts a committed entry, until the host knows of it.
+    contradicting_leader: Option<NodeId>,
 }
 
 impl Safeguards {
@@ -71,4 +73,16 @@ impl Raft {
     pub fn enable_safeguards(&mut self) {
         self.safeguards.get_or_insert_default();
     }
+
+    /// Call this if the log of the current leader contradicts a committed entry.
+    pub(crate) fn note_contradiction(&mut self) {
+        if let Some(safeguards) = &mut self.safeguards {
+            safeguards.contradicting_leader = self.state.role.leader();
+        }
+    }
+}
+
+/// Returns a leader whose log has contradicted a committed entry since the last call.
+pub fn take_contradicting_leader(raft: &mut Raft) -> Option<NodeId> {
+    raft.safeguards.as_mut()?.contradicting_leader.take()
 }

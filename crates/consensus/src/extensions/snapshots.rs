@@ -364,6 +364,7 @@ impl Raft {
         }
         self.hear_from_leader(from, observer);
         if self.contradicts_snapshot(request.last) {
+            self.note_contradiction();
             let reason = IgnoreReason::ContradictsCommit;
             return Self::ignore_message(from, MessageKind::InstallSnapshot, reason, observer);
         }

@@ -14,6 +14,7 @@ use super::requester::{Requester, USUAL_TIMEOUT};
 use super::typed::TypedError;
 use crate::consensus::RoleName;
 use crate::machine::{Machine, Typed};
+use crate::node::Query;
 use crate::reporting::status::Status;
 use crate::types::{NodeId, Term};
 use crate::wire::{Fault, HelloFault};
@@ -105,7 +106,9 @@ impl<T: Machine> Handle<T> {
         let command = Typed::<T>::encode(&command);
         let handle = self.clone();
         Call::new(async move {
-            let done = handle.explained(handle.requester.propose(command?)).await?;
+            let done = handle
+                .explained(handle.requester.propose(command?, Client::propose_verified))
+                .await?;
             Ok(Typed::<T>::decode(&done.answer)?)
         })
     }
@@ -124,6 +127,7 @@ impl<T: Machine> Handle<T> {
     ///
     /// It begins like [`read`](Self::read), and asks again when this server has applied further entries. So
     /// it can miss a state that later entries have replaced at once. Only the first read has a timeout.
+    /// Like all waits, it fails if the server stops, or learns that it was removed.
     pub fn until<R: Send + 'static>(&self, find: impl FnMut(&T) -> Option<R> + Send + 'static) -> Call<R> {
         let reader = Reader::new(find);
         let handle = self.clone();
@@ -135,25 +139,19 @@ impl<T: Machine> Handle<T> {
     /// Use it for work that usually needs only one server. It is no lock: a leader that is cut off steps down
     /// only after an election timeout, and another one may already exist.
     pub fn until_leader(&self) -> Call<Term> {
-        self.until_status(|status| (status.role == RoleName::Leader).then_some(status.term))
+        self.until_role(|status| (status.role == RoleName::Leader).then_some(status.term))
     }
 
     /// Waits until this server is no longer the leader of a term, even if it has won a later one.
     pub fn until_deposed(&self, term: Term) -> Call<()> {
-        self.until_status(move |status| {
-            (status.role != RoleName::Leader || status.term != term).then_some(())
-        })
+        self.until_role(move |status| (status.role != RoleName::Leader || status.term != term).then_some(()))
     }
 
-    fn until_status<R: 'static>(
-        &self,
-        find: impl Fn(&Status) -> Option<R> + Send + Sync + 'static,
-    ) -> Call<R> {
+    fn until_role<R: 'static>(&self, find: impl Fn(&Status) -> Option<R> + Send + Sync + 'static) -> Call<R> {
         let handle = self.clone();
         Call::new(async move {
-            let status = handle.client().watch.until(|status| find(status).is_some()).await;
-            let found = status.as_ref().and_then(find);
-            found.ok_or_else(|| handle.requester.explained(AskError::Stopped))
+            let found = handle.client().watch.until_role(find).await;
+            found.map_err(|error| handle.requester.explained(error))
         })
     }
 }
@@ -182,18 +180,23 @@ impl<T> Handle<T> {
         // each later look at it is linearizable, too.
         self.requester.ask(|server| server.read(Bytes::new())).await?;
 
-        loop {
-            let seen = self
-                .requester
-                .ask(|server| server.ask_local(reader.query()))
-                .await?;
-            if let Some(result) = reader.take_result() {
-                return Ok(result);
-            }
-
-            let changed = self.client().watch.until(|status| status.applied > seen.applied);
-            changed.await.ok_or(AskError::Stopped)?;
+        let look = |server: &Client| server.ask_local(Query::Closure(reader.closure()));
+        let seen = self.requester.ask(look).await?;
+        if let Some(result) = reader.take_result() {
+            return Ok(result);
         }
+
+        let waited = self
+            .client()
+            .await_condition(reader.closure(), seen.applied)
+            .await;
+        if waited == Err(AskError::Stopped) {
+            // A server drops its requests before it records why it has stopped.
+            self.client().watch.until(|_| false).await;
+        }
+        reader
+            .take_result()
+            .ok_or(waited.err().unwrap_or(AskError::Unknown))
     }
 
     /// Runs a request. If it fails, names the cause as far as this server knows it.

@@ -12,11 +12,11 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::thread;
 
 use crate::machine::{Machine, Typed};
-use crate::node::Query;
+use crate::node::Closure;
 
 /// A closure that is asked until it returns `Some`.
 pub(super) struct Reader<R> {
-    query: Query,
+    closure: Arc<Closure>,
     outcome: Arc<Mutex<Option<thread::Result<R>>>>,
 }
 
@@ -34,7 +34,7 @@ impl<R: Send + 'static> Reader<R> {
             // A slow query can be sent again, and arrive after the closure has found its result.
             let mut unfinished = unfinished.lock().unwrap_or_else(PoisonError::into_inner);
             let Some(closure) = unfinished.as_mut() else {
-                return;
+                return true;
             };
 
             // The closure can't change the state, so its panic need not stop the server.
@@ -43,15 +43,16 @@ impl<R: Send + 'static> Reader<R> {
                 *found.lock().unwrap_or_else(PoisonError::into_inner) = Some(result);
                 *unfinished = None;
             }
+            unfinished.is_none()
         };
         Self {
-            query: Query::Closure(Arc::new(ask)),
+            closure: Arc::new(ask),
             outcome,
         }
     }
 
-    pub(super) fn query(&self) -> Query {
-        self.query.clone()
+    pub(super) fn closure(&self) -> Arc<Closure> {
+        Arc::clone(&self.closure)
     }
 
     /// Returns the result, if the closure has found one. A panic of the closure continues here.

@@ -14,6 +14,7 @@ use super::ticket::{Done, Ticket};
 use super::typed::TypedError;
 use super::waiting::{LONGEST_WAIT, within};
 use crate::machine::SessionRefusal;
+use crate::types::SessionCommand;
 
 /// The servers delete a session that was unused for this long.
 const SESSION_TIMEOUT: Duration = Duration::from_secs(3600);
@@ -71,12 +72,16 @@ impl Requester {
         &self.shared.servers
     }
 
-    /// Replicates and applies a command, exactly once.
-    pub(super) async fn propose(&self, command: Bytes) -> Result<Done, AskError> {
+    /// Replicates and applies a command, exactly once. `send` makes one attempt.
+    pub(super) async fn propose(
+        &self,
+        command: Bytes,
+        send: fn(&Client, SessionCommand) -> Ticket<Done>,
+    ) -> Result<Done, AskError> {
         let end = self.deadline();
         loop {
             let slot = self.take_slot(end).await?;
-            let propose = |server: &Client| server.propose_in(slot.guard(command.clone()));
+            let propose = |server: &Client| send(server, slot.guard(command.clone()));
             let Failed { error, is_uncertain } = match self.repeat(end, propose).await {
                 Ok(done) => return Ok(done),
                 Err(failed) => failed,
@@ -99,11 +104,11 @@ impl Requester {
         answer.map_err(|failed| failed.error)
     }
 
-    /// Names the cause of an error, if a state machine has stopped its server.
+    /// Names the cause of an error, if a server has stopped for a lasting reason.
     pub(crate) fn explained(&self, error: AskError) -> TypedError {
         let may_be_caused = error.is_temporary() || error == AskError::Unknown;
         let mut servers = self.servers().iter();
-        let failure = servers.find_map(|server| server.watch.machine_failure());
+        let failure = servers.find_map(|server| server.watch.lasting_failure());
         failure
             .filter(|_| may_be_caused)
             .map_or(error.into(), TypedError::Stopped)
@@ -192,7 +197,11 @@ mod tests {
         let cluster = Cluster::local(1, KeyValue::default).unwrap();
         let server = &cluster.servers()[0];
         let requester = Requester::new(vec![server.client()], Duration::from_secs(60));
-        let propose = |command: &'static str| block_on(requester.propose(command.into())).unwrap().answer;
+        let propose = |command: &'static str| {
+            block_on(requester.propose(command.into(), Client::propose_in))
+                .unwrap()
+                .answer
+        };
 
         propose("append x a");
         let expired = requester.shared.sessions.sessions();

@@ -64,7 +64,7 @@ impl SessionClient {
     ///
     /// The same as for [`propose`](Self::propose).
     pub async fn propose_async(&mut self, command: impl Into<Bytes>) -> Result<Done, AskError> {
-        self.requester.propose(command.into()).await
+        self.requester.propose(command.into(), Client::propose_in).await
     }
 
     /// Sends a query to the state machine. The read is linearizable, like [`Client::read`].

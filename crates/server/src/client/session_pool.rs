@@ -8,7 +8,7 @@
     reason = "callers on any thread number their commands, and there is no thread to own the numbers"
 )]
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
@@ -30,9 +30,21 @@ struct Pool {
 /// The serial numbers of one session.
 #[derive(Debug)]
 struct Serials {
-    next: SerialNumber,
-    /// The commands whose callers still wait. The answers to all earlier ones are acknowledged.
-    awaited: BTreeSet<SerialNumber>,
+    /// The oldest command whose caller still waits. The answers to all earlier ones are acknowledged.
+    oldest: u64,
+    /// For each command from that one on, true if its caller still waits.
+    awaited: VecDeque<bool>,
+}
+
+impl Serials {
+    fn release(&mut self, serial: SerialNumber) {
+        let place = usize::try_from(serial.number() - self.oldest).expect("it is within the window");
+        self.awaited[place] = false;
+        while self.awaited.front() == Some(&false) {
+            self.awaited.pop_front();
+            self.oldest += 1;
+        }
+    }
 }
 
 /// The next step of a caller that has a command.
@@ -64,11 +76,10 @@ impl SessionPool {
         let mut pool = self.lock();
         for (&session, serials) in &mut pool.open {
             // The servers keep every answer from the oldest awaited one on.
-            let serial = serials.next;
-            let acknowledged = serials.awaited.first().copied().unwrap_or(serial);
-            if serial.number() - acknowledged.number() < WINDOW as u64 {
-                serials.awaited.insert(serial);
-                serials.next = serial.next();
+            if serials.awaited.len() < WINDOW {
+                let acknowledged = SerialNumber::new(serials.oldest);
+                let serial = SerialNumber::new(serials.oldest + serials.awaited.len() as u64);
+                serials.awaited.push_back(true);
                 return Turn::Send(Slot {
                     pool: self,
                     session,
@@ -120,7 +131,7 @@ impl Slot<'_> {
 impl Drop for Slot<'_> {
     fn drop(&mut self) {
         if let Some(serials) = self.pool.lock().open.get_mut(&self.session) {
-            serials.awaited.remove(&self.serial);
+            serials.release(self.serial);
         }
     }
 }
@@ -128,8 +139,8 @@ impl Drop for Slot<'_> {
 impl Opening<'_> {
     pub(super) fn finish(self, session: SessionId) {
         let serials = Serials {
-            next: SerialNumber::new(1),
-            awaited: BTreeSet::new(),
+            oldest: 1,
+            awaited: VecDeque::new(),
         };
         self.pool.lock().open.insert(session, serials);
     }

@@ -1,15 +1,76 @@
 //! Waits for futures without a runtime.
 
+use std::cell::RefCell;
 use std::pin::Pin;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll, Wake, Waker};
 use std::thread::{self, Thread};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
+use event_listener::Event;
 use futures_timer::Delay;
 
 /// A longer time could overflow an `Instant`.
 pub(super) const LONGEST_WAIT: Duration = Duration::from_secs(10 * 365 * 24 * 3600);
+
+/// A timeout can be late by a hundredth of its length, up to this time.
+const SLACK_MAX: Duration = Duration::from_millis(20);
+
+thread_local! {
+    static LAST_ALARM: RefCell<Option<Arc<Alarm>>> = const { RefCell::new(None) };
+}
+
+/// One timer for all waits that end at nearly the same time. Each new timer wakes the thread of the timers
+/// twice, which costs more than a command.
+struct Alarm {
+    due: Instant,
+    bell: Arc<Bell>,
+    _timer: Delay,
+}
+
+#[derive(Default)]
+struct Bell {
+    has_rung: AtomicBool,
+    event: Event,
+}
+
+impl Wake for Bell {
+    fn wake(self: Arc<Self>) {
+        self.has_rung.store(true, Ordering::SeqCst);
+        self.event.notify(usize::MAX);
+    }
+}
+
+impl Alarm {
+    fn new(now: Instant, time: Duration) -> Arc<Self> {
+        let bell = Arc::<Bell>::default();
+        let waker = Waker::from(Arc::clone(&bell));
+        let mut timer = Delay::new(time);
+        if Pin::new(&mut timer)
+            .poll(&mut Context::from_waker(&waker))
+            .is_ready()
+        {
+            waker.wake();
+        }
+        Arc::new(Self {
+            due: now + time,
+            bell,
+            _timer: timer,
+        })
+    }
+
+    fn shared(now: Instant, time: Duration) -> Arc<Self> {
+        let longest = time + (time / 100).min(SLACK_MAX);
+        let shared = LAST_ALARM.try_with(|last| {
+            let mut last = last.borrow_mut();
+            last.take_if(|alarm| !(now + time..=now + longest).contains(&alarm.due));
+            Arc::clone(last.get_or_insert_with(|| Self::new(now, longest)))
+        });
+        // A destructor can send a request while its thread ends.
+        shared.unwrap_or_else(|_| Self::new(now, time))
+    }
+}
 
 struct Unpark(Thread);
 
@@ -38,10 +99,12 @@ pub(super) fn block_on<T>(future: impl Future<Output = T>) -> T {
 
 /// Returns the result of a future, or `None` if it takes longer than `most`.
 pub(super) async fn within<F: Future + Unpin>(most: Duration, mut future: F) -> Option<F::Output> {
-    let mut delay = Delay::new(most.min(LONGEST_WAIT));
+    let alarm = Alarm::shared(Instant::now(), most.min(LONGEST_WAIT));
+    let mut ringing = alarm.bell.event.listen();
     std::future::poll_fn(|context| match Pin::new(&mut future).poll(context) {
         Poll::Ready(result) => Poll::Ready(Some(result)),
-        Poll::Pending => Pin::new(&mut delay).poll(context).map(|()| None),
+        Poll::Pending if alarm.bell.has_rung.load(Ordering::SeqCst) => Poll::Ready(None),
+        Poll::Pending => Pin::new(&mut ringing).poll(context).map(|()| None),
     })
     .await
 }

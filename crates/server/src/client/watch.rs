@@ -1,9 +1,12 @@
 //! Observes a server without asking its main thread, which may wait for its disk.
 
+use std::pin::{Pin, pin};
 use std::sync::{Arc, PoisonError};
-use std::task::{Context, Poll, Waker};
+use std::task::{Context, Poll};
 use std::thread;
 use std::time::{Duration, Instant};
+
+use event_listener::Event;
 
 use crate::client::error::AskError;
 use crate::client::waiting::waker_of_thread;
@@ -33,6 +36,14 @@ pub struct Watch {
         reason = "the main thread can't respond while it waits for its disk"
     )]
     shared: Arc<std::sync::Mutex<Watched>>,
+    changes: Arc<Changes>,
+}
+
+#[derive(Debug, Default)]
+struct Changes {
+    any: Event,
+    /// The role or the term has changed, or the server was removed or has stopped.
+    of_role: Event,
 }
 
 #[derive(Debug)]
@@ -41,10 +52,9 @@ struct Watched {
     health: Health,
     /// `None` while the server runs.
     ended: Option<Ended>,
-    /// True if its state machine has stopped the server.
-    has_machine_failed: bool,
-    /// Woken by every change.
-    waiting: Vec<Waker>,
+    /// True if the server would stop again at its next start: its state machine has failed, or its folder is lost.
+    is_failure_lasting: bool,
+    is_removed: bool,
 }
 
 impl Watch {
@@ -54,11 +64,12 @@ impl Watch {
             status,
             health,
             ended: None,
-            has_machine_failed: false,
-            waiting: Vec::new(),
+            is_failure_lasting: false,
+            is_removed: false,
         };
         Self {
             shared: Arc::new(std::sync::Mutex::new(watched)),
+            changes: Arc::default(),
         }
     }
 
@@ -85,15 +96,13 @@ impl Watch {
     pub fn wait_for(&self, mut condition: impl FnMut(&Status) -> bool, timeout: Duration) -> Option<Status> {
         let begun = Instant::now();
         let waker = waker_of_thread();
-        let mut context = Context::from_waker(&waker);
+        let mut until = pin!(self.until(&mut condition));
         loop {
-            if let Poll::Ready(status) = self.poll(&mut condition, &mut context) {
+            if let Poll::Ready(status) = until.as_mut().poll(&mut Context::from_waker(&waker)) {
                 return status;
             }
             let left = timeout.saturating_sub(begun.elapsed());
             if left.is_zero() {
-                // While the server hangs, nothing else removes it.
-                self.lock().waiting.retain(|waiting| !waiting.will_wake(&waker));
                 return None;
             }
             thread::park_timeout(left);
@@ -103,31 +112,21 @@ impl Watch {
     /// Waits until the status meets a condition, and returns it. Returns `None` if the server has
     /// stopped. Your runtime can limit the time.
     pub async fn until(&self, mut condition: impl FnMut(&Status) -> bool) -> Option<Status> {
-        std::future::poll_fn(|context| self.poll(&mut condition, context)).await
+        let look = || match self.status() {
+            Ok(status) => condition(&status).then_some(Some(status)),
+            Err(_) => Some(None),
+        };
+        look_after_each(&self.changes.any, look).await
     }
 
-    /// The condition is evaluated without the lock, because it is the caller's code.
-    fn poll(
-        &self,
-        condition: &mut impl FnMut(&Status) -> bool,
-        context: &mut Context<'_>,
-    ) -> Poll<Option<Status>> {
-        let status = {
-            let mut watched = self.lock();
-            if watched.ended.is_some() {
-                return Poll::Ready(None);
-            }
-            let waker = context.waker();
-            if !watched.waiting.iter().any(|waiting| waiting.will_wake(waker)) {
-                watched.waiting.push(waker.clone());
-            }
-            watched.status.clone()
+    /// Waits for a condition on the role and the term. Heartbeats and entries do not wake it.
+    pub(super) async fn until_role<R>(&self, find: impl Fn(&Status) -> Option<R>) -> Result<R, AskError> {
+        let look = move || {
+            let is_removed = self.lock().is_removed;
+            let found = self.status().map(|status| find(&status)).transpose();
+            found.or(is_removed.then_some(Err(AskError::NotAMember)))
         };
-        if condition(&status) {
-            Poll::Ready(Some(status))
-        } else {
-            Poll::Pending
-        }
+        look_after_each(&self.changes.of_role, look).await
     }
 
     pub(crate) fn health(&self) -> Health {
@@ -138,23 +137,24 @@ impl Watch {
         self.lock().status.link_errors
     }
 
-    pub(crate) fn publish(&self, status: Status, health: Health) {
-        self.change(|watched| (watched.status, watched.health) = (status, health));
+    pub(crate) fn publish(&self, status: Status, health: Health, is_removed: bool) {
+        self.change(|watched| {
+            watched.status = status;
+            watched.health = health;
+            watched.is_removed = is_removed;
+        });
     }
 
     /// Call this before [`end`](Self::end).
-    pub(crate) fn note_machine_failure(&self) {
-        self.lock().has_machine_failed = true;
+    pub(crate) fn note_lasting_failure(&self) {
+        self.lock().is_failure_lasting = true;
     }
 
-    /// Returns the reason if the state machine has refused an entry or a snapshot, and so stopped the server.
-    pub(crate) fn machine_failure(&self) -> Option<ServerFailure> {
+    /// Returns the reason if a panic has stopped the server, or a failure that a restart does not cure.
+    pub(crate) fn lasting_failure(&self) -> Option<ServerFailure> {
         let watched = self.lock();
-        watched
-            .ended
-            .clone()
-            .filter(|_| watched.has_machine_failed)?
-            .err()
+        let failure = watched.ended.clone()?.err()?;
+        (watched.is_failure_lasting || matches!(failure, ServerFailure::Panicked(_))).then_some(failure)
     }
 
     /// Records the end of the server. Later calls change nothing.
@@ -163,17 +163,43 @@ impl Watch {
     }
 
     fn change(&self, change: impl FnOnce(&mut Watched)) {
-        let waiting = {
-            let mut watched = self.lock();
-            change(&mut watched);
-            std::mem::take(&mut watched.waiting)
+        let role = |own: &Watched| {
+            (
+                own.status.role,
+                own.status.term,
+                own.is_removed,
+                own.ended.is_some(),
+            )
         };
-        waiting.into_iter().for_each(Waker::wake);
+        let has_new_role = {
+            let mut watched = self.lock();
+            let before = role(&watched);
+            change(&mut watched);
+            role(&watched) != before
+        };
+
+        self.changes.any.notify(usize::MAX);
+        if has_new_role {
+            self.changes.of_role.notify(usize::MAX);
+        }
     }
 
     fn lock(&self) -> std::sync::MutexGuard<'_, Watched> {
         self.shared.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+/// Looks now and after each event, until it finds something. It looks once in a poll, so that a busy server
+/// can't keep the caller from its timeout.
+async fn look_after_each<R>(event: &Event, mut look: impl FnMut() -> Option<R>) -> R {
+    let mut next = event.listen();
+    std::future::poll_fn(|context| {
+        while Pin::new(&mut next).poll(context).is_ready() {
+            next = event.listen();
+        }
+        look().map_or(Poll::Pending, Poll::Ready)
+    })
+    .await
 }
 
 /// Reports a failure if the main thread ends without a result.

@@ -13,10 +13,11 @@ use crate::consensus::ReadWay;
 use crate::consensus::durable::{Outbound, Stamp};
 use crate::network::links::{ClosedLinks, PeerVersions};
 use crate::node::snapshot::{SnapshotReceived, SnapshotWritten};
-use crate::node::{ClientAnswer, Query};
+use crate::node::{ClientAnswer, Closure, Query};
 use crate::reporting::journal::JournalPage;
 use crate::types::{
     ClientRequest, ClusterId, Entries, Envelope, Incarnation, LogIndex, MembershipChange, NodeId,
+    SessionCommand,
 };
 use crate::wire::{Hello, WireError, may_be_one_cluster};
 
@@ -49,6 +50,8 @@ pub(crate) enum ServerMessage {
     StreamClosed(StreamId),
     /// Query to the state machine of this server.
     ReadLocal(Query, oneshot::Sender<ClientAnswer>),
+    /// A client waits until a closure finds its result in a state after this entry.
+    Await(Arc<Closure>, LogIndex, oneshot::Sender<ClientAnswer>),
     /// An observer reads the journal after this position.
     ReadJournal(u64, oneshot::Sender<JournalPage>),
     /// Request to take a snapshot now.
@@ -68,6 +71,8 @@ pub(crate) enum ServerMessage {
 /// A client request other than a plain command.
 pub(crate) enum Request {
     Client(ClientRequest),
+    /// A command that the state machine is known to understand.
+    Verified(SessionCommand),
     /// A read with its query.
     Read(ReadWay, Bytes),
     StepDown,

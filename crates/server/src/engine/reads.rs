@@ -3,17 +3,18 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 
 use crate::consensus::durable::Store;
 use crate::engine::apply::TURN;
+use crate::engine::conditions::Conditions;
 use crate::engine::mailbox::Reply;
 use crate::machine::StateMachine;
 use crate::node::budget::Share;
 use crate::node::{Applying, ClientAnswer, Node, Query, Work};
-use crate::types::{LogIndex, ProposalRefusal};
+use crate::types::{LocalTime, LogIndex, ProposalRefusal};
 
 /// The most queries in a task. A task can end early, so it must be cheap to make.
 const TASK_MAX: usize = 256;
@@ -39,6 +40,7 @@ impl Drop for Counted {
 /// Queries that the current state may answer, in the order in which they became due.
 pub(crate) struct Reads {
     waiting: VecDeque<(Query, Reply)>,
+    pub(crate) conditions: Conditions,
     /// The bytes of all [`Counted`] queries.
     counted: Arc<AtomicU64>,
     /// The answers that must be sent.
@@ -59,6 +61,7 @@ impl Reads {
     pub(crate) fn new(applying: Applying) -> Self {
         Self {
             waiting: VecDeque::new(),
+            conditions: Conditions::default(),
             counted: Arc::default(),
             answered: Vec::new(),
             applying,
@@ -101,6 +104,45 @@ impl Reads {
         self.waiting.push_back((query, reply));
     }
 
+    /// Lets the parked conditions see a new state. Returns the time after which to call this again.
+    pub(crate) fn resume_conditions<M: StateMachine, S: Store>(
+        &mut self,
+        node: &Node<M, S>,
+        now: LocalTime,
+    ) -> Option<Duration> {
+        let volatile = &node.state().volatile;
+        match self.conditions.pause_left(volatile.applied, now) {
+            Some(Duration::ZERO) => {
+                for (closure, caller) in self.conditions.begin_round(now) {
+                    self.add(Query::Condition(closure), Reply::Once(caller));
+                }
+            }
+            Some(pause) => return Some(pause),
+            // They have seen the last state that this server will ever have.
+            None if node.is_removed() && volatile.applied == volatile.commit => {
+                for (_, caller) in self.conditions.begin_round(now) {
+                    self.answered.push((
+                        Reply::Once(caller),
+                        ClientAnswer::Refused(ProposalRefusal::NotAMember),
+                    ));
+                }
+            }
+            None => {}
+        }
+        None
+    }
+
+    fn settle(&mut self, query: Query, reply: Reply, applied: LogIndex, answer: Bytes) {
+        match (query, reply) {
+            (Query::Condition(closure), Reply::Once(caller)) if answer == Query::NOT_YET => {
+                self.conditions.park(closure, applied, caller);
+            }
+            (_, reply) => self
+                .answered
+                .push((reply, ClientAnswer::Read { applied, answer })),
+        }
+    }
+
     /// Gives up all queries, when the server stops.
     pub(crate) fn abandon(&mut self) -> impl Iterator<Item = Reply> {
         self.waiting.drain(..).map(|(_, reply)| reply)
@@ -134,8 +176,7 @@ impl Reads {
             && let Some((query, reply)) = self.waiting.pop_front()
         {
             let answer = query.ask(machine);
-            self.answered
-                .push((reply, ClientAnswer::Read { applied, answer }));
+            self.settle(query, reply, applied, answer);
             count += 1;
             if begun.elapsed() > TURN {
                 return self.note_time(begun, count);
@@ -150,9 +191,8 @@ impl Reads {
         };
         self.note_time(begun, answers.len());
         for answer in answers {
-            if let Some((_, reply)) = self.waiting.pop_front() {
-                self.answered
-                    .push((reply, ClientAnswer::Read { applied, answer }));
+            if let Some((query, reply)) = self.waiting.pop_front() {
+                self.settle(query, reply, applied, answer);
             }
         }
     }

@@ -1,16 +1,18 @@
 //! The main thread of a server.
 
+pub(crate) mod peers;
 mod requests;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::task::{Context, Wake, Waker};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, TryRecvError, select};
 
+use self::peers::Peers;
 use crate::client::streams::Streams;
 use crate::client::watch::Watch;
 use crate::consensus::durable::{Finished, GroupSync, Inbound, Stamp, Write};
@@ -30,19 +32,16 @@ use crate::engine::transfer::ShutdownTransfer;
 use crate::engine::yielding;
 use crate::identity::addresses::Addresses;
 use crate::identity::founding::Founding;
-use crate::identity::newcomers::Newcomers;
+use crate::identity::lost_folder::LostFolder;
 use crate::machine::StateMachine;
 use crate::network::links::Links;
 use crate::network::transport::Transport;
 use crate::node::{ClientAnswer, Effects, Node, NodeError, NodeInput, Query, ROUTES_MOST, Worked};
 use crate::observer::TracingObserver;
 use crate::reporting::journal::{Journal, JournalPage};
-use crate::reporting::report::Reporter;
+use crate::reporting::report::{Alert, Reporter};
 use crate::reporting::status::{Health, Status};
-use crate::types::{
-    ClientRequest, ClusterId, Configuration, Envelope, LocalTime, LogIndex, MembershipChange, NodeId,
-};
-use crate::wire::{HelloFault, WireError};
+use crate::types::{ClientRequest, Configuration, LocalTime, LogIndex, MembershipChange, NodeId};
 
 /// Maximum number of inputs in a batch. This number of commands ends it, too.
 const MAX_BATCH_LEN: usize = 4096;
@@ -72,7 +71,7 @@ pub(crate) struct Engine<M, S: GroupSync, T> {
     pub(crate) gauge: Gauge,
     pub(crate) timers: Timers,
     pub(crate) founding: Founding,
-    pub(crate) newcomers: Newcomers,
+    pub(crate) peers: Peers,
     pub(crate) addresses: Addresses,
     pub(crate) health: Health,
     /// Local time, read after the current input had arrived.
@@ -140,9 +139,10 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     pub(crate) fn run(mut self) -> Result<Node<M, S>, Failure> {
         let ended = self.serve();
         if let Err(error) = &ended
-            && let Some(NodeError::<S::Error>::Machine(_)) = error.downcast_ref()
+            && (matches!(error.downcast_ref(), Some(NodeError::<S::Error>::Machine(_)))
+                || error.is::<LostFolder>())
         {
-            self.watch.note_machine_failure();
+            self.watch.note_lasting_failure();
         }
         self.answer_rest();
         ended.map(|()| self.node)
@@ -150,6 +150,8 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
     fn serve(&mut self) -> Result<(), Failure> {
         self.addresses.update(&self.node)?;
+        // The first step must not wait for an input, because it greets the peers.
+        self.timers.await_end_of_waits(Duration::ZERO);
         self.collect_due_reads();
         self.execute_effects()?;
         loop {
@@ -339,6 +341,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
             }
             ServerMessage::ReadJournal(after, sender) => self.journal_reads.push((after, sender)),
             ServerMessage::ReadLocal(query, sender) => self.on_local_read(query, sender),
+            ServerMessage::Await(closure, seen, sender) => self.reads.conditions.park(closure, seen, sender),
             ServerMessage::TakeSnapshot => self.absorb(NodeInput::TakeSnapshot)?,
             ServerMessage::Request(request, reply) => self.on_request(*request, reply)?,
             ServerMessage::StreamOpened(stream, sender) => self.streams.begin(stream, sender),
@@ -405,37 +408,11 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         Ok(())
     }
 
-    /// Passes a message to the node. Returns the reason if it is of another founding.
-    fn receive(
-        &mut self,
-        found: ClusterId,
-        mut message: Inbound<Envelope>,
-    ) -> Result<Option<WireError>, Failure> {
-        let log = &self.node.state().persistent.log;
-        if !self.founding.admit(found, &message.get().message, log)? {
-            let expected = self.founding.cluster(log);
-            return Ok(Some(WireError {
-                offset: 0,
-                fault: HelloFault::Cluster { found, expected }.into(),
-            }));
-        }
-        let receiver = (self.node.state(), self.node.routes());
-        if self.founding.is_settled() {
-            if found == self.founding.cluster(log) {
-                self.newcomers.note_settled(message.get().from, self.now);
-            } else if !self.newcomers.screen(message.get_mut(), receiver, self.now) {
-                return Ok(None);
-            }
-        }
-        let cluster = self.node.settings().cluster;
-        self.on_peer_message(NodeInput::Receive { cluster, message })?;
-        Ok(None)
-    }
-
     fn handle_expired_timers(&mut self) -> Result<(), Failure> {
         while let Some(timer) = self.timers.take_expired() {
             if timer == ExpiredTimer::Gossip {
                 self.disconnect_removed();
+                self.reads.conditions.forget_abandoned();
             }
             self.absorb(match timer {
                 ExpiredTimer::Election => NodeInput::ElectionTimeout,
@@ -472,7 +449,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         for &oldest in self.removed.keys().rev().skip(ROUTES_MOST / 4) {
             self.transport.disconnect(oldest);
             self.node.routes_mut().forget(oldest);
-            self.newcomers.forget(oldest);
+            self.peers.newcomers.forget(oldest);
         }
     }
 
@@ -494,7 +471,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     fn absorb(&mut self, input: NodeInput<S>) -> Result<(), Failure> {
         Ok(self
             .node
-            .absorb(self.now, input, &mut self.effects, &mut self.journal)?)
+            .absorb_substituted(self.now, input, &mut self.effects, &mut self.journal)?)
     }
 
     fn take_back(&mut self, mut worked: Worked<M>) -> Result<(), Failure> {
@@ -508,7 +485,8 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     fn act(&mut self) -> Result<RunState, Failure> {
         loop {
             self.founding.advance(self.node.state())?;
-            self.health.cluster = self.founding.cluster(&self.node.state().persistent.log);
+            self.health.cluster = self.cluster();
+            self.greet_peers();
             self.node.act(self.now, &mut self.effects, &mut self.journal)?;
             let write = self.effects.write.as_ref().map(|(write, _)| write);
             self.journal.add_step(self.node.state(), write);
@@ -552,6 +530,9 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
                 self.reads.add(Query::Bytes(query), reply);
             }
         }
+        if let Some(pause) = self.reads.resume_conditions(&self.node, self.now) {
+            self.timers.await_end_of_waits(pause);
+        }
     }
 
     fn send_read_answers(&mut self) {
@@ -569,7 +550,13 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
     fn publish_status(&mut self) {
         let open = self.open_requests.count();
-        let status = Status::of(&self.node, open, &self.links, self.now);
+        let mut status = Status::of(&self.node, open, &self.links, self.now);
+        self.mark_emptied_peers(&mut status);
+        if let Some(leader) = self.node.take_contradicting_leader() {
+            self.health.contradicting_leader = Some(leader);
+            self.reporter
+                .alert(Alert::Contradiction(leader), self.now, self.observer);
+        }
         self.health.shortage = self.node.shortage(self.now);
         self.reporter.update(&status, self.now, self.observer);
         self.reporter
@@ -577,7 +564,8 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         if !self.node.is_machine_away() {
             self.health.sessions = self.node.sessions().len();
         }
-        self.watch.publish(status, self.health.clone());
+        self.watch
+            .publish(status, self.health.clone(), self.node.is_removed());
     }
 
     /// True if the main thread should sync this write itself, which saves two switches between threads.

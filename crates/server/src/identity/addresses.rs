@@ -1,9 +1,9 @@
-//! The addresses of other servers, stored with the data.
+//! The addresses of other servers, and the voters that have taken part, stored with the data.
 //!
 //! A server that has joined knows only one other from its options. Without this file, it could not
 //! find the rest of the cluster while that one is down.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, ErrorKind};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
@@ -27,6 +27,9 @@ struct Stored {
     given: BTreeMap<NodeId, Address>,
     /// The addresses in use.
     known: BTreeMap<NodeId, Address>,
+    /// The voters that must never [return without their folders](super::lost_folder).
+    #[serde(default)]
+    taking_part: BTreeSet<NodeId>,
 }
 
 pub(crate) struct Addresses {
@@ -57,7 +60,7 @@ impl Addresses {
         log: TracingObserver,
     ) -> io::Result<Self> {
         let before: Stored = match disk.as_ref().map_or(Ok(None), |disk| side_file::read(disk, FILE)) {
-            // Addresses are hints, and gossip brings them back.
+            // Gossip brings all of it back.
             Err(error) if error.kind() == ErrorKind::InvalidData => {
                 log.addresses_damaged();
                 Stored::default()
@@ -97,19 +100,43 @@ impl Addresses {
 
         let mut known = addresses_in(node.routes());
         known.retain(|id, _| !node.has_removed(*id));
-        if let Some(mut disk) = self.disk.as_ref().and_then(Disk::share)
-            && known != self.stored.known
-        {
-            self.stored.known = known;
-            let stored = self.stored.clone();
-            let earlier = self.writer.take();
-            let write = move || finish(earlier).and_then(|()| side_file::write(&mut disk, FILE, &stored));
-            self.writer = Some(
-                thread::Builder::new()
-                    .name("raft-addresses".to_owned())
-                    .spawn(write)?,
-            );
+        if known == self.stored.known {
+            return Ok(());
         }
+        self.stored.known = known;
+        self.stored.taking_part.retain(|id| !node.has_removed(*id));
+        self.store(Duration::ZERO)
+    }
+
+    pub(crate) fn has_taken_part(&self, voter: NodeId) -> bool {
+        self.stored.taking_part.contains(&voter)
+    }
+
+    /// The record should be durable before the voter counts. But a slow disk must not cost the leadership, so
+    /// this waits only up to `most`.
+    pub(crate) fn note_taking_part(&mut self, voter: NodeId, most: Duration) -> io::Result<()> {
+        if self.stored.taking_part.insert(voter) {
+            self.store(most)?;
+        }
+        Ok(())
+    }
+
+    /// Begins to write the file, and waits up to `most` for the end.
+    fn store(&mut self, most: Duration) -> io::Result<()> {
+        let Some(mut disk) = self.disk.as_ref().and_then(Disk::share) else {
+            return Ok(());
+        };
+        let stored = self.stored.clone();
+        let earlier = self.writer.take();
+        let (running, ended) = oneshot::channel::<()>();
+        let write = move || {
+            let _running = running;
+            finish(earlier).and_then(|()| side_file::write(&mut disk, FILE, &stored))
+        };
+
+        let name = "raft-addresses".to_owned();
+        self.writer = Some(thread::Builder::new().name(name).spawn(write)?);
+        let _ = ended.recv_timeout(most);
         Ok(())
     }
 }

@@ -5,7 +5,7 @@
 //! and share no number that is new each time. So the number belongs to the first log entry:
 //!
 //! 1. A leader that writes entry 1 draws a number. Every message names the number of its sender's
-//!    entry 1, or 0 while the log is empty.
+//!    entry 1, or 0 until it has stored one.
 //! 2. A follower stores that number before it stores the entry. Until entry 1 is committed, another
 //!    leader can replace it, and with it the number.
 //! 3. When entry 1 is committed, the number is settled.
@@ -91,10 +91,11 @@ impl Founding {
     pub(crate) fn cluster(&self, log: &Log) -> ClusterId {
         ClusterId::new(match &self.stored {
             Stored::Settled(number) => *number,
-            Stored::Open(numbers) => log
-                .term_at(FIRST)
-                .and_then(|term| numbers.get(&term).copied())
-                .unwrap_or(0),
+            Stored::Open(numbers) => match log.term_at(FIRST) {
+                Some(term) => numbers.get(&term).copied().unwrap_or(0),
+                // A crash can lose entry 1 after a peer has seen its number. A 0 would look like a lost folder.
+                None => numbers.values().next_back().copied().unwrap_or(0),
+            },
         })
     }
 
@@ -227,6 +228,7 @@ mod tests {
             "a log without the file keeps its 0"
         );
         assert!(admit(&Log::default(), first, append((0, 0), 1)));
+        assert_eq!(open(&Log::default()).cluster(&Log::default()), first);
         assert!(
             !admit(&log_of(1), second, append((0, 0), 1)),
             "two leaders of term 1"

@@ -37,7 +37,7 @@ pub(crate) struct Newcomers {
     /// When each member last sent the number of this cluster.
     settled: NodeMap<LocalTime>,
     /// For this long, another number under the same ID is that of a stranger. Later, it can be that of
-    /// the member, after it has lost its data.
+    /// a learner, after it has lost its data.
     election_timeout: Duration,
 }
 

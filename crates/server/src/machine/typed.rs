@@ -1,16 +1,21 @@
 //! The usual state machine: a struct and one function, with serde for everything else.
 
+mod compact;
 mod context;
+mod discard;
 mod encoding;
 mod fields;
+mod fingerprint;
 mod ignored;
 mod ordered;
 pub(crate) mod parts;
+mod verified;
 
 use std::collections::BTreeSet;
 use std::error::Error;
 use std::fmt::{Debug, Display};
 use std::io::{self, Read};
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -20,8 +25,9 @@ use serde::de::DeserializeOwned;
 pub use self::context::Context;
 pub use self::encoding::EncodingError;
 use self::encoding::{Mismatch, decoded, decoded_whole, encoded, encoded_for_storage, text_of};
-use super::{Inspect, MachineSnapshot, RestoreError, SnapshotTask, Snapshots, StateMachine};
-use super::{plain, read_all, readable};
+use self::verified::VerifiedState;
+use super::{Inspect, MachineSnapshot, RestoreError, SnapshotTask, StateMachine};
+use super::{message_of_panic, plain, read_all, readable};
 use crate::types::{ClusterTime, LogIndex};
 
 /// The query for the whole state. It is no text, so it can't be the name of a field.
@@ -139,12 +145,14 @@ pub trait Machine: Debug + Default + Serialize + DeserializeOwned + Send + 'stat
 ///
 /// A server refuses a client's command that it can't decode. If such a command is committed, for example
 /// because its type has changed since, the server stops before that entry. It also stops at a field that
-/// the type of a command or of the state lacks.
+/// the type of a command or of the state lacks, unless that field is `None`.
 #[derive(Debug, Default)]
 pub struct Typed<T> {
     state: T,
-    snapshots: Snapshots,
-    /// The entries that need not be decodable.
+    snapshot: Option<(LogIndex, VerifiedState)>,
+    /// True in a real server, which has a thread for snapshots, and an operator who needs advice.
+    is_hosted: bool,
+    /// The entries that need not be decodable, and may panic.
     skipped: BTreeSet<LogIndex>,
     /// The cluster's time at the latest entry. The server's part of a snapshot stores it.
     time: Duration,
@@ -171,7 +179,7 @@ enum Incompatible {
 }
 
 impl<T: Machine> Typed<T> {
-    /// Skips the command of this entry if it can't be decoded, instead of stopping the server.
+    /// Skips the command of this entry if it can't be decoded or if it panics, instead of stopping the server.
     ///
     /// Use it only for a command that no server has executed, and give all servers the same entries.
     /// Otherwise an acknowledged write is lost, or the servers differ.
@@ -181,7 +189,7 @@ impl<T: Machine> Typed<T> {
         self
     }
 
-    /// Encodes a command, for any method that proposes bytes. Fails if it could not be decoded again.
+    /// Encodes a command, for any method that proposes bytes. Fails if it would not come back equal.
     pub fn encode(command: &T::Command) -> Result<Bytes, EncodingError> {
         Ok(encoded_for_storage(command)?)
     }
@@ -217,7 +225,42 @@ impl<T: Machine> Typed<T> {
                 "the command was executed, but its answer {mismatch}"
             ))
         };
-        Ok(encoded(&answer).unwrap_or_else(unsent))
+        Ok(encoded_for_storage(&answer).unwrap_or_else(unsent))
+    }
+
+    /// A command that panics halfway must leave no trace, so this keeps a copy of the state.
+    #[cold]
+    fn execute_or_skip(&mut self, index: LogIndex, command: &[u8]) -> Result<Bytes, Mismatch> {
+        let before = encoded_for_storage(&self.state);
+        catch_unwind(AssertUnwindSafe(|| self.apply_at(index, command))).or_else(|_| {
+            self.state = decoded(&before?)?;
+            Ok(refusal("the command was skipped, because it panics"))
+        })
+    }
+
+    fn keep_snapshot(&mut self, index: LogIndex) -> io::Result<()> {
+        let mut state = VerifiedState::of(&self.state)?;
+        if !self.is_hosted {
+            state.verify()?;
+        }
+        self.snapshot = Some((index, state));
+        Ok(())
+    }
+
+    /// Applies an entry. In a real server, the message of a panic then names it, and says what to do.
+    fn explaining_panic<R>(
+        &mut self,
+        index: LogIndex,
+        command: Option<&[u8]>,
+        apply: impl FnOnce(&mut Self) -> R,
+    ) -> R {
+        match catch_unwind(AssertUnwindSafe(|| apply(self))) {
+            Ok(result) => result,
+            Err(panic) if self.is_hosted => {
+                resume_unwind(Box::new(explained(message_of_panic(&*panic), index, command)))
+            }
+            Err(panic) => resume_unwind(panic),
+        }
     }
 }
 
@@ -233,13 +276,13 @@ impl<T: Machine> StateMachine for Typed<T> {
 
     fn try_apply(&mut self, index: LogIndex, command: &[u8]) -> io::Result<Bytes> {
         if self.skipped.contains(&index) {
-            return Ok(self.apply_at(index, command));
+            return self.execute_or_skip(index, command).map_err(io::Error::other);
         }
 
         self.execute(index, command).map_err(|mismatch| {
             io::Error::other(Incompatible::Command {
                 index,
-                command: shortened(&String::from_utf8_lossy(command), QUOTED_MAX),
+                command: quoted(command),
                 mismatch,
             })
         })
@@ -262,7 +305,9 @@ impl<T: Machine> StateMachine for Typed<T> {
     }
 
     fn snapshot(&self) -> Option<MachineSnapshot> {
-        self.snapshots.latest()
+        let (last_applied, state) = self.snapshot.clone()?;
+        let reader = Box::new(state);
+        Some(MachineSnapshot { last_applied, reader })
     }
 
     fn restore(&mut self, reader: &mut dyn Read) -> Result<(), RestoreError> {
@@ -272,15 +317,15 @@ impl<T: Machine> StateMachine for Typed<T> {
     }
 
     fn perform_snapshot(&mut self, index: LogIndex) -> SnapshotTask {
-        // The server drops its log for this snapshot.
-        match encoded_for_storage(&self.state) {
-            Ok(bytes) => self.snapshots.keep(index, bytes),
-            Err(error) => SnapshotTask::ready(Err(io::Error::other(error).into())),
-        }
+        SnapshotTask::ready(self.keep_snapshot(index).map_err(Into::into))
     }
 
     fn release_snapshot(&mut self) {
-        self.snapshots.release();
+        self.snapshot = None;
+    }
+
+    fn __private_host(&mut self) {
+        self.is_hosted = true;
     }
 
     fn __private_uses_time() -> bool {
@@ -289,12 +334,13 @@ impl<T: Machine> StateMachine for Typed<T> {
 
     fn __private_apply(&mut self, index: LogIndex, time: ClusterTime, command: &[u8]) -> io::Result<Bytes> {
         self.time = Duration::from_nanos(time.nanos());
-        self.try_apply(index, command)
+        self.explaining_panic(index, Some(command), |own| own.try_apply(index, command))
     }
 
     fn __private_advance_time(&mut self, index: LogIndex, time: ClusterTime) {
         self.time = Duration::from_nanos(time.nanos());
-        self.state.advance_time(&Context::new(index, self.time));
+        let context = Context::new(index, self.time);
+        self.explaining_panic(index, None, |own| own.state.advance_time(&context));
     }
 }
 
@@ -332,6 +378,22 @@ impl<T: Machine> Inspect for Typed<T> {
     fn check_invariant(&self) -> Result<(), Box<dyn Error>> {
         self.state.check_invariant()
     }
+}
+
+/// Adds the entry and advice to the message of a panic. An entry without a command advances the time.
+fn explained(message: &str, index: LogIndex, command: Option<&[u8]>) -> String {
+    let advice = "Nothing is lost. Correct your `Machine`, and start the server again";
+    match command.map(quoted) {
+        None => format!("{message}. That was in `advance_time`, at entry {index}. {advice}"),
+        Some(command) => format!(
+            "{message}. That was at entry {index}, with the command `{command}`. {advice}. If no server has \
+             executed this command, all can skip it with `Typed::default().skipping(LogIndex::new({index}))`"
+        ),
+    }
+}
+
+fn quoted(command: &[u8]) -> String {
+    shortened(&String::from_utf8_lossy(command), QUOTED_MAX)
 }
 
 fn refusal_of_command(mismatch: &Mismatch) -> Bytes {

@@ -3,14 +3,23 @@
 use super::{Effects, Node, RouteEvent, RouteRefusal};
 use crate::consensus::durable::Store;
 use crate::machine::StateMachine;
-use crate::types::{ClusterId, Envelope, Gossip, LocalTime, Message};
+use crate::types::{ClusterId, Envelope, Gossip, LocalTime, Message, NodeId};
 
 impl<M: StateMachine, S: Store> Node<M, S> {
     /// Sends the known addresses to a peer. `draw` selects the peer.
     pub(super) fn gossip(&mut self, now: LocalTime, draw: u64) {
         if let Some(peer) = self.routes.peer(draw) {
-            self.raft.carry(now, peer, self.routes.push(now));
+            self.greet(now, peer);
         }
+    }
+
+    /// Sends the known addresses to this peer, which replies.
+    pub(crate) fn greet(&mut self, now: LocalTime, peer: NodeId) {
+        self.send_gossip(now, peer, self.routes.push(now));
+    }
+
+    pub(crate) fn send_gossip(&mut self, now: LocalTime, to: NodeId, gossip: Gossip) {
+        self.raft.carry(now, to, gossip);
     }
 
     pub(super) fn on_gossip(&mut self, now: LocalTime, envelope: Envelope, effects: &mut Effects<S>) {

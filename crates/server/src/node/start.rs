@@ -87,6 +87,11 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         self.machine.here_mut().keep_answers_in(file);
     }
 
+    /// Must be called before the first step.
+    pub(crate) fn host_machine(&mut self) {
+        self.machine.here_mut().machine_mut().__private_host();
+    }
+
     /// Returns the entry at which the state machine has panicked, if it has. This is no API.
     #[cfg(feature = "simulation")]
     #[doc(hidden)]

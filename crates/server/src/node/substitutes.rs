@@ -12,7 +12,7 @@ use crate::types::{ClientRequest, Message, SessionCommand};
 
 impl<M: StateMachine, S: Store> Node<M, S> {
     /// Puts [substitutes](StateMachine::substitute_for) in the place of such commands of an input.
-    pub(super) fn substitute_commands(&self, input: &mut NodeInput<S>) {
+    pub(crate) fn substitute_commands(&self, input: &mut NodeInput<S>) {
         let request = match input {
             NodeInput::ProposeMany { commands, .. } => {
                 return commands.iter_mut().for_each(|command| self.substitute(command));

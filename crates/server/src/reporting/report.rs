@@ -17,11 +17,30 @@ use crate::types::{LocalTime, NodeId, Term};
 /// While a link keeps failing, its error is logged once in this time.
 const LINK_ERROR_INTERVAL: Duration = Duration::from_secs(60);
 
-/// A lasting shortage is logged once in this time.
-const SHORTAGE_INTERVAL: Duration = Duration::from_secs(60);
+/// A lasting shortage or alert is logged once in this time.
+const TROUBLE_INTERVAL: Duration = Duration::from_secs(60);
 
 /// Maximum number of link errors that are remembered, so that they are not logged again.
 const MAX_LINK_ERRORS: usize = 16;
+
+/// Trouble with another server that only an operator can end.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
+pub(crate) enum Alert {
+    #[error(
+        "refused a server without data that calls itself {0}. If {0} has lost its folder, remove it from the \
+         cluster, and add a new server"
+    )]
+    EmptyVoter(NodeId),
+    #[error(
+        "{learner} has the address of {voter}, so it gets no entries. If it replaces {voter}, remove {voter}"
+    )]
+    SharedAddress { learner: NodeId, voter: NodeId },
+    #[error(
+        "the log of the leader {0} contradicts a committed entry, so the servers differ. Stop all of them, and \
+         copy their folders. Then recover the cluster from one server"
+    )]
+    Contradiction(NodeId),
+}
 
 /// Reports the changes of one server.
 pub(crate) struct Reporter {
@@ -33,6 +52,8 @@ pub(crate) struct Reporter {
     lags: BTreeMap<NodeId, Lag>,
     /// The shortage that was logged last, and when.
     shortage: Option<(Shortage, LocalTime)>,
+    /// When each alert was logged last.
+    alerts: BTreeMap<Alert, LocalTime>,
     /// The link errors that were logged last, oldest first.
     link_errors: VecDeque<(Instant, LinkError)>,
     #[cfg(feature = "metrics")]
@@ -48,6 +69,7 @@ impl Reporter {
             damaged: BTreeSet::new(),
             lags: BTreeMap::new(),
             shortage: None,
+            alerts: BTreeMap::new(),
             link_errors: VecDeque::new(),
             #[cfg(feature = "metrics")]
             metrics: Metrics::new(node),
@@ -92,18 +114,27 @@ impl Reporter {
         let Some(shortage) = shortage else {
             // Under load, memory is short for moments. These must not fill the log.
             let is_over = |(last, at): &mut (Shortage, LocalTime)| {
-                *last != Shortage::Memory || now.since(*at) >= SHORTAGE_INTERVAL
+                *last != Shortage::Memory || now.since(*at) >= TROUBLE_INTERVAL
             };
             if self.shortage.take_if(is_over).is_some() {
                 log.shortage(None);
             }
             return;
         };
-        let is_told = |(last, at)| last == shortage && now.since(at) < SHORTAGE_INTERVAL;
+        let is_told = |(last, at)| last == shortage && now.since(at) < TROUBLE_INTERVAL;
         if !self.shortage.is_some_and(is_told) {
             self.shortage = Some((shortage, now));
             log.shortage(Some(shortage));
         }
+    }
+
+    pub(crate) fn alert(&mut self, alert: Alert, now: LocalTime, log: TracingObserver) {
+        self.alerts
+            .retain(|_, logged| now.since(*logged) < TROUBLE_INTERVAL);
+        self.alerts.entry(alert).or_insert_with(|| {
+            log.alert(alert);
+            now
+        });
     }
 
     /// Reports why a link was closed. The sender tries again several times per second, so the same

@@ -65,6 +65,9 @@ pub struct Health {
     pub last_snapshot_failure: Option<Arc<str>>,
     /// The reason why the server can't take writes, now or soon.
     pub shortage: Option<Shortage>,
+    /// A leader whose log has contradicted an entry that this server knows to be committed. Acknowledged
+    /// writes are then lost, or the servers differ. Copy this server's directory before it starts again.
+    pub contradicting_leader: Option<NodeId>,
 }
 
 /// Status of another server, as the leader sees it.
@@ -82,9 +85,8 @@ pub struct PeerStatus {
     pub flow: ReplicationStatus,
     /// Time since the last message from the server.
     pub heard: Duration,
-    /// Set if the server lost data: the last index that it had acknowledged before. The leader
-    /// sends the entries again, but votes may be lost as well. Remove the server from the cluster,
-    /// and add a new one.
+    /// Set if the server lost data: the last index that it had acknowledged before. Votes may be lost
+    /// as well, so remove the server from the cluster, and add a new one.
     pub lost_data: Option<LogIndex>,
 }
 

@@ -112,29 +112,47 @@ fn a_server_joins_and_then_continues() {
     assert!(joined.status().unwrap().configuration.is_voter(id));
 }
 
-/// A voter with a replaced disk is founded again, although this is an error. The leader reports the
+/// A voter starts from an old copy of its folder, although this is an error. The leader reports the
 /// lost data, and sends everything again.
 #[test]
 fn a_leader_reports_a_follower_that_lost_its_data() {
     let (directory, network) = (tempfile::tempdir().unwrap(), LocalNetwork::new());
     let start = |number, begin| start(number, begin, directory.path(), &network).unwrap();
     let mut servers: Vec<Server> = (1..=3).map(|number| start(number, founders(3))).collect();
-    patiently(|| servers[0].propose_command("x=1").wait());
+    for server in &servers {
+        patiently(|| server.propose_command("x=1").wait());
+    }
     let leader = patiently(|| Ok(servers[0].status()?.leader.unwrap_or_default()));
     let place = servers.iter().position(|server| server.id() != leader).unwrap();
-    let emptied = servers.remove(place).id();
+    let outdated = servers.remove(place).id();
     let leader = servers.iter().find(|server| server.id() == leader).unwrap();
     let peer = || {
         let peers = leader.status().unwrap().peers;
-        peers.into_iter().find(|peer| peer.id == emptied).unwrap()
+        peers.into_iter().find(|peer| peer.id == outdated).unwrap()
     };
+    let folder = directory.path().join(format!("s{}", outdated.number()));
+    let files = std::fs::read_dir(folder)
+        .unwrap()
+        .map(|entry| entry.unwrap().path());
+    let copy: Vec<_> = files.map(|path| (std::fs::read(&path).unwrap(), path)).collect();
+
+    let running = start(outdated.number(), Begin::Continue);
+    let last = patiently(|| running.propose_command("x=2").wait()).index;
+    leader
+        .watch()
+        .wait_for(|_| peer().matched >= last, super::PATIENCE)
+        .unwrap();
+    drop(running);
     assert_eq!(peer().lost_data, None);
-    std::fs::remove_dir_all(directory.path().join(format!("s{}", emptied.number()))).unwrap();
-    let emptied = start(emptied.number(), founders(3));
+
+    for (bytes, path) in copy {
+        std::fs::write(path, bytes).unwrap();
+    }
+    let outdated = start(outdated.number(), Begin::Continue);
     let begun = Instant::now();
     while peer().lost_data.is_none() || peer().lag > 0 {
         assert!(begun.elapsed() < Duration::from_secs(10), "{:?}", peer());
         std::thread::sleep(Duration::from_millis(20));
     }
-    assert_eq!(emptied.status().unwrap().last, leader.status().unwrap().last);
+    assert_eq!(outdated.status().unwrap().last, leader.status().unwrap().last);
 }

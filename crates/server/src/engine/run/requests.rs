@@ -53,6 +53,10 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         self.absorb(match request {
             Request::Client(request @ ClientRequest::Transfer(_)) => NodeInput::Request { id, request },
             Request::Client(request) => return self.submit(NodeInput::Request { id, request }),
+            Request::Verified(command) => {
+                let request = ClientRequest::ProposeIn(command);
+                return self.submit_substituted(NodeInput::Request { id, request });
+            }
             Request::Read(way, query) => match self.reads.admit(query, &self.node) {
                 Ok(query) => return self.submit(NodeInput::Read { id, way, query }),
                 Err(refusal) => {
@@ -77,7 +81,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     pub(super) fn on_local_read(&mut self, query: Query, sender: oneshot::Sender<ClientAnswer>) {
         let admitted = match query {
             Query::Bytes(bytes) => self.reads.admit(bytes, &self.node).map(Query::Bytes),
-            Query::Closure(_) => self.reads.check_room(&self.node).map(|()| query),
+            Query::Closure(_) | Query::Condition(_) => self.reads.check_room(&self.node).map(|()| query),
         };
         match admitted {
             Ok(query) => self.reads.add(query, Reply::Once(sender)),
@@ -86,7 +90,8 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     }
 
     /// Passes a message to the node. At a leader, a forwarded write waits for room like any other.
-    pub(super) fn on_peer_message(&mut self, message: NodeInput<S>) -> Result<(), Failure> {
+    pub(super) fn on_peer_message(&mut self, mut message: NodeInput<S>) -> Result<(), Failure> {
+        self.node.substitute_commands(&mut message);
         let accepts = matches!(&self.node.state().role, Role::Leader(leader) if leader.transfer.is_none());
         match admission::bytes_of(&message) {
             Some(bytes) if accepts => self.queue_writer(message, bytes),
@@ -115,7 +120,12 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     }
 
     /// Passes a request to the node, or holds it until there is room or a new leader.
-    fn submit(&mut self, request: NodeInput<S>) -> Result<(), Failure> {
+    fn submit(&mut self, mut request: NodeInput<S>) -> Result<(), Failure> {
+        self.node.substitute_commands(&mut request);
+        self.submit_substituted(request)
+    }
+
+    fn submit_substituted(&mut self, request: NodeInput<S>) -> Result<(), Failure> {
         if let Some(bytes) = admission::bytes_of(&request) {
             return self.queue_writer(request, bytes);
         }

@@ -2,7 +2,8 @@
 //!
 //! The crate `serde_ignored` does the same, but it fails on a map whose keys are tuples or structs.
 
-use std::cell::RefCell;
+use std::borrow::Cow;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
 use std::fmt;
 
@@ -11,30 +12,33 @@ use serde::de::{
     Visitor,
 };
 
-/// Returns a value, and the names of the fields that its type has ignored.
+/// The names of the fields that a type has ignored.
+#[derive(Default)]
+pub(super) struct Ignored {
+    /// Those that had a value. For serde, `None` is the same as a missing field.
+    pub(super) lost: BTreeSet<String>,
+    /// All of them, and the fields inside them.
+    pub(super) all: BTreeSet<String>,
+}
+
 pub(super) fn deserialize<'de, V: Deserialize<'de>, D: Deserializer<'de>>(
     deserializer: D,
-) -> Result<(V, BTreeSet<String>), D::Error> {
-    let notes = RefCell::default();
+) -> Result<(V, Ignored), D::Error> {
+    let notes = Notes::default();
     let value = V::deserialize(Watched(deserializer, &notes))?;
-    Ok((value, notes.into_inner().ignored))
+    Ok((value, notes.ignored.into_inner()))
 }
 
 #[derive(Default)]
-struct Notes {
+struct Notes<'de> {
     /// When a value is ignored, this is the name of its field.
-    last_text: String,
-    ignored: BTreeSet<String>,
+    last_text: Cell<Cow<'de, str>>,
+    has_none: Cell<bool>,
+    ignored: RefCell<Ignored>,
 }
 
 /// A deserializer, a visitor or one of their helpers. It wraps all that it passes on.
-struct Watched<'notes, X>(X, &'notes RefCell<Notes>);
-
-impl<X> Watched<'_, X> {
-    fn note(&self, text: &str) {
-        text.clone_into(&mut self.1.borrow_mut().last_text);
-    }
-}
+struct Watched<'notes, 'de, X>(X, &'notes Notes<'de>);
 
 /// Forwards methods whose last argument is a visitor.
 macro_rules! forward_visitor {
@@ -66,7 +70,7 @@ macro_rules! forward_access {
 type Name = &'static str;
 type Names = &'static [Name];
 
-impl<'de, X: Deserializer<'de>> Deserializer<'de> for Watched<'_, X> {
+impl<'de, X: Deserializer<'de>> Deserializer<'de> for Watched<'_, 'de, X> {
     type Error = X::Error;
 
     forward_visitor! {
@@ -85,13 +89,25 @@ impl<'de, X: Deserializer<'de>> Deserializer<'de> for Watched<'_, X> {
     }
 
     fn deserialize_ignored_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, X::Error> {
-        let Notes { last_text, ignored } = &mut *self.1.borrow_mut();
-        ignored.insert(std::mem::take(last_text));
-        self.0.deserialize_ignored_any(visitor)
+        // Each nested value comes here again, so these notes are only about this value itself.
+        let own = Notes::default();
+        let value = self.0.deserialize_ignored_any(Watched(visitor, &own))?;
+
+        // Inside an ignored struct, the name of a field is ignored, too. It comes before its value.
+        let name = self.1.last_text.replace(own.last_text.take()).into_owned();
+        let mut ignored = self.1.ignored.borrow_mut();
+        if !own.has_none.get() {
+            ignored.lost.insert(name.clone());
+        }
+        if !name.is_empty() {
+            ignored.all.insert(name);
+        }
+        ignored.all.extend(own.ignored.into_inner().all);
+        Ok(value)
     }
 }
 
-impl<'de, X: Visitor<'de>> Visitor<'de> for Watched<'_, X> {
+impl<'de, X: Visitor<'de>> Visitor<'de> for Watched<'_, 'de, X> {
     type Value = X::Value;
 
     fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -104,7 +120,7 @@ impl<'de, X: Visitor<'de>> Visitor<'de> for Watched<'_, X> {
         visit_u8(value: u8) visit_u16(value: u16) visit_u32(value: u32) visit_u64(value: u64)
         visit_i128(value: i128) visit_u128(value: u128)
         visit_bytes(value: &[u8]) visit_borrowed_bytes(value: &'de [u8]) visit_byte_buf(value: Vec<u8>)
-        visit_none() visit_unit()
+        visit_unit()
     }
 
     forward_access! {
@@ -112,23 +128,28 @@ impl<'de, X: Visitor<'de>> Visitor<'de> for Watched<'_, X> {
         visit_seq(SeqAccess) visit_map(MapAccess) visit_enum(EnumAccess)
     }
 
+    fn visit_none<E: Error>(self) -> Result<X::Value, E> {
+        self.1.has_none.set(true);
+        self.0.visit_none()
+    }
+
     fn visit_str<E: Error>(self, text: &str) -> Result<X::Value, E> {
-        self.note(text);
+        self.1.last_text.set(text.to_owned().into());
         self.0.visit_str(text)
     }
 
     fn visit_borrowed_str<E: Error>(self, text: &'de str) -> Result<X::Value, E> {
-        self.note(text);
+        self.1.last_text.set(text.into());
         self.0.visit_borrowed_str(text)
     }
 
     fn visit_string<E: Error>(self, text: String) -> Result<X::Value, E> {
-        self.note(&text);
+        self.1.last_text.set(text.clone().into());
         self.0.visit_string(text)
     }
 }
 
-impl<'de, X: DeserializeSeed<'de>> DeserializeSeed<'de> for Watched<'_, X> {
+impl<'de, X: DeserializeSeed<'de>> DeserializeSeed<'de> for Watched<'_, 'de, X> {
     type Value = X::Value;
 
     fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<X::Value, D::Error> {
@@ -136,7 +157,7 @@ impl<'de, X: DeserializeSeed<'de>> DeserializeSeed<'de> for Watched<'_, X> {
     }
 }
 
-impl<'de, X: SeqAccess<'de>> SeqAccess<'de> for Watched<'_, X> {
+impl<'de, X: SeqAccess<'de>> SeqAccess<'de> for Watched<'_, 'de, X> {
     type Error = X::Error;
 
     fn next_element_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>, X::Error> {
@@ -144,7 +165,7 @@ impl<'de, X: SeqAccess<'de>> SeqAccess<'de> for Watched<'_, X> {
     }
 }
 
-impl<'de, X: MapAccess<'de>> MapAccess<'de> for Watched<'_, X> {
+impl<'de, X: MapAccess<'de>> MapAccess<'de> for Watched<'_, 'de, X> {
     type Error = X::Error;
 
     fn next_key_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>, X::Error> {
@@ -156,9 +177,9 @@ impl<'de, X: MapAccess<'de>> MapAccess<'de> for Watched<'_, X> {
     }
 }
 
-impl<'de, 'notes, X: EnumAccess<'de>> EnumAccess<'de> for Watched<'notes, X> {
+impl<'de, 'notes, X: EnumAccess<'de>> EnumAccess<'de> for Watched<'notes, 'de, X> {
     type Error = X::Error;
-    type Variant = Watched<'notes, X::Variant>;
+    type Variant = Watched<'notes, 'de, X::Variant>;
 
     fn variant_seed<S: DeserializeSeed<'de>>(self, seed: S) -> Result<(S::Value, Self::Variant), X::Error> {
         let (name, variant) = self.0.variant_seed(seed)?;
@@ -166,7 +187,7 @@ impl<'de, 'notes, X: EnumAccess<'de>> EnumAccess<'de> for Watched<'notes, X> {
     }
 }
 
-impl<'de, X: VariantAccess<'de>> VariantAccess<'de> for Watched<'_, X> {
+impl<'de, X: VariantAccess<'de>> VariantAccess<'de> for Watched<'_, 'de, X> {
     type Error = X::Error;
 
     forward_visitor! {

@@ -1,26 +1,65 @@
-//! Serializes hash maps and hash sets in a fixed order.
+//! Serializes hash maps and hash sets in a fixed order, and takes a [fingerprint](super::fingerprint) in the
+//! same pass.
 //!
-//! Their own order differs from server to server, so equal states and answers would have different bytes.
+//! A hash table's order differs from server to server, so equal states and answers would have different bytes.
 //! All other collections keep their order, because it can have a meaning. Serde does not say which kind of
 //! collection it is given, so only the name of the type can tell.
 
 use std::any::type_name;
+use std::hash::Hash;
 
 use serde::ser::{
     Serialize, SerializeMap, SerializeSeq, SerializeStruct, SerializeStructVariant, SerializeTuple,
     SerializeTupleStruct, SerializeTupleVariant, Serializer,
 };
 
+use super::fingerprint::Field;
+
+/// What a pass over a value does, besides serializing it.
+#[derive(Clone, Copy)]
+pub(super) struct Pass<'a> {
+    /// A fingerprint alone needs no order.
+    pub(super) sorts: bool,
+    /// The field around the value, if the pass takes a fingerprint.
+    pub(super) field: Option<Field<'a>>,
+}
+
+impl Pass<'_> {
+    pub(super) const TEXT: Self = Self {
+        sorts: true,
+        field: None,
+    };
+
+    fn note(self, fact: impl Hash) {
+        if let Some(field) = self.field {
+            field.add(fact);
+        }
+    }
+
+    #[inline]
+    fn inner(self, name: Name) -> Self {
+        Self {
+            field: self.field.map(|field| field.inner(name)),
+            ..self
+        }
+    }
+}
+
 /// A value whose hash tables are serialized in a fixed order.
-pub(super) struct Ordered<V>(pub(super) V);
+pub(super) struct Ordered<'a, V>(pub(super) V, pub(super) Pass<'a>);
 
 /// A serializer, or a part of one, that wraps each nested value in [`Ordered`].
-struct Ordering<S>(S);
+struct Ordering<'a, S>(S, Pass<'a>);
 
-impl<V: Serialize> Serialize for Ordered<V> {
+impl<V: Serialize> Serialize for Ordered<'_, V> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        self.0.serialize(Ordering(serializer))
+        self.0.serialize(Ordering(serializer, self.1))
     }
+}
+
+/// The text of a NaN does not have its bits.
+fn bits_of(number: f64) -> Option<u64> {
+    (!number.is_nan()).then(|| number.to_bits())
 }
 
 fn is_hash_table<Collection>() -> bool {
@@ -31,32 +70,34 @@ fn is_hash_table<Collection>() -> bool {
 
 /// If a key can't be encoded, it fails again when it is written.
 fn rank_of(key: &impl Serialize) -> Option<String> {
-    ron::to_string(&Ordered(key)).ok()
+    ron::to_string(&Ordered(key, Pass::TEXT)).ok()
 }
 
 /// Forwards methods that get no nested value.
 macro_rules! forward {
     ($($method:ident($($argument:ident: $type:ty),*);)*) => {
         $(fn $method(self, $($argument: $type),*) -> Result<S::Ok, S::Error> {
+            self.1.note((stringify!($method), $($argument),*));
             self.0.$method($($argument),*)
         })*
     };
 }
 
-/// Forwards methods that begin a compound value.
+/// Forwards methods that begin a compound value. The last argument is its length, which can be a mere hint.
 macro_rules! forward_compound {
-    ($($method:ident($($argument:ident: $type:ty),*) -> $part:ident;)*) => {
-        $(type $part = Ordering<S::$part>;
+    ($($method:ident($($argument:ident: $type:ty),*; $length:ty) -> $part:ident;)*) => {
+        $(type $part = Ordering<'a, S::$part>;
 
-        fn $method(self, $($argument: $type),*) -> Result<Self::$part, S::Error> {
-            self.0.$method($($argument),*).map(Ordering)
+        fn $method(self, $($argument: $type,)* length: $length) -> Result<Self::$part, S::Error> {
+            self.1.note((stringify!($method), $($argument),*));
+            self.0.$method($($argument,)* length).map(|part| Ordering(part, self.1))
         })*
     };
 }
 
 type Name = &'static str;
 
-impl<S: Serializer> Serializer for Ordering<S> {
+impl<'a, S: Serializer> Serializer for Ordering<'a, S> {
     type Ok = S::Ok;
     type Error = S::Error;
 
@@ -72,8 +113,6 @@ impl<S: Serializer> Serializer for Ordering<S> {
         serialize_u32(value: u32);
         serialize_u64(value: u64);
         serialize_u128(value: u128);
-        serialize_f32(value: f32);
-        serialize_f64(value: f64);
         serialize_char(value: char);
         serialize_str(value: &str);
         serialize_bytes(value: &[u8]);
@@ -84,17 +123,28 @@ impl<S: Serializer> Serializer for Ordering<S> {
     }
 
     forward_compound! {
-        serialize_seq(length: Option<usize>) -> SerializeSeq;
-        serialize_map(length: Option<usize>) -> SerializeMap;
-        serialize_tuple(length: usize) -> SerializeTuple;
-        serialize_tuple_struct(name: Name, length: usize) -> SerializeTupleStruct;
-        serialize_tuple_variant(name: Name, index: u32, variant: Name, length: usize) -> SerializeTupleVariant;
-        serialize_struct(name: Name, length: usize) -> SerializeStruct;
-        serialize_struct_variant(name: Name, index: u32, variant: Name, length: usize) -> SerializeStructVariant;
+        serialize_seq(; Option<usize>) -> SerializeSeq;
+        serialize_map(; Option<usize>) -> SerializeMap;
+        serialize_tuple(; usize) -> SerializeTuple;
+        serialize_tuple_struct(name: Name; usize) -> SerializeTupleStruct;
+        serialize_tuple_variant(name: Name, index: u32, variant: Name; usize) -> SerializeTupleVariant;
+        serialize_struct(name: Name; usize) -> SerializeStruct;
+        serialize_struct_variant(name: Name, index: u32, variant: Name; usize) -> SerializeStructVariant;
+    }
+
+    fn serialize_f32(self, value: f32) -> Result<S::Ok, S::Error> {
+        self.1.note(("f32", bits_of(value.into())));
+        self.0.serialize_f32(value)
+    }
+
+    fn serialize_f64(self, value: f64) -> Result<S::Ok, S::Error> {
+        self.1.note(("f64", bits_of(value)));
+        self.0.serialize_f64(value)
     }
 
     fn serialize_some<V: Serialize + ?Sized>(self, value: &V) -> Result<S::Ok, S::Error> {
-        self.0.serialize_some(&Ordered(value))
+        self.1.note("some");
+        self.0.serialize_some(&Ordered(value, self.1))
     }
 
     fn serialize_newtype_struct<V: Serialize + ?Sized>(
@@ -102,7 +152,8 @@ impl<S: Serializer> Serializer for Ordering<S> {
         name: Name,
         value: &V,
     ) -> Result<S::Ok, S::Error> {
-        self.0.serialize_newtype_struct(name, &Ordered(value))
+        self.1.note(("newtype", name));
+        self.0.serialize_newtype_struct(name, &Ordered(value, self.1))
     }
 
     fn serialize_newtype_variant<V: Serialize + ?Sized>(
@@ -112,13 +163,15 @@ impl<S: Serializer> Serializer for Ordering<S> {
         variant: Name,
         value: &V,
     ) -> Result<S::Ok, S::Error> {
+        self.1.note(("newtype", name, index));
         self.0
-            .serialize_newtype_variant(name, index, variant, &Ordered(value))
+            .serialize_newtype_variant(name, index, variant, &Ordered(value, self.1))
     }
 
     fn collect_seq<I: IntoIterator<Item: Serialize>>(self, items: I) -> Result<S::Ok, S::Error> {
-        let items = items.into_iter().map(Ordered);
-        if !is_hash_table::<I>() {
+        self.1.note("list");
+        let items = items.into_iter().map(|item| Ordered(item, self.1));
+        if !self.1.sorts || !is_hash_table::<I>() {
             return self.0.collect_seq(items);
         }
 
@@ -131,10 +184,11 @@ impl<S: Serializer> Serializer for Ordering<S> {
         self,
         pairs: I,
     ) -> Result<S::Ok, S::Error> {
+        self.1.note("map");
         let pairs = pairs
             .into_iter()
-            .map(|(key, value)| (Ordered(key), Ordered(value)));
-        if !is_hash_table::<I>() {
+            .map(|(key, value)| (Ordered(key, self.1), Ordered(value, self.1)));
+        if !self.1.sorts || !is_hash_table::<I>() {
             return self.0.collect_map(pairs);
         }
 
@@ -147,12 +201,12 @@ impl<S: Serializer> Serializer for Ordering<S> {
 /// Implements the traits for the parts of a compound value.
 macro_rules! parts {
     ($($part:ident { $($method:ident($($name:ident)?);)* })*) => {
-        $(impl<S: $part> $part for Ordering<S> {
+        $(impl<S: $part> $part for Ordering<'_, S> {
             type Ok = S::Ok;
             type Error = S::Error;
 
             $(fn $method<V: Serialize + ?Sized>(&mut self, $($name: Name,)? value: &V) -> Result<(), S::Error> {
-                self.0.$method($($name,)? &Ordered(value))
+                self.0.$method($($name,)? &Ordered(value, self.1$(.inner($name))?))
             })*
 
             fn end(self) -> Result<S::Ok, S::Error> {

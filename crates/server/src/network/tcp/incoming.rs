@@ -2,7 +2,7 @@
 
 use std::fmt;
 use std::io::{self, Read, Write};
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, Shutdown, SocketAddr, TcpListener, TcpStream};
+use std::net::{IpAddr, Shutdown, SocketAddr, TcpListener, TcpStream};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::{self, JoinHandle};
@@ -12,6 +12,7 @@ use bytes::Bytes;
 
 use super::stream::StreamLayer;
 use crate::engine::mailbox::{LinkId, Mailbox};
+use crate::network::hosts::loopback_for_wildcard;
 
 /// The most links to one server at once. Further connections are closed.
 const LINKS_MAX: usize = 1024;
@@ -125,13 +126,7 @@ impl Drop for Acceptor {
         self.is_over.store(true, Ordering::Release);
         if self.mailbox.take().is_none() {
             // The thread waits for a connection, so it gets one.
-            let mut address = self.address;
-            if address.ip().is_unspecified() {
-                address.set_ip(match address {
-                    SocketAddr::V4(_) => IpAddr::V4(Ipv4Addr::LOCALHOST),
-                    SocketAddr::V6(_) => IpAddr::V6(Ipv6Addr::LOCALHOST),
-                });
-            }
+            let address = loopback_for_wildcard(&self.address.to_string()).unwrap_or(self.address);
             if TcpStream::connect_timeout(&address, LOOK).is_err() {
                 // The thread ends with the next connection.
                 return;

@@ -1,0 +1,187 @@
+//! The way of other servers' messages into the node. Their senders must be who they claim to be.
+
+use std::collections::BTreeSet;
+
+use super::{Engine, Failure};
+use crate::consensus::durable::{GroupSync, Inbound};
+use crate::identity::lost_folder::{self, Inquiry, LostFolder};
+use crate::identity::newcomers::Newcomers;
+use crate::machine::StateMachine;
+use crate::network::transport::Transport;
+use crate::node::{Node, NodeInput};
+use crate::options::ServerOptions;
+use crate::reporting::report::Alert;
+use crate::reporting::status::Status;
+use crate::types::{ClusterId, Envelope, LogIndex, Message, NodeId, Term};
+use crate::wire::{HelloFault, WireError};
+
+/// What a server has learned about the others since its start.
+pub(crate) struct Peers {
+    pub(super) newcomers: Newcomers,
+    inquiry: Inquiry,
+    /// The voters that have taken part, but whose last message was blank.
+    emptied: BTreeSet<NodeId>,
+    /// The index of the configuration whose voters have been greeted.
+    greeted: Option<LogIndex>,
+    needs_distinct_addresses: bool,
+}
+
+impl Peers {
+    pub(crate) fn new<M: StateMachine, S: GroupSync>(node: &Node<M, S>, options: &ServerOptions) -> Self {
+        Self {
+            newcomers: Newcomers::new(options.election_timeout),
+            inquiry: Inquiry::new(
+                node.routes(),
+                node.state().configuration(),
+                options.election_timeout,
+            ),
+            emptied: BTreeSet::new(),
+            greeted: None,
+            needs_distinct_addresses: options.needs_distinct_addresses,
+        }
+    }
+}
+
+impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
+    /// Passes a message to the node. Returns the reason if it is of another founding.
+    pub(super) fn receive(
+        &mut self,
+        found: ClusterId,
+        mut message: Inbound<Envelope>,
+    ) -> Result<Option<WireError>, Failure> {
+        // This comes first, because the next step can store the sender's number.
+        if !self.check_own_folder(found, message.get())? {
+            return Ok(None);
+        }
+
+        let log = &self.node.state().persistent.log;
+        if !self.founding.admit(found, &message.get().message, log)? {
+            let expected = self.cluster();
+            return Ok(Some(WireError {
+                offset: 0,
+                fault: HelloFault::Cluster { found, expected }.into(),
+            }));
+        }
+        if !self.check_senders_folder(found, message.get())? || !self.check_senders_address(message.get()) {
+            return Ok(None);
+        }
+
+        let receiver = (self.node.state(), self.node.routes());
+        if self.founding.is_settled() {
+            if found == self.cluster() {
+                self.peers.newcomers.note_settled(message.get().from, self.now);
+            } else if !self.peers.newcomers.screen(message.get_mut(), receiver, self.now) {
+                return Ok(None);
+            }
+        }
+        let cluster = self.node.settings().cluster;
+        self.on_peer_message(NodeInput::Receive { cluster, message })?;
+        Ok(None)
+    }
+
+    pub(super) fn cluster(&self) -> ClusterId {
+        self.founding.cluster(&self.node.state().persistent.log)
+    }
+
+    fn term(&self) -> Term {
+        self.node.state().persistent.metadata.term
+    }
+
+    /// Returns false if the message must be dropped. So do the next two functions.
+    fn check_own_folder(&mut self, found: ClusterId, envelope: &Envelope) -> Result<bool, LostFolder> {
+        let own = self.mailbox.node;
+        let is_foreign = self.founding.is_settled() && found != self.cluster();
+        if is_foreign || envelope.to != own {
+            return Ok(true);
+        }
+
+        if !lost_folder::is_notice(envelope) {
+            return Ok(self.term() > Term::default() || self.peers.inquiry.admit(envelope, self.now));
+        }
+        if lost_folder::is_blank(self.term(), self.cluster(), found) {
+            return Err(LostFolder {
+                own,
+                witness: envelope.from,
+            });
+        }
+        Ok(false)
+    }
+
+    fn check_senders_folder(&mut self, found: ClusterId, envelope: &Envelope) -> Result<bool, Failure> {
+        let (from, cluster) = (envelope.from, self.cluster());
+        // Without a number, the sender can be a founder of any cluster.
+        let has_number = self.founding.is_settled() || cluster != ClusterId::default();
+        if !has_number || !self.node.state().configuration().is_voter(from) {
+            return Ok(true);
+        }
+
+        if lost_folder::is_blank(envelope.term, found, cluster) {
+            if self.addresses.has_taken_part(from) {
+                self.node.send_gossip(self.now, from, lost_folder::notice(from));
+                self.peers.emptied.insert(from);
+                self.reporter
+                    .alert(Alert::EmptyVoter(from), self.now, self.observer);
+                return Ok(false);
+            }
+        } else if found == cluster {
+            self.peers.emptied.remove(&from);
+            self.addresses
+                .note_taking_part(from, self.timers.heartbeat_interval)?;
+        }
+        Ok(true)
+    }
+
+    /// A learner at the address of an older voter must not catch up, and so become a voter. Only one of the two
+    /// could ever run.
+    fn check_senders_address(&mut self, envelope: &Envelope) -> bool {
+        let (learner, members) = (envelope.from, self.node.state().configuration());
+        if !self.peers.needs_distinct_addresses || !members.learners.contains(&learner) {
+            return true;
+        }
+
+        let address_of = |id| self.node.routes().address_of(id);
+        let is_twin =
+            |voter: &&NodeId| address_of(learner).is_some() && address_of(**voter) == address_of(learner);
+        let Some(&voter) = members.voters.range(..learner).find(is_twin) else {
+            return true;
+        };
+        self.reporter
+            .alert(Alert::SharedAddress { learner, voter }, self.now, self.observer);
+        // It can still say that it has moved.
+        matches!(envelope.message, Message::Gossip(_))
+    }
+
+    /// Asks the peers if they know this server, or lets them know it. Followers hardly talk to each other.
+    pub(super) fn greet_peers(&mut self) {
+        if self.term() == Term::default() {
+            for peer in self.peers.inquiry.take_questions(self.now) {
+                self.node.greet(self.now, peer);
+            }
+            if let Some(left) = self.peers.inquiry.time_to_next_question(self.now) {
+                self.timers.await_end_of_waits(left);
+            }
+            return;
+        }
+
+        let (index, members) = self.node.state().persistent.log.latest_configuration();
+        if !self.founding.is_settled() || self.peers.greeted.replace(*index) == Some(*index) {
+            return;
+        }
+        for voter in members.voters_beside(self.mailbox.node) {
+            if !self.addresses.has_taken_part(voter) && self.node.routes().address_of(voter).is_some() {
+                self.node.greet(self.now, voter);
+            }
+        }
+    }
+
+    /// A stranger can have the ID of a healthy follower. So only a silent one counts as emptied.
+    pub(super) fn mark_emptied_peers(&self, status: &mut Status) {
+        for peer in &mut status.peers {
+            if self.peers.emptied.contains(&peer.id)
+                && peer.heard >= self.node.settings().raft.election_timeout
+            {
+                peer.lost_data.get_or_insert(peer.matched);
+            }
+        }
+    }
+}

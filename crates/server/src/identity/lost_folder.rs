@@ -1,0 +1,115 @@
+//! A voter that has lost its folder, and begins again under its old ID.
+//!
+//! It has forgotten its votes and its entries, so it could elect a leader that lacks committed ones. By itself,
+//! it can't tell that from being a late founder. But the others can:
+//!
+//! 1. A message leaves a server only when its term and the number of its cluster are durable. So a voter that
+//!    has sent both is never [blank](is_blank) again. Each server [stores](super::addresses) these voters.
+//! 2. It drops a blank message from such a voter, and answers with a [notice].
+//! 3. A server that gets a notice stops, if it is blank. So a late or a foreign message stops nobody.
+//! 4. A leader's first message would end that state. So a blank server [asks](Inquiry) before it takes one.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use crate::node::Routes;
+use crate::types::{
+    ClusterId, Configuration, Envelope, Gossip, LocalTime, LogIndex, Message, NodeId, Route, RouteNews, Term,
+};
+
+/// The longest wait for peers that do not answer. A link needs less to connect again.
+const PATIENCE_MAX: Duration = Duration::from_secs(1);
+
+#[derive(Debug, thiserror::Error)]
+#[error(
+    "{witness} has seen {own} take part in this cluster, but this folder is new. So {own} has lost its votes and \
+     its entries, and must not run again. Remove {own} from the cluster, and let a new server join with an empty \
+     folder. To found a new cluster instead, stop all old servers first"
+)]
+pub(crate) struct LostFolder {
+    pub(crate) own: NodeId,
+    pub(crate) witness: NodeId,
+}
+
+/// True if a server with this term and this number has never taken part in `cluster`, but could.
+pub(crate) fn is_blank(term: Term, number: ClusterId, cluster: ClusterId) -> bool {
+    if number == cluster {
+        term == Term::default()
+    } else {
+        number == ClusterId::default()
+    }
+}
+
+/// Tells a server that it has taken part before. This is a route to itself without an address, so that every
+/// transport carries it, and earlier releases ignore it.
+pub(crate) fn notice(to: NodeId) -> Gossip {
+    Gossip::Reply(vec![RouteNews {
+        node: to,
+        route: Route::default(),
+        age: Duration::ZERO,
+    }])
+}
+
+pub(crate) fn is_notice(envelope: &Envelope) -> bool {
+    matches!(&envelope.message, Message::Gossip(gossip) if *gossip == notice(envelope.to))
+}
+
+/// The questions of a server without a term. It gossips, and an ordinary reply means that it is unknown.
+pub(crate) struct Inquiry {
+    unanswered: BTreeSet<NodeId>,
+    patience: Duration,
+    next_question: LocalTime,
+    /// When the first message was dropped.
+    waiting_since: Option<LocalTime>,
+}
+
+impl Inquiry {
+    pub(crate) fn new(routes: &Routes, members: &Configuration, election_timeout: Duration) -> Self {
+        // A server that joins knows no members yet.
+        let may_know = |id: &&NodeId| members.voters.is_empty() || members.is_member(**id);
+        Self {
+            unanswered: routes.known().keys().filter(may_know).copied().collect(),
+            patience: election_timeout.min(PATIENCE_MAX),
+            // The other founders may still be starting. But two blank ones must ask before they elect each other.
+            next_question: LocalTime::default().after(election_timeout / 2),
+            waiting_since: None,
+        }
+    }
+
+    /// Returns false if a message must be dropped, because a peer may still object.
+    pub(crate) fn admit(&mut self, envelope: &Envelope, now: LocalTime) -> bool {
+        let is_harmless = match &envelope.message {
+            Message::Gossip(Gossip::Reply(_)) => {
+                self.unanswered.remove(&envelope.from);
+                true
+            }
+            // These change no term.
+            Message::Gossip(Gossip::Push(_)) | Message::RequestPreVote(_) => true,
+            // The first election of a cluster.
+            Message::RequestVote(request) => request.last.index == LogIndex::GENESIS,
+            _ => envelope.term == Term::default(),
+        };
+        if is_harmless || self.unanswered.is_empty() {
+            return true;
+        }
+
+        let since = *self.waiting_since.get_or_insert_with(|| {
+            self.next_question = now;
+            now
+        });
+        now.since(since) >= self.patience
+    }
+
+    /// Returns the peers to ask now.
+    pub(crate) fn take_questions(&mut self, now: LocalTime) -> Vec<NodeId> {
+        if now < self.next_question {
+            return Vec::new();
+        }
+        self.next_question = now.after(self.patience / 10);
+        self.unanswered.iter().copied().collect()
+    }
+
+    pub(crate) fn time_to_next_question(&self, now: LocalTime) -> Option<Duration> {
+        (!self.unanswered.is_empty()).then(|| self.next_question.since(now))
+    }
+}

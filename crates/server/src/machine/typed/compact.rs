@@ -1,0 +1,268 @@
+//! A shortcut in front of RON's reader, for the text without spaces that we write.
+//!
+//! Each command is decoded by its sender and by every server. RON's reader looks for spaces, comments and other
+//! forms around each token, which would be half of a command's cost. This reads the frame of a usual command
+//! itself: variants, structs, tuples, whole numbers and plain texts. It passes each other value to RON.
+//!
+//! It must accept nothing that RON refuses or reads differently. It may refuse anything, because RON then reads
+//! the whole text again, and words the error.
+
+use std::str::FromStr;
+
+use ron::{Error, Result};
+use serde::de::value::BorrowedStrDeserializer;
+use serde::de::{DeserializeSeed, Deserializer, EnumAccess, MapAccess, SeqAccess, VariantAccess, Visitor};
+
+use super::encoding::{LEVELS_PER_BRACKET, LEVELS_READ};
+
+/// Deeper values go to RON, which guards the stack.
+const DEPTH_MAX: usize = 8;
+
+pub(super) struct Compact<'de> {
+    rest: &'de str,
+    depth: usize,
+    /// A type can swallow an error, and would then get another value than from RON.
+    has_failed: bool,
+}
+
+/// The values in a pair of parentheses.
+struct Items<'a, 'de> {
+    reader: &'a mut Compact<'de>,
+    is_first: bool,
+}
+
+impl<'de> Compact<'de> {
+    pub(super) fn new(text: &'de str) -> Self {
+        Self {
+            rest: text,
+            depth: 0,
+            has_failed: false,
+        }
+    }
+
+    pub(super) fn has_read_all(&self) -> bool {
+        self.rest.is_empty() && !self.has_failed
+    }
+
+    #[inline]
+    fn noted<T>(&mut self, result: Result<T>) -> Result<T> {
+        self.has_failed |= result.is_err();
+        result
+    }
+
+    #[inline]
+    fn expect(&mut self, sign: char) -> Result<()> {
+        let Some(rest) = self.rest.strip_prefix(sign) else {
+            return self.noted(Err(Error::TrailingCharacters));
+        };
+        self.rest = rest;
+        Ok(())
+    }
+
+    #[inline]
+    fn number<N: FromStr>(&mut self) -> Option<N> {
+        let (digits, rest) = split_after(self.rest, |byte| byte.is_ascii_digit() || byte == b'-');
+        if !rest.is_empty() && !rest.starts_with([',', ')']) {
+            return None;
+        }
+        let number = digits.parse().ok()?;
+        self.rest = rest;
+        Some(number)
+    }
+
+    fn plain_text(&mut self) -> Option<&'de str> {
+        let (text, rest) = self.rest.strip_prefix('"')?.split_once('"')?;
+        if text.contains('\\') {
+            return None;
+        }
+        self.rest = rest;
+        Some(text)
+    }
+
+    /// Reads the name of a field or a variant.
+    fn name<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<S::Value> {
+        let (name, rest) = split_after(self.rest, |byte| byte.is_ascii_alphanumeric() || byte == b'_');
+        let is_plain = name.starts_with(|first: char| first.is_ascii_alphabetic())
+            && (rest.is_empty() || rest.starts_with([':', '(', ',', ')']));
+        if !is_plain {
+            return self.by_ron(|ron| seed.deserialize(ron));
+        }
+        self.rest = rest;
+        self.noted(seed.deserialize(BorrowedStrDeserializer::new(name)))
+    }
+
+    fn in_parentheses<T>(&mut self, read: impl FnOnce(Items<'_, 'de>) -> Result<T>) -> Result<T> {
+        self.expect('(')?;
+        self.depth += 1;
+        let read = read(Items {
+            reader: self,
+            is_first: true,
+        });
+        self.depth -= 1;
+
+        let value = self.noted(read)?;
+        self.expect(')')?;
+        Ok(value)
+    }
+
+    #[inline]
+    fn can_enter(&self) -> bool {
+        self.depth < DEPTH_MAX && self.rest.starts_with('(')
+    }
+
+    fn by_ron<T>(&mut self, read: impl FnOnce(&mut ron::Deserializer<'de>) -> Result<T>) -> Result<T> {
+        let read = self.ron().and_then(|mut ron| {
+            let value = read(&mut ron)?;
+            self.rest = ron.remainder();
+            Ok(value)
+        });
+        self.noted(read)
+    }
+
+    fn ron(&self) -> Result<ron::Deserializer<'de>> {
+        let options =
+            ron::Options::default().with_recursion_limit(LEVELS_READ - LEVELS_PER_BRACKET * self.depth);
+        let ron = ron::Deserializer::from_str_with_options(self.rest, &options)?;
+
+        // A new reader skips spaces, but also attributes, which only the whole text may have.
+        if self.rest[..self.rest.len() - ron.remainder().len()].contains('#') {
+            return Err(Error::UnexpectedChar('#'));
+        }
+        Ok(ron)
+    }
+}
+
+#[inline]
+fn split_after(text: &str, is_part: impl Fn(u8) -> bool) -> (&str, &str) {
+    text.split_at(text.bytes().take_while(|byte| is_part(*byte)).count())
+}
+
+/// Implements methods that try a shortcut for a single token.
+macro_rules! token {
+    ($($method:ident: $shortcut:ident, $visit:ident;)*) => {
+        $(fn $method<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value> {
+            match self.$shortcut() {
+                Some(value) => self.noted(visitor.$visit(value)),
+                None => self.by_ron(|ron| ron.$method(visitor)),
+            }
+        })*
+    };
+}
+
+/// Implements methods without a shortcut.
+macro_rules! by_ron {
+    ($($method:ident($($argument:ident: $type:ty),*))*) => {
+        $(fn $method<V: Visitor<'de>>(self, $($argument: $type,)* visitor: V) -> Result<V::Value> {
+            self.by_ron(|ron| ron.$method($($argument,)* visitor))
+        })*
+    };
+}
+
+type Name = &'static str;
+type Names = &'static [Name];
+
+impl<'de> Deserializer<'de> for &mut Compact<'de> {
+    type Error = Error;
+
+    token! {
+        deserialize_i8: number, visit_i8; deserialize_u8: number, visit_u8;
+        deserialize_i16: number, visit_i16; deserialize_u16: number, visit_u16;
+        deserialize_i32: number, visit_i32; deserialize_u32: number, visit_u32;
+        deserialize_i64: number, visit_i64; deserialize_u64: number, visit_u64;
+        deserialize_str: plain_text, visit_borrowed_str;
+        deserialize_string: plain_text, visit_borrowed_str;
+    }
+
+    by_ron! {
+        deserialize_any() deserialize_ignored_any() deserialize_identifier()
+        deserialize_bool() deserialize_char() deserialize_bytes() deserialize_byte_buf()
+        deserialize_i128() deserialize_u128() deserialize_f32() deserialize_f64()
+        deserialize_option() deserialize_unit() deserialize_seq() deserialize_map()
+        deserialize_unit_struct(name: Name)
+        deserialize_newtype_struct(name: Name)
+        deserialize_tuple_struct(name: Name, length: usize)
+    }
+
+    fn deserialize_tuple<V: Visitor<'de>>(self, length: usize, visitor: V) -> Result<V::Value> {
+        if self.can_enter() {
+            return self.tuple_variant(length, visitor);
+        }
+        self.by_ron(|ron| ron.deserialize_tuple(length, visitor))
+    }
+
+    fn deserialize_struct<V: Visitor<'de>>(self, name: Name, fields: Names, visitor: V) -> Result<V::Value> {
+        if self.can_enter() {
+            return self.struct_variant(fields, visitor);
+        }
+        self.by_ron(|ron| ron.deserialize_struct(name, fields, visitor))
+    }
+
+    fn deserialize_enum<V: Visitor<'de>>(self, name: Name, variants: Names, visitor: V) -> Result<V::Value> {
+        if self.depth < DEPTH_MAX {
+            return visitor.visit_enum(self);
+        }
+        self.by_ron(|ron| ron.deserialize_enum(name, variants, visitor))
+    }
+}
+
+impl<'de> EnumAccess<'de> for &mut Compact<'de> {
+    type Error = Error;
+    type Variant = Self;
+
+    fn variant_seed<S: DeserializeSeed<'de>>(self, seed: S) -> Result<(S::Value, Self)> {
+        Ok((self.name(seed)?, self))
+    }
+}
+
+impl<'de> VariantAccess<'de> for &mut Compact<'de> {
+    type Error = Error;
+
+    fn unit_variant(self) -> Result<()> {
+        Ok(())
+    }
+
+    fn newtype_variant_seed<S: DeserializeSeed<'de>>(self, seed: S) -> Result<S::Value> {
+        self.in_parentheses(|items| seed.deserialize(items.reader))
+    }
+
+    fn tuple_variant<V: Visitor<'de>>(self, _: usize, visitor: V) -> Result<V::Value> {
+        self.in_parentheses(|items| visitor.visit_seq(items))
+    }
+
+    fn struct_variant<V: Visitor<'de>>(self, _: Names, visitor: V) -> Result<V::Value> {
+        self.in_parentheses(|items| visitor.visit_map(items))
+    }
+}
+
+impl<'de> Items<'_, 'de> {
+    fn next<T>(&mut self, read: impl FnOnce(&mut Compact<'de>) -> Result<T>) -> Result<Option<T>> {
+        if self.reader.rest.starts_with(')') {
+            return Ok(None);
+        }
+        if !std::mem::take(&mut self.is_first) {
+            self.reader.expect(',')?;
+        }
+        read(self.reader).map(Some)
+    }
+}
+
+impl<'de> SeqAccess<'de> for Items<'_, 'de> {
+    type Error = Error;
+
+    fn next_element_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>> {
+        self.next(|reader| seed.deserialize(reader))
+    }
+}
+
+impl<'de> MapAccess<'de> for Items<'_, 'de> {
+    type Error = Error;
+
+    fn next_key_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>> {
+        self.next(|reader| reader.name(seed))
+    }
+
+    fn next_value_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<S::Value> {
+        self.reader.expect(':')?;
+        seed.deserialize(&mut *self.reader)
+    }
+}

@@ -1,0 +1,221 @@
+//! A voter loses its folder, and repeats its first start.
+
+use std::time::Duration;
+
+use raft_server::consensus::Compaction;
+use raft_server::machine::KeyValue;
+use raft_server::types::{Address, ClusterId, Configuration, Gossip, Message, NodeId};
+use raft_server::{Begin, LocalNetwork, Recovery, Sent, Server, ServerOptions, Status, Transport};
+
+use super::PATIENCE;
+use super::identity::{founders, patiently};
+
+const TIMEOUT: Duration = Duration::from_millis(200);
+
+/// With 0, the first leader draws the number.
+const CLUSTERS: [u64; 2] = [0, 7];
+
+struct Three {
+    cluster: u64,
+    links: Links,
+    home: tempfile::TempDir,
+}
+
+#[derive(Clone, Default)]
+struct Links {
+    network: LocalNetwork,
+    /// An emptied server then runs on, like one of an earlier release.
+    loses_replies: bool,
+}
+
+impl Transport for Links {
+    fn send(&mut self, cluster: ClusterId, sent: Sent) {
+        if !(self.loses_replies && matches!(sent.message.get().message, Message::Gossip(Gossip::Reply(_)))) {
+            self.network.send(cluster, sent);
+        }
+    }
+}
+
+impl Three {
+    fn new(cluster: u64) -> Self {
+        Self {
+            cluster,
+            links: Links::default(),
+            home: tempfile::tempdir().unwrap(),
+        }
+    }
+
+    fn options(&self, id: NodeId) -> ServerOptions {
+        let address = |id: NodeId| Address::new(&id.to_string()).unwrap();
+        let mut options = ServerOptions::new(id, address(id));
+        options.peers = (1..=3)
+            .map(NodeId::new)
+            .map(|peer| (peer, address(peer)))
+            .collect();
+        options.cluster = ClusterId::new(self.cluster);
+        options.election_timeout = TIMEOUT;
+        options.heartbeat_interval = TIMEOUT / 10;
+        // Nothing may depend on the chance of gossip.
+        options.gossip_interval = 100 * PATIENCE;
+        options.limits.compaction = Compaction::of(None, None, 0);
+        options
+    }
+
+    fn folder(&self, id: NodeId) -> std::path::PathBuf {
+        self.home.path().join(id.to_string())
+    }
+
+    fn start(&self, id: NodeId, begin: Begin) -> Server {
+        let options = self.options(id);
+        let connect = |mailbox| {
+            self.links.network.connect(options.address.clone(), mailbox);
+            self.links.clone()
+        };
+        Server::start(&options, begin, &self.folder(id), KeyValue::default(), connect).unwrap()
+    }
+
+    fn found_again(&self, id: NodeId) -> Server {
+        std::fs::remove_dir_all(self.folder(id)).unwrap();
+        self.start(id, founders(3))
+    }
+
+    /// Returns three servers with x=old, the leader first.
+    fn found(&self) -> [Server; 3] {
+        let mut servers = [1, 2, 3].map(|id| self.start(NodeId::new(id), founders(3)));
+        for server in servers.iter().chain(&servers) {
+            write(server, "x=old");
+        }
+        servers.sort_by_cached_key(|server| server.status().unwrap().leader != Some(server.id()));
+        servers
+    }
+
+    /// Leaves x=new on the last two servers only, and stops all.
+    fn write_without_first(&self, rotation: usize) -> [NodeId; 3] {
+        let mut servers = self.found();
+        servers.rotate_left(rotation);
+        let ids = servers.each_ref().map(|server| server.id());
+        let [behind, second, _third] = servers;
+        drop(behind);
+        write(&second, "x=new");
+        ids
+    }
+}
+
+fn write(server: &Server, command: &'static str) {
+    patiently(|| server.propose_command(command).wait());
+}
+
+fn read(server: &Server) -> bytes::Bytes {
+    patiently(|| server.read("x").wait()).answer
+}
+
+#[track_caller]
+fn assert_stops(server: Server) {
+    let advice = format!("Remove {} from the cluster", server.id());
+    server.watch().wait_for(|_| false, PATIENCE);
+    let reason = server.shutdown().unwrap_err().to_string();
+    assert!(reason.contains(&advice), "{reason}");
+}
+
+#[test]
+fn it_stops_at_every_start_whether_its_witness_has_led_or_followed() {
+    for (cluster, rotation) in CLUSTERS
+        .into_iter()
+        .flat_map(|cluster| [(cluster, 0), (cluster, 1)])
+    {
+        let three = Three::new(cluster);
+        let [behind, emptied, complete] = three.write_without_first(rotation);
+
+        let behind = three.start(behind, Begin::Continue);
+        assert_stops(three.found_again(emptied));
+        assert_stops(three.start(emptied, Begin::Continue));
+
+        let complete = three.start(complete, Begin::Continue);
+        assert_eq!([read(&behind), read(&complete)], ["new", "new"]);
+    }
+}
+
+#[test]
+fn its_vote_does_not_count_even_if_it_runs_on() {
+    for cluster in CLUSTERS {
+        let mut three = Three::new(cluster);
+        let [behind, emptied, _] = three.write_without_first(0);
+
+        three.links.loses_replies = true;
+        let behind = three.start(behind, Begin::Continue);
+        let emptied = three.found_again(emptied);
+        assert_eq!(
+            behind
+                .watch()
+                .wait_for(|status| status.leader.is_some(), 7 * TIMEOUT),
+            None
+        );
+        assert!(emptied.is_running());
+    }
+}
+
+#[test]
+fn a_running_leader_does_not_fill_it_with_a_snapshot_and_reports_it() {
+    for cluster in CLUSTERS {
+        let three = Three::new(cluster);
+        let [leader, follower, other] = three.found();
+        let emptied = follower.id();
+        drop(follower);
+        write(&leader, "x=new");
+        leader.take_snapshot();
+        leader
+            .watch()
+            .wait_for(|status| status.snapshot.number() > 0, PATIENCE)
+            .unwrap();
+
+        assert_stops(three.found_again(emptied));
+        let reports = |server: &&Server| {
+            let Status { peers, .. } = server.status().unwrap();
+            peers
+                .iter()
+                .any(|peer| peer.id == emptied && peer.lost_data.is_some())
+        };
+        leader
+            .watch()
+            .wait_for(|_| [&leader, &other].iter().any(reports), PATIENCE)
+            .unwrap();
+    }
+}
+
+#[test]
+fn a_late_founder_votes() {
+    for cluster in CLUSTERS {
+        let three = Three::new(cluster);
+        let [first, second, late] = [1, 2, 3].map(NodeId::new);
+        let early = [first, second].map(|id| three.start(id, founders(3)));
+        write(&early[0], "x=1");
+        drop(early);
+
+        let _first = three.start(first, Begin::Continue);
+        assert_eq!(read(&three.start(late, founders(3))), "1");
+    }
+}
+
+#[test]
+fn a_leader_without_a_committed_entry_is_reported() {
+    let three = Three::new(0);
+    let [complete, behind, other] = three.found();
+    let id = behind.id();
+    drop(behind);
+    for _ in 0..30 {
+        write(&complete, "x=new");
+    }
+    drop(other);
+    assert_eq!(complete.health().contradicting_leader, None);
+
+    // The operator recovers the wrong server. Each time raises its term.
+    let mut members = Configuration::of_voters([id]);
+    members.learners.insert(complete.id());
+    for _ in 0..10 {
+        let recovery = Recovery::open(&three.options(id), &three.folder(id)).unwrap();
+        recovery.continue_with(members.clone()).unwrap();
+    }
+    let _behind = three.start(id, Begin::Continue);
+    let is_reported = |_: &Status| complete.health().contradicting_leader == Some(id);
+    assert!(complete.watch().wait_for(is_reported, PATIENCE).is_some());
+}
