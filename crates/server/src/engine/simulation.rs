@@ -6,18 +6,28 @@
 //!
 //! 1. Faults come and go.
 //! 2. All faults end. Each server must catch up. With a cache, it may need at most two restores.
-//! 3. The disks have room for the state, but hardly for the log. Writes must resume without an operator.
+//! 3. The disks have room for the state, but hardly for the log. Writes must resume without an operator, even
+//!    if snapshots have failed for long, and then the power.
 //! 4. Some faults never end. The healthy majority must serve.
 //!
-//! No server may exceed its memory limit, stop by itself, or give a wrong answer.
+//! No server may exceed its memory limit, stop by itself, or give a wrong answer. The application is a
+//! [`Machine`](crate::Machine), which adds these rules:
+//!
+//! - The cluster's time keeps pace while there is a leader, and never goes back.
+//! - At any restart, a server can be upgraded as the manual says, or rolled back.
+//! - A command is refused, or arrives as it was sent. Within a session, it takes effect once.
 
+mod caller;
 mod clients;
 mod host;
+mod machine;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use fastrand::Rng;
 
+use self::caller::{Caller, Timed};
 use self::clients::Clients;
 use self::host::{Fault, Host, Traits};
 use crate::consensus::Role;
@@ -29,6 +39,9 @@ const TIMEOUT: u64 = 50;
 
 /// The time in which a demand must be met.
 const PATIENCE: u64 = 200 * TIMEOUT;
+
+/// The time of a command in a session can be this far behind the leader's clock.
+const TIME_LAG: u64 = 100 + TIMEOUT / 5;
 
 const PASSING_FAULTS: [Fault; 8] = [
     Fault::Down,
@@ -62,6 +75,12 @@ enum Violation {
     DiskStaysShort(Vec<NodeId>),
     #[error("no server answers reads")]
     NoReads,
+    #[error("the command of request {0} has changed on its way")]
+    ChangedValue(u64),
+    #[error("request {0} has an earlier time than the command before it")]
+    TimeGoesBack(u64),
+    #[error("the cluster's time has advanced by {0:?} in {1} ms with one leader")]
+    WrongPace(Duration, u64),
 }
 
 struct Simulation {
@@ -71,6 +90,11 @@ struct Simulation {
     /// The messages on their way, by the time of their arrival.
     network: BTreeMap<u64, Vec<Envelope>>,
     clients: Clients,
+    callers: BTreeMap<NodeId, Caller>,
+    /// The newest term, and when it began.
+    newest_term: (Option<Term>, u64),
+    /// The first command of a session that was sent in this term.
+    first_of_term: Option<Timed>,
     has_cache: bool,
     /// Clients do not write while one of these servers reports a short disk, as the manual asks.
     heeded: BTreeSet<NodeId>,
@@ -81,7 +105,7 @@ impl Simulation {
         let mut random = Rng::with_seed(seed);
         let count = if random.u8(..4) == 0 { 5 } else { 3 };
         let has_cache = random.u8(..4) > 0;
-        let clients = Clients::new();
+        machine::EXECUTIONS.take();
 
         let ids = (1..=count).map(NodeId::new);
         let hosts = ids.map(|id| {
@@ -91,14 +115,17 @@ impl Simulation {
                 // Without a cache, the writes during a restore must fit into memory.
                 restore_time: random.u64(1..=if has_cache { 12 * TIMEOUT } else { TIMEOUT / 2 }),
             };
-            (id, Host::new(id, count, traits, clients.applied(), random.fork()))
+            (id, Host::new(id, count, traits, random.fork()))
         });
         Self {
             hosts: hosts.collect(),
             random,
             now: 0,
             network: BTreeMap::new(),
-            clients,
+            clients: Clients::default(),
+            callers: BTreeMap::new(),
+            newest_term: (None, 0),
+            first_of_term: None,
             has_cache,
             heeded: BTreeSet::new(),
         }
@@ -112,13 +139,46 @@ impl Simulation {
 
         let server = self.any_server();
         let is_write = self.random.u8(..4) > 0 && self.short_disks().is_empty();
-        let request = self.clients.request(server, self.now, is_write);
-        self.hosts.get_mut(&server).unwrap().submit(request);
+        self.host(server).enter();
+        let caller = self.callers.entry(server).or_default();
+        let in_session = is_write.then(|| caller.request(&mut self.clients, self.now, &mut self.random));
+        let request = in_session
+            .flatten()
+            .unwrap_or_else(|| self.clients.request(server, self.now, is_write));
+        self.host(server).submit(request);
 
         for host in self.hosts.values_mut() {
             let (sent, answers) = host.tick(self.now)?;
             self.network.entry(self.now + 2).or_default().extend(sent);
             self.clients.check(answers, self.now)?;
+        }
+        self.check_callers()
+    }
+
+    fn check_callers(&mut self) -> Result<(), Violation> {
+        // While a deposed leader runs, it can still give commands their times.
+        let leads = |host: &&Host| {
+            host.state()
+                .is_some_and(|state| matches!(state.role, Role::Leader(_)))
+        };
+        if self.newest_term.0 != self.term() || self.hosts.values().filter(leads).count() != 1 {
+            self.newest_term = (self.term(), self.now);
+            self.first_of_term = None;
+        }
+
+        for caller in self.callers.values_mut() {
+            let timed = caller.check(&self.clients, self.now, &mut self.random)?;
+            let Some(last) = timed.filter(|timed| timed.sent > self.newest_term.1) else {
+                continue;
+            };
+
+            let first = *self.first_of_term.get_or_insert(last);
+            let least = Duration::from_millis(last.sent.saturating_sub(first.answered + TIME_LAG));
+            let most = Duration::from_millis(last.answered - first.sent + TIME_LAG);
+            let advance = last.time.saturating_sub(first.time);
+            if !(least..=most).contains(&advance) {
+                return Err(Violation::WrongPace(advance, last.answered - first.sent));
+            }
         }
         Ok(())
     }
@@ -237,9 +297,36 @@ impl Simulation {
             healthy.remove(&server);
         }
 
-        self.heeded.clone_from(&healthy);
+        self.await_room(&healthy)
+    }
+
+    /// No server finishes a snapshot, while clients that heed no warning fill the logs.
+    fn outlast_snapshots(&mut self) -> Result<(), Violation> {
+        let fault = self
+            .random
+            .choice([Fault::FailingSnapshots, Fault::HangingSnapshots])
+            .unwrap();
+        for host in self.hosts.values_mut() {
+            host.tighten_disk();
+            host.cause(fault);
+        }
+        self.run_for(120 * TIMEOUT)?;
+
+        // After a power failure, the next leader has a long log to replay.
+        let is_power_cut = self.random.bool();
+        for host in self.hosts.values_mut() {
+            if is_power_cut {
+                host.cause(Fault::Down);
+            }
+            host.end_faults();
+        }
+        self.await_room(&self.hosts.keys().copied().collect())
+    }
+
+    fn await_room(&mut self, healthy: &BTreeSet<NodeId>) -> Result<(), Violation> {
+        self.heeded.clone_from(healthy);
         self.run_for(40 * TIMEOUT)?;
-        self.await_service(&healthy)
+        self.await_service(healthy)
             .map_err(|violation| match self.short_disks() {
                 short if short.is_empty() => violation,
                 short => Violation::DiskStaysShort(short),
@@ -316,7 +403,11 @@ impl Simulation {
         self.pass_through_faults()?;
         self.catch_up()?;
         self.await_snapshots()?;
-        self.fill_disks()?;
+        if self.random.u8(..3) == 0 {
+            self.outlast_snapshots()?;
+        } else {
+            self.fill_disks()?;
+        }
         self.await_snapshots()?;
         if self.random.u8(..3) == 0 {
             self.fill_followers()

@@ -117,9 +117,9 @@ impl<M> Worked<M> {
 }
 
 #[cfg(test)]
-impl<M: StateMachine> Worked<M> {
-    pub(crate) fn machine(&self) -> &M {
-        self.machine.machine()
+impl<M> Worked<M> {
+    pub(crate) fn is_restore(&self) -> bool {
+        matches!(self.result, TaskResult::Restored(_))
     }
 }
 

@@ -1,78 +1,13 @@
-//! The clients of the simulation, and the state machine by which their answers are checked.
+//! The clients without a session, and the history by which all answers are checked.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::Read;
-
-use bytes::{Buf, Bytes};
-use crossbeam_channel::{Receiver, Sender, unbounded};
 
 use super::host::Input;
+use super::machine::{EXECUTIONS, Execution, command_of, count_in};
 use super::{TIMEOUT, Violation};
 use crate::consensus::ReadWay;
-use crate::machine::{MachineSnapshot, RestoreError, SnapshotTask, Snapshots, StateMachine, read_all};
 use crate::node::{ClientAnswer, NodeInput};
-use crate::types::{LogIndex, NodeId, ProposalId};
-
-const COMMAND_BYTES: usize = 100;
-const STATE_BYTES: usize = 1 << 10;
-
-/// Command number `count` of a state machine came from this request.
-pub(super) struct Execution {
-    count: u64,
-    request: u64,
-}
-
-/// Counts its commands, and reports each.
-pub(super) struct Counter {
-    count: u64,
-    pub(super) restores: u64,
-    applied: Sender<Execution>,
-    snapshots: Snapshots,
-}
-
-impl Counter {
-    pub(super) fn new(applied: Sender<Execution>) -> Self {
-        Self {
-            count: 0,
-            restores: 0,
-            applied,
-            snapshots: Snapshots::default(),
-        }
-    }
-}
-
-fn padded(number: u64, length: usize) -> Bytes {
-    let mut bytes = number.to_be_bytes().to_vec();
-    bytes.resize(length, 0);
-    bytes.into()
-}
-
-impl StateMachine for Counter {
-    fn apply(&mut self, mut command: &[u8]) -> Bytes {
-        self.count += 1;
-        let (count, request) = (self.count, command.get_u64());
-        self.applied.send(Execution { count, request }).unwrap();
-        self.query(&[])
-    }
-
-    fn query(&self, _: &[u8]) -> Bytes {
-        padded(self.count, 8)
-    }
-
-    fn perform_snapshot(&mut self, index: LogIndex) -> SnapshotTask {
-        self.snapshots.keep(index, padded(self.count, STATE_BYTES))
-    }
-
-    fn snapshot(&self) -> Option<MachineSnapshot> {
-        self.snapshots.latest()
-    }
-
-    fn restore(&mut self, reader: &mut dyn Read) -> Result<(), RestoreError> {
-        self.count = read_all(reader)?.get_u64();
-        self.restores += 1;
-        Ok(())
-    }
-}
+use crate::types::{NodeId, ProposalId};
 
 struct Open {
     server: NodeId,
@@ -82,11 +17,10 @@ struct Open {
     seen: u64,
 }
 
+#[derive(Default)]
 pub(super) struct Clients {
-    sender: Sender<Execution>,
-    executions: Receiver<Execution>,
-    /// The request of each command, by its number.
-    history: BTreeMap<u64, u64>,
+    /// The first execution of each command, by its number.
+    history: BTreeMap<u64, Execution>,
     executed: BTreeSet<u64>,
     refused: BTreeSet<u64>,
     seen: u64,
@@ -98,27 +32,6 @@ pub(super) struct Clients {
 }
 
 impl Clients {
-    pub(super) fn new() -> Self {
-        let (sender, executions) = unbounded();
-        Self {
-            sender,
-            executions,
-            history: BTreeMap::new(),
-            executed: BTreeSet::new(),
-            refused: BTreeSet::new(),
-            seen: 0,
-            last_id: 0,
-            open: BTreeMap::new(),
-            successes: BTreeMap::new(),
-            other_answers: BTreeMap::new(),
-        }
-    }
-
-    /// Returns the channel for a [`Counter`].
-    pub(super) fn applied(&self) -> Sender<Execution> {
-        self.sender.clone()
-    }
-
     pub(super) fn next_id(&mut self) -> ProposalId {
         self.last_id += 1;
         ProposalId::new(self.last_id)
@@ -126,22 +39,23 @@ impl Clients {
 
     pub(super) fn request(&mut self, server: NodeId, now: u64, is_write: bool) -> Input {
         let id = self.next_id();
+        let command = if is_write { command_of(id.number()) } else { None };
         let open = Open {
             server,
             since: now,
-            is_write,
+            is_write: command.is_some(),
             seen: self.seen,
         };
         self.open.insert(id, open);
 
-        if is_write {
-            let commands = vec![padded(id.number(), COMMAND_BYTES)];
+        if let Some(command) = command {
+            let commands = vec![command];
             return NodeInput::ProposeMany { first: id, commands };
         }
         NodeInput::Read {
             id,
             way: ReadWay::Index,
-            query: Bytes::new(),
+            query: "count".into(),
         }
     }
 
@@ -151,11 +65,8 @@ impl Clients {
         answers: Vec<(ProposalId, ClientAnswer)>,
         now: u64,
     ) -> Result<(), Violation> {
-        for Execution { count, request } in self.executions.try_iter() {
-            if *self.history.entry(count).or_insert(request) != request || self.refused.contains(&request) {
-                return Err(Violation::WrongResult(request));
-            }
-            self.executed.insert(request);
+        for execution in EXECUTIONS.take() {
+            self.check_execution(execution)?;
         }
 
         for (id, answer) in answers {
@@ -165,13 +76,13 @@ impl Clients {
             };
             let request = id.number();
             let is_right = match answer {
-                ClientAnswer::Done { mut answer, .. } | ClientAnswer::Read { mut answer, .. } => {
-                    let count = answer.get_u64();
+                ClientAnswer::Done { answer, .. } | ClientAnswer::Read { answer, .. } => {
+                    let count = count_in(&answer).ok_or(Violation::WrongResult(request))?;
                     self.seen = self.seen.max(count);
                     if now - open.since <= 2 * TIMEOUT {
                         self.successes.insert((open.server, open.is_write), open.since);
                     }
-                    count >= open.seen && (!open.is_write || self.history.get(&count) == Some(&request))
+                    count >= open.seen && (!open.is_write || self.execution(count, request).is_some())
                 }
                 ClientAnswer::Unknown => true,
                 _ => self.refused.insert(request) && !self.executed.contains(&request),
@@ -183,7 +94,39 @@ impl Clients {
         Ok(())
     }
 
-    /// Returns the answer to a request that is no read and no write.
+    fn check_execution(&mut self, execution: Execution) -> Result<(), Violation> {
+        let Execution {
+            count,
+            request,
+            time,
+            is_intact,
+        } = execution;
+        if !is_intact {
+            return Err(Violation::ChangedValue(request));
+        }
+        if self
+            .history
+            .get(&(count - 1))
+            .is_some_and(|before| before.time > time)
+        {
+            return Err(Violation::TimeGoesBack(request));
+        }
+
+        let is_right = match self.history.insert(count, execution) {
+            Some(elsewhere) => elsewhere == execution,
+            None => self.executed.insert(request) && !self.refused.contains(&request),
+        };
+        is_right.then_some(()).ok_or(Violation::WrongResult(request))
+    }
+
+    /// Returns command number `count`, if it came from this request.
+    pub(super) fn execution(&self, count: u64, request: u64) -> Option<&Execution> {
+        self.history
+            .get(&count)
+            .filter(|execution| execution.request == request)
+    }
+
+    /// Returns the answer to a request that did not come from [`request`](Self::request).
     pub(super) fn other_answer(&self, id: ProposalId) -> Option<&ClientAnswer> {
         self.other_answers.get(&id)
     }

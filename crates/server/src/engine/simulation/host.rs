@@ -8,12 +8,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::task::{Context, Waker};
 use std::time::Duration;
 
-use crossbeam_channel::Sender;
 use fastrand::Rng;
 
-use super::clients::{Counter, Execution};
+use super::machine::{Counter, IS_UPGRADED};
 use super::{TIMEOUT, Violation};
-use crate::ServerOptions;
 use crate::consensus::durable::{Inbound, Pending, Store};
 use crate::consensus::{Compaction, NoopObserver, Role, State, TimerChange};
 use crate::engine::admission::{self, Admission, Verdict};
@@ -29,6 +27,7 @@ use crate::storage::wal::WalOptions;
 use crate::types::{
     Address, ClientRequest, Configuration, Envelope, Incarnation, LocalTime, LogIndex, NodeId, ProposalId,
 };
+use crate::{ServerOptions, Typed};
 
 const MEMORY_LIMIT: u64 = 64 << 10;
 const KEPT_FOR_FOLLOWERS: u64 = 256 << 10;
@@ -67,7 +66,7 @@ pub(super) struct Host {
     traits: Traits,
     faults: BTreeSet<Fault>,
     random: Rng,
-    applied: Sender<Execution>,
+    is_upgraded: bool,
     incarnation: Incarnation,
     /// The disk at the last crash.
     disk: SimulatedDisk,
@@ -84,7 +83,7 @@ enum Job {
 
 /// The state that a crash loses. A time in a field is the end of that work or timer.
 struct Process {
-    node: Node<Counter, Disk>,
+    node: Node<Typed<Counter>, Disk>,
     effects: Effects<Disk>,
     admission: Admission<Disk>,
     inputs: Vec<Input>,
@@ -92,8 +91,7 @@ struct Process {
     heartbeat: Option<u64>,
     syncs: Vec<Pending<Disk>>,
     syncing: Option<(u64, Vec<Pending<Disk>>)>,
-    working: Option<(u64, Worked<Counter>)>,
-    restores: u64,
+    working: Option<(u64, Worked<Typed<Counter>>)>,
     jobs: VecDeque<Job>,
     keeper: PieceKeeper,
     reads: VecDeque<LogIndex>,
@@ -104,13 +102,7 @@ fn local(ticks: u64) -> LocalTime {
 }
 
 impl Host {
-    pub(super) fn new(
-        id: NodeId,
-        count: u64,
-        traits: Traits,
-        applied: Sender<Execution>,
-        random: Rng,
-    ) -> Self {
+    pub(super) fn new(id: NodeId, count: u64, traits: Traits, random: Rng) -> Self {
         let mut options = ServerOptions::new(id, Address::new("unused").unwrap());
         options.election_timeout = Duration::from_millis(TIMEOUT);
         options.heartbeat_interval = Duration::from_millis(HEARTBEAT);
@@ -132,7 +124,7 @@ impl Host {
             traits,
             faults: BTreeSet::new(),
             random,
-            applied,
+            is_upgraded: false,
             incarnation: Incarnation::default(),
             disk: SimulatedDisk::new(),
             free_bytes: Arc::new(AtomicU64::new(VOLUME_BYTES)),
@@ -168,6 +160,11 @@ impl Host {
         shortage == Some(Shortage::Disk)
     }
 
+    /// Runs the application's code in this server's version from now on.
+    pub(super) fn enter(&self) {
+        IS_UPGRADED.set(self.is_upgraded);
+    }
+
     fn has(&self, fault: Fault) -> bool {
         self.faults.contains(&fault)
     }
@@ -185,6 +182,8 @@ impl Host {
             self.disk = self.with_disk(|disk| disk.clone());
             self.disk.power_cut_losing_everything();
             self.process = None;
+            // The operator upgrades the application, or rolls it back.
+            self.is_upgraded = self.random.bool();
         } else if fault == Fault::FullDisk {
             let left = VOLUME_BYTES / 32 + self.random.u64(..4 << 10);
             self.with_disk(|disk| disk.set_capacity(Some(disk.used() + left)));
@@ -197,8 +196,13 @@ impl Host {
         self.with_disk(|disk| disk.set_capacity(Some(VOLUME_BYTES / 8 + room)));
     }
 
-    pub(super) fn mend(&mut self) {
+    /// Ends the faults, but leaves the disk as small as it is.
+    pub(super) fn end_faults(&mut self) {
         self.faults.clear();
+    }
+
+    pub(super) fn mend(&mut self) {
+        self.end_faults();
         self.with_disk(|disk| disk.set_capacity(None));
     }
 
@@ -227,6 +231,7 @@ impl Host {
         });
         self.free_bytes.store(free, Ordering::Relaxed);
 
+        self.enter();
         let id = self.options.id;
         let stopped = |error: Box<dyn Error>| Violation::Stopped(id, error.to_string());
         let mut process = self
@@ -273,12 +278,10 @@ impl Host {
             .as_ref()
             .map_or(u64::MAX, |_| self.options.budget().cached(&self.options.limits));
         let (store, content, _) = DeferringWal::open(self.disk.clone(), volume, &settings, cached)?;
-        let (mut node, effects) =
-            Node::with_store(settings, store, content, Counter::new(self.applied.clone()))?;
+        let (mut node, effects) = Node::with_store(settings, store, content, Typed::default())?;
         node.host(&self.options, cache);
 
         let mut process = Process {
-            restores: node.machine().restores,
             node,
             effects,
             admission: Admission::new(self.options.election_timeout),
@@ -388,7 +391,7 @@ impl Host {
         let is_slow = self.has(Fault::SlowMachine);
         let worked = work.run_while(|| !is_slow);
         let mut time = if is_slow { TIMEOUT / 10 } else { 1 };
-        if std::mem::replace(&mut process.restores, worked.machine().restores) < process.restores {
+        if worked.is_restore() {
             self.restores += 1;
             time = self.traits.restore_time;
         }

@@ -1,0 +1,102 @@
+//! A client that does what a [`Handle`](crate::Handle) does: it repeats each command within a session.
+//!
+//! It loses some answers, and its sessions end: it closes them, or they expire while its server has a fault.
+
+use std::time::Duration;
+
+use fastrand::Rng;
+
+use super::clients::Clients;
+use super::host::Input;
+use super::machine::{command_of, count_in};
+use super::{TIMEOUT, Violation};
+use crate::machine::SessionRefusal;
+use crate::node::{ClientAnswer, NodeInput};
+use crate::types::{ClientRequest, ProposalId, SerialNumber, SessionCommand, SessionId};
+
+const SESSION_TIMEOUT: Duration = Duration::from_millis(20 * TIMEOUT);
+
+#[derive(Default)]
+pub(super) struct Caller {
+    session: Option<SessionId>,
+    /// The command that has no answer yet. Its serial number is the number of its request.
+    command: Option<SessionCommand>,
+    /// When that command was first sent.
+    since: u64,
+    /// The last attempt, and its time.
+    attempt: Option<(ProposalId, u64)>,
+}
+
+/// The leader has given a command this time, at some moment from `sent` to `answered`.
+#[derive(Clone, Copy)]
+pub(super) struct Timed {
+    pub(super) time: Duration,
+    pub(super) sent: u64,
+    pub(super) answered: u64,
+}
+
+impl Caller {
+    /// Returns the next request, unless an attempt is under way.
+    pub(super) fn request(&mut self, clients: &mut Clients, now: u64, random: &mut Rng) -> Option<Input> {
+        if self.attempt.is_some() {
+            return None;
+        }
+
+        let id = clients.next_id();
+        let request = match (self.session, &self.command) {
+            (None, _) => ClientRequest::OpenSession {
+                timeout: SESSION_TIMEOUT,
+            },
+            (Some(session), _) if random.u8(..50) == 0 => ClientRequest::CloseSession(session),
+            (Some(_), Some(command)) => ClientRequest::ProposeIn(command.clone()),
+            (Some(session), None) => {
+                let serial = SerialNumber::new(id.number());
+                let command = SessionCommand {
+                    session,
+                    serial,
+                    acknowledged: serial,
+                    command: command_of(id.number())?,
+                };
+                self.since = now;
+                ClientRequest::ProposeIn(self.command.insert(command).clone())
+            }
+        };
+        self.attempt = Some((id, now));
+        Some(NodeInput::Request { id, request })
+    }
+
+    /// Takes the answer to the last attempt. A repeated command must get the answer of its first execution.
+    pub(super) fn check(
+        &mut self,
+        clients: &Clients,
+        now: u64,
+        random: &mut Rng,
+    ) -> Result<Option<Timed>, Violation> {
+        self.attempt.take_if(|(_, sent)| now > *sent + 4 * TIMEOUT);
+        let Some(answer) = self.attempt.and_then(|(id, _)| clients.other_answer(id)) else {
+            return Ok(None);
+        };
+        self.attempt = None;
+
+        let is_lost = random.u8(..4) == 0;
+        match answer {
+            _ if is_lost => {}
+            ClientAnswer::SessionOpened(session) => self.session = Some(*session),
+            ClientAnswer::SessionRefused {
+                reason: SessionRefusal::NoSession,
+                ..
+            } => *self = Self::default(),
+            ClientAnswer::Done { answer, .. } => {
+                let request = self.command.take().unwrap().serial.number();
+                let execution = count_in(answer).and_then(|count| clients.execution(count, request));
+                return Ok(Some(Timed {
+                    time: execution.ok_or(Violation::WrongResult(request))?.time,
+                    sent: self.since,
+                    answered: now,
+                }));
+            }
+            _ => {}
+        }
+        Ok(None)
+    }
+}
