@@ -10,6 +10,7 @@ use crate::client::error::AskError;
 use crate::identity::begin::{Begin, BeginError};
 use crate::identity::founding;
 use crate::machine::StateMachine;
+use crate::network::hosts::{is_on_this_computer, loopback_for_wildcard};
 use crate::network::tcp::TcpLinks;
 use crate::node::first_nodes;
 use crate::options::{ServerOptions, USUAL_WAL};
@@ -17,6 +18,13 @@ use crate::server::{Server, ServerError};
 use crate::storage::real::RealDisk;
 use crate::storage::wal::Identity;
 use crate::types::{Address, ClusterId, Configuration, JoinToken, NodeId};
+
+const SYSTEM_FILES: [&str; 4] = [
+    "lost+found",
+    "System Volume Information",
+    "$RECYCLE.BIN",
+    "desktop.ini",
+];
 
 /// Servers in separate processes, each with a TCP address and a folder.
 ///
@@ -37,12 +45,14 @@ use crate::types::{Address, ClusterId, Configuration, JoinToken, NodeId};
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 ///
-/// The links are neither encrypted nor authenticated. For TLS or for other options, pass the same folder to
-/// [`Server::start`], with [`Begin::Continue`].
+/// The links are neither encrypted nor authenticated: everyone who reaches a server's port can control the
+/// cluster. For TLS or for other options, pass the same folder to [`Server::start`], with
+/// [`Begin::Continue`].
 #[derive(Clone, Debug)]
 pub struct TcpCluster {
     addresses: Vec<String>,
     directory: PathBuf,
+    listen: Option<String>,
 }
 
 /// Why a [`TcpCluster`] was not founded, or its server did not start. The message says what to do.
@@ -80,6 +90,12 @@ pub enum TcpClusterError {
     /// The folder can't be used.
     #[error(transparent)]
     Server(#[from] ServerError),
+    /// An address such as `0.0.0.0:7101` is in a list with other computers.
+    #[error(
+        "`{0}` means every address of a computer, so the other servers can't reach it. List the address that they \
+         use, and pass this one to `listening_on`"
+    )]
+    Wildcard(String),
 }
 
 impl TcpCluster {
@@ -91,7 +107,16 @@ impl TcpCluster {
         Self {
             addresses: addresses.into_iter().map(Into::into).collect(),
             directory: directory.into(),
+            listen: None,
         }
+    }
+
+    /// Lets the server of this process listen on another address than the one in the list. In a container, that
+    /// is usually `0.0.0.0` with a port.
+    #[must_use]
+    pub fn listening_on(mut self, address: impl Into<String>) -> Self {
+        self.listen = Some(address.into());
+        self
     }
 
     /// Creates the folders of all servers, and starts none.
@@ -159,7 +184,9 @@ impl TcpCluster {
             return Err(TcpClusterError::NoData(folder));
         }
 
-        let address = options.address.text();
+        let listed = self.listed().find(|(id, _)| *id == options.id);
+        let (_, listed) = listed.ok_or(TcpClusterError::NoSuchServer(server))?;
+        let address = self.listen.as_ref().unwrap_or(listed);
         let links =
             TcpLinks::bind(address).map_err(|error| TcpClusterError::Listen(address.into(), error))?;
         match Server::start(&options, Begin::Continue, &folder, machine, |mailbox| {
@@ -177,13 +204,28 @@ impl TcpCluster {
         self.directory.join(format!("s{}", id.number()))
     }
 
+    fn listed(&self) -> impl Iterator<Item = (NodeId, &String)> {
+        first_nodes(self.addresses.len() as u64).zip(&self.addresses)
+    }
+
+    /// Returns the address that gossip spreads for one in the list.
+    fn announced(&self, listed: &str) -> Result<Address, TcpClusterError> {
+        let is_one_computer = || self.addresses.iter().all(|address| is_on_this_computer(address));
+        let address = match loopback_for_wildcard(listed) {
+            _ if !has_host_and_port(listed) => None,
+            None => Address::new(listed),
+            Some(loopback) if is_one_computer() => Address::new(&loopback.to_string()),
+            Some(_) => return Err(TcpClusterError::Wildcard(listed.to_owned())),
+        };
+        address.ok_or_else(|| TcpClusterError::Address(listed.to_owned()))
+    }
+
     fn options_of(&self, id: NodeId) -> Result<ServerOptions, TcpClusterError> {
         // A later server takes over the address of one that it replaces.
         let mut owners = BTreeMap::new();
         let mut own = None;
-        for (peer, text) in first_nodes(self.addresses.len() as u64).zip(&self.addresses) {
-            let address = Address::new(text).filter(|_| has_host_and_port(text));
-            let address = address.ok_or_else(|| TcpClusterError::Address(text.clone()))?;
+        for (peer, text) in self.listed() {
+            let address = self.announced(text)?;
             if peer == id {
                 own = Some(address.clone());
             }
@@ -226,9 +268,14 @@ fn has_host_and_port(address: &str) -> bool {
     !host.is_empty() && !host.contains('/') && port.parse::<u16>().is_ok_and(|port| port != 0)
 }
 
+/// A new volume or a folder in a repository is empty, although it has `lost+found` or a hidden file.
 fn is_empty(folder: &Path) -> Result<bool, ServerError> {
+    let is_of_system = |entry: fs::DirEntry| {
+        let name = entry.file_name();
+        name.as_encoded_bytes().starts_with(b".") || SYSTEM_FILES.iter().any(|own| name == *own)
+    };
     match fs::read_dir(folder) {
-        Ok(mut files) => Ok(files.next().is_none()),
+        Ok(mut files) => Ok(files.all(|entry| entry.is_ok_and(is_of_system))),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(true),
         Err(error) => Err(ServerError::begin(folder, error.into())),
     }

@@ -114,3 +114,41 @@ fn a_second_founding_erases_nothing_and_a_new_server_replaces_the_lost_one() {
     drop(fourth);
     assert!(matches!(read(&second), Err(TypedError::Ask(_))));
 }
+
+#[test]
+fn a_new_volume_counts_as_empty() {
+    let home = tempfile::tempdir().unwrap();
+    fs::create_dir_all(home.path().join("s1/lost+found")).unwrap();
+    fs::write(home.path().join("s1/.gitkeep"), "").unwrap();
+
+    let cluster = TcpCluster::new(free_addresses::<1>(), home.path());
+    assert!(matches!(start(&cluster, 1), Err(TcpClusterError::NoData(_))));
+    cluster.found().unwrap();
+    start(&cluster, 1).unwrap();
+}
+
+#[test]
+fn a_wildcard_is_never_spread_as_an_address() {
+    let home = tempfile::tempdir().unwrap();
+    for wildcard in ["0.0.0.0:7100", "[::]:7100"] {
+        let cluster = TcpCluster::new([wildcard, "192.0.2.1:7100"], home.path());
+        assert!(matches!(cluster.found(), Err(TcpClusterError::Wildcard(_))));
+        assert!(matches!(start(&cluster, 1), Err(TcpClusterError::Wildcard(_))));
+    }
+
+    // On one computer, it has a meaning.
+    let [first, second, other] = free_addresses();
+    let cluster = TcpCluster::new([first.replace("127.0.0.1", "0.0.0.0"), second], home.path());
+    cluster.found().unwrap();
+    let servers = [1, 2].map(|id| start(&cluster, id).unwrap());
+    assert_eq!(count(&servers[1]), 1);
+    drop(servers);
+    assert!(
+        fs::read_to_string(home.path().join("s2/addresses"))
+            .unwrap()
+            .contains(&first)
+    );
+
+    let _server = start(&cluster.listening_on(&other), 2).unwrap();
+    TcpListener::bind(other).unwrap_err();
+}
