@@ -1,7 +1,9 @@
 //! A `Typed` state machine never loses a write silently, whatever its types are and however they change.
 
 mod encoding;
+mod failures;
 mod handle;
+mod shapes;
 mod tcp_cluster;
 mod time;
 mod upgrade;
@@ -55,6 +57,9 @@ struct Careful {
     add: u64,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     tip: Option<u64>,
+    /// Older versions get this field, but it is never set.
+    #[serde(default)]
+    memo: Option<String>,
 }
 
 impl Version for Old {
@@ -165,6 +170,50 @@ fn a_field_that_the_type_lacks_is_not_dropped() {
 
     let error = machine.restore(&mut &b"(total:1,tips:100)"[..]).unwrap_err();
     assert!(error.to_string().contains("`tips`"), "{error}");
+
+    // Any other value than `None` can differ from the default of its field.
+    for value in [
+        "None",
+        "Some(None)",
+        "[None]",
+        "(a:None)",
+        "0",
+        "false",
+        "\"\"",
+        "[]",
+        "()",
+        "Nothing",
+    ] {
+        let applied = machine.try_apply(LogIndex::new(2), format!("(tip:{value},add:1)").as_bytes());
+        let restored = machine.restore(&mut format!("(total:1,tips:{value})").as_bytes());
+        assert_eq!(
+            [applied.is_ok(), restored.is_ok()],
+            [value == "None"; 2],
+            "{value}"
+        );
+    }
+}
+
+#[test]
+fn the_careful_version_follows_the_manual() {
+    let (_, section) = include_str!("../../../docs/LIBRARY.md")
+        .split_once("### Change your types")
+        .unwrap();
+    let recipe = section
+        .split("```")
+        .nth(1)
+        .unwrap()
+        .strip_prefix("rust,ignore")
+        .unwrap();
+    let words = |text: &str| text.split_whitespace().collect::<String>();
+
+    assert!(recipe.contains("#[serde("), "{recipe}");
+    for tested in [
+        include_str!("typed.rs"),
+        include_str!("../src/engine/simulation/machine.rs"),
+    ] {
+        assert!(words(tested).contains(&words(recipe)), "{recipe}");
+    }
 }
 
 #[test]

@@ -10,14 +10,17 @@ use raft_server::types::LogIndex;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-trait Value: Clone + Debug + PartialEq + Serialize + DeserializeOwned + Send + 'static {}
+pub(super) trait Value:
+    Clone + Debug + PartialEq + Serialize + DeserializeOwned + Send + 'static
+{
+}
 
 impl<V: Clone + Debug + PartialEq + Serialize + DeserializeOwned + Send + 'static> Value for V {}
 
 /// Has the same type as its command, its answer and its state.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(transparent)]
-struct Cell<V>(Option<V>);
+pub(super) struct Cell<V>(Option<V>);
 
 impl<V> Default for Cell<V> {
     fn default() -> Self {
@@ -41,7 +44,7 @@ fn snapshot_of(machine: &mut impl StateMachine) -> Result<Vec<u8>, String> {
 }
 
 /// Sends a value through a command, an answer and a snapshot. Returns the snapshot, or the refusal.
-fn round_trip<V: Value>(value: &V) -> Result<Vec<u8>, String> {
+pub(super) fn round_trip<V: Value>(value: &V) -> Result<Vec<u8>, String> {
     let command = Typed::<Cell<V>>::encode(value).map_err(|error| error.to_string())?;
     let mut machine = Typed::<Cell<V>>::default();
     let answer = machine.try_apply(LogIndex::new(1), &command).unwrap();
@@ -216,4 +219,62 @@ fn equal_maps_and_sets_have_equal_bytes() {
         round_trip(&(map, vec![2, 1])).unwrap()
     };
     assert_eq!(bytes(), bytes());
+}
+
+#[test]
+fn another_order_and_a_derived_field_are_no_change() {
+    #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+    struct Cached {
+        #[serde(skip_deserializing)]
+        cache: Option<Node>,
+        others: Others,
+        number: f64,
+    }
+
+    #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+    struct Others {
+        #[serde(flatten)]
+        all: HashMap<String, u8>,
+    }
+
+    let all = (0..20).map(|key| (key.to_string(), key)).collect();
+    let cached = Cached {
+        cache: Some(Node { next: None }),
+        others: Others { all },
+        number: -f64::NAN,
+    };
+    let command = Typed::<Cell<Cached>>::encode(&cached).unwrap();
+    assert_eq!(Typed::<Cell<Cached>>::substitute_for(&command), None);
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(untagged)]
+enum Twins {
+    Deposit { amount: u8 },
+    Withdrawal { amount: u8 },
+}
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+struct Withdrawing;
+
+impl Machine for Withdrawing {
+    type Command = u8;
+    type Answer = Twins;
+
+    fn apply(&mut self, amount: u8) -> Twins {
+        Twins::Withdrawal { amount }
+    }
+}
+
+#[test]
+fn neither_a_command_nor_an_answer_becomes_another_variant() {
+    round_trip(&Twins::Deposit { amount: 1 }).unwrap();
+    round_trip(&Twins::Withdrawal { amount: 1 }).unwrap_err();
+
+    let answer = Typed::<Withdrawing>::default().apply(b"1");
+    let refusal = Typed::<Withdrawing>::decode(&answer).unwrap_err().to_string();
+    assert!(
+        refusal.contains("was executed") && refusal.contains("Twins"),
+        "{refusal}"
+    );
 }

@@ -4,14 +4,16 @@ use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::Pin;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
-use std::task::{Context, Waker};
+use std::task::{Context, Wake, Waker};
 use std::thread;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use raft_server::types::{Address, NodeId};
 use raft_server::{
-    Applying, Call, Cluster, Handle, LocalNetwork, Machine, Mailbox, Server, Status, Typed, TypedError,
+    Applying, AskError, Call, Cluster, Handle, LocalNetwork, Machine, Mailbox, Server, Status, Typed,
+    TypedError,
 };
 use serde::{Deserialize, Serialize, Serializer};
 
@@ -237,4 +239,81 @@ fn a_handle_has_the_type_of_its_server() {
     let cluster = Cluster::local(1, Typed::<Counter>::default).unwrap();
     let error = cluster.servers()[0].handle::<Sum<Old>>().unwrap_err().to_string();
     assert!(error.contains("Counter") && error.contains("Sum"), "{error}");
+}
+
+#[test]
+fn waits_at_a_removed_server_end() {
+    let (cluster, _network) = quick_cluster(Applying::Apart);
+    let leader = cluster.wait_for_leader().id();
+    let mut counters = handles(&cluster);
+    counters.retain(|counter| counter.client().id() != leader);
+    let (removed, other) = (&counters[0], &counters[1]);
+    removed.execute(()).wait().unwrap();
+    let never = removed.until(|_| None::<()>).wait_timeout(MOMENT).unwrap_err();
+
+    while other.client().remove(removed.client().id()).wait().is_err() {
+        thread::sleep(MOMENT);
+    }
+    let state = never.wait_timeout(600 * MOMENT).unwrap().unwrap_err();
+    let role = removed
+        .until_leader()
+        .wait_timeout(600 * MOMENT)
+        .unwrap()
+        .unwrap_err();
+    for error in [state, role] {
+        assert!(matches!(error, TypedError::Ask(AskError::NotAMember)), "{error}");
+    }
+}
+
+#[test]
+fn a_waiting_caller_is_woken_only_for_its_result_and_frees_its_closure() {
+    struct Flag(AtomicBool);
+
+    impl Wake for Flag {
+        fn wake(self: Arc<Self>) {
+            self.0.store(true, SeqCst);
+        }
+    }
+
+    let cluster = Cluster::local(1, Typed::<Counter>::default).unwrap();
+    let counter = handle_of::<Counter>(&cluster.servers()[0]);
+    let term = counter.until_leader().wait().unwrap();
+    let (looks, seen) = crossbeam_channel::unbounded();
+    let mut calls = [
+        counter.until(move |state| looks.send(state.count).err().map(drop)),
+        counter.until_deposed(term),
+    ];
+
+    // The first polls make the linearizable read.
+    let is_woken = Arc::new(Flag(AtomicBool::new(false)));
+    let waker = Waker::from(Arc::clone(&is_woken));
+    for _ in 0..4 {
+        counter.read(|_| ()).wait().unwrap();
+        for call in &mut calls {
+            assert!(Pin::new(call).poll(&mut Context::from_waker(&waker)).is_pending());
+        }
+    }
+
+    is_woken.0.store(false, SeqCst);
+    for count in 1..=3 {
+        counter.execute(()).wait().unwrap();
+        while seen.recv_timeout(600 * MOMENT).unwrap() < count {}
+    }
+    assert!(!is_woken.0.load(SeqCst));
+
+    drop(calls);
+    let end = (0..30).find_map(|_| seen.recv_timeout(600 * MOMENT).err());
+    assert!(end.unwrap().is_disconnected());
+}
+
+#[test]
+fn each_wait_has_its_own_timeout() {
+    let cluster = Cluster::local(1, Typed::<Counter>::default).unwrap();
+    let counter = handle_of::<Counter>(&cluster.servers()[0]);
+    let _long = begin(counter.execute(()));
+    for time in [MOMENT, MOMENT, Duration::ZERO, 3 * MOMENT] {
+        let begun = Instant::now();
+        assert!(counter.until(|_| None::<()>).wait_timeout(time).is_err());
+        assert!((time..Duration::from_secs(30)).contains(&begun.elapsed()));
+    }
 }

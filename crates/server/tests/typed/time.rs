@@ -3,8 +3,8 @@
 use std::time::{Duration, Instant};
 
 use raft_server::machine::StateMachine;
-use raft_server::types::LogIndex;
-use raft_server::{Cluster, Context, Machine, Typed};
+use raft_server::types::{Address, LogIndex, NodeId};
+use raft_server::{Cluster, Context, Machine, Recovery, ServerOptions, Typed};
 use serde::{Deserialize, Serialize};
 
 use super::handle_of;
@@ -31,7 +31,7 @@ impl Machine for Clock {
 }
 
 #[test]
-fn the_time_runs_without_a_session_and_survives_a_snapshot() {
+fn the_time_runs_without_a_session_and_survives_a_snapshot_and_a_recovery() {
     let begun = Instant::now();
     let folder = tempfile::tempdir().unwrap();
     let cluster = Cluster::in_directory(1, folder.path(), Typed::<Clock>::default).unwrap();
@@ -60,6 +60,19 @@ fn the_time_runs_without_a_session_and_survives_a_snapshot() {
     let (later_index, later_time) = Typed::<Clock>::decode(&done.answer).unwrap();
     assert_eq!(later_index, done.index);
     assert!(later_time >= time, "{later_time:?}");
+    cluster.shutdown();
+
+    let options = ServerOptions::new(NodeId::new(1), Address::new("s1").unwrap());
+    let recovery = Recovery::open(&options, &folder.path().join("s1")).unwrap();
+    recovery
+        .found_new_cluster(Typed::<Clock>::default(), later_index)
+        .unwrap();
+    let cluster = Cluster::in_directory(1, folder.path(), Typed::<Clock>::default).unwrap();
+    let (_, recovered) = handle_of::<Clock>(&cluster.servers()[0])
+        .execute(())
+        .wait()
+        .unwrap();
+    assert!(recovered >= later_time, "{recovered:?}");
 }
 
 #[test]

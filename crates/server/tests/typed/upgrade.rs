@@ -70,6 +70,7 @@ fn process() {
     let founders = Configuration::of_voters([1, 2, 3].map(NodeId::new));
     match version {
         "first" => serve::<Old>(id, Begin::Found(founders), hosts),
+        "old" => serve::<Old>(id, Begin::Continue, hosts),
         "careless" => serve::<Careless>(id, Begin::Continue, hosts),
         _ => serve::<Careful>(id, Begin::Continue, hosts),
     }
@@ -128,7 +129,13 @@ fn each_acknowledged_write_is_there_or_the_server_says_why_it_has_stopped() {
     assert_eq!(third.ask("(add:10)"), "11");
 
     let mut second = start("careful", 2);
+    second.ask("lead");
     assert_eq!(second.ask("(add:100)"), "111");
+
+    // Until a new field is set, the upgrade can be rolled back.
+    drop(second);
+    assert_eq!(start("old", 2).ask("total"), "111");
+    let mut second = start("careful", 2);
 
     // An old leader refuses a new field, although the server that forwards it knows that field.
     first.ask("lead");

@@ -1,0 +1,183 @@
+//! Random values of serde's shapes come back equal, or are refused by name.
+
+use std::collections::BTreeMap;
+
+use proptest::collection::{btree_map, vec};
+use proptest::prelude::*;
+use proptest::test_runner::RngSeed;
+use raft_server::Typed;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use super::encoding::{Cell, round_trip};
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+enum Shape {
+    Unit,
+    Empty {},
+    Numbers(i8, u64, f32, f64),
+    Letters(char, String, bool, ()),
+    #[serde(rename = "re-named")]
+    Bytes(bytes::Bytes),
+    Optional(Option<Box<Shape>>),
+    Newtype(Newtype<Box<Shape>>),
+    Single((Box<Shape>,)),
+    Struct(Fields),
+    List(Vec<Shape>),
+    Map(BTreeMap<(u8, bool), Shape>),
+    Json(Newtype<serde_json::Value>),
+    Internal(Internal),
+    Adjacent(Adjacent),
+    Untagged(Untagged),
+    Flat(Flat),
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+struct Newtype<V>(V);
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+struct Fields {
+    r#type: i64,
+    größe: Box<Shape>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(tag = "tag")]
+enum Internal {
+    Note { details: Newtype<serde_json::Value> },
+    Other(Fields),
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(tag = "tag", content = "content")]
+enum Adjacent {
+    Only(Box<Shape>),
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(untagged)]
+enum Untagged {
+    Narrow(u8),
+    Wide(i64),
+    Text(String),
+    Other(Fields),
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+struct Flat {
+    #[serde(flatten)]
+    inner: Option<Fields>,
+}
+
+fn leaves() -> impl Strategy<Value = Shape> {
+    prop_oneof![
+        Just(Shape::Unit),
+        Just(Shape::Empty {}),
+        any::<(i8, u64, f32, f64)>().prop_map(|all| Shape::Numbers(all.0, all.1, all.2, all.3)),
+        (any::<char>(), r#"[a ä:,)#"\\]{0,4}"#).prop_map(|(letter, text)| Shape::Letters(
+            letter,
+            text,
+            true,
+            ()
+        )),
+        vec(any::<u8>(), 0..3).prop_map(|bytes| Shape::Bytes(bytes.into())),
+    ]
+}
+
+fn fields(inner: &BoxedStrategy<Shape>) -> impl Strategy<Value = Fields> + use<> {
+    (-9..9_i64, inner.clone()).prop_map(|(r#type, shape)| Fields {
+        r#type,
+        größe: shape.into(),
+    })
+}
+
+fn containers(inner: &BoxedStrategy<Shape>) -> impl Strategy<Value = Shape> + use<> {
+    let boxed = || inner.clone().prop_map(Box::new);
+    prop_oneof![
+        proptest::option::of(boxed()).prop_map(Shape::Optional),
+        boxed().prop_map(|shape| Shape::Newtype(Newtype(shape))),
+        boxed().prop_map(|shape| Shape::Single((shape,))),
+        fields(inner).prop_map(Shape::Struct),
+        vec(inner.clone(), 0..3).prop_map(Shape::List),
+        btree_map(any::<(u8, bool)>(), inner.clone(), 0..3).prop_map(Shape::Map),
+    ]
+}
+
+/// The shapes whose text says all about them.
+fn plain_shapes() -> impl Strategy<Value = Shape> {
+    leaves().prop_recursive(6, 20, 1, |inner| containers(&inner))
+}
+
+fn shapes() -> impl Strategy<Value = Shape> {
+    let json = || {
+        let values = vec![
+            json!(null),
+            json!(0.1),
+            json!([]),
+            json!([-1]),
+            json!({"a": 1}),
+            json!("Unit"),
+        ];
+        proptest::sample::select(values).prop_map(Newtype)
+    };
+    leaves().prop_recursive(3, 20, 1, move |inner| {
+        prop_oneof![
+            containers(&inner),
+            json().prop_map(Shape::Json),
+            json().prop_map(|details| Shape::Internal(Internal::Note { details })),
+            fields(&inner).prop_map(|fields| Shape::Internal(Internal::Other(fields))),
+            inner
+                .clone()
+                .prop_map(|shape| Shape::Adjacent(Adjacent::Only(shape.into()))),
+            (-300..300_i64).prop_map(|number| Shape::Untagged(Untagged::Wide(number))),
+            fields(&inner).prop_map(|fields| Shape::Untagged(Untagged::Other(fields))),
+            proptest::option::of(fields(&inner)).prop_map(|inner| Shape::Flat(Flat { inner })),
+        ]
+    })
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
+
+    #[test]
+    fn a_plain_value_is_never_refused(shape in plain_shapes()) {
+        prop_assert_eq!(round_trip(&shape), Ok(ron::to_string(&Some(&shape)).unwrap().into_bytes()));
+    }
+
+    #[test]
+    fn a_value_is_refused_exactly_if_it_would_change(shape in shapes()) {
+        let is_stable = ron::from_str(&ron::to_string(&shape).unwrap()).ok().as_ref() == Some(&shape);
+        match round_trip(&shape) {
+            Ok(_) => prop_assert!(is_stable),
+            Err(refusal) => prop_assert!(!is_stable && refusal.contains("Shape`"), "{}", refusal),
+        }
+    }
+
+    /// Servers of earlier releases have only RON's reader, and must agree on each stored command.
+    #[test]
+    fn any_text_is_read_as_ron_reads_it(shape in shapes(), place: prop::sample::Index) {
+        let letters: Vec<char> = ron::to_string(&shape).unwrap().chars().collect();
+        let (front, back) = letters.split_at(place.index(letters.len()));
+        let insertions = [
+            "", " ", ",", "(", ")", "-", "+", "0", "_", ".", "u8", "r#", "\"", "/**/", "//", "new:1,",
+            "#![enable(implicit_some)]",
+        ];
+        for insertion in insertions {
+            for back in [back, &back[1..]] {
+                let text = String::from_iter(front) + insertion + &String::from_iter(back);
+                let own = Typed::<Cell<Shape>>::decode(text.as_bytes());
+                prop_assert_eq!(own.ok(), ron::from_str(&text).ok(), "{}", text);
+            }
+        }
+    }
+}
+
+#[test]
+fn a_refusal_names_the_field_that_would_change() {
+    let details = Newtype(json!({"a": 1}));
+    let refusal = round_trip(&Internal::Note { details }).unwrap_err();
+    assert!(
+        refusal.contains("Internal` would come back changed, in the field `details`"),
+        "{refusal}"
+    );
+}
