@@ -3,6 +3,7 @@
 //! A seed fixes the faults and their order, but not the timing of the threads.
 
 mod cases;
+mod counter;
 mod edges;
 mod lab;
 mod machine;
@@ -19,12 +20,32 @@ use raft_server::consensus::{Compaction, ReadWay};
 use raft_server::node::Applying;
 use raft_server::{Begin, Client};
 
+use self::counter::Counter;
 use self::lab::{Lab, PATIENCE, eventually};
 use self::machine::State;
 
 type Fault = fn(&mut Lab, &mut fastrand::Rng);
 
-const FAULTS: [(&str, Fault); 7] = [
+const FAULTS: [(&str, Fault); 9] = [
+    (
+        "finish snapshots late, which a follower then needs",
+        |lab, random| {
+            let id = random.choice(lab.ids()).unwrap();
+            lab.stop(id);
+            lab.switches.snapshot_ms.store(200, SeqCst);
+            lab.compact();
+            lab.switches.snapshot_ms.store(0, SeqCst);
+            lab.start(id, Begin::Continue);
+        },
+    ),
+    ("restart one server again and again", |lab, random| {
+        let id = random.choice(lab.ids()).unwrap();
+        for _ in 0..3 {
+            lab.stop(id);
+            lab.start(id, Begin::Continue);
+            thread::sleep(Duration::from_millis(random.u64(..200)));
+        }
+    }),
     (
         "restart, and take snapshots while the log is applied again",
         |lab, random| {
@@ -151,6 +172,7 @@ fn run(seed: u64) {
     lab.join();
     let (mut history, clock, mut faults) = (History::default(), AtomicU64::new(1), FAULTS.repeat(2));
     random.shuffle(&mut faults);
+    let mut counter = Counter::new(random.fork());
     for (name, fault) in faults {
         println!("seed {seed}: {name}");
         let (clock, is_over) = (&clock, &AtomicBool::new(false));
@@ -160,13 +182,21 @@ fn run(seed: u64) {
                 scope.spawn(move || use_server(&client, random, clock, is_over))
             };
             let clients: Vec<_> = lab.servers.values().map(start).collect();
+            let (counter, servers, begun) = (&mut counter, lab.clients(), Instant::now());
+            scope.spawn(move || {
+                while !is_over.load(SeqCst) && begun.elapsed() < PATIENCE {
+                    counter.step(&servers);
+                    thread::sleep(Duration::from_millis(10));
+                }
+            });
             fault(&mut lab, &mut random);
             is_over.store(true, SeqCst);
             history
                 .operations
                 .extend(clients.into_iter().flat_map(|client| client.join().unwrap()));
         });
-        lab.common_state();
+        counter.end_session(&lab);
+        assert_eq!(lab.common_state().counter, counter.count);
     }
     assert!(history.operations.len() > 20);
     assert_eq!(

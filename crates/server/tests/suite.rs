@@ -12,6 +12,8 @@ mod examples;
 mod faults;
 mod model;
 mod proposals;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod real_syncs;
 mod server;
 mod storage_suite;
 mod tcp;

@@ -1,7 +1,7 @@
 //! Servers that are connected by TCP, as in separate processes.
 
 use std::io::{Read, Write};
-use std::net::{SocketAddr, TcpStream};
+use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
@@ -111,6 +111,56 @@ fn a_server_that_was_down_gets_what_it_missed() {
             leaders.any(|leader| leader.unreachable.is_empty()).then_some(())
         });
     }
+}
+
+/// Passes on one connection after the other, and cuts the first ones in the middle of a frame.
+fn cutting(listener: &TcpListener, to: SocketAddr, cuts: &crossbeam_channel::Receiver<u64>) {
+    for from in listener.incoming() {
+        let Ok(mut to) = TcpStream::connect(to) else {
+            return;
+        };
+        let length = cuts.try_recv().unwrap_or(u64::MAX);
+        drop(std::io::copy(&mut from.unwrap().take(length), &mut to));
+    }
+}
+
+/// More bytes pass, and more are lost, than the buffer of a link holds. So a count that leaks would block it.
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn a_link_survives_many_failures_under_load() {
+    let (links, mut addresses) = listen(2);
+    let proxy = TcpListener::bind("127.0.0.1:0").unwrap();
+    let behind = std::mem::replace(&mut addresses[1], proxy.local_addr().unwrap());
+    let (plan, cuts) = crossbeam_channel::unbounded();
+    let mut random = fastrand::Rng::with_seed(1);
+    (0..50).for_each(|_| plan.send(random.u64(..4 << 20)).unwrap());
+    std::thread::Builder::new()
+        .spawn(move || cutting(&proxy, behind, &cuts))
+        .unwrap();
+
+    // The leader needs no other server, so its load never pauses.
+    let mut members = Configuration::of_voters([1, 2].map(id));
+    members.learners = members.voters.split_off(&id(2));
+    let started = links.into_iter().zip(1..).map(|(links, number)| {
+        let (options, begin) = (options(number, &addresses), Begin::Found(members.clone()));
+        Server::start_in_memory(&options, begin, KeyValue::default(), |mailbox| {
+            links.open(mailbox)
+        })
+        .unwrap()
+    });
+    let servers: Vec<Server> = started.collect();
+
+    let long = bytes::Bytes::from(format!("long={}", "l".repeat(200 << 10)));
+    wait_until("all cuts are made", || {
+        drop(servers[0].propose_command(long.clone()).wait());
+        plan.is_empty().then_some(())
+    });
+
+    let longer = "l".repeat(5 << 20);
+    write(&servers, &format!("x={longer}"));
+    let read = wait_until("the learner has caught up", || servers[1].read("x").wait().ok());
+    assert!(read.answer == longer);
+    assert!(servers[1].status().unwrap().link_errors > 10);
 }
 
 /// Both servers report why the connection fails.

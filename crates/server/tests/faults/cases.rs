@@ -211,6 +211,7 @@ fn failure_to_apply_stops_the_server_and_loses_nothing() {
             lab.common_state(),
             State {
                 value: 7,
+                counter: 0,
                 commands: 1
             }
         );

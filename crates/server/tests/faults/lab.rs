@@ -10,7 +10,9 @@ use std::{fs, thread};
 
 use raft_server::node::Sent;
 use raft_server::types::{Address, ClusterId, Configuration, JoinToken, NodeId};
-use raft_server::{Begin, Server, ServerError, ServerOptions, Status, TcpLinks, TcpTransport, Transport};
+use raft_server::{
+    Begin, Client, Server, ServerError, ServerOptions, Status, TcpLinks, TcpTransport, Transport,
+};
 
 use super::machine::{OnDisk, State, Switches, Trouble};
 use super::store::{Journal, Troubled};
@@ -214,6 +216,10 @@ impl Lab {
 
     pub fn ids(&self) -> Vec<u64> {
         self.servers.keys().copied().collect()
+    }
+
+    pub fn clients(&self) -> Vec<Client> {
+        self.servers.values().map(Server::client).collect()
     }
 
     pub fn status(&self, id: u64) -> Status {

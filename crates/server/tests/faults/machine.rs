@@ -15,6 +15,7 @@ use raft_server::types::LogIndex;
 pub struct Switches {
     pub apply_ms: AtomicU64,
     pub query_ms: AtomicU64,
+    pub snapshot_ms: AtomicU64,
     pub apply_fails: AtomicBool,
     pub refuses_snapshots: AtomicBool,
     pub reader_panics: AtomicBool,
@@ -75,6 +76,8 @@ impl Switches {
 pub struct State {
     /// The last command that was a number.
     pub value: u64,
+    /// The number of the commands `increment`.
+    pub counter: u64,
     pub commands: u64,
 }
 
@@ -83,12 +86,13 @@ impl State {
         let _applied = bytes.get_u64();
         Self {
             value: bytes.get_u64(),
+            counter: bytes.get_u64(),
             commands: bytes.get_u64(),
         }
     }
 
     fn encode(self, applied: LogIndex) -> Bytes {
-        [applied.number(), self.value, self.commands]
+        [applied.number(), self.value, self.counter, self.commands]
             .map(u64::to_be_bytes)
             .concat()
             .into()
@@ -140,6 +144,7 @@ impl StateMachine for OnDisk {
             self.store(
                 State {
                     value,
+                    counter: before.counter + u64::from(command == b"increment"),
                     commands: before.commands + 1,
                 }
                 .encode(index),
@@ -168,7 +173,13 @@ impl StateMachine for OnDisk {
             return SnapshotTask::ready(Err(SnapshotError::Refused("not implemented")));
         }
         self.snapshot = Some((index, State::decode(&self.bytes).encode(index)));
-        SnapshotTask::ready(Ok(()))
+        let time = Duration::from_millis(self.switches.snapshot_ms.load(SeqCst));
+        SnapshotTask::new(async move {
+            if !time.is_zero() {
+                futures_timer::Delay::new(time).await;
+            }
+            Ok(())
+        })
     }
 
     fn snapshot(&self) -> Option<MachineSnapshot> {

@@ -317,6 +317,43 @@ mod tests {
     use std::net::TcpListener;
 
     use super::*;
+    use crate::machine::KeyValue;
+    use crate::types::NodeId;
+    use crate::{Cluster, LocalNetwork, PlainTcp, Server};
+
+    #[test]
+    fn frames_that_a_failing_link_discards_leave_its_queue() {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let address = Address::new(&listener.local_addr().unwrap().to_string()).unwrap();
+        let mut link = None;
+        let _cluster = Cluster::start(1, |options, begin| {
+            Server::start_in_memory(&options, begin, KeyValue::default(), |own| {
+                link = Some(Outgoing::start(
+                    &own,
+                    own.hello(NodeId::new(2)),
+                    address.clone(),
+                    Arc::new(PlainTcp),
+                ));
+                LocalNetwork::new()
+            })
+        });
+
+        // Nobody reads, so the queue overflows before the connection fails.
+        let mut link = link.unwrap();
+        let frame = Bytes::from(vec![0; QUEUED_MAX / 50]);
+        for _ in 0..100 {
+            link.push(link.cluster, frame.clone());
+            link.flush();
+        }
+        assert!(link.queued.load(Ordering::Relaxed) <= QUEUED_MAX);
+        drop(listener);
+
+        let begun = Instant::now();
+        while link.queued.load(Ordering::Relaxed) > 0 {
+            assert!(begun.elapsed() < 10 * PATIENCE, "{:?} bytes stay", link.queued);
+            thread::sleep(Duration::from_millis(10));
+        }
+    }
 
     /// The same happens if a cable is unplugged: the other computer acknowledges nothing more.
     #[test]

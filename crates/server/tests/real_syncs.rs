@@ -1,0 +1,86 @@
+//! The kernel fails the syncs of a real disk. A server that left one out would not notice, and so fail here.
+
+use std::process::Command;
+use std::thread;
+use std::time::Duration;
+
+use raft_server::machine::KeyValue;
+use raft_server::{Cluster, Server, ServerFailure};
+use seccompiler::{BpfProgram, SeccompAction, SeccompFilter, TargetArch};
+
+const PATIENCE: Duration = Duration::from_secs(30);
+
+const SYNC_OF_FILE: i64 = libc::SYS_fdatasync;
+const SYNC_OF_FOLDER: i64 = libc::SYS_fsync;
+
+/// Lets a system call fail in this process, for good.
+fn fail(call: i64) {
+    let error = SeccompAction::Errno(libc::EIO.unsigned_abs());
+    let filter = SeccompFilter::new(
+        [(call, Vec::new())].into(),
+        SeccompAction::Allow,
+        error,
+        TargetArch::x86_64,
+    );
+    seccompiler::apply_filter_all_threads(&BpfProgram::try_from(filter.unwrap()).unwrap()).unwrap();
+}
+
+/// Runs the current test in a process of its own, with a cluster on real files.
+fn alone(servers: u64, test: impl FnOnce(&Server)) {
+    const IS_ALONE: &str = "RAFT_TEST_IS_ALONE";
+    if std::env::var_os(IS_ALONE).is_some() {
+        let folder = tempfile::tempdir().unwrap();
+        let cluster = Cluster::in_directory(servers, folder.path(), KeyValue::default).unwrap();
+        // After these, followers sync on their main threads.
+        let mut writes = std::iter::repeat_with(|| cluster.wait_for_leader().propose_command("x=1").wait());
+        assert!(writes.by_ref().flatten().nth(50).is_some());
+        return test(cluster.wait_for_leader());
+    }
+
+    let mut command = Command::new(std::env::current_exe().unwrap());
+    command
+        .args(["--exact", thread::current().name().unwrap()])
+        .env(IS_ALONE, "1");
+    let report = String::from_utf8(command.output().unwrap().stdout).unwrap();
+    assert!(report.contains(" 1 passed"), "{report}");
+}
+
+fn assert_no_write(leader: &Server) {
+    fail(SYNC_OF_FILE);
+    leader.propose_command("x=2").wait().unwrap_err();
+
+    leader.watch().wait_for(|_| false, PATIENCE);
+    let Some(Err(ServerFailure::Failed(reason))) = leader.ended() else {
+        panic!("{:?}", leader.ended());
+    };
+    assert!(reason.contains("os error 5"), "{reason}");
+}
+
+fn assert_no_snapshot(server: &Server, call: i64) {
+    fail(call);
+    server.take_snapshot();
+    let status = server
+        .watch()
+        .wait_for(|_| server.health().snapshot_failures > 0, PATIENCE);
+    assert_eq!(status.unwrap().snapshot.number(), 0);
+}
+
+#[test]
+fn a_single_server_acknowledges_no_write_without_its_sync() {
+    alone(1, assert_no_write);
+}
+
+#[test]
+fn three_servers_acknowledge_no_write_without_their_syncs() {
+    alone(3, assert_no_write);
+}
+
+#[test]
+fn a_snapshot_needs_the_sync_of_its_file() {
+    alone(1, |server| assert_no_snapshot(server, SYNC_OF_FILE));
+}
+
+#[test]
+fn a_snapshot_needs_the_sync_of_its_name() {
+    alone(1, |server| assert_no_snapshot(server, SYNC_OF_FOLDER));
+}
