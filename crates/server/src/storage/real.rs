@@ -12,7 +12,7 @@
 
 use std::collections::BTreeMap;
 use std::fs::{self, File, OpenOptions, TryLockError};
-use std::io::{self, ErrorKind, Seek as _, SeekFrom, Write as _};
+use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -280,9 +280,7 @@ impl Disk for RealDisk {
     fn write_at(&mut self, name: &str, offset: u64, bytes: &[u8]) -> io::Result<()> {
         let handle = self.handle(name)?;
         handle.changes += 1;
-        let mut file = &*handle.file;
-        file.seek(SeekFrom::Start(offset))?;
-        file.write_all(bytes)
+        write_all_at(&handle.file, offset, bytes)
     }
 
     fn set_len(&mut self, name: &str, len: u64) -> io::Result<()> {
@@ -359,6 +357,18 @@ fn create_durably(directory: &Path, syncing: Syncing) -> io::Result<()> {
         syncing.folder(&Path::new(".").join(parent))?;
     }
     Ok(())
+}
+
+#[cfg(unix)]
+fn write_all_at(file: &File, offset: u64, bytes: &[u8]) -> io::Result<()> {
+    std::os::unix::fs::FileExt::write_all_at(file, bytes, offset)
+}
+
+#[cfg(not(unix))]
+fn write_all_at(mut file: &File, offset: u64, bytes: &[u8]) -> io::Result<()> {
+    use std::io::{Seek as _, SeekFrom, Write as _};
+    file.seek(SeekFrom::Start(offset))?;
+    file.write_all(bytes)
 }
 
 /// A file that is open for reading only.
