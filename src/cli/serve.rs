@@ -274,6 +274,10 @@ fn options(
             let draft = with_options(args, cluster.draft())?;
             let checked = check(&draft)?;
             cluster.check(&draft, &checked)?;
+            // Otherwise the port follows from the new ID.
+            if args.listen.is_some() || args.address.is_some() {
+                cluster.check_address(member, &draft, checked.token.as_deref())?;
+            }
             Stored {
                 trust_network: draft.trust_network,
                 private_reads: draft.private_reads,

@@ -269,3 +269,31 @@ fn refused_start_changes_nothing() {
     assert!(site.run("c", &site.join("other")).contains("secret"));
     assert!(!site.path("c").exists());
 }
+
+#[test]
+fn a_second_join_at_one_address_is_refused_until_the_old_member_is_removed() {
+    let mut site = Site::new();
+    let private = "--token-file @secret --private-reads";
+    site.add("a", &format!("--found --id 1 {private}"));
+    let join = format!("{} {private}", site.join("a"));
+    site.add("b", &join);
+    site.add("c", &join);
+    let address = site.json("c", "/members")["address"].as_str().unwrap().to_owned();
+    site.running.remove("c");
+    fs::remove_dir_all(site.path("c")).unwrap();
+
+    let again = |address: &str| format!("{join} --listen {address} --http 127.0.0.1:0");
+    let removal = format!("SECRET\" {}/members/3", site.running["a"].1);
+    for name in ["localhost", "127.0.0.1"] {
+        let refusal = site.run("c", &again(&address.replace("localhost", name)));
+        assert!(
+            refusal.contains("curl -X DELETE") && refusal.contains(&removal),
+            "{refusal}"
+        );
+    }
+    assert!(!site.path("c").exists());
+
+    eventually(|| site.ask("a", "DELETE /members/3", "").0 == 204);
+    site.start("c", &again(&address));
+    eventually(|| site.json("a", "/status")["voters"] == serde_json::json!([1, 2, 4]));
+}

@@ -18,6 +18,7 @@ use std::time::{Duration, Instant};
 
 pub use self::error::{AddressError, RunError, ServeError, SetupError};
 use self::stored::Stored;
+use crate::server::__private::is_wildcard;
 use crate::server::MutualTls;
 use crate::types::Address;
 
@@ -73,13 +74,10 @@ pub fn check(stored: &Stored) -> Result<Checked, SetupError> {
     if stored.private_reads && token.is_none() {
         return Err(SetupError::PrivateWithoutToken);
     }
-    let everywhere = listen
-        .parse::<SocketAddr>()
-        .is_ok_and(|listen| listen.ip().is_unspecified());
     if !is_loopback(listen)? && !stored.trust_network && stored.tls.is_none() {
         return Err(SetupError::OpenLinks(listen.to_owned()));
     }
-    if everywhere && stored.address.is_none() {
+    if is_wildcard(listen) && stored.address.is_none() {
         return Err(SetupError::NoOwnAddress(listen.to_owned()));
     }
     if !is_loopback(http)? && token.is_none() {

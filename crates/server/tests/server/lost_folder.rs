@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use raft_server::consensus::Compaction;
 use raft_server::machine::KeyValue;
-use raft_server::types::{Address, ClusterId, Configuration, Gossip, Message, NodeId};
+use raft_server::types::{Address, ClusterId, Configuration, Gossip, JoinToken, Message, NodeId};
 use raft_server::{Begin, LocalNetwork, Recovery, Sent, Server, ServerOptions, Status, Transport};
 
 use super::PATIENCE;
@@ -58,6 +58,7 @@ impl Three {
         // Nothing may depend on the chance of gossip.
         options.gossip_interval = 100 * PATIENCE;
         options.limits.compaction = Compaction::of(None, None, 0);
+        raft_server::__private::require_distinct_addresses(&mut options);
         options
     }
 
@@ -66,12 +67,22 @@ impl Three {
     }
 
     fn start(&self, id: NodeId, begin: Begin) -> Server {
-        let options = self.options(id);
+        self.start_with(&self.options(id), begin)
+    }
+
+    fn start_with(&self, options: &ServerOptions, begin: Begin) -> Server {
         let connect = |mailbox| {
             self.links.network.connect(options.address.clone(), mailbox);
             self.links.clone()
         };
-        Server::start(&options, begin, &self.folder(id), KeyValue::default(), connect).unwrap()
+        Server::start(
+            options,
+            begin,
+            &self.folder(options.id),
+            KeyValue::default(),
+            connect,
+        )
+        .unwrap()
     }
 
     fn found_again(&self, id: NodeId) -> Server {
@@ -218,4 +229,21 @@ fn a_leader_without_a_committed_entry_is_reported() {
     let _behind = three.start(id, Begin::Continue);
     let is_reported = |_: &Status| complete.health().contradicting_leader == Some(id);
     assert!(complete.watch().wait_for(is_reported, PATIENCE).is_some());
+}
+
+#[test]
+fn a_learner_at_the_address_of_a_voter_waits_for_its_removal() {
+    let three = Three::new(0);
+    let [leader, lost, _other] = three.found();
+    let mut options = three.options(lost.id());
+    drop(lost);
+
+    let new = patiently(|| leader.add_server(JoinToken::new(1)));
+    let lost = std::mem::replace(&mut options.id, new);
+    let twin = three.start_with(&options, Begin::Join);
+    let has_entries = |status: &Status| status.last.number() > 0;
+    assert_eq!(twin.watch().wait_for(has_entries, 5 * TIMEOUT), None);
+
+    patiently(|| leader.remove(lost).wait());
+    assert_eq!(read(&twin), "old");
 }

@@ -106,6 +106,15 @@ pub enum SetupError {
          of the same authority"
     )]
     Handshake { address: Address, source: io::Error },
+    #[error(
+        "the member {id} has the address {address}. If {id} still has its folder, start it with that --data-dir. \
+         Otherwise remove {id} with this command, on the computer that it names. Then join again:\n  {removal}"
+    )]
+    AddressOfMember {
+        id: NodeId,
+        address: Address,
+        removal: String,
+    },
 }
 
 /// A port, the disk or the cluster has failed, although the command may be right.

@@ -13,9 +13,12 @@ use super::{
     Checked, RunError, ServeError, SetupError, checked_address, folder, is_loopback, retry, unusable,
 };
 use crate::http_client::{agent_with, reason_of, refusal_in, url_of};
+use crate::recording::Report;
 use crate::save;
+use crate::server::__private::is_same_socket;
 use crate::server::StreamLayer;
-use crate::types::NodeId;
+use crate::system::shell::SHELL;
+use crate::types::{Address, NodeId};
 
 /// The name of the file with the random number that identifies a server until it has an id.
 pub(crate) const TICKET: &str = "join.ron";
@@ -265,6 +268,31 @@ impl Cluster {
         Ok(())
     }
 
+    /// Refuses the address of a member. Both would count for the majority, but only one could run.
+    pub fn check_address(
+        &self,
+        member: &str,
+        draft: &Stored,
+        secret: Option<&str>,
+    ) -> Result<(), ServeError> {
+        let is_member = |id: NodeId| self.members.iter().any(|member| member.id == id.number());
+        let mut known = addresses_known_to(member, secret)?.into_iter();
+        let Some((id, address)) =
+            known.find(|(id, address)| is_member(*id) && is_same_socket(address.text(), draft.announced()))
+        else {
+            return Ok(());
+        };
+
+        let header = if secret.is_some() {
+            " -H \"Authorization: Bearer SECRET\""
+        } else {
+            ""
+        };
+        let url = format!("{}/members/{}", url_of(member), id.number());
+        let removal = format!("curl -X DELETE{header} {}", SHELL.quote(&url));
+        Err(SetupError::AddressOfMember { id, address, removal }.into())
+    }
+
     /// Gets an ID for a new server. `token` is the secret of the cluster, if it has one.
     pub fn join(
         &self,
@@ -282,6 +310,23 @@ impl Cluster {
         folder::delete_file(directory, TICKET)?;
         ask_for_id(member, token, directory, is_over)
     }
+}
+
+/// Reads the addresses from the journal of a member, because every release has them there.
+fn addresses_known_to(member: &str, secret: Option<&str>) -> Result<Vec<(NodeId, Address)>, RunError> {
+    let failed = |reason| RunError::JoinRefused {
+        member: member.to_owned(),
+        reason,
+    };
+    let answer = agent_with(PATIENCE, secret)
+        .get(format!("{}/journal", url_of(member)))
+        .call();
+    let text = answer.and_then(|mut answer| answer.body_mut().read_to_string());
+    let text = text.map_err(|error| failed(reason_of(&error)))?;
+
+    let report: Report =
+        ron::from_str(&text).map_err(|error| failed(refusal_in(&text).unwrap_or(error.to_string())))?;
+    Ok(report.journal.addresses)
 }
 
 /// Asks a member to add this server to the cluster. A random number is stored in the data directory

@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::{DATA, RunError, ServeError, SetupError, checked_address};
 use crate::network::{own_address, own_address_for};
 use crate::save::{self, Overwrite};
+use crate::server::__private::require_distinct_addresses;
 use crate::server::ServerOptions;
 use crate::storage::real::{DirectoryError, RealDisk};
 use crate::types::{ClusterId, NodeId};
@@ -99,6 +100,8 @@ impl Stored {
         let mut options = ServerOptions::new(self.id, checked_address(self.announced())?);
         options.cluster = ClusterId::new(self.cluster);
         options.auto_promote = true;
+        // A server of an earlier release joins without checking its address.
+        require_distinct_addresses(&mut options);
         options.protections.lease = true;
         let (shortest, longest) = ELECTION_TIMEOUTS_MS.into_inner();
         let timeout = self.election_timeout_ms.unwrap_or(1000).clamp(shortest, longest);

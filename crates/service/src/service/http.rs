@@ -348,6 +348,7 @@ async fn status(State(shared): State<Arc<Shared>>) -> Result<Json<JsonValue>, Fa
         "snapshot_failures": health.snapshot_failures,
         "last_snapshot_failure": health.last_snapshot_failure,
         "shortage": health.shortage.map(name_of),
+        "contradicting_leader": health.contradicting_leader.map(NodeId::number),
         "link_errors": status.link_errors,
         "last_link_error": status.last_link_error.map(|error| error.error.to_string()),
     })))
