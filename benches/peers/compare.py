@@ -79,6 +79,7 @@ def main() -> None:
         ("threads, files", files, "peer-raft-rs", f"{files} --io async --wal-prealloc-mib 64"),
     ]:
         compare(name, partial(driver, OWN, f"bench {work} {own}"), partial(driver, PEERS / program, f"{work} {peer}"))
+    compare("handle", partial(driver, PEERS / "own-handle", work), partial(driver, PEERS / "peer-openraft", work))
     compare("service", service, etcd)
 
 

@@ -61,7 +61,7 @@ fn unavailable(error: &TypedError) -> (StatusCode, String) {
     (StatusCode::SERVICE_UNAVAILABLE, error.to_string())
 }
 
-/// Returns only when the server has stopped.
+/// Returns only when the server has stopped, or was removed.
 async fn report_leadership(locks: &Handle<Locks>) -> Result<(), TypedError> {
     loop {
         let term = locks.until_leader().await?;

@@ -173,10 +173,10 @@ impl Simulation {
             };
 
             let first = *self.first_of_term.get_or_insert(last);
-            let least = Duration::from_millis(last.sent.saturating_sub(first.answered + TIME_LAG));
-            let most = Duration::from_millis(last.answered - first.sent + TIME_LAG);
+            let shortest = Duration::from_millis(last.sent.saturating_sub(first.answered + TIME_LAG));
+            let longest = Duration::from_millis(last.answered - first.sent + TIME_LAG);
             let advance = last.time.saturating_sub(first.time);
-            if !(least..=most).contains(&advance) {
+            if !(shortest..=longest).contains(&advance) {
                 return Err(Violation::WrongPace(advance, last.answered - first.sent));
             }
         }
