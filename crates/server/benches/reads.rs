@@ -37,3 +37,16 @@ fn read_one_key_at_the_leader_of_three(bencher: Bencher, keys: u64) {
         );
     });
 }
+
+/// The time for each read must not grow with the number of reads that wait.
+#[divan::bench(args = [1_000, 40_000], sample_count = 10)]
+fn burst_of_reads(bencher: Bencher, reads: usize) {
+    let cluster = Cluster::local(3, Typed::<Squares>::default).unwrap();
+    let leader = cluster.wait_for_leader();
+    bencher.counter(reads).bench_local(|| {
+        let tickets: Vec<_> = (0..reads).map(|_| leader.read("")).collect();
+        for ticket in tickets {
+            ticket.wait().unwrap();
+        }
+    });
+}

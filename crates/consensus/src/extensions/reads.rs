@@ -214,11 +214,25 @@ impl Raft {
             return;
         };
         let confirmed = leader.reading.confirmed.map(|confirmed| confirmed.round);
+        let is_confirmed = |read: &WaitingRead| Some(read.round) <= confirmed || !needs_round;
+
+        // Reads wait in order, so the oldest is the first to change. If each new read looked at all others, a
+        // burst of them would take longer than an election timeout. In a lesson, a switched rule can upset
+        // the order.
+        let oldest = &leader.reading.waiting[0];
+        let has_news = if oldest.index.is_some() {
+            is_confirmed(oldest)
+        } else {
+            knows
+        };
+        if self.safeguards.is_some() && !has_news {
+            return;
+        }
+
         let mut served = Vec::new();
         leader.reading.waiting.retain_mut(|read| {
             read.index = read.index.or(knows.then_some(commit));
-            let is_confirmed = confirmed.is_some_and(|confirmed| read.round <= confirmed) || !needs_round;
-            let ready = read.index.filter(|_| is_confirmed);
+            let ready = read.index.filter(|_| is_confirmed(read));
             served.extend(ready.map(|index| (read.caller, index)));
             ready.is_none()
         });
