@@ -5,6 +5,7 @@ use std::thread;
 use std::time::Duration;
 
 use raft_server::machine::KeyValue;
+use raft_server::storage::real::RealDisk;
 use raft_server::{Cluster, Server, ServerFailure};
 use seccompiler::{BpfProgram, SeccompAction, SeccompFilter, TargetArch};
 
@@ -83,4 +84,14 @@ fn a_snapshot_needs_the_sync_of_its_file() {
 #[test]
 fn a_snapshot_needs_the_sync_of_its_name() {
     alone(1, |server| assert_no_snapshot(server, SYNC_OF_FOLDER));
+}
+
+#[test]
+fn a_new_folder_needs_the_sync_of_its_name() {
+    alone(1, |_| {
+        let home = tempfile::tempdir().unwrap();
+        fail(SYNC_OF_FOLDER);
+        RealDisk::open(home.path()).unwrap();
+        RealDisk::open(&home.path().join("new")).unwrap_err();
+    });
 }

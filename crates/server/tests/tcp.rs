@@ -250,6 +250,24 @@ fn strangers_are_refused() {
 }
 
 #[test]
+fn closed_connections_do_not_count_for_the_limit_of_links() {
+    let directory = tempfile::tempdir().unwrap();
+    let (mut links, addresses) = listen(1);
+    let begin = Begin::Found(Configuration::of_voters([id(1)]));
+    let server = start(&options(1, &addresses), begin, directory.path(), links.remove(0));
+    for count in 1..=1100 {
+        TcpStream::connect(addresses[0])
+            .unwrap()
+            .write_all(b"no hello")
+            .unwrap();
+        let is_read = server
+            .watch()
+            .wait_for(|status| status.link_errors >= count, PATIENCE);
+        assert!(is_read.is_some(), "connection {count}");
+    }
+}
+
+#[test]
 fn an_address_that_is_in_use_is_refused_before_the_server_starts() {
     let first = TcpLinks::bind("127.0.0.1:0").unwrap();
     let error = TcpLinks::bind(&first.local_address().to_string()).unwrap_err();
