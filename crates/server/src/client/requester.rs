@@ -163,8 +163,11 @@ impl Requester {
                 return Err(Failed { error, is_uncertain });
             }
             is_uncertain |= !error.had_no_effect();
-            // A server that starts again gets a new client.
-            if servers.iter().all(|server| server.ended().is_some()) {
+            // A server that starts again gets a new client, and a removed one never returns.
+            let is_gone = |server: &Client| {
+                server.ended().is_some() || (error == AskError::NotAMember && server.watch.is_removed())
+            };
+            if servers.iter().all(is_gone) {
                 return Err(Failed { error, is_uncertain });
             }
 
@@ -191,6 +194,26 @@ mod tests {
     use crate::Cluster;
     use crate::client::waiting::block_on;
     use crate::machine::KeyValue;
+
+    #[test]
+    fn a_command_that_may_have_taken_effect_is_not_repeated_in_a_new_session() {
+        static ATTEMPTS: AtomicUsize = AtomicUsize::new(0);
+        let lose_answer_and_session = |server: &Client, command: SessionCommand| {
+            if ATTEMPTS.fetch_add(1, Ordering::Relaxed) > 0 {
+                return server.propose_in(command);
+            }
+            server.propose_in(command.clone()).wait().unwrap();
+            server.close_session(command.session).wait().unwrap();
+            Ticket::new(oneshot::channel().1, |_| None)
+        };
+
+        let cluster = Cluster::local(1, KeyValue::default).unwrap();
+        let server = &cluster.servers()[0];
+        let requester = Requester::new(vec![server.client()], Duration::from_secs(60));
+        let result = block_on(requester.propose("append x a".into(), lose_answer_and_session));
+        assert_eq!(result, Err(AskError::Unknown));
+        assert_eq!(server.read("x").wait().unwrap().answer, "a");
+    }
 
     #[test]
     fn a_new_session_replaces_one_that_has_expired() {

@@ -48,7 +48,8 @@ impl TypedError {
             Self::Ask(error) => error.had_no_effect(),
             Self::OtherMachine { .. } | Self::OtherCluster { .. } => true,
             // The value that does not fit can be the answer.
-            Self::Encoding(_) | Self::Stopped(_) => false,
+            Self::Encoding(error) => error.is_unsent(),
+            Self::Stopped(_) => false,
         }
     }
 }

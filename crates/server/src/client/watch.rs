@@ -122,7 +122,7 @@ impl Watch {
     /// Waits for a condition on the role and the term. Heartbeats and entries do not wake it.
     pub(super) async fn until_role<R>(&self, find: impl Fn(&Status) -> Option<R>) -> Result<R, AskError> {
         let look = move || {
-            let is_removed = self.lock().is_removed;
+            let is_removed = self.is_removed();
             let found = self.status().map(|status| find(&status)).transpose();
             found.or(is_removed.then_some(Err(AskError::NotAMember)))
         };
@@ -131,6 +131,10 @@ impl Watch {
 
     pub(crate) fn health(&self) -> Health {
         self.lock().health.clone()
+    }
+
+    pub(super) fn is_removed(&self) -> bool {
+        self.lock().is_removed
     }
 
     pub(super) fn link_errors(&self) -> u64 {

@@ -23,8 +23,8 @@ const PATIENCE_MAX: Duration = Duration::from_secs(1);
 #[derive(Debug, thiserror::Error)]
 #[error(
     "{witness} has seen {own} take part in this cluster, but this folder is new. So {own} has lost its votes and \
-     its entries, and must not run again. Remove {own} from the cluster, and let a new server join with an empty \
-     folder. To found a new cluster instead, stop all old servers first"
+     its entries, and must not run again. Remove {own} from the cluster, which needs a running majority. Then \
+     delete this folder, and let a new server join. To found a new cluster instead, stop all old servers first"
 )]
 pub(crate) struct LostFolder {
     pub(crate) own: NodeId,

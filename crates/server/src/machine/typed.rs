@@ -24,7 +24,7 @@ use serde::de::DeserializeOwned;
 
 pub use self::context::Context;
 pub use self::encoding::EncodingError;
-use self::encoding::{Mismatch, decoded, decoded_whole, encoded, encoded_for_storage, text_of};
+use self::encoding::{Mismatch, Unsent, decoded, decoded_whole, encoded, encoded_for_storage, text_of};
 use self::verified::VerifiedState;
 use super::{Inspect, MachineSnapshot, RestoreError, SnapshotTask, StateMachine};
 use super::{message_of_panic, plain, read_all, readable};
@@ -163,8 +163,9 @@ pub struct Typed<T> {
 enum Incompatible {
     #[error(
         "its command is `{command}`, but {mismatch}. Nothing is lost. Start a version of your program that \
-         reads this command: a new field needs `#[serde(default)]`, and an old one must keep its name and its type. If no server \
-         has ever executed it, skip it with `Typed::default().skipping(LogIndex::new({index}))`"
+         reads this command: a new field needs `#[serde(default)]` and `skip_serializing_if`, and an old \
+         one must keep its name and its type. If no server has ever executed it, skip it with \
+         `Typed::default().skipping(LogIndex::new({index}))`"
     )]
     Command {
         index: LogIndex,
@@ -172,8 +173,8 @@ enum Incompatible {
         mismatch: Mismatch,
     },
     #[error(
-        "{0}. Start a version of your program that reads this state: a new field needs `#[serde(default)]`, \
-         and an old one must keep its name and its type"
+        "{0}. Start a version of your program that reads this state: a new field needs `#[serde(default)]` \
+         and `skip_serializing_if`, and an old one must keep its name and its type"
     )]
     Snapshot(Mismatch),
 }
@@ -191,7 +192,7 @@ impl<T: Machine> Typed<T> {
 
     /// Encodes a command, for any method that proposes bytes. Fails if it would not come back equal.
     pub fn encode(command: &T::Command) -> Result<Bytes, EncodingError> {
-        Ok(encoded_for_storage(command)?)
+        encoded_for_storage(command).map_err(|mismatch| EncodingError::Value(Unsent(mismatch).into()))
     }
 
     /// Decodes the answer to a command.

@@ -5,6 +5,7 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::fmt::Debug;
 
+use raft_server::TypedError;
 use raft_server::machine::{Machine, StateMachine, Typed};
 use raft_server::types::LogIndex;
 use serde::de::DeserializeOwned;
@@ -229,6 +230,8 @@ fn another_order_and_a_derived_field_are_no_change() {
         cache: Option<Node>,
         others: Others,
         number: f64,
+        #[serde(serialize_with = "join", deserialize_with = "split")]
+        words: HashSet<String>,
     }
 
     #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -237,11 +240,28 @@ fn another_order_and_a_derived_field_are_no_change() {
         all: HashMap<String, u8>,
     }
 
+    fn join<S: serde::Serializer>(words: &HashSet<String>, serializer: S) -> Result<S::Ok, S::Error> {
+        words
+            .iter()
+            .cloned()
+            .collect::<Vec<_>>()
+            .join(",")
+            .serialize(serializer)
+    }
+
+    fn split<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<HashSet<String>, D::Error> {
+        Ok(String::deserialize(deserializer)?
+            .split(',')
+            .map(str::to_owned)
+            .collect())
+    }
+
     let all = (0..20).map(|key| (key.to_string(), key)).collect();
     let cached = Cached {
         cache: Some(Node { next: None }),
         others: Others { all },
         number: -f64::NAN,
+        words: (0..20).map(|word| word.to_string()).collect(),
     };
     let command = Typed::<Cell<Cached>>::encode(&cached).unwrap();
     assert_eq!(Typed::<Cell<Cached>>::substitute_for(&command), None);
@@ -269,10 +289,13 @@ impl Machine for Withdrawing {
 #[test]
 fn neither_a_command_nor_an_answer_becomes_another_variant() {
     round_trip(&Twins::Deposit { amount: 1 }).unwrap();
-    round_trip(&Twins::Withdrawal { amount: 1 }).unwrap_err();
+    let unsent = Typed::<Cell<Twins>>::encode(&Twins::Withdrawal { amount: 1 });
+    assert!(TypedError::from(unsent.unwrap_err()).had_no_effect());
 
     let answer = Typed::<Withdrawing>::default().apply(b"1");
-    let refusal = Typed::<Withdrawing>::decode(&answer).unwrap_err().to_string();
+    let refusal = TypedError::from(Typed::<Withdrawing>::decode(&answer).unwrap_err());
+    assert!(!refusal.had_no_effect());
+    let refusal = refusal.to_string();
     assert!(
         refusal.contains("was executed") && refusal.contains("Twins"),
         "{refusal}"

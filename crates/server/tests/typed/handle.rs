@@ -260,7 +260,12 @@ fn waits_at_a_removed_server_end() {
         .wait_timeout(600 * MOMENT)
         .unwrap()
         .unwrap_err();
-    for error in [state, role] {
+    let read = removed
+        .read(|_| ())
+        .wait_timeout(600 * MOMENT)
+        .unwrap()
+        .unwrap_err();
+    for error in [state, role, read] {
         assert!(matches!(error, TypedError::Ask(AskError::NotAMember)), "{error}");
     }
 }

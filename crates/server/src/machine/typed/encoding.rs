@@ -26,6 +26,9 @@ const LEVELS_WRITTEN: usize = 128;
 pub(super) const LEVELS_PER_BRACKET: usize = 3;
 pub(super) const LEVELS_READ: usize = LEVELS_PER_BRACKET * (LEVELS_WRITTEN + 1);
 
+const ADVICE: &str = "Check its serde attributes: RON can't read newtypes, empty structs or similar variants \
+    inside `tag`, `untagged` and `flatten`. If such a type is stored already, add a new one instead of changing it";
+
 /// Why bytes and a typed value do not fit together.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
@@ -36,6 +39,18 @@ pub enum EncodingError {
     /// The server can't decode the command, or can't encode its answer.
     #[error("the server says: {0}")]
     Refused(String),
+}
+
+/// A command that its own client has refused.
+#[derive(Debug, thiserror::Error)]
+#[error(transparent)]
+pub(super) struct Unsent(pub(super) Mismatch);
+
+impl EncodingError {
+    /// True if no server has seen the command.
+    pub(crate) fn is_unsent(&self) -> bool {
+        matches!(self, Self::Value(cause) if cause.is::<Unsent>())
+    }
 }
 
 /// Each variant begins with the name of a type.
@@ -49,7 +64,7 @@ pub(super) enum Mismatch {
     Unreadable(&'static str, ron::Error),
     #[error("`{0}` has no field `{1}`, whose value would be lost")]
     UnknownField(&'static str, String),
-    #[error("`{0}` can't be decoded from its own encoding: {1}. Check its serde attributes")]
+    #[error("`{0}` can't be decoded from its own encoding: {1}. {ADVICE}")]
     OneWay(&'static str, ron::Error),
     #[error(
         "`{0}` loses fields when it is decoded from its own encoding, such as `{1}`. In an `untagged` enum, put \
@@ -57,8 +72,7 @@ pub(super) enum Mismatch {
     )]
     Lossy(&'static str, &'static str),
     #[error(
-        "`{0}` would come back changed{place}. Check its serde attributes: inside `tag`, `untagged` and \
-         `flatten`, variants must look different, and a newtype may need `transparent`",
+        "`{0}` would come back changed{place}. {ADVICE}",
         place = place_of(.1)
     )]
     Changed(&'static str, &'static str),

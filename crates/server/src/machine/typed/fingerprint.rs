@@ -56,6 +56,17 @@ impl Field<'_> {
         *sum = sum.wrapping_add(FixedState::default().hash_one(fact));
     }
 
+    /// A type can write a set or a map as one text, so the order of the words does not count.
+    pub(super) fn add_text(self, text: &str) {
+        self.add(("text", text.bytes().map(u64::from).sum::<u64>()));
+        for word in text
+            .as_bytes()
+            .split(|byte| byte.is_ascii() && !byte.is_ascii_alphanumeric())
+        {
+            self.add(word);
+        }
+    }
+
     #[inline]
     pub(super) fn inner(self, name: &'static str) -> Self {
         self.recorder.field(name)

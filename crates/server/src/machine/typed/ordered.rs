@@ -114,7 +114,6 @@ impl<'a, S: Serializer> Serializer for Ordering<'a, S> {
         serialize_u64(value: u64);
         serialize_u128(value: u128);
         serialize_char(value: char);
-        serialize_str(value: &str);
         serialize_bytes(value: &[u8]);
         serialize_none();
         serialize_unit();
@@ -130,6 +129,13 @@ impl<'a, S: Serializer> Serializer for Ordering<'a, S> {
         serialize_tuple_variant(name: Name, index: u32, variant: Name; usize) -> SerializeTupleVariant;
         serialize_struct(name: Name; usize) -> SerializeStruct;
         serialize_struct_variant(name: Name, index: u32, variant: Name; usize) -> SerializeStructVariant;
+    }
+
+    fn serialize_str(self, value: &str) -> Result<S::Ok, S::Error> {
+        if let Some(field) = self.1.field {
+            field.add_text(value);
+        }
+        self.0.serialize_str(value)
     }
 
     fn serialize_f32(self, value: f32) -> Result<S::Ok, S::Error> {
