@@ -13,7 +13,6 @@ use super::{
     Checked, RunError, ServeError, SetupError, checked_address, folder, is_loopback, retry, unusable,
 };
 use crate::http_client::{agent_with, reason_of, refusal_in, url_of};
-use crate::recording::Report;
 use crate::save;
 use crate::server::__private::is_same_socket;
 use crate::server::StreamLayer;
@@ -84,6 +83,17 @@ struct Joined {
 struct Peer {
     id: u64,
     address: String,
+}
+
+/// The part of a member's journal that a new server needs.
+#[derive(Deserialize)]
+struct Report {
+    journal: Journal,
+}
+
+#[derive(Deserialize)]
+struct Journal {
+    addresses: Vec<(NodeId, Address)>,
 }
 
 /// Reads a response. The inner error is final: a repeated request would get the same one.
