@@ -355,7 +355,7 @@ impl Simulation {
         };
         let before = stored(self);
         self.run_for(4 * TIMEOUT)?;
-        let is_trouble_visible = stored(self) == before && !self.has_untried_follower(&healthy);
+        let is_trouble_visible = stored(self) == before;
 
         let removed = self.any_server();
         if let Some(leader) = self.leader().filter(|_| is_trouble_visible) {
@@ -371,20 +371,6 @@ impl Simulation {
             }
         }
         self.await_service(&healthy)
-    }
-
-    /// True if a follower with a fault has all entries. A full leader writes none that could show the fault.
-    fn has_untried_follower(&self, healthy: &BTreeSet<NodeId>) -> bool {
-        let Some(leader) = self.leader() else {
-            return false;
-        };
-        let stored = |id: &NodeId| Some(self.hosts[id].state()?.volatile.durability.through);
-        let last = self.hosts[&leader]
-            .state()
-            .map(|state| state.persistent.log.last_index());
-        self.hosts
-            .keys()
-            .any(|id| *id != leader && !healthy.contains(id) && stored(id) == last)
     }
 
     /// The logs of all followers fill, and then the leader dies.
@@ -450,6 +436,12 @@ fn run_seeds(seeds: std::ops::RangeInclusive<u64>) {
 #[ignore = "slow; ./check runs it"]
 fn a_healthy_majority_serves_in_twenty_runs() {
     run_seeds(1..=20);
+}
+
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn two_full_servers_do_not_keep_the_leadership_between_them() {
+    run_seeds(918..=918);
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! Selects the next leader when a leader steps down, and transfers the leadership at shutdown.
 //! Without a transfer, the cluster would have no leader until an election timeout.
 
+use std::cmp::Reverse;
 use std::time::Duration;
 
 use crate::consensus::{Progress, Role, State};
@@ -20,6 +21,26 @@ impl Successor {
     /// Selects the most up-to-date voter, and prefers voters that answer. Returns `None` if there
     /// is no other voter, or if this server is not the leader.
     pub(crate) fn of(state: &State, now: LocalTime, heartbeat_interval: Duration) -> Option<Self> {
+        Self::ranked(state, now, heartbeat_interval, |_, progress| progress.heard)
+    }
+
+    /// The same for a leader that can't serve. Of equal voters, the one after `own` has its turn. Otherwise two
+    /// full servers could pass the leadership back and forth, and never to a healthy one.
+    pub(crate) fn in_turn(
+        own: NodeId,
+        state: &State,
+        now: LocalTime,
+        heartbeat_interval: Duration,
+    ) -> Option<Self> {
+        Self::ranked(state, now, heartbeat_interval, |id, _| (id > own, Reverse(id)))
+    }
+
+    fn ranked<R: Ord>(
+        state: &State,
+        now: LocalTime,
+        heartbeat_interval: Duration,
+        rank: impl Fn(NodeId, &Progress) -> R,
+    ) -> Option<Self> {
         let Role::Leader(leader) = &state.role else {
             return None;
         };
@@ -31,8 +52,8 @@ impl Successor {
         };
         let voters = leader.peers.iter();
         let voters = voters.filter(|(id, _)| state.configuration().is_voter(**id));
-        let (&id, best) =
-            voters.max_by_key(|(_, progress)| (is_reachable(progress), progress.matched, progress.heard))?;
+        let (&id, best) = voters
+            .max_by_key(|(id, progress)| (is_reachable(progress), progress.matched, rank(**id, progress)))?;
         let is_reachable = is_reachable(best);
         Some(Self { id, is_reachable })
     }

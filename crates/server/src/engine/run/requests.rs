@@ -150,9 +150,17 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
             self.admit_writers()?;
             self.timers.await_end_of_waits(RETRY);
         }
-        if self.admission.take_step_down(&self.node, self.now) {
+        if self.admission.take_step_down(&self.node, self.now)
+            && let Some(successor) = Successor::in_turn(
+                self.mailbox.node,
+                self.node.state(),
+                self.now,
+                self.timers.heartbeat_interval,
+            )
+        {
             let (unused, _) = oneshot::channel();
-            self.on_request(Request::StepDown, Reply::Once(unused))?;
+            let transfer = Request::Client(ClientRequest::Transfer(successor.id));
+            self.on_request(transfer, Reply::Once(unused))?;
         }
 
         if let Some(left) = self.handover_time_left() {

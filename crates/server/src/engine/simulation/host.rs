@@ -442,7 +442,12 @@ impl Process {
         }
 
         if self.admission.take_step_down(&self.node, now)
-            && let Some(successor) = Successor::of(self.node.state(), now, Duration::from_millis(HEARTBEAT))
+            && let Some(successor) = Successor::in_turn(
+                self.node.settings().raft.id,
+                self.node.state(),
+                now,
+                Duration::from_millis(HEARTBEAT),
+            )
         {
             let (id, request) = (ProposalId::new(0), ClientRequest::Transfer(successor.id));
             self.absorb(now, NodeInput::Request { id, request })?;
