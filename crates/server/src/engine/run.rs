@@ -156,6 +156,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         self.execute_effects()?;
         loop {
             let run_state = self.receive_inputs()?;
+            self.receive_held_messages()?;
             self.handle_expired_timers()?;
             self.release_held()?;
             let acted = self.act()?;
@@ -313,11 +314,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
                 self.collect_commands(stream, first, shared.take());
             }
             ServerMessage::PeerMessage(cluster, envelope) => {
-                let from = Some(envelope.from);
-                if let Some(error) = self.receive(cluster, Inbound::received(*envelope))? {
-                    self.reporter
-                        .link_closed(self.links.note(None, from, error), self.observer);
-                }
+                self.receive_or_report(cluster, Inbound::received(*envelope))?;
             }
             ServerMessage::LinkOpened(link, host) => self.links.begin(link, host),
             ServerMessage::Bytes(link, chunks) => self.on_link_bytes(link, chunks)?,

@@ -12,6 +12,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use crate::consensus::durable::Inbound;
 use crate::node::Routes;
 use crate::types::{
     ClusterId, Configuration, Envelope, Gossip, LocalTime, LogIndex, Message, NodeId, Route, RouteNews, Term,
@@ -19,6 +20,9 @@ use crate::types::{
 
 /// The longest wait for peers that do not answer. A link needs less to connect again.
 const PATIENCE_MAX: Duration = Duration::from_secs(1);
+
+/// Further messages are lost, which Raft tolerates. A leader sends little to a server that does not answer.
+const HELD_MAX: usize = 4096;
 
 #[derive(Debug, thiserror::Error)]
 #[error(
@@ -59,7 +63,8 @@ pub(crate) struct Inquiry {
     unanswered: BTreeSet<NodeId>,
     patience: Duration,
     next_question: LocalTime,
-    /// When the first message was dropped.
+    held: Vec<(ClusterId, Inbound<Envelope>)>,
+    /// When the first message was held.
     waiting_since: Option<LocalTime>,
 }
 
@@ -72,11 +77,12 @@ impl Inquiry {
             patience: election_timeout.min(PATIENCE_MAX),
             // The other founders may still be starting. But two blank ones must ask before they elect each other.
             next_question: LocalTime::default().after(election_timeout / 2),
+            held: Vec::new(),
             waiting_since: None,
         }
     }
 
-    /// Returns false if a message must be dropped, because a peer may still object.
+    /// Returns false if a message must wait, because a peer may still object.
     pub(crate) fn admit(&mut self, envelope: &Envelope, now: LocalTime) -> bool {
         let is_harmless = match &envelope.message {
             Message::Gossip(Gossip::Reply(_)) => {
@@ -89,15 +95,33 @@ impl Inquiry {
             Message::RequestVote(request) => request.last.index == LogIndex::GENESIS,
             _ => envelope.term == Term::default(),
         };
-        if is_harmless || self.unanswered.is_empty() {
-            return true;
-        }
+        is_harmless || (self.held.is_empty() && self.is_over(now))
+    }
 
-        let since = *self.waiting_since.get_or_insert_with(|| {
+    /// Keeps a message that was not admitted.
+    pub(crate) fn hold(&mut self, cluster: ClusterId, message: Inbound<Envelope>, now: LocalTime) {
+        if self.waiting_since.is_none() {
+            self.waiting_since = Some(now);
             self.next_question = now;
-            now
-        });
-        now.since(since) >= self.patience
+        }
+        if self.held.len() < HELD_MAX {
+            self.held.push((cluster, message));
+        }
+    }
+
+    /// Returns the held messages, oldest first, once no peer can object any more.
+    pub(crate) fn release(&mut self, now: LocalTime) -> Vec<(ClusterId, Inbound<Envelope>)> {
+        if self.held.is_empty() || !self.is_over(now) {
+            return Vec::new();
+        }
+        std::mem::take(&mut self.held)
+    }
+
+    fn is_over(&self, now: LocalTime) -> bool {
+        self.unanswered.is_empty()
+            || self
+                .waiting_since
+                .is_some_and(|since| now.since(since) >= self.patience)
     }
 
     /// Returns the peers to ask now.

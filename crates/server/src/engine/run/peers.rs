@@ -47,12 +47,12 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     pub(super) fn receive(
         &mut self,
         found: ClusterId,
-        mut message: Inbound<Envelope>,
+        message: Inbound<Envelope>,
     ) -> Result<Option<WireError>, Failure> {
         // This comes first, because the next step can store the sender's number.
-        if !self.check_own_folder(found, message.get())? {
+        let Some(mut message) = self.check_own_folder(found, message)? else {
             return Ok(None);
-        }
+        };
 
         let log = &self.node.state().persistent.log;
         if !self.founding.admit(found, &message.get().message, log)? {
@@ -79,6 +79,27 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         Ok(None)
     }
 
+    /// The same for a message without a link that could be closed.
+    pub(super) fn receive_or_report(
+        &mut self,
+        found: ClusterId,
+        message: Inbound<Envelope>,
+    ) -> Result<(), Failure> {
+        let from = Some(message.get().from);
+        if let Some(error) = self.receive(found, message)? {
+            self.reporter
+                .link_closed(self.links.note(None, from, error), self.observer);
+        }
+        Ok(())
+    }
+
+    pub(super) fn receive_held_messages(&mut self) -> Result<(), Failure> {
+        for (found, message) in self.peers.inquiry.release(self.now) {
+            self.receive_or_report(found, message)?;
+        }
+        Ok(())
+    }
+
     pub(super) fn cluster(&self) -> ClusterId {
         self.founding.cluster(&self.node.state().persistent.log)
     }
@@ -87,26 +108,36 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         self.node.state().persistent.metadata.term
     }
 
-    /// Returns false if the message must be dropped. So do the next two functions.
-    fn check_own_folder(&mut self, found: ClusterId, envelope: &Envelope) -> Result<bool, LostFolder> {
-        let own = self.mailbox.node;
+    /// Returns the message, unless it is a notice or must wait for the end of the inquiry.
+    fn check_own_folder(
+        &mut self,
+        found: ClusterId,
+        message: Inbound<Envelope>,
+    ) -> Result<Option<Inbound<Envelope>>, LostFolder> {
+        let (own, envelope) = (self.mailbox.node, message.get());
         let is_foreign = self.founding.is_settled() && found != self.cluster();
         if is_foreign || envelope.to != own {
-            return Ok(true);
+            return Ok(Some(message));
         }
 
-        if !lost_folder::is_notice(envelope) {
-            return Ok(self.term() > Term::default() || self.peers.inquiry.admit(envelope, self.now));
+        if lost_folder::is_notice(envelope) {
+            if lost_folder::is_blank(self.term(), self.cluster(), found) {
+                return Err(LostFolder {
+                    own,
+                    witness: envelope.from,
+                });
+            }
+            return Ok(None);
         }
-        if lost_folder::is_blank(self.term(), self.cluster(), found) {
-            return Err(LostFolder {
-                own,
-                witness: envelope.from,
-            });
+
+        if self.term() > Term::default() || self.peers.inquiry.admit(envelope, self.now) {
+            return Ok(Some(message));
         }
-        Ok(false)
+        self.peers.inquiry.hold(found, message, self.now);
+        Ok(None)
     }
 
+    /// Returns false if the message must be dropped. So does the next function.
     fn check_senders_folder(&mut self, found: ClusterId, envelope: &Envelope) -> Result<bool, Failure> {
         let (from, cluster) = (envelope.from, self.cluster());
         // Without a number, the sender can be a founder of any cluster.
