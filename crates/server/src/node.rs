@@ -165,7 +165,8 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         self.absorb_substituted(now, input, effects, observer)
     }
 
-    /// Like [`absorb`](Self::absorb), for a host that [substitutes](Self::substitute_commands) commands itself.
+    /// Like [`absorb`](Self::absorb), for a host that [substitutes](Self::substitute_commands) commands
+    /// itself.
     pub(crate) fn absorb_substituted(
         &mut self,
         now: LocalTime,

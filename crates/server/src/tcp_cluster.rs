@@ -111,8 +111,8 @@ impl TcpCluster {
         }
     }
 
-    /// Lets the server of this process listen on another address than the one in the list. In a container, that
-    /// is usually `0.0.0.0` with a port.
+    /// Lets the server of this process listen on another address than the one in the list. In a container,
+    /// that is usually `0.0.0.0` with a port.
     #[must_use]
     pub fn listening_on(mut self, address: impl Into<String>) -> Self {
         self.listen = Some(address.into());

@@ -15,8 +15,8 @@ pub enum TypedError {
     /// The command or the answer does not have the types of the state machine.
     #[error(transparent)]
     Encoding(#[from] EncodingError),
-    /// The request has failed, and a server of this client has stopped: after a panic, without its folder, or at
-    /// data that its state machine does not understand. A command may still take effect.
+    /// The request has failed, and a server of this client has stopped: after a panic, without its folder, or
+    /// at data that its state machine does not understand. A command may still take effect.
     #[error("a server has stopped: {0}")]
     Stopped(ServerFailure),
     /// The server runs another state machine than the one that the handle is for.

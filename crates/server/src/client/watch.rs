@@ -52,7 +52,8 @@ struct Watched {
     health: Health,
     /// `None` while the server runs.
     ended: Option<Ended>,
-    /// True if the server would stop again at its next start: its state machine has failed, or its folder is lost.
+    /// True if the server would stop again at its next start: its state machine has failed, or its folder is
+    /// lost.
     is_failure_lasting: bool,
     is_removed: bool,
 }

@@ -24,8 +24,8 @@ impl Successor {
         Self::ranked(state, now, heartbeat_interval, |_, progress| progress.heard)
     }
 
-    /// The same for a leader that can't serve. Of equal voters, the one after `own` has its turn. Otherwise two
-    /// full servers could pass the leadership back and forth, and never to a healthy one.
+    /// The same for a leader that can't serve. Of equal voters, the one after `own` has its turn. Otherwise
+    /// two full servers could pass the leadership back and forth, and never to a healthy one.
     pub(crate) fn in_turn(
         own: NodeId,
         state: &State,

@@ -93,7 +93,8 @@ impl Founding {
             Stored::Settled(number) => *number,
             Stored::Open(numbers) => match log.term_at(FIRST) {
                 Some(term) => numbers.get(&term).copied().unwrap_or(0),
-                // A crash can lose entry 1 after a peer has seen its number. A 0 would look like a lost folder.
+                // A crash can lose entry 1 after a peer has seen its number. A 0 would look like a lost
+                // folder.
                 None => numbers.values().next_back().copied().unwrap_or(0),
             },
         })

@@ -1,12 +1,12 @@
 //! A voter that has lost its folder, and begins again under its old ID.
 //!
-//! It has forgotten its votes and its entries, so it could elect a leader that lacks committed ones. By itself,
-//! it can't tell that from being a late founder. But the others can:
+//! It has forgotten its votes and its entries, so it could elect a leader that lacks committed ones. By
+//! itself, it can't tell that from being a late founder. But the others can:
 //!
 //! 1. A message leaves a server only when its term and the number of its cluster are durable. So a voter that
 //!    has sent both is never [blank](is_blank) again. Each server [stores](super::addresses) these voters.
 //! 2. It drops a blank message from such a voter, and answers with a [notice].
-//! 3. A server that gets a notice stops, if it is blank. So a late or a foreign message stops nobody.
+//! 3. A server that gets a notice stops, if it is blank. So a stray one can't stop a healthy server.
 //! 4. A leader's first message would end that state. So a blank server [asks](Inquiry) before it takes one.
 
 use std::collections::BTreeSet;
@@ -75,7 +75,8 @@ impl Inquiry {
         Self {
             unanswered: routes.known().keys().filter(may_know).copied().collect(),
             patience: election_timeout.min(PATIENCE_MAX),
-            // The other founders may still be starting. But two blank ones must ask before they elect each other.
+            // The other founders may still be starting. But two blank ones must ask before they elect each
+            // other.
             next_question: LocalTime::default().after(election_timeout / 2),
             held: Vec::new(),
             waiting_since: None,

@@ -180,7 +180,8 @@ enum Incompatible {
 }
 
 impl<T: Machine> Typed<T> {
-    /// Skips the command of this entry if it can't be decoded or if it panics, instead of stopping the server.
+    /// Skips the command of this entry if it can't be decoded or if it panics, instead of stopping the
+    /// server.
     ///
     /// Use it only for a command that no server has executed, and give all servers the same entries.
     /// Otherwise an acknowledged write is lost, or the servers differ.

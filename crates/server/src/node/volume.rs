@@ -111,8 +111,8 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         log.weight() - log.weight_between(log.base().index, self.snapshot_index())
     }
 
-    /// True if a snapshot will free the log of a tight disk. Writers must then leave it its room, however long
-    /// it takes and however often it fails. If the last one did not fit, only deletions can help.
+    /// True if a snapshot will free the log of a tight disk. Writers must then leave it its room, however
+    /// long it takes and however often it fails. If the last one did not fit, only deletions can help.
     fn is_snapshot_coming(&self) -> bool {
         let is_wanted = self.taking.is_some()
             || self.snapshot_retry.has_failed()

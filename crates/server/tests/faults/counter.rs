@@ -75,7 +75,8 @@ impl Counter {
         }
     }
 
-    /// Finishes the open command, and leaves or closes its session. Then repeats the last command of each one.
+    /// Finishes the open command, and leaves or closes its session. Then repeats the last command of each
+    /// one.
     pub fn end_session(&mut self, lab: &Lab) {
         let servers = lab.clients();
         eventually("the command is answered", || self.step(&servers).then_some(()));

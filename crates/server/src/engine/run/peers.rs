@@ -15,7 +15,7 @@ use crate::reporting::status::Status;
 use crate::types::{ClusterId, Envelope, LogIndex, Message, NodeId, Term};
 use crate::wire::{HelloFault, WireError};
 
-/// What a server has learned about the others since its start.
+/// A server's knowledge of the others. A restart loses it.
 pub(crate) struct Peers {
     pub(super) newcomers: Newcomers,
     inquiry: Inquiry,
@@ -162,8 +162,8 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         Ok(true)
     }
 
-    /// A learner at the address of an older voter must not catch up, and so become a voter. Only one of the two
-    /// could ever run.
+    /// A learner at the address of an older voter must not catch up, and so become a voter. Only one of the
+    /// two could ever run.
     fn check_senders_address(&mut self, envelope: &Envelope) -> bool {
         let (learner, members) = (envelope.from, self.node.state().configuration());
         if !self.peers.needs_distinct_addresses || !members.learners.contains(&learner) {

@@ -12,7 +12,8 @@ const COMMAND_PADDING: usize = 64;
 const STATE_PADDING: usize = 1000;
 
 thread_local! {
-    /// The version of the server that is being simulated. All servers have one type, so it can't be a parameter.
+    /// The version of the server that is being simulated. All servers have one type, so it can't be a
+    /// parameter.
     pub(super) static IS_UPGRADED: Cell<bool> = const { Cell::new(false) };
     pub(super) static EXECUTIONS: RefCell<Vec<Execution>> = const { RefCell::new(Vec::new()) };
 }

@@ -1,11 +1,12 @@
 //! A shortcut in front of RON's reader, for the text without spaces that we write.
 //!
-//! Each command is decoded by its sender and by every server. RON's reader looks for spaces, comments and other
-//! forms around each token, which would be half of a command's cost. This reads the frame of a usual command
-//! itself: variants, structs, tuples, whole numbers and plain texts. It passes each other value to RON.
+//! Each command is decoded by its sender and by every server. RON's reader looks for spaces, comments and
+//! other forms around each token, which would be half of a command's cost. This reads the frame of a usual
+//! command itself: variants, structs, tuples, whole numbers and plain texts. It passes each other value to
+//! RON.
 //!
-//! It must accept nothing that RON refuses or reads differently. It may refuse anything, because RON then reads
-//! the whole text again, and words the error.
+//! It must accept nothing that RON refuses or reads differently. It may refuse anything, because RON then
+//! reads the whole text again, and words the error.
 
 use std::str::FromStr;
 

@@ -1,8 +1,8 @@
 //! The encoding of commands, answers and snapshots: RON, version 1.
 //!
 //! Serde and RON can write values that they read as others or not at all, and they drop unknown fields. Each
-//! would lose acknowledged writes. So what a server stores is [read back](encoded_for_storage) first, and what
-//! it applies must be [understood whole](decoded_whole).
+//! would lose acknowledged writes. So what a server stores is [read back](encoded_for_storage) first, and
+//! what it applies must be [understood whole](decoded_whole).
 
 use std::any::type_name;
 use std::error::Error;

@@ -1,9 +1,9 @@
 //! Serializes hash maps and hash sets in a fixed order, and takes a [fingerprint](super::fingerprint) in the
 //! same pass.
 //!
-//! A hash table's order differs from server to server, so equal states and answers would have different bytes.
-//! All other collections keep their order, because it can have a meaning. Serde does not say which kind of
-//! collection it is given, so only the name of the type can tell.
+//! A hash table's order differs from server to server, so equal states and answers would have different
+//! bytes. All other collections keep their order, because it can have a meaning. Serde does not say which
+//! kind of collection it is given, so only the name of the type can tell.
 
 use std::any::type_name;
 use std::hash::Hash;
@@ -15,7 +15,7 @@ use serde::ser::{
 
 use super::fingerprint::Field;
 
-/// What a pass over a value does, besides serializing it.
+/// The work of a pass over a value, besides serializing it.
 #[derive(Clone, Copy)]
 pub(super) struct Pass<'a> {
     /// A fingerprint alone needs no order.

@@ -338,7 +338,7 @@ mod tests {
             })
         });
 
-        // Nobody reads, so the queue overflows before the connection fails.
+        // The listener never reads, so the queue overflows before the connection fails.
         let mut link = link.unwrap();
         let frame = Bytes::from(vec![0; QUEUED_MAX / 50]);
         for _ in 0..100 {
