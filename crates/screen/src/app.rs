@@ -32,6 +32,7 @@ mod time;
 pub(crate) mod travel;
 mod why;
 
+use raft_play_files::__private::{Names, drill_plan, latest_plan};
 use ratatui::layout::Rect;
 
 pub(crate) use doing::Doing;
@@ -56,12 +57,12 @@ use crate::cluster::speed::Speed;
 use crate::describe::request;
 use crate::describe::why::Explanation;
 use crate::draw::draw_frame;
+use crate::explain::Played;
 use crate::input::keymap;
 use crate::input::keymap::KeyHint;
 use crate::input::palette::Scope;
 use crate::language::remedies;
 use crate::lesson::Step as Note;
-use crate::meaning::Played;
 use crate::state::action::{Action, Exit, Size};
 use crate::state::course::Learn;
 use crate::state::explanation::Arrival;
@@ -76,7 +77,6 @@ use crate::state::view::{Host, Motion, OpenRow, Overlay, Pace, Scene, Tab, View}
 use crate::store::files::Owner;
 pub use crate::store::files::Repeat;
 use crate::store::host::Overwrite;
-use crate::teaching::{Names, drill_plan, latest_plan};
 
 /// The application: a cluster, the user's view of it, and the saves.
 pub struct App<W: Playable> {

@@ -38,7 +38,6 @@ mod testing;
 use linearizability as linear;
 use raft_consensus as consensus;
 use raft_consensus::types;
-use raft_play_files::__private as teaching;
 use raft_play_files::__private::{language, lessons, player};
 #[cfg(feature = "terminal")]
 use raft_play_files::recording;
@@ -51,7 +50,6 @@ use raft_server as server;
 #[cfg(any(test, feature = "terminal"))]
 use raft_server::node;
 use raft_server::{machine, storage};
-use raft_simulator::__private as meaning;
-use raft_simulator::__private::story;
+use raft_simulator::__private::{explain, story};
 use raft_simulator::check;
 use raft_simulator::playground;

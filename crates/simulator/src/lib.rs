@@ -10,6 +10,7 @@ pub mod __private;
 pub mod check;
 #[doc(hidden)]
 pub mod compiled;
+mod explain;
 pub mod fuzz;
 pub mod playground;
 mod released;

@@ -20,7 +20,6 @@
 #[cfg(any(test, feature = "proptest"))]
 pub mod any;
 pub(crate) mod caught;
-pub(crate) mod cause;
 mod choice;
 mod clients;
 mod clock;
@@ -32,7 +31,6 @@ mod host;
 mod load;
 mod mirror;
 pub(crate) mod names;
-pub(crate) mod narrate;
 mod network;
 pub(crate) mod played;
 mod program;
@@ -41,7 +39,6 @@ pub(crate) mod recording;
 mod settings;
 mod snapshot;
 pub(crate) mod spacetime;
-pub(crate) mod story;
 mod timeline;
 mod trace;
 pub(crate) mod world;
@@ -54,7 +51,6 @@ pub use command::{Command, CommandError, TimedCommand};
 pub use data_dir::{DataDirError, stored_nodes};
 pub use host::HostKind;
 pub use load::Load;
-pub use narrate::{Narrator, node_names};
 pub use network::CLUSTER;
 pub use program::{
     Difference, EventId, MessageBody, Program, ProgramAnswer, ProgramClock, ProgramEvent, ProgramFailure,
@@ -70,7 +66,6 @@ pub use snapshot::{
     TimerView, Whereabouts,
 };
 pub use spacetime::Spacetime;
-pub use story::{Made, Mark, StoryLine, Weight, Why};
 pub use timeline::{Branch, BranchId, Moment, PORTION, ReturnPoint, Rewind, Timeline};
 pub use world::{
     Asked, AskingImage, BacklogImage, COUNT_MAX, Call, Calls, Checkpoint, ClientSession, Clients, ImageError,
@@ -79,6 +74,9 @@ pub use world::{
 };
 pub use written::{DiskRecords, Fate, WrittenBatch};
 
+pub use crate::explain::narrator::Narrator;
+pub use crate::explain::story::{Made, Mark, StoryLine, Weight, Why};
+pub use crate::explain::words::node_names;
 pub use crate::node::ClientAnswer;
 
 #[expect(deprecated, reason = "released names stay")]

@@ -2,8 +2,9 @@
 
 use std::io::{self, Write};
 
+use raft_simulator::__private::explain::{credit_to_script, tell_with_meanings};
+use raft_simulator::__private::request_ids;
 use raft_simulator::__private::story::note_in_diagram;
-use raft_simulator::__private::{credit_to_script, request_ids, tell_with_meanings};
 
 use super::AddedRunArgs;
 use super::line::{print_line, terminal_columns};

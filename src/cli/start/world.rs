@@ -5,8 +5,9 @@ use std::path::{Path, PathBuf};
 use raft_play_files::__private::{
     Joined, Labels, Names, labelled, labels_in, playing, with_joined, with_machine,
 };
+use raft_simulator::__private::explain::with_names;
 use raft_simulator::__private::{
-    Played, begin_world, narrator_for, played_in, restore_world, stored_nodes_of, with_names,
+    Played, begin_world, narrator_for, played_in, restore_world, stored_nodes_of,
 };
 
 use super::{NODES, labels};

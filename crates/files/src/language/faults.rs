@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use raft_simulator::__private::cause::is_delayed;
+use raft_simulator::__private::explain::is_delayed;
 
 use crate::playground::{Command, Condition, DiskFault, DiskSettings, LinkSettings, Snapshot};
 use crate::types::NodeId;

@@ -20,6 +20,8 @@ mod wording;
 
 use std::collections::BTreeMap;
 
+use raft_play_files::__private::{AnyRule, Level, story_of};
+
 use self::attack::{Attack, State};
 use self::game::Move;
 use self::lists::ListKind;
@@ -36,7 +38,6 @@ use crate::state::course::{Learn, Panel, Tool};
 use crate::state::opening::Opening;
 use crate::state::prompt;
 use crate::state::view::{Pace, Selection};
-use crate::teaching::{AnyRule, Level, story_of};
 use crate::types::NodeId;
 
 /// The learner in the course, a quiz or a story.

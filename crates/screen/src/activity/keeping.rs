@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use raft_play_files::__private::{joined_in, with_joined};
+
 use super::context::Context;
 use crate::cluster::session::Playable;
 use crate::playground::{NodeView, Snapshot};
@@ -11,7 +13,6 @@ use crate::state::view::{Host, Pace};
 use crate::store::files::OwnSave;
 use crate::store::history::{Piece, Version};
 use crate::store::keeper::{Keeper, Mark};
-use crate::teaching::{joined_in, with_joined};
 
 /// The automatic saves, and the question before work is dropped.
 #[derive(Default)]

@@ -2,14 +2,15 @@
 
 use std::slice;
 
+use raft_play_files::__private::Attempt;
+
 use super::App;
 use crate::cluster::session::Playable;
+use crate::explain::error_with_names;
 use crate::input::palette;
 use crate::language::verb_of;
-use crate::meaning::error_with_names;
 use crate::playground::{Command, CommandError, Condition, Load, NodeView};
 use crate::state::action::{Action, Verb};
-use crate::teaching::Attempt;
 use crate::types::NodeId;
 
 impl<W: Playable> App<W> {

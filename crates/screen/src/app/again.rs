@@ -1,6 +1,8 @@
 //! Changes the seed, or switches between plain Figure 2 and the whole algorithm. A run can do neither, so it
 //! begins again.
 
+use raft_play_files::__private::typed::with_labels;
+
 use super::App;
 use crate::cluster::session::Playable;
 use crate::consensus::__private::{is_plain_figure_2, with_plain_figure_2};
@@ -11,7 +13,6 @@ use crate::save::{Save, SavedRun};
 use crate::state::opening::Opening;
 use crate::store::files::{Files, Source};
 use crate::store::open::Found;
-use crate::teaching::typed::with_labels;
 
 impl<W: Playable> App<W> {
     pub(super) fn begin_again(&mut self, is_plain: bool) {

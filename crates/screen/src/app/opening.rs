@@ -4,6 +4,8 @@
 //! and `App::open` keeps the work that is left, changes the `Activity`, and tells the page its address. An
 //! activity sees only a `Context`, never the `App`. A new kind of exercise is one variant of each enum.
 
+use raft_play_files::__private::latest_plan;
+
 use super::App;
 use super::homework::Replaced;
 use crate::activity::Activity;
@@ -22,7 +24,6 @@ use crate::store::error::FileError;
 use crate::store::files::{Files, OwnSave};
 use crate::store::history::{Slots, Version};
 use crate::store::open::{Found, Purpose};
-use crate::teaching::latest_plan;
 
 /// Maximum number of edits in a series that `u` takes back.
 const EDITS_UNDONE: usize = 200;

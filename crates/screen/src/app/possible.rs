@@ -2,6 +2,9 @@
 
 use std::time::Duration;
 
+use raft_play_files::__private::labelled;
+use raft_play_files::__private::{EditedServer, edited, typed};
+
 use super::App;
 use super::opening::Relation;
 use crate::activity::free::Free;
@@ -16,8 +19,6 @@ use crate::state::opening::Opening;
 use crate::state::view::{Host, Overlay, Pace, Selection};
 use crate::store::files::Source;
 use crate::store::open::Found;
-use crate::teaching::labelled;
-use crate::teaching::{EditedServer, edited, typed};
 use crate::types::{LogIndex, NodeId, Term};
 
 /// Wall time for a search on a page, which hears no `Esc` meanwhile.

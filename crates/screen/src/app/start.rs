@@ -4,6 +4,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use raft_play_files::__private::{Labels, latest_plan};
+
 use super::opening::version_of;
 use super::{App, Start};
 use crate::cluster::session::Playable;
@@ -17,7 +19,6 @@ use crate::store::history::Slots;
 use crate::store::lesson::change_view;
 use crate::store::open::{Found, OpenError, Purpose};
 use crate::store::simulated::{Desk, Store};
-use crate::teaching::{Labels, latest_plan};
 
 impl App<NarratedWorld<KeyValue>> {
     /// Creates an application that shows an opening. The notes of `start` follow its own.

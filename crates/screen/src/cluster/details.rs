@@ -1,12 +1,13 @@
 //! The facts that our own clusters know beyond [`Playable`], which is released and can't require them.
 
+use raft_play_files::__private::Labels;
+
 use super::machine::MachineFacts;
 use super::session::Playable;
+use crate::explain::{Meaning, Played};
 use crate::language::Disks;
-use crate::meaning::{Meaning, Played};
 use crate::playground::Snapshot;
 use crate::story::Told;
-use crate::teaching::Labels;
 
 /// A cluster that explains itself. The defaults are those of real servers.
 pub trait Details {

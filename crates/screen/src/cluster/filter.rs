@@ -1,6 +1,6 @@
 //! The story filter. It can select lines by server, by kind and by text.
 
-use crate::meaning::Names;
+use crate::explain::Names;
 use crate::playground::{Mark, StoryLine};
 use crate::types::NodeId;
 

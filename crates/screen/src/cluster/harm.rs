@@ -1,7 +1,7 @@
 //! If the user has switched a rule off, time stops only at the first violation that a client can notice.
 
 use crate::check::{Property, Violation};
-use crate::meaning::cause::harm_of;
+use crate::explain::harm_of;
 
 /// Returns the harm of violating the property with this title, without a full stop.
 pub(crate) fn words(title: &str) -> Option<&'static str> {

@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use raft_simulator::__private::{Change, Finding, Side, finding_in, last_change_in, played_in};
+
 use crate::machine::Inspect;
-use crate::meaning::{Change, Finding, Side, finding_in, last_change_in, played_in};
 use crate::playground::{NodeView, Snapshot, World};
 use crate::types::NodeId;
 

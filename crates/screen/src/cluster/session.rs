@@ -29,9 +29,9 @@ use super::progress::{Watcher, Work};
 use super::simulated::LostMessage;
 use super::start::Start;
 use super::story::Story;
+use crate::explain::credit_to_script;
 use crate::language::Disks;
 use crate::lesson::Guide;
-use crate::meaning::credit_to_script;
 use crate::player::{Player, Stop};
 use crate::playground::{
     BranchId, ClientBar, ClientsView, Command, CommandError, DiskRecords, Moment, PORTION, Rewind, Snapshot,

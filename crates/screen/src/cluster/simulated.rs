@@ -3,6 +3,11 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use raft_play_files::__private::{Labels, Names};
+use raft_simulator::__private::{
+    begin_world, diagram_of, earlier_and_latest_violations, own_disks, played_in, request_ids, restore_world,
+};
+
 use super::details::Details;
 use super::harm;
 use super::machine::MachineFacts;
@@ -10,12 +15,9 @@ use super::progress::Work;
 use super::session::Banner;
 use super::session::Playable;
 use crate::check::Property;
+use crate::explain::{Played, credit_to_script, error_with_names, tell_with_meanings, with_names};
 use crate::language::Disks;
 use crate::machine::Inspect;
-use crate::meaning::{
-    Played, begin_world, credit_to_script, diagram_of, earlier_and_latest_violations, error_with_names,
-    own_disks, played_in, request_ids, restore_world, tell_with_meanings, with_names,
-};
 use crate::player::Agenda;
 use crate::playground::{
     Calls, Checkpoint, ClientBar, ClientsView, Command, CommandError, DiskRecords, HostKind, ImageError,
@@ -24,7 +26,6 @@ use crate::playground::{
 };
 use crate::save::Past;
 use crate::story::{Told, note_in_diagram};
-use crate::teaching::{Labels, Names};
 use crate::types::{Envelope, NodeId, VirtualTime};
 
 /// A message that was lost.

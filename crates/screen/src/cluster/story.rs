@@ -6,12 +6,13 @@
 use std::ops::{Deref, Range, RangeBounds};
 use std::sync::LazyLock;
 
+use raft_play_files::__private::{Labels, Names};
+
 use super::filter::Filter;
 use super::start::Start;
-use crate::meaning::{Meaning, Played};
+use crate::explain::{Meaning, Played};
 use crate::playground::StoryLine;
 use crate::story::{Chronicle, Rows, Told};
-use crate::teaching::{Labels, Names};
 
 /// The lines of a story, oldest first. All lines are identified by their index, whether the filter
 /// shows them or not.

@@ -7,7 +7,7 @@ use serde::Serialize;
 use super::{content, message, server};
 use crate::cluster::speed::is_routine;
 use crate::consensus::Rule;
-use crate::meaning::{Names, Played};
+use crate::explain::{Names, Played};
 use crate::playground::{Condition, MessageView, NodeView, Place, RoleView, Snapshot};
 use crate::types::{AppendEntriesResponse, Configuration, Envelope, Message, NodeId, Payload};
 

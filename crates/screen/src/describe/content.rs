@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use super::values::EMPTY_MAP;
+use crate::explain::{Names, Played, by_position, configuration_with_names};
 use crate::machine::plain;
-use crate::meaning::{Names, Played, by_position, configuration_with_names};
 use crate::playground::NodeView;
 use crate::types::{Configuration, Entry, LogIndex, LogPosition, NodeId, Payload};
 

@@ -9,7 +9,7 @@ use serde::Serialize;
 use super::content;
 use super::prediction::Count;
 use crate::cluster::story::Story;
-use crate::meaning::{Check, Checked, Decision, Name, by_position};
+use crate::explain::{Check, Checked, Decision, Name, by_position};
 use crate::playground::{NodeView, RoleView, Snapshot};
 use crate::types::{LogIndex, LogPosition, NodeId, Payload, Term};
 

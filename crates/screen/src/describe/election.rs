@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use serde::Serialize;
 
 use super::prediction::Count;
-use crate::meaning::Names;
+use crate::explain::Names;
 use crate::playground::{MessageId, MessageView, NodeView, Place, RoleView, Snapshot, Whereabouts};
 use crate::types::{Message, NodeId};
 

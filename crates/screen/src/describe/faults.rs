@@ -3,9 +3,8 @@
 
 use serde::Serialize;
 
+use crate::explain::{Names, is_delayed};
 pub(crate) use crate::language::Disks;
-use crate::meaning::Names;
-use crate::meaning::cause::is_delayed;
 use crate::playground::{DiskSettings, LinkSettings, NodeView, Snapshot, Span};
 use crate::types::NodeId;
 

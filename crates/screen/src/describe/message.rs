@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use super::content;
+use crate::explain::{Names, Played};
 use crate::language;
-use crate::meaning::{Names, Played};
 use crate::playground::{MessageId, MessageView, Snapshot, Whereabouts};
 #[expect(deprecated, reason = "released paths stay")]
 pub use crate::released::words::{label, state};

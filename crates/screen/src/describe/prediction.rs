@@ -15,7 +15,7 @@ pub use reads::{ReadOutlook, Round, reads};
 
 use crate::consensus::__private::is_plain_figure_2;
 use crate::consensus::Rule;
-use crate::meaning::{Names, Played};
+use crate::explain::{Names, Played};
 use crate::playground::{Condition, NodeView, Place, RoleView, Snapshot};
 use crate::types::{AppendEntriesResponse, Entry, LogIndex, Message, NodeId, Payload, Term};
 

@@ -1,6 +1,6 @@
 //! The requests of clients in the picture.
 
-use crate::meaning::Ask;
+use crate::explain::Ask;
 use crate::playground::{BarEnd, ClientBar};
 use crate::story::Request;
 use crate::types::NodeId;

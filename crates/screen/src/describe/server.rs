@@ -6,10 +6,10 @@ use serde::Serialize;
 
 use super::election::Tally;
 use super::prediction::{copies, counted};
-use raft_simulator::__private::without_log_file;
+use crate::explain::without_log_file;
 
 use crate::cluster::story::Story;
-use crate::meaning::Names;
+use crate::explain::Names;
 use crate::playground::{Condition, NodeView, Place, RoleView, Snapshot};
 use crate::types::NodeId;
 

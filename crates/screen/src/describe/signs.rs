@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-use crate::meaning::Standing;
+use crate::explain::Standing;
 use crate::playground::Command;
 use crate::story::{Chronicle, EventKind, Outcome, Request, verb_and_server};
 use crate::types::{NodeId, Term};

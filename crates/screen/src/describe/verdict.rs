@@ -5,7 +5,7 @@ use serde::Serialize;
 
 use super::request;
 use super::server::is_stale;
-use crate::meaning::Name;
+use crate::explain::Name;
 use crate::playground::{BarEnd, ClientBar, Condition, NodeView, Place, RoleView, Snapshot};
 use crate::story::Status;
 

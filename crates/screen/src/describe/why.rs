@@ -11,8 +11,7 @@ mod waiting;
 use self::chain::Chain;
 use self::waiting::Wait;
 use crate::cluster::story::Story;
-use crate::meaning::Fact;
-use crate::meaning::cause::{Failure, FailureKind, Violation};
+use crate::explain::{Fact, Failure, FailureKind, Violation};
 use crate::story::{Election, EventKind, Outcome, Repair, Row, Status, text_of};
 
 /// The cause of a row.

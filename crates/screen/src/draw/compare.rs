@@ -15,7 +15,7 @@ use crate::cluster::position::PRESENT;
 use crate::describe::server::Standing;
 use crate::describe::verdict::Verdict;
 use crate::draw::theme::{Theme, glyph};
-use crate::meaning::Names;
+use crate::explain::Names;
 use crate::playground::{NodeView, Snapshot};
 use crate::state::view::{Pace, Scene, View};
 

@@ -9,7 +9,7 @@ use super::text::{Pen, width as text_width};
 use super::{label, pane};
 use crate::cluster::speed::is_routine;
 use crate::draw::theme::Theme;
-use crate::meaning::Names;
+use crate::explain::Names;
 use crate::playground::{Condition, MessageView, NodeView, PeerView, RoleView, Snapshot};
 use crate::state::view::Scene;
 use crate::types::{LogIndex, Message, NodeId, Term};

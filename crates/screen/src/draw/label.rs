@@ -5,7 +5,7 @@ use ratatui::style::{Modifier, Style};
 use crate::describe::server::Standing;
 use crate::draw::text::{digits, fit, width};
 use crate::draw::theme::{Theme, glyph};
-use crate::meaning::Names;
+use crate::explain::Names;
 use crate::state::view::Scene;
 use crate::types::{NodeId, Term};
 

@@ -7,13 +7,13 @@
 //! logs. Their size depends on the screen, and not on the notes or the time, so that they stay still. An
 //! empty story leaves its room to the cluster, until the user begins.
 
+use raft_simulator::__private::Side;
 use ratatui::layout::{Rect, Size};
 
 use super::logs::table;
 use super::slide::Plan;
 use super::{cluster, notes, state};
 use crate::lessons::Backdrop;
-use crate::meaning::Side;
 use crate::state::frame::Frame;
 use crate::state::slide::ShownSlide;
 use crate::state::view::{Overlay, Pane, Scene, Tab, View};

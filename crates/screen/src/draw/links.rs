@@ -10,7 +10,7 @@ use super::pane;
 use super::text::{Pen, fit, width, wrap};
 use crate::draw::label::{NameColumn, ORDINARY_NAME};
 use crate::draw::theme::{Theme, glyph};
-use crate::meaning::Names;
+use crate::explain::Names;
 use crate::playground::{LinkSettings, Snapshot};
 use crate::state::view::{LinkChoice, Scene};
 use crate::types::NodeId;

@@ -9,7 +9,7 @@ use super::{Hit, label, palette, pane};
 use crate::describe::message;
 use crate::draw::layout::Layout;
 use crate::draw::theme::Theme;
-use crate::meaning::Names;
+use crate::explain::Names;
 use crate::playground::{Choice, MessageView, NodeView, RoleView, Snapshot, Whereabouts};
 use crate::state::message_list::{MessageList, message_of};
 use crate::state::view::Scene;

@@ -5,9 +5,9 @@ use ratatui::layout::Rect;
 
 use super::text::{Pen, fill, fit, longest, width, wrap, wrap_rows};
 use crate::draw::theme::{Theme, glyph};
+use crate::explain::Names;
 use crate::language::{condition_with_names, time_of};
 use crate::lessons::CHOICE_GAP as GAP;
-use crate::meaning::Names;
 use crate::state::view::{Notes, Scene};
 use crate::story::text_of;
 

@@ -4,6 +4,7 @@
 mod rows;
 mod table;
 
+use raft_simulator::__private::{Change, Side};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Rect, Size};
 
@@ -14,7 +15,6 @@ use super::text::{Pen, fit, width};
 use super::{inspector, pane};
 use crate::describe::values::pairs_of;
 use crate::draw::theme::{Theme, glyph};
-use crate::meaning::{Change, Side};
 use crate::playground::{Condition, NodeView};
 use crate::state::frame::Frame;
 

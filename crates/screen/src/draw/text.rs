@@ -10,7 +10,7 @@ use textwrap::wrap_algorithms::wrap_first_fit;
 use unicode_width::UnicodeWidthStr;
 
 use crate::draw::theme::{Theme, glyph};
-use crate::meaning::Names;
+use crate::explain::Names;
 use crate::types::{NodeId, Term};
 
 /// Returns the width of a text in columns.

@@ -16,7 +16,7 @@ use std::collections::BTreeSet;
 use ratatui::buffer::Buffer;
 use ratatui::style::{Color, Modifier, Style};
 
-use crate::meaning::Names;
+use crate::explain::Names;
 use crate::playground::Snapshot;
 use crate::state::view::{Motion, ThemeName, View};
 use crate::types::{LogIndex, Term};

@@ -7,22 +7,22 @@ use std::thread;
 use std::time::Duration;
 
 use crossbeam_channel::RecvTimeoutError;
+use raft_play_files::__private::played_by;
 
 use crate::cluster::progress::{Watcher, Work};
 use crate::digest::digest;
+use crate::explain::Played;
 use crate::homework::{self, SUBMISSION_BYTES_MAX, TaskText};
 use crate::lecture::{Lecture, SpeakerNotes};
 use crate::lessons::{
     LESSON_BYTES_MAX, PICTURE_BYTES_MAX, PictureError, is_lesson, is_lesson_name, within_folder,
 };
-use crate::meaning::Played;
 use crate::save::script::Script;
 use crate::save::text::{STDIN, read_text};
 use crate::save::{self, DocumentError, Save, SaveError, SavedRun, Shelf};
 use crate::state::view::OpenRow;
 use crate::store::host::{Overwrite, Refusal, Store};
 use crate::system::shell::SHELL;
-use crate::teaching::played_by;
 use crate::types::VirtualTime;
 
 /// Maximum size of saves that have a preview, in bytes.

@@ -5,12 +5,12 @@ use std::fs;
 use std::path::Path;
 use std::time::SystemTime;
 
+use raft_play_files::__private::{description_of, played_by};
 use time::{OffsetDateTime, UtcOffset};
 
 use crate::save::text::read_text;
 use crate::save::{Listed, Origin, Shelf, shipped_text};
 use crate::state::view::OpenRow;
-use crate::teaching::{description_of, played_by};
 
 /// Maximum size of all saves that are read for their descriptions, in bytes.
 const DESCRIBED_MAX: u64 = 4 << 20;

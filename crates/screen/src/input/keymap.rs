@@ -13,7 +13,7 @@ use table::rows;
 pub use user::{UserKeys, UserLine, check_own, install, knows, parse_key, words_and_keys};
 
 use super::key::{self, KeyCode, KeyPress, Modifiers};
-use crate::meaning::Played;
+use crate::explain::Played;
 use crate::state::action::Action;
 pub use crate::state::overlay::Mode;
 use crate::state::servers::{Servers, needs_key_value};

@@ -22,8 +22,8 @@ pub(crate) use search::found;
 
 use super::keymap;
 use crate::cluster::story::Step;
+use crate::explain::Played;
 use crate::language::{Line, command_in};
-use crate::meaning::Played;
 #[expect(deprecated, reason = "released paths stay")]
 pub use crate::released::palette::{Context, complete, enter, open, parse, refresh};
 use crate::state::action::{Action, Question};

@@ -2,6 +2,9 @@
 
 use std::path::PathBuf;
 
+use raft_play_files::__private::Attempt;
+use raft_play_files::__private::labels_in;
+
 use super::library::Library;
 use crate::cluster::details::label;
 use crate::cluster::progress::Watcher;
@@ -17,8 +20,6 @@ use crate::state::view::OpenRow;
 use crate::store::error::{FileError, Unsupported};
 use crate::store::files::{Exports, Opened, Repeat, Rerun, Saves, Screenshot, Source, Tasks};
 use crate::store::host::Overwrite;
-use crate::teaching::Attempt;
-use crate::teaching::labels_in;
 use crate::types::VirtualTime;
 
 pub(super) struct Adapter<W>(pub(super) Box<dyn Library<W>>);

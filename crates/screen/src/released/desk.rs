@@ -3,16 +3,18 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use raft_play_files::__private::Attempt;
+
 use super::library::{Library, Opened};
 use super::pictures::export;
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::Recording;
 use crate::cluster::simulated::NarratedWorld;
+use crate::explain::Played;
 use crate::export::animation::Shot;
 use crate::lecture::{Lecture, SpeakerNotes};
 use crate::lesson::{CommandKind, Step};
 use crate::machine::KeyValue;
-use crate::meaning::Played;
 use crate::playground::{Command, HostKind};
 use crate::save::past::Pose;
 use crate::save::share::Begun;
@@ -26,7 +28,6 @@ use crate::store::error::FileError;
 use crate::store::files::{self, Exports, Repeat, Rerun, Saves, Source, Tasks};
 use crate::store::host::{Overwrite, Refusal, Store};
 use crate::store::simulated::{Desk, Homework};
-use crate::teaching::Attempt;
 use crate::types::VirtualTime;
 
 type Cluster = NarratedWorld<KeyValue>;

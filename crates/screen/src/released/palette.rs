@@ -1,13 +1,14 @@
 //! The palette for a [`Context`], which knows neither the names of servers nor the state machine.
 
+use raft_play_files::__private::Names;
+
 use crate::cluster::position::Journey;
+use crate::explain::Played;
 use crate::input::palette::{self, Entered, Scope};
-use crate::meaning::Played;
 use crate::playground::Snapshot;
 use crate::state::action::Action;
 use crate::state::servers::Servers;
 use crate::state::view::{Host, Palette};
-use crate::teaching::Names;
 use crate::types::NodeId;
 
 /// The context in which commands are parsed.

@@ -1,7 +1,7 @@
 //! Texts that call the servers `S1`, `S2` and so on, even if a lecturer has named them.
 
 use crate::describe::message::{title, whereabouts};
-use crate::meaning::Names;
+use crate::explain::Names;
 use crate::playground::{Command, MessageView, Snapshot, StoryLine};
 use crate::state::explanation::{Because, Explainable, explain};
 use crate::state::message_list::MessageList;

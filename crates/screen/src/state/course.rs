@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use raft_play_files::__private::drill::{self, Card, Meaning, Shown};
 use serde::Serialize;
 
 use crate::cluster::story::Step;
 use crate::describe::beginner::Vocabulary;
 use crate::describe::deciding::Deciding;
 use crate::playground::{Command, MessageId, NodeView, Place, Snapshot, Whereabouts};
-use crate::teaching::drill::{self, Card, Meaning, Shown};
 use crate::types::NodeId;
 
 /// An action in the course.

@@ -4,15 +4,16 @@
 //! Nothing extra is recorded for this, because each line of the story says what it caused. If no
 //! line caused the state, a sentence explains it.
 
+use raft_play_files::__private::drill::{Case, Step};
+
 use super::message_list::MessageList;
 use crate::describe::message;
-use crate::meaning::Names;
+use crate::explain::Names;
 use crate::playground::{
     Choice, Condition, Made, MessageId, MessageView, NodeView, RoleView, Snapshot, StoryLine,
 };
 #[expect(deprecated, reason = "released paths stay")]
 pub use crate::released::words::find;
-use crate::teaching::drill::{Case, Step};
 use crate::types::{AppendEntriesResponse, LogIndex, Message, NodeId, VirtualTime};
 
 /// Later than every line.

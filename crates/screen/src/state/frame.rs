@@ -1,5 +1,7 @@
 //! Everything that a picture needs. The terminal, the page, `:export` and recordings all draw a [`Frame`].
 
+use raft_simulator::__private::Side;
+
 use super::explanation::Arrival;
 use super::slide::ShownSlide;
 use super::view::{Scene, Tab, View};
@@ -8,7 +10,6 @@ use crate::cluster::machine::MachineFacts;
 use crate::cluster::session::{Playable, Session};
 use crate::describe::faults::{Disks, Fault, faults};
 use crate::describe::why::Explanation;
-use crate::meaning::Side;
 
 /// The content of one picture. A new fact that a pane shows is a field here.
 #[derive(Clone, Copy)]

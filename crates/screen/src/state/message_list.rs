@@ -3,7 +3,7 @@
 use super::prompt;
 use crate::cluster::speed::is_routine;
 use crate::cluster::story::Step;
-use crate::meaning::Names;
+use crate::explain::Names;
 use crate::playground::{Choice, MessageId, MessageView, Snapshot, Whereabouts};
 use crate::types::{NodeId, VirtualTime};
 

@@ -47,14 +47,14 @@ pub(crate) type Address = Vec<(&'static str, String)>;
 impl Opening {
     /// Returns a quiz with its usual number of questions.
     pub(crate) fn quiz(plan: Plan) -> Self {
-        Self::Quiz(Some(plan), crate::teaching::usual_count(plan))
+        Self::Quiz(Some(plan), raft_play_files::__private::usual_count(plan))
     }
 
     /// Returns the rule, if this is its story.
     pub(crate) fn rule(&self) -> Option<AnyRule> {
         match self {
             Self::Without(rule) => Some(AnyRule::Whole(*rule)),
-            Self::Story(name) => crate::teaching::any_rule_named(name).ok(),
+            Self::Story(name) => raft_play_files::__private::any_rule_named(name).ok(),
             _ => None,
         }
     }
@@ -97,7 +97,7 @@ impl Opening {
         match self {
             Self::Course(_) => Some("raft-play learn".to_owned()),
             Self::Story(rule) => Some(format!("raft-play without {rule}")),
-            Self::Quiz(Some(plan), count) if *count == crate::teaching::usual_count(*plan) => {
+            Self::Quiz(Some(plan), count) if *count == raft_play_files::__private::usual_count(*plan) => {
                 Some(format!("raft-play quiz --seed {plan}"))
             }
             Self::Quiz(seed, count) => {

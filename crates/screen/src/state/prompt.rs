@@ -6,7 +6,7 @@ use tui_input::Input;
 
 use super::view::{OpenDialog, OpenRow, PartitionDraft};
 use crate::cluster::story::Step;
-use crate::meaning::{Names, list_of};
+use crate::explain::{Names, list_of};
 use crate::playground::{Command, Snapshot};
 #[expect(deprecated, reason = "released paths stay")]
 pub use crate::released::words::{link, no_such_node};

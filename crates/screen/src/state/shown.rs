@@ -19,8 +19,7 @@ use crate::describe::request;
 use crate::describe::verdict::Verdict;
 use crate::describe::why::subject;
 use crate::describe::{content, message, server, situation};
-use crate::meaning::cause::Misstep;
-use crate::meaning::{Fact, detail_with_names, list_of};
+use crate::explain::{Fact, Misstep, detail_with_names, list_of};
 use crate::playground::{
     BarEnd, ClientBar, Condition, MessageId, MessageView, NodeView, RoleView, Whereabouts,
 };

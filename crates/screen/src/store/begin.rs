@@ -3,6 +3,9 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use raft_play_files::__private::Labels;
+use raft_simulator::__private::{begin_world, restore_world};
+
 use super::error::FileError;
 use super::files::Opened;
 use super::open::{NODES, OpenError};
@@ -10,12 +13,11 @@ use super::simulated::Desk;
 use crate::cluster::progress::Watcher;
 use crate::cluster::simulated::NarratedWorld;
 use crate::consensus::RuleSet;
+use crate::explain::Played;
 use crate::machine::{Inspect, KeyValue};
-use crate::meaning::{Played, begin_world, restore_world};
 use crate::playground::{HostKind, Program, Settings, WorldOptions};
 use crate::save::share::Begun;
 use crate::save::{self, Save};
-use crate::teaching::Labels;
 use crate::types::NodeId;
 
 /// A data folder, with what the servers' files do not say about a cluster that begins in it.

@@ -8,16 +8,18 @@
 
 use std::path::PathBuf;
 
+use raft_play_files::__private::{AnyRule, Attempt, Labels, labelled};
+
 use super::error::{FileError, TaskError, Unsupported};
 use super::host::Overwrite;
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::Recording;
+use crate::explain::Played;
 use crate::export::animation::Shot;
 use crate::homework::TaskText;
 use crate::lecture::{Lecture, SpeakerNotes};
 use crate::lesson::{CommandKind, Step};
 use crate::lessons::{Lesson, Written};
-use crate::meaning::Played;
 use crate::playground::TimedCommand;
 /// Owns the files of a screen, and lends them as `dyn Files`.
 pub(crate) use crate::released::owner::Owner;
@@ -29,7 +31,6 @@ use crate::state::assignment::Assignment;
 use crate::state::overlay::TaskProgress;
 use crate::state::slide::ShownSlide;
 use crate::state::view::{OpenRow, Scene};
-use crate::teaching::{AnyRule, Attempt, Labels, labelled};
 use crate::types::VirtualTime;
 
 /// All files of a screen that shows clusters of the type `W`.

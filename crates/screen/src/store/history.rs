@@ -9,6 +9,7 @@
 
 use std::any::Any;
 
+use raft_play_files::__private::{machine_of, parse_run};
 use serde::{Deserialize, Serialize};
 
 use super::host::Store;
@@ -17,7 +18,6 @@ use crate::save::scalar::neutralised;
 use crate::save::shelf::{LAST, PREVIOUS, SPARE};
 use crate::save::{SavedRun, ron_options};
 use crate::state::view::OpenRow;
-use crate::teaching::{machine_of, parse_run};
 
 /// Maximum number of automatic saves, besides `last`.
 pub(crate) const PIECES_MAX: usize = 100;

@@ -6,10 +6,10 @@ use raft_play_files::__private::Export;
 
 use super::error::FileError;
 use crate::cluster::progress::Watcher;
+use crate::explain::Played;
 use crate::homework::TaskText;
 use crate::lecture::{Lecture, SpeakerNotes};
 use crate::lessons::PictureError;
-use crate::meaning::Played;
 use crate::save::script::Script;
 use crate::save::shelf::{LAST, PREVIOUS};
 use crate::save::{self, DocumentError, Save, SavedRun};

@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use raft_play_files::__private::Names;
 use ratatui::layout::Rect;
 
 use super::error::FileError;
@@ -10,12 +11,12 @@ use crate::cluster::position::PRESENT;
 use crate::cluster::progress::Watcher;
 use crate::draw::notes;
 use crate::draw::slide::Plan;
+use crate::explain::Played;
 use crate::input::palette::{self, Scope};
 use crate::language::Line;
 use crate::lessons::{
     Finding, INCLUDED_NAME, INCLUDED_TEXT, Lesson, Loss, PictureError, Surroundings, Written,
 };
-use crate::meaning::Played;
 use crate::playground::Snapshot;
 use crate::save::SavedRun;
 use crate::save::scalar::neutralised;
@@ -24,7 +25,6 @@ use crate::state::intent::Intent;
 use crate::state::servers::Servers;
 use crate::state::slide::{Position, ShownSlide, Slides};
 use crate::state::view::{Host, Selection, View};
-use crate::teaching::Names;
 
 /// The text of an open lesson.
 #[derive(Clone, Debug)]

@@ -2,6 +2,9 @@
 
 pub(crate) mod lecture;
 
+use raft_play_files::__private::typed::{for_screen, labels_of};
+use raft_play_files::__private::{any_rule_named, story_as_course, story_of};
+
 use self::lecture::Talk;
 use super::error::{FileError, Unsupported};
 use super::files::{Files, Opened, Source};
@@ -14,8 +17,6 @@ use crate::playground::{ImageError, WorldError};
 use crate::save::script::Script;
 use crate::save::share::{Code, Shared};
 use crate::state::opening::Opening;
-use crate::teaching::typed::{for_screen, labels_of};
-use crate::teaching::{any_rule_named, story_as_course, story_of};
 use crate::{possible, quiz};
 
 /// Default number of servers.

@@ -20,9 +20,9 @@ pub use super::host::Store;
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::Recording;
 use crate::cluster::simulated::NarratedWorld;
+use crate::explain::Played;
 use crate::lesson::Step;
 use crate::machine::Inspect;
-use crate::meaning::Played;
 use crate::playground::{HostKind, ProgramSource, TRACE_VERSION};
 #[expect(deprecated, reason = "released paths stay")]
 pub use crate::released::desk::{begin, headless};

@@ -148,11 +148,11 @@ impl Played {
     }
 
     /// Returns the command that a typed line means.
-    pub(super) fn command(&self, line: &str) -> Bytes {
+    pub(crate) fn command(&self, line: &str) -> Bytes {
         (self.parse_command)(line).unwrap_or_else(|_| Bytes::copy_from_slice(line.as_bytes()))
     }
 
-    pub(super) fn answer(&self, answer: &[u8]) -> String {
+    pub(crate) fn answer(&self, answer: &[u8]) -> String {
         plain(&(self.describe_answer)(answer))
     }
 }

@@ -122,7 +122,7 @@ impl Fault {
 
 impl RecordedPrint {
     /// Stands for `None` where a server is needed.
-    pub(super) const NOBODY: NodeId = NodeId::new(0);
+    pub(crate) const NOBODY: NodeId = NodeId::new(0);
 
     /// Creates a line.
     pub fn new(at: VirtualTime, after: usize, node: Option<NodeId>, text: String) -> Self {

@@ -9,13 +9,13 @@ use std::collections::BTreeMap;
 
 use self::label::{Label, label_of};
 use super::names::Names;
-use super::narrate::meaning::{Lifeline, Standing};
-use super::narrate::{Narrator, plain_meaning, tell_with_meanings, with_names};
 use super::played::Played;
 use super::record::{Record, TraceEvent};
 use super::snapshot::{MessageId, Snapshot};
-use super::story::chronicle::Told;
-use super::story::rows::Rows;
+use crate::explain::meaning::{Lifeline, Standing};
+use crate::explain::narrator::{Narrator, plain_meaning, tell_with_meanings, with_names};
+use crate::explain::story::chronicle::Told;
+use crate::explain::story::rows::Rows;
 use crate::machine::Inspect;
 use crate::types::{Envelope, LogIndex, NodeId, VirtualTime};
 

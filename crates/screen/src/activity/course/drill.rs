@@ -1,11 +1,12 @@
 //! Questions about one server and one message. The story of the tempting mistake can follow each.
 
+use raft_play_files::__private::drill::{Exercise, Kind, Meaning, of_step};
+use raft_play_files::__private::drill_plan;
+
 use super::{Learning, Phase, Subject};
 use crate::quiz::Plan;
 use crate::state::course::{Button, Drill, Panel, ParagraphKind};
 use crate::state::opening::Opening;
-use crate::teaching::drill::{Exercise, Kind, Meaning, of_step};
-use crate::teaching::drill_plan;
 
 impl Learning {
     pub(super) fn exercise(&self) -> Option<&Exercise> {

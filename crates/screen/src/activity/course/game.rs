@@ -7,6 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::time::Duration;
 
+use raft_play_files::__private::{Level, Pause, Promise};
+
 use super::super::context::highest_proposed;
 use super::harm::{self, Harm};
 use super::news::{Journal, Moment};
@@ -20,7 +22,6 @@ use crate::playground::{
     WorldImage,
 };
 use crate::state::course::Tool;
-use crate::teaching::{Level, Pause, Promise};
 use crate::types::{NodeId, SerialNumber, SessionId, VirtualTime};
 
 /// Enough for an election and its first entry.

@@ -5,6 +5,8 @@
 use std::slice::from_ref;
 use std::time::Duration;
 
+use raft_play_files::__private::Promise;
+
 use super::game::{Move, Turn};
 use super::harm::{self, connected_majority, is_majority};
 use super::news::{Absence, Arrival, Cargo, Election, Fate, Journal, News};
@@ -14,7 +16,6 @@ use crate::consensus::Rule;
 use crate::describe::request;
 use crate::playground::{BarEnd, ClientBar, NodeView, Place, Snapshot};
 use crate::state::course::Tool;
-use crate::teaching::Promise;
 use crate::types::NodeId;
 
 /// Returns the reason why a turn has not won.

@@ -3,13 +3,14 @@
 use std::collections::BTreeSet;
 use std::slice::from_ref;
 
+use raft_play_files::__private::Promise;
+
 use super::news::{Ballot, Journal, News};
 use super::report::Sentence;
 use super::wording::{Named, list};
 use crate::check::Property;
 use crate::describe::request;
 use crate::playground::{BarEnd, ClientBar, NodeView, RoleView, Snapshot};
-use crate::teaching::Promise;
 use crate::types::NodeId;
 
 /// A broken promise.

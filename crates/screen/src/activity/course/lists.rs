@@ -2,11 +2,12 @@
 
 use std::ops::Range;
 
+use raft_play_files::__private::{CourseLesson, Level};
+
 use super::Learning;
 use crate::course::Chapter;
 use crate::describe::beginner::Vocabulary;
 use crate::state::course::List;
-use crate::teaching::{CourseLesson, Level};
 
 const PAPER: &str = "https://raft.github.io/raft.pdf";
 

@@ -1,10 +1,11 @@
 //! The entries at which a step of a lesson points.
 
+use raft_play_files::__private::{Focus, marks_decision};
+
 use super::{Learning, Phase};
 use crate::cluster::story::Story;
 use crate::describe::deciding::{Deciding, Mark, Pointer};
 use crate::playground::{RoleView, Snapshot};
-use crate::teaching::{Focus, marks_decision};
 use crate::types::{LogIndex, NodeId};
 
 impl Learning {

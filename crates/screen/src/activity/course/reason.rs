@@ -1,5 +1,7 @@
 //! The reason for a move of a hint: what that move does in the win that the search has found.
 
+use raft_play_files::__private::Promise;
+
 use super::game::{Move, Turn};
 use super::harm;
 use super::news::{Absence, Arrival, Ballot, Cargo, Election, Fate, News};
@@ -8,7 +10,6 @@ use super::wording::{self, Named, list, with_verb};
 use crate::describe::request;
 use crate::playground::{NodeView, Snapshot};
 use crate::state::course::Tool;
-use crate::teaching::Promise;
 use crate::types::NodeId;
 
 /// A move in a win.

@@ -3,6 +3,8 @@
 #[cfg(test)]
 mod tests;
 
+use raft_play_files::__private::Promise;
+
 use super::game::{Move, Turn};
 use super::harm;
 use super::news::{Absence, Arrival, Ballot, Cargo, Election, Fate, Journal, News};
@@ -12,7 +14,6 @@ use crate::describe::deciding::Mark;
 use crate::describe::request;
 use crate::playground::{BarEnd, ClientBar, NodeView, Snapshot, Whereabouts};
 use crate::state::course::Tool;
-use crate::teaching::Promise;
 use crate::types::NodeId;
 
 /// Maximum number of sentences in a report.

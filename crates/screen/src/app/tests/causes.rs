@@ -11,8 +11,8 @@ use crate::cluster::session::Playable as _;
 use crate::cluster::story::Story;
 use crate::consensus::Event;
 use crate::describe::why::Explanation;
+use crate::explain::{Ask, Fact};
 use crate::machine::KeyValue;
-use crate::meaning::{Ask, Fact};
 use crate::playground::{
     HostKind, Record, Rewind as _, Settings, TimedCommand, TraceEvent, World, WorldOptions,
 };

@@ -10,7 +10,7 @@ use super::outcomes::actions;
 use crate::describe::deciding::{Deciding, Mark};
 use crate::describe::prediction::acknowledged;
 use crate::draw::text::width;
-use crate::meaning::{Checked, Decision};
+use crate::explain::{Checked, Decision};
 use crate::playground::{NodeView, RoleView, Snapshot};
 use crate::state::action::Action;
 use crate::testing::Keyboard;

@@ -35,7 +35,7 @@ fn has(keyboard: &Keyboard, wanted: impl Fn(&str) -> bool) -> bool {
         .snapshot
         .messages
         .iter()
-        .map(|message| crate::describe::message::title(message, crate::meaning::Names::usual()));
+        .map(|message| crate::describe::message::title(message, crate::explain::Names::usual()));
     labels.into_iter().any(|label| wanted(&label))
 }
 

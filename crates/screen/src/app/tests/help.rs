@@ -1,9 +1,10 @@
 //! The help and its search, and the first views of `:` and `b`.
 
+use raft_play_files::__private::AnyRule;
+
 use super::screen;
 use crate::input::palette;
 use crate::state::view::Overlay;
-use crate::teaching::AnyRule;
 use crate::testing::Keyboard;
 
 fn help_for(subject: &str) -> String {

@@ -10,7 +10,7 @@ use raft_simulator::fuzz::Random;
 
 use crate::cluster::session::Playable as _;
 use crate::describe::signs::{Sign, Signs};
-use crate::meaning::{Answer, Ask, Lifeline, Standing};
+use crate::explain::{Answer, Ask, Lifeline, Standing};
 use crate::playground::{
     BarEnd, Command, Condition, NodeView, Rewind as _, RoleView, Snapshot, TimedCommand,
 };

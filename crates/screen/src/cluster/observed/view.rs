@@ -9,8 +9,8 @@ use bytes::Bytes;
 use crate::check::{Ballot, Base, Checker, Fact, Found, Kept, Property};
 use crate::cluster::session::Banner;
 use crate::consensus::{Event, Log, ReplicationState, RoleName};
+use crate::explain::{plain_meaning, tell_command_with_meaning, tell_with_meanings};
 use crate::machine::{Inspect, KeyValue, SessionTable};
-use crate::meaning::{plain_meaning, tell_command_with_meaning, tell_with_meanings};
 use crate::node::Routes;
 use crate::playground::{
     Clock, Command, Condition, DiskView, Mark, Narrator, NodeView, PeerView, Record, RoleView, Settings,

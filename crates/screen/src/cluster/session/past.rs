@@ -2,12 +2,13 @@
 
 use std::time::Duration;
 
+use raft_play_files::__private::{joined_in, with_joined};
+
 use super::run::WorkLimit;
 use super::{Mirrored, Playable, Session};
 use crate::playground::{Branch, BranchId, HostKind, Moment};
 use crate::save::past::{PastBranch, Pose, Position};
 use crate::save::{Fingerprint, Past};
-use crate::teaching::{joined_in, with_joined};
 use crate::types::VirtualTime;
 
 /// Maximum number of events in a branch of a save. Repeating them takes some minutes.

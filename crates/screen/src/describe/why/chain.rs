@@ -2,8 +2,7 @@
 
 use super::{ChainStep, without_section};
 use crate::cluster::story::Story;
-use crate::meaning::cause::{FaultKind, Reason};
-use crate::meaning::{Fact, Purpose, list_of};
+use crate::explain::{Fact, FaultKind, Purpose, Reason, list_of};
 use crate::playground::Command;
 use crate::story::{Outcome, of_event, text_of};
 use crate::types::NodeId;

@@ -3,8 +3,7 @@
 use super::chain::Chain;
 use super::subject::{last_change, wins_before};
 use super::waiting::{Wait, members_of, server_of};
-use crate::meaning::cause::FaultKind;
-use crate::meaning::{Answer, Ask, Fact, NamedEntry, list_of};
+use crate::explain::{Answer, Ask, Fact, FaultKind, NamedEntry, list_of};
 use crate::playground::Mark;
 use crate::story::{Outcome, Request, Row, Status, Winner};
 use crate::types::NodeId;

@@ -1,7 +1,7 @@
 //! Chooses the row that the user most likely asks about.
 
 use crate::cluster::story::{Step, Story};
-use crate::meaning::{Ask, Standing};
+use crate::explain::{Ask, Standing};
 use crate::story::{EventKind, Outcome, Request, Row, Status, Winner};
 
 /// The number of rows that are searched in each frame, so that it costs the same in a long run.

@@ -5,8 +5,7 @@ use std::time::Duration;
 
 use super::subject::wins_before;
 use crate::cluster::story::Story;
-use crate::meaning::cause::{Fault, FaultKind};
-use crate::meaning::{Lifeline, Standing, list_of};
+use crate::explain::{Fault, FaultKind, Lifeline, Standing, list_of};
 use crate::story::Request;
 use crate::types::{Configuration, NodeId};
 

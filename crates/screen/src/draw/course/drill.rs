@@ -1,5 +1,6 @@
 //! A server and a message, the question about them, and Figure 2 after the answer.
 
+use raft_play_files::__private::drill::{Card, Shown};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 
@@ -8,7 +9,6 @@ use crate::draw::pane;
 use crate::draw::text::{Pen, wrap};
 use crate::draw::theme::{Theme, glyph};
 use crate::state::course::{Drill, Paragraph, ParagraphKind};
-use crate::teaching::drill::{Card, Shown};
 use crate::types::Term;
 
 /// Width of the names in a card.

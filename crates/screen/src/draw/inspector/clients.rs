@@ -10,7 +10,7 @@ use super::super::text::{Pen, width};
 use crate::check::Property;
 use crate::consensus::ReadWay;
 use crate::draw::theme::{Theme, glyph};
-use crate::meaning::{Names, detail_with_names};
+use crate::explain::{Names, detail_with_names};
 use crate::playground::{BarEnd, ClientBar, ClientLane, ClientsVerdict, ClientsView};
 use crate::state::view::Scene;
 use crate::types::VirtualTime;

@@ -11,8 +11,8 @@ use crate::describe::prediction::{self, CommitOutlook, Count, Missing, ReadOutlo
 use crate::draw::label::NameColumn;
 use crate::draw::text::fill;
 use crate::draw::theme::Theme;
+use crate::explain::{Names, list_of};
 use crate::lesson::Step;
-use crate::meaning::{Names, list_of};
 use crate::playground::{Condition, NodeView, Place, RoleView, Snapshot, Unknown};
 use crate::state::view::Scene;
 use crate::types::{LogIndex, NodeId};

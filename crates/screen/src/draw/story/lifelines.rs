@@ -7,7 +7,7 @@ use ratatui::style::Style;
 use crate::describe::signs::{Sign, Signs};
 use crate::draw::text::Pen;
 use crate::draw::theme::{Theme, glyph};
-use crate::meaning::{Lifeline, Standing};
+use crate::explain::{Lifeline, Standing};
 use crate::playground::Snapshot;
 use crate::types::{NodeId, Term};
 

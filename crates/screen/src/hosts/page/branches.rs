@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use super::{Count, Millis, Server, copies, first_column};
 use crate::cluster::compare::{Comparison, Side};
-use crate::meaning::Names;
+use crate::explain::Names;
 use crate::types::NodeId;
 
 /// The most events of a branch.

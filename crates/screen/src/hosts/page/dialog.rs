@@ -5,8 +5,8 @@ use tui_input::Input;
 
 use crate::draw::messages;
 use crate::draw::theme::glyph;
+use crate::explain::Names;
 use crate::input::keymap;
-use crate::meaning::Names;
 use crate::playground::{Settings, Snapshot};
 use crate::state::message_list::MessageList;
 use crate::state::overlay::{ProgressRow, TaskProgress};

@@ -7,7 +7,7 @@ use serde::Serialize;
 use super::Millis;
 use super::server::value;
 use crate::cluster::simulated::LostMessage;
-use crate::meaning::Names;
+use crate::explain::Names;
 use crate::playground::{Loss, MessageId, MessageView, Snapshot, Whereabouts};
 use crate::types::{
     AppendEntriesResponse, Entries, Envelope, Gossip, InstallSnapshotResponse, LogPosition, Message, NodeId,

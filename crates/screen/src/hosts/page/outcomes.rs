@@ -7,7 +7,7 @@ use crate::cluster::compare::Compared;
 use crate::cluster::story::Story;
 use crate::describe::signs::Signs;
 use crate::describe::why::{self, Explanation};
-use crate::meaning::{Fact, Lifeline, Standing};
+use crate::explain::{Fact, Lifeline, Standing};
 use crate::playground::{Mark, StoryLine, Weight};
 use crate::state::frame::Frame;
 use crate::state::view::{Overlay, Scene};

@@ -7,8 +7,8 @@ use serde::Serialize;
 use super::{Millis, last_column};
 use crate::describe::content;
 use crate::describe::prediction::{self, Count};
+use crate::explain::Names;
 use crate::machine::{Inspect, KeyValue};
-use crate::meaning::Names;
 use crate::playground::{Condition, NodeView, Place, RoleView, Snapshot};
 use crate::types::{Configuration, LogIndex, NodeId, Payload};
 

@@ -251,7 +251,7 @@ fn exactly_the_committed_entries_are_drawn_as_committed() {
                     assert_eq!(reference.log.term_at(*index), Some(*term), "seed {seed}");
                 }
                 for node in &snapshot.nodes {
-                    let server = Server::of(node, &snapshot, crate::meaning::Names::usual(), 1, true);
+                    let server = Server::of(node, &snapshot, crate::explain::Names::usual(), 1, true);
                     for cell in &server.log {
                         let position = (LogIndex::new(cell.index), Term::new(cell.term));
                         let is_committed = history.contains(&position);

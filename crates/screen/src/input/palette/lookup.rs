@@ -2,8 +2,8 @@
 
 use super::scope::{Scope, words_for};
 use super::words::Word;
+use crate::explain::Played;
 use crate::language::{Line, LookupError, Synonym, Vocabulary, means, plain, unclear};
-use crate::meaning::Played;
 use crate::playground::NodeView;
 use crate::save::scalar::brief;
 use crate::save::shipped_names;

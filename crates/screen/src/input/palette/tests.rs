@@ -366,7 +366,10 @@ fn what_can_be_run_as_typed_comes_first() {
 fn rules_are_listed_with_their_sentences() {
     with_scope(|scope| {
         let palette = begun_with("break ", scope);
-        assert_eq!(palette.candidates.len(), crate::teaching::AnyRule::all().count());
+        assert_eq!(
+            palette.candidates.len(),
+            raft_play_files::__private::AnyRule::all().count()
+        );
         let row = &palette.candidates[0];
         assert_eq!(row.words, "break commit-own-term-only");
         assert!(row.explanation.ends_with("(§5.4.2)"), "{}", row.explanation);

@@ -2,6 +2,8 @@
 
 use std::path::Path;
 
+use raft_play_files::__private::{goal_with_names, labels_of_task};
+
 use super::{Store, script_of};
 use crate::cluster::progress::{Watcher, Work};
 use crate::cluster::session::Recording;
@@ -14,7 +16,6 @@ use crate::save::{DocumentError, Save, UNFINISHED};
 use crate::state::assignment::{Asked, Assignment};
 use crate::store::error::TaskError;
 use crate::store::files::Repeat;
-use crate::teaching::{goal_with_names, labels_of_task};
 
 /// Maximum number of automatic saves for the same task and student.
 const ATTEMPTS_MOST: u32 = 9;

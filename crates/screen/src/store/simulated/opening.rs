@@ -2,6 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use raft_play_files::__private::{labels_in, labels_of_task};
+use raft_simulator::__private::{begin_world, stored_nodes_of};
+
 use super::runs::continued;
 use super::{Desk, Homework, Store};
 use crate::cluster::details::Details as _;
@@ -9,7 +12,6 @@ use crate::cluster::session::Playable as _;
 use crate::cluster::simulated::NarratedWorld;
 use crate::homework::{self as tasks, TaskText};
 use crate::machine::Inspect;
-use crate::meaning::{begin_world, stored_nodes_of};
 use crate::playground::{Settings, WorldError, WorldOptions};
 use crate::save::scalar::neutralised;
 use crate::save::script::check_student;
@@ -20,7 +22,6 @@ use crate::store::begin::{DataFolder, headless_of, opened};
 use crate::store::error::{FileError, TaskError};
 use crate::store::files::Opened;
 use crate::store::open::{NODES, OpenError};
-use crate::teaching::{labels_in, labels_of_task};
 
 type Opening<M> = Result<Opened<NarratedWorld<M>>, FileError>;
 

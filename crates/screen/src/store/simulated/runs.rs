@@ -1,5 +1,7 @@
 //! Turns a saved run into the current cluster, and back.
 
+use raft_play_files::__private::{labelled, with_machine};
+
 use super::{Desk, Homework, Store};
 use crate::cluster::details::Details as _;
 use crate::cluster::session::Playable;
@@ -8,7 +10,6 @@ use crate::machine::Inspect;
 use crate::save::share::Begun;
 use crate::save::{self, Fingerprint, Past, Save, SavedRun};
 use crate::store::error::FileError;
-use crate::teaching::{labelled, with_machine};
 
 /// Returns the run to show, with its title and notes, and the task that it continues.
 pub fn continued(run: SavedRun) -> Result<(SavedRun, Option<Homework>), String> {

@@ -3,17 +3,19 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use raft_play_files::__private::{AnyRule, story_in};
+
 use super::homework::briefing;
 use super::{Desk, Homework, Store, script_of};
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::Recording;
 use crate::cluster::simulated::NarratedWorld;
+use crate::explain::Played;
 use crate::homework as tasks;
 use crate::lecture::Lecture;
 use crate::lesson::Step;
 use crate::lessons::Lesson;
 use crate::machine::Inspect;
-use crate::meaning::Played;
 use crate::playground::HostKind;
 use crate::save::past::Pose;
 use crate::save::share::Begun;
@@ -27,7 +29,6 @@ use crate::store::files::{Opened, OwnSave, Saves, Source};
 use crate::store::host::Overwrite;
 use crate::store::lesson;
 use crate::store::preview::preview_of;
-use crate::teaching::{AnyRule, story_in};
 
 impl<M: Inspect + Default, S: Store> Saves<NarratedWorld<M>> for Desk<S> {
     fn played(&self) -> &'static Played {

@@ -1,5 +1,7 @@
 //! How a [`Desk`] applies the rules of the current task.
 
+use raft_play_files::__private::Attempt;
+
 use super::{Desk, Homework, Store};
 use crate::cluster::session::Recording;
 use crate::lesson::CommandKind;
@@ -8,7 +10,6 @@ use crate::state::assignment::Assignment;
 use crate::state::overlay::TaskProgress;
 use crate::store::error::{FileError, TaskError};
 use crate::store::files::{Repeat, Tasks};
-use crate::teaching::Attempt;
 use crate::types::VirtualTime;
 
 impl<S: Store> Tasks for Desk<S> {

@@ -7,10 +7,10 @@ use html_escape::encode_text;
 
 use super::label::Kind;
 use super::{Arrow, End, Spacetime, Span, Standing};
-use crate::playground::narrate::columns;
-use crate::playground::story::Mark;
-use crate::playground::story::outcome::{Outcome, Request, Status};
-use crate::playground::story::row::Row;
+use crate::explain::story::Mark;
+use crate::explain::story::outcome::{Outcome, Request, Status};
+use crate::explain::story::row::Row;
+use crate::explain::words::columns;
 use crate::types::{NodeId, VirtualTime};
 
 /// Horizontal position at which the lines start, unless the names of the servers need more room.

@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 use std::time::Duration;
 
+use raft_play_files::__private::{Level, Promise};
 use raft_simulator::fuzz::Random;
 
 use super::super::game::Game;
@@ -12,7 +13,6 @@ use crate::cluster::simulated::NarratedWorld;
 use crate::course::{Chapter, Course};
 use crate::machine::KeyValue;
 use crate::playground::{BarEnd, ClientBar, ClientsVerdict, Command, HostKind, NodeView, World};
-use crate::teaching::{Level, Promise};
 
 type Played = Session<NarratedWorld<KeyValue>>;
 

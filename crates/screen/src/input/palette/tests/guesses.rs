@@ -2,8 +2,8 @@
 
 use super::super::lookup::vocabulary;
 use super::*;
+use crate::explain::Names;
 use crate::language::{verb_in, verbs};
-use crate::meaning::Names;
 
 /// Returns five servers with S5 as their leader, after these lines.
 fn after(lines: &[&str]) -> Keyboard {

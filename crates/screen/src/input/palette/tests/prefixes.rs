@@ -2,8 +2,8 @@
 
 use super::super::lookup::{vocabulary, word};
 use super::with_scope;
+use crate::explain::Played;
 use crate::language::{Vocabulary, plain, verbs};
-use crate::meaning::Played;
 
 /// The released commands, each with its aliases. Never remove one. A release adds its new ones in a list of
 /// their own, because they must not make an older prefix ambiguous.

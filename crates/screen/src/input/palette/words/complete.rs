@@ -1,5 +1,7 @@
 //! Completions for command arguments, with explanations.
 
+use raft_play_files::__private::{all_stories, rule_of};
+
 use crate::consensus::__private::AnyRule;
 use crate::input::palette::Scope;
 use crate::language::LEADER;
@@ -7,7 +9,6 @@ use crate::lecture::{self, Lecture};
 use crate::lessons::INCLUDED_NAME;
 use crate::playground::{Condition, NodeView};
 use crate::state::view::Tab;
-use crate::teaching::{all_stories, rule_of};
 use crate::without::Story;
 
 pub(super) fn nothing(_: &Scope<'_>) -> Vec<(String, String)> {

@@ -2,7 +2,7 @@
 
 use super::{Evidence, Findings, Response, Step, StepRule};
 use crate::consensus::RoleName;
-use crate::playground::narrate::node_names;
+use crate::explain::words::node_names;
 use crate::playground::program::events::role as role_name;
 use crate::playground::program::{ProgramEvent, Rpc};
 use crate::types::{Envelope, Message, NodeId};

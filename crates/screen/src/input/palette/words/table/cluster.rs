@@ -1,5 +1,7 @@
 //! Cluster commands: timers, limits, membership, options and rules.
 
+use raft_play_files::__private::any_rule_named;
+
 use super::super::complete::{
     STORY, any_node, broken_rules, compactions, followers, kept_rules, known_routes, stories, switches,
 };
@@ -7,7 +9,6 @@ use super::super::form::required;
 use super::super::{Word, intent, verb};
 use crate::state::intent::Intent;
 use crate::state::opening::Opening;
-use crate::teaching::any_rule_named;
 
 pub(super) fn words() -> Vec<Word> {
     vec![

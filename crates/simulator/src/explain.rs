@@ -1,0 +1,14 @@
+//! The one account of a run: what has happened, why, and what is possible now.
+//!
+//! This module decides all that as data. Panes, levels and the page only choose from it, and word it.
+
+pub(crate) mod cause;
+mod causes;
+pub(crate) mod decision;
+mod facts;
+pub(crate) mod faults;
+pub(crate) mod meaning;
+mod memory;
+pub(crate) mod narrator;
+pub(crate) mod story;
+pub(crate) mod words;

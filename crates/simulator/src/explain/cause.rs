@@ -1,0 +1,228 @@
+//! The causes of events, as data.
+//!
+//! A line of the Story names the earlier lines that led to it. Following them ends at a command, or at the
+//! beginning of the run. The narrator finds them, because it also sees the heartbeats that the Story leaves
+//! out.
+//!
+//! Whatever does not happen has no line. So each line also has the [`Faults`] of its moment, which tell why
+//! a request still waits.
+
+use std::time::Duration;
+
+use crate::check::Property;
+use crate::types::{LogPosition, NodeId, Term, VirtualTime};
+
+/// The violations that a client can notice, each with its harm. The others are steps on the way to them.
+const HARMS: [(Property, &str); 7] = [
+    (Property::ElectionSafety, "One term has two leaders"),
+    (
+        Property::LeaderCompleteness,
+        "The new leader lacks a committed entry",
+    ),
+    (
+        Property::StateMachineSafety,
+        "Two servers have applied different entries",
+    ),
+    (
+        Property::ReadsSeeAcknowledged,
+        "A read has missed a confirmed write",
+    ),
+    (
+        Property::ExactlyOnce,
+        "A command has not taken effect exactly once",
+    ),
+    (
+        Property::RefusedHasNoEffect,
+        "A command has taken effect too often",
+    ),
+    (Property::ClientsSeeOneLog, "A client has got a wrong answer"),
+];
+
+/// Returns the harm of violating a property, without a full stop. `None` if no client can notice it.
+pub fn harm_of(property: Property) -> Option<&'static str> {
+    let found = HARMS.iter().find(|(own, _)| *own == property);
+    found.map(|(_, words)| *words)
+}
+
+/// The cause of a line of the Story.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Cause {
+    /// The earlier lines that led to it, by their positions in the trace. The main cause is first.
+    pub after: Vec<u64>,
+    /// The facts that those lines don't tell.
+    pub reason: Option<Box<Reason>>,
+}
+
+impl Cause {
+    /// Creates a cause from the lines that are known.
+    pub(crate) fn after(lines: impl IntoIterator<Item = Option<u64>>) -> Self {
+        let mut after = Vec::new();
+        for line in lines.into_iter().flatten() {
+            if !after.contains(&line) {
+                after.push(line);
+            }
+        }
+        Self { after, reason: None }
+    }
+
+    pub(crate) fn because(self, reason: Reason) -> Self {
+        let reason = Some(Box::new(reason));
+        Self { reason, ..self }
+    }
+
+    /// Returns why an election timer has expired, if that is the event.
+    pub fn timeout(&self) -> Option<&Timeout> {
+        match self.reason.as_deref() {
+            Some(Reason::Timeout(timeout)) => Some(timeout),
+            _ => None,
+        }
+    }
+}
+
+/// The facts that decided an event.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Reason {
+    /// An election timer has expired.
+    Timeout(Timeout),
+    /// A server refuses a request, with these words.
+    Refusal(String),
+    /// A guarantee is violated.
+    Violation(Violation),
+}
+
+/// The reasons for which an election timer has expired. Each is `None` if it is unknown.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Timeout {
+    /// The length of the timer.
+    pub waited: Option<Duration>,
+    /// Why no leader has restarted the timer. `None` also if the server's term has no leader.
+    pub silence: Option<Silence>,
+    /// Why the election before this one had no winner.
+    pub failure: Option<Failure>,
+    /// The line of the fault that has decided that failure.
+    pub obstacle: Option<u64>,
+}
+
+/// Why a server has not heard from a leader.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Silence {
+    /// The cluster has never had one.
+    NoLeaderYet,
+    /// A command has ended the timer early.
+    Fired,
+    /// This leader has stopped.
+    Down(NodeId),
+    /// This leader is frozen, or was.
+    Frozen(NodeId),
+    /// The server itself was frozen.
+    WasFrozen,
+    /// The server itself was the last leader.
+    WasLeader,
+    /// This leader has stepped down.
+    SteppedDown(NodeId),
+    /// No message of this leader reaches the server.
+    Cut(NodeId),
+    /// This number of the leader's messages were lost by chance.
+    Lost(NodeId, u32),
+    /// A command has dropped or held a message of this leader.
+    Intercepted(NodeId),
+    /// The heartbeats of this leader take longer than the timer.
+    Late(NodeId),
+    /// The server is no longer a member, and does not know it.
+    Removed,
+    /// The server has the entry that removes it, but does not know that it is committed.
+    RemovedUnconfirmed,
+}
+
+/// Why a candidate has not won.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Failure {
+    /// The server.
+    pub candidate: NodeId,
+    /// Its obstacle.
+    pub kind: FailureKind,
+}
+
+/// The obstacle of a candidate.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FailureKind {
+    /// It is no longer a member, and does not know it.
+    Removed,
+    /// It reaches no majority.
+    TooFew {
+        /// The voters that it reaches, including itself.
+        reached: usize,
+        /// All its voters.
+        voters: usize,
+    },
+    /// Too many voters have a newer log.
+    OldLog,
+    /// Too many voters still hear a leader.
+    Ignored,
+    /// This timeout ends before the votes can arrive.
+    TooSlow(Duration),
+    /// A vote must be saved first, and that takes longer than the timeout.
+    SlowDisk,
+    /// Requests or votes were lost.
+    Lost,
+    /// Other candidates have got the votes.
+    Split,
+}
+
+/// A violated guarantee.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Violation {
+    /// The time at which the checks have noticed it.
+    pub at: VirtualTime,
+    /// The property, if it is one of ours.
+    pub property: Option<Property>,
+    /// The name of the property.
+    pub title: String,
+    /// The words of the check.
+    pub detail: String,
+    /// The name of the rule that was off.
+    pub rule: Option<&'static str>,
+    /// The step in which that mattered.
+    pub misstep: Option<Misstep>,
+    /// The line of that step, or else the latest one that quotes the rule.
+    pub line: Option<u64>,
+    /// True if a rule is off, and no client can notice this yet.
+    pub is_side_effect: bool,
+}
+
+impl Violation {
+    /// Returns what a client can notice of it.
+    pub fn harm(&self) -> Option<&'static str> {
+        harm_of(self.property?)
+    }
+}
+
+/// A step that a rule would have prevented.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Misstep {
+    /// A server has voted twice in a term.
+    TwoVotes {
+        /// The server.
+        voter: NodeId,
+        /// The servers that have its votes.
+        candidates: [NodeId; 2],
+        /// The term of both votes.
+        term: Term,
+    },
+    /// A server has voted for a candidate whose log is older than its own.
+    OldLog {
+        /// The server.
+        voter: NodeId,
+        /// The server that has its vote.
+        candidate: NodeId,
+    },
+    /// A leader has counted the copies of an entry of an earlier term.
+    OldTerm {
+        /// The server.
+        leader: NodeId,
+        /// The entry.
+        entry: LogPosition,
+    },
+    /// Any other, in the words of the check that has noticed it.
+    Other(String),
+}

@@ -1,0 +1,171 @@
+//! Finds the rule behind a violation, and the step in which it mattered.
+
+use std::collections::BTreeMap;
+
+use super::elections::Elections;
+use super::{Context, Line};
+use crate::check::Property;
+use crate::consensus::{Event, Rule};
+use crate::explain::cause::{Cause, Misstep, Reason, Violation, harm_of};
+use crate::explain::faults::{Fault, FaultKind};
+use crate::explain::memory::Memory;
+use crate::explain::story::StoryLine;
+use crate::machine::readable;
+use crate::types::{LogPosition, NodeId, Term};
+
+/// The votes of a server in its latest term, each with its line.
+type Votes = (Term, Vec<(NodeId, u64)>);
+
+/// The steps that only a broken rule allows.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Missteps {
+    votes: BTreeMap<NodeId, Votes>,
+    /// The latest one that has a name, with its line and the rules that can have allowed it.
+    latest: Option<(Misstep, u64, &'static [Rule])>,
+    /// The latest line that quotes a rule that is off.
+    quoted: Option<(u64, Rule)>,
+}
+
+/// A restart can lose a vote that is not on disk.
+const RULES_OF_VOTES: &[Rule] = &[Rule::OneVotePerTerm, Rule::PersistVoteBeforeAnswering];
+
+impl Missteps {
+    pub(super) fn note_line(&mut self, line: Line<'_>, memory: &Memory) {
+        if let Some(rule) = line.rule.filter(|rule| !memory.keeps(*rule)) {
+            self.quoted = Some((line.words.ordinal, rule));
+        }
+    }
+
+    pub(super) fn note_event(&mut self, cx: Context<'_>, own: NodeId, event: &Event) {
+        let term = cx.memory.node(own).term;
+        match *event {
+            Event::ElectionStarted { term, .. } => self.note_vote(cx, own, own, term),
+            Event::VoteGranted {
+                candidate,
+                theirs,
+                own: its,
+            } => {
+                self.note_vote(cx, own, candidate, term);
+                if theirs < its {
+                    let misstep = Misstep::OldLog {
+                        voter: own,
+                        candidate,
+                    };
+                    self.latest = Some((misstep, cx.ordinal, &[Rule::UpToDateCheck]));
+                }
+            }
+            Event::CommittedByCounting { through, .. } if !cx.memory.keeps(Rule::CommitOwnTermOnly) => {
+                if let Some(entry) = cx.memory.entry(own, through).filter(|entry| entry.term < term) {
+                    let misstep = Misstep::OldTerm {
+                        leader: own,
+                        entry: LogPosition::new(through, entry.term),
+                    };
+                    self.latest = Some((misstep, cx.ordinal, &[Rule::CommitOwnTermOnly]));
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn note_vote(&mut self, cx: Context<'_>, voter: NodeId, candidate: NodeId, term: Term) {
+        let (of_term, given) = self.votes.entry(voter).or_default();
+        if std::mem::replace(of_term, term) != term {
+            given.clear();
+        }
+        if given.iter().any(|(own, _)| *own == candidate) {
+            return;
+        }
+
+        if let Some(&(first, _)) = given.first() {
+            let misstep = Misstep::TwoVotes {
+                voter,
+                candidates: [first, candidate],
+                term,
+            };
+            self.latest = Some((misstep, cx.ordinal, RULES_OF_VOTES));
+        }
+        given.push((candidate, cx.ordinal));
+    }
+
+    /// Names a voter that the two leaders of the latest term have in common.
+    fn note_common_voter(&mut self, elections: &Elections) -> Option<[Option<u64>; 2]> {
+        let mut wins = elections.wins().rev();
+        let second = wins.next()?;
+        let first = wins.find(|win| win.term == second.term)?;
+        let candidates = [first.leader, second.leader];
+
+        let common = first.votes.intersection(&second.votes);
+        if let Some(&voter) = common.min_by_key(|voter| candidates.contains(voter)) {
+            let votes = self.votes.get(&voter).into_iter().flat_map(|(_, votes)| votes);
+            let lines = votes.filter(|(own, _)| candidates.contains(own));
+            let misstep = Misstep::TwoVotes {
+                voter,
+                candidates,
+                term: second.term,
+            };
+            let line = lines.map(|(_, line)| *line).max();
+            self.latest = line.map(|line| (misstep, line, RULES_OF_VOTES));
+        }
+        Some([second.line, first.line])
+    }
+
+    pub(super) fn of_violation(
+        &mut self,
+        cx: Context<'_>,
+        name: &str,
+        line: &StoryLine,
+        elections: &Elections,
+    ) -> Cause {
+        let property = Property::of_name(name);
+        let wins = match property {
+            Some(Property::ElectionSafety) => self.note_common_voter(elections).unwrap_or_default(),
+            Some(Property::LeaderCompleteness) => {
+                [elections.wins().next_back().and_then(|win| win.line), None]
+            }
+            _ => [None, None],
+        };
+
+        // The harm can come after the rule is restored.
+        let ended = cx.faults.ended_after(0).map(|(fault, _)| fault);
+        let of_rule = |fault: &Fault| match fault.kind {
+            FaultKind::RuleOff(rule) => Some((rule, fault.origin)),
+            _ => None,
+        };
+        let off: Vec<_> = cx.faults.on().rev().chain(ended).filter_map(of_rule).collect();
+        let suspects = self.latest.as_ref().map_or(&[][..], |(_, _, rules)| rules);
+        let is_of_program = property == Some(Property::ProgramAnswers);
+        let blamed = off.iter().find(|(rule, _)| suspects.contains(rule));
+        let blamed = blamed.or(off.first()).filter(|_| !is_of_program);
+
+        let is_off_now = cx.faults.on().any(|fault| of_rule(fault).is_some());
+        let is_side_effect = is_off_now && !is_of_program && property.and_then(harm_of).is_none();
+        let detail = line.why.values.first().cloned().unwrap_or_default();
+
+        // A program can do such a step, too. But then no rule links it to a later violation.
+        let is_related = blamed.is_some() || property == Some(Property::ElectionSafety);
+        let latest = self.latest.clone().filter(|_| is_related);
+        let quoted = self
+            .quoted
+            .filter(|(_, rule)| blamed.is_some_and(|(own, _)| own == rule));
+        let step = latest
+            .as_ref()
+            .map(|(_, line, _)| *line)
+            .or(quoted.map(|(line, _)| line));
+        if is_side_effect && self.latest.is_none() {
+            self.latest = Some((Misstep::Other(detail.clone()), cx.ordinal, &[]));
+        }
+
+        let violation = Violation {
+            at: cx.at,
+            property,
+            title: property.map_or_else(|| readable(name.as_bytes()), |known| known.title().to_owned()),
+            detail,
+            rule: blamed.map(|(rule, _)| cx.memory.restored_by(*rule).word()),
+            misstep: latest.map(|(misstep, ..)| misstep),
+            line: step,
+            is_side_effect,
+        };
+        let lines = [blamed.and_then(|(_, origin)| *origin), step];
+        Cause::after(lines.into_iter().chain(wins)).because(Reason::Violation(violation))
+    }
+}

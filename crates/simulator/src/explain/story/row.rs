@@ -1,0 +1,90 @@
+//! A row of the Story.
+
+use std::sync::Arc;
+
+use super::outcome::{Outcome, Status};
+use super::{StoryLine, Weight};
+use crate::explain::meaning::Lifeline;
+use crate::playground::names::Names;
+use crate::types::{NodeId, VirtualTime};
+
+/// An outcome at its place. It keeps its earlier states, so that a frame in the past only looks them up.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Row {
+    /// The index of the line that has begun it. One line can begin several rows.
+    pub first: usize,
+    /// That line.
+    pub head: StoryLine,
+    /// The lines that are folded beneath it, by index. Each line is in one row.
+    pub lines: Vec<usize>,
+    /// The servers as they are when the next row begins.
+    pub lifelines: Arc<[Lifeline]>,
+    pub(super) names: Arc<Names>,
+    /// True if a script has given its command, and not the user.
+    pub(super) is_scripted: bool,
+    /// Each state with the line that caused it. There is at least one.
+    pub(super) states: Vec<(usize, Outcome)>,
+}
+
+impl Row {
+    /// Returns its state when this number of lines had happened. A later row has its last state.
+    pub fn after(&self, passed: usize) -> &Outcome {
+        let known = self.states.partition_point(|(line, _)| *line < passed);
+        &self.states[known.checked_sub(1).unwrap_or(self.states.len() - 1)].1
+    }
+
+    /// Returns its last state.
+    pub fn latest(&self) -> &Outcome {
+        &self.states[self.states.len() - 1].1
+    }
+
+    /// Returns its importance. Its first line can be a command that has only caused it.
+    pub fn weight(&self) -> Weight {
+        match self.latest() {
+            Outcome::Results(_) => Weight::Turn,
+            Outcome::Workload(_) => Weight::Step,
+            _ => self.head.weight,
+        }
+    }
+
+    /// Returns the time and the server at which it stands after `passed` lines.
+    pub fn place(&self, passed: usize) -> (VirtualTime, Option<NodeId>) {
+        let outcome = self.after(passed);
+        match (outcome, outcome.winner()) {
+            (Outcome::Violation(violation), _) => (violation.at, None),
+            (_, Some(winner)) => (winner.at, Some(winner.id)),
+            (_, None) => (self.head.at, self.head.node),
+        }
+    }
+
+    /// Returns the line that explains its state after `passed` lines: the one that has decided it.
+    pub fn deciding_line(&self, passed: usize) -> usize {
+        let first_with = |is_decided: &dyn Fn(&Outcome) -> bool| {
+            let mut states = self.states.iter();
+            states.find(|(_, state)| is_decided(state)).map(|(line, _)| *line)
+        };
+        let line = match self.after(passed) {
+            outcome if outcome.winner().is_some() => first_with(&|state| state.winner().is_some()),
+            Outcome::Request(request) if request.status() != Status::Waits => {
+                let decided = first_with(
+                    &|state| matches!(state, Outcome::Request(own) if own.status() == request.status()),
+                );
+                if request.status() == Status::Refused && request.entry.is_none() {
+                    // The server gives its reason before its answer leaves.
+                    self.lines.iter().copied().rfind(|line| Some(*line) < decided)
+                } else {
+                    decided
+                }
+            }
+            Outcome::Repair(repair) if !repair.deleted.named.is_empty() => {
+                first_with(&|state| matches!(state, Outcome::Repair(own) if !own.deleted.named.is_empty()))
+            }
+            outcome @ (Outcome::Violation(_) | Outcome::Actions(_)) => first_with(&|state| state == outcome),
+            Outcome::Event(..) | Outcome::Results(_) => Some(self.first),
+            _ => None,
+        };
+
+        let latest = self.lines.iter().rev().find(|line| **line < passed);
+        line.or(latest.copied()).unwrap_or(self.first)
+    }
+}

@@ -1,0 +1,309 @@
+//! Follows each request to its end: its entry, the copies of that, and its answer. This is the one place
+//! that decides the fate of a write.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use super::{Key, key};
+use crate::explain::meaning::{Answer, Ask, Lifeline, NamedEntry, Standing, Stretch};
+use crate::explain::story::outcome::{Fate, Request, Status};
+use crate::types::{Configuration, LogIndex, LogPosition, NodeId, ProposalId, Term, VirtualTime};
+
+/// All requests, except those of the workload.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Requests {
+    /// Each with the row in which it was sent.
+    all: BTreeMap<ProposalId, (Request, usize)>,
+    by_entry: BTreeMap<Key, ProposalId>,
+    /// The requests that the current line has touched, as they were before.
+    before: BTreeMap<ProposalId, Request>,
+    /// The last committed entry. A new entry of an earlier term can't be committed.
+    committed: Option<LogPosition>,
+    /// The term and the configuration of the newest leader.
+    members: (Term, Option<Arc<Configuration>>),
+    /// The request that a retry would repeat.
+    last_write: Option<ProposalId>,
+}
+
+/// Returns what the commit of some entries decides about this one.
+pub(super) fn fate_after(committed: &Stretch, (index, term): Key) -> Option<Fate> {
+    let last = committed.last()?;
+    match committed.term_at(index) {
+        Some(own) if own == term => Some(Fate::Committed),
+        Some(_) => Some(Fate::Doomed),
+        // The narrator has forgotten the entry, but one leader has appended both.
+        None if index < last.index && term == last.term => Some(Fate::Committed),
+        // The terms in a log never fall, so an entry of an earlier term can't follow.
+        None => (index > last.index && term < last.term).then_some(Fate::Doomed),
+    }
+}
+
+impl Request {
+    fn note_line(&mut self, before: &Self, line: u64) {
+        if self.entry != before.entry {
+            (self.lines.appended, self.lines.decided) = (Some(line), None);
+        }
+        if self.answer != before.answer {
+            self.lines.answered = Some(line);
+        }
+
+        let is_decided = !matches!(self.fate, Fate::Open | Fate::Withheld);
+        let is_overruled = self.is_committed() != before.is_committed();
+        if is_decided && (self.lines.decided.is_none() || is_overruled) {
+            self.lines.decided = Some(line);
+        }
+    }
+
+    fn set_copy(&mut self, node: NodeId, has_copy: bool) {
+        self.saving.take_if(|leader| *leader == node);
+        if has_copy {
+            self.holders.insert(node);
+            return;
+        }
+
+        // If a rule is broken, even a committed entry can lose its last copy.
+        let was_holder = self.holders.remove(&node);
+        if was_holder && self.holders.is_empty() && self.fate == Fate::Committed {
+            self.fate = Fate::Lost;
+        }
+    }
+}
+
+impl Requests {
+    pub(super) fn get(&self, id: ProposalId) -> Option<&(Request, usize)> {
+        self.all.get(&id)
+    }
+
+    pub(super) fn insert(&mut self, request: Request, row: usize) {
+        if let (Ask::Retry(_), Some(earlier)) = (&request.ask, self.last_write) {
+            self.change(earlier, |earlier| earlier.is_repeated = true);
+        }
+        if matches!(request.ask, Ask::Write(_) | Ask::InSession(_) | Ask::Retry(_)) {
+            self.last_write = Some(request.id);
+        }
+
+        self.all.insert(request.id, (request, row));
+    }
+
+    /// Returns the requests that were touched since the last call, as they were before. `line` has
+    /// changed them.
+    pub(super) fn take_touched(&mut self, line: u64) -> Vec<Request> {
+        let touched: Vec<Request> = std::mem::take(&mut self.before).into_values().collect();
+        for before in &touched {
+            if let Some((request, _)) = self.all.get_mut(&before.id) {
+                request.note_line(before, line);
+            }
+        }
+        touched
+    }
+
+    fn change(&mut self, id: ProposalId, change: impl FnOnce(&mut Request)) {
+        let Some((request, _)) = self.all.get_mut(&id) else {
+            return;
+        };
+        self.before.entry(id).or_insert_with(|| request.clone());
+
+        change(request);
+        if request.fate == Fate::Doomed && request.holders.is_empty() && request.saving.is_none() {
+            request.fate = Fate::Lost;
+        }
+    }
+
+    /// Changes the requests whose entries have this index or a later one, and are chosen.
+    fn change_from(
+        &mut self,
+        first: LogIndex,
+        is_chosen: impl Fn(Key, &Request) -> bool,
+        change: impl Fn(Key, &mut Request),
+    ) {
+        let later = self.by_entry.range((first, Term::default())..);
+        let later = later.map(|(entry, id)| (*entry, *id));
+        let chosen: Vec<_> = later
+            .filter(|(entry, id)| is_chosen(*entry, &self.all[id].0))
+            .collect();
+        for (entry, id) in chosen {
+            self.change(id, |request| change(entry, request));
+        }
+    }
+
+    fn change_among(&mut self, entries: &Stretch, change: impl Fn(&mut Request)) {
+        let of_term = |&(first, last): &(LogIndex, LogPosition)| {
+            let range = self.by_entry.range((first, last.term)..=key(last));
+            range.filter(move |((_, term), _)| *term == last.term)
+        };
+        let ids: BTreeSet<ProposalId> = entries
+            .terms
+            .iter()
+            .flat_map(of_term)
+            .map(|(_, id)| *id)
+            .collect();
+        for id in ids {
+            self.change(id, &change);
+        }
+    }
+
+    pub(super) fn answer(&mut self, id: ProposalId, answer: &Answer, refusal: Option<&str>) {
+        self.change(id, |request| {
+            request.answer = Some(answer.clone());
+            request.refusal = refusal.map(str::to_owned);
+        });
+    }
+
+    pub(super) fn newest_members(&self) -> Option<Arc<Configuration>> {
+        self.members.1.clone()
+    }
+
+    /// The configuration of the newest leader decides which copies of an open entry count.
+    pub(super) fn set_members(&mut self, term: Term, members: Option<&Arc<Configuration>>) {
+        if term < self.members.0 {
+            return;
+        }
+        let (_, before) = std::mem::replace(&mut self.members, (term, members.cloned()));
+        if before.as_ref() != members {
+            let is_open = |_, request: &Request| matches!(request.fate, Fate::Open | Fate::Withheld);
+            self.change_from(LogIndex::GENESIS, is_open, |_, request| {
+                request.members = members.cloned();
+            });
+        }
+    }
+
+    /// Returns the writes that a server has got, but has neither appended nor answered.
+    fn without_entry_at(&self, node: NodeId) -> impl Iterator<Item = &Request> {
+        let requests = self.all.values().map(|(request, _)| request);
+        requests.filter(move |request| {
+            let is_write = matches!(request.ask, Ask::Write(_) | Ask::InSession(_) | Ask::Retry(_));
+            let is_open = matches!(request.status(), Status::Waits | Status::Unanswered);
+            is_write && is_open && request.node == Some(node) && request.entry.is_none()
+        })
+    }
+
+    pub(super) fn thaw(&mut self, node: NodeId, now: VirtualTime) {
+        let queued = self.without_entry_at(node).filter(|own| own.taken_at.is_none());
+        for id in queued.map(|own| own.id).collect::<Vec<_>>() {
+            self.change(id, |request| request.taken_at = Some(now));
+        }
+    }
+
+    /// A server stops. The writes that it has not taken yet are lost, and so is one on which it has failed.
+    pub(super) fn drop_untaken(&mut self, node: NodeId, failed_at: Option<VirtualTime>) {
+        let is_lost = |own: &&Request| own.taken_at.is_none() || own.taken_at == failed_at;
+        let lost = self.without_entry_at(node).filter(is_lost);
+        for id in lost.map(|own| own.id).collect::<Vec<_>>() {
+            self.change(id, |request| request.fate = Fate::Lost);
+        }
+    }
+
+    pub(super) fn append(
+        &mut self,
+        id: ProposalId,
+        leader: NodeId,
+        entry: &NamedEntry,
+        members: Option<&Arc<Configuration>>,
+    ) {
+        let Some((request, _)) = self.all.get(&id) else {
+            return;
+        };
+        if matches!(request.ask, Ask::Read(_)) || request.fate == Fate::Committed {
+            return;
+        }
+
+        // A forwarded request can reach a second leader.
+        if let Some(earlier) = &request.entry {
+            self.by_entry.remove(&key(earlier.position));
+        }
+        self.by_entry.insert(key(entry.position), id);
+
+        let is_doomed = self.committed.is_some_and(|last| entry.position.term < last.term);
+        self.change(id, |request| {
+            let own = request.entry.insert(entry.clone());
+            // The narrator knows a command only by the order of the requests.
+            if let Ask::Write(name) = &request.ask {
+                own.name.clone_from(name);
+            }
+            request.fate = if is_doomed { Fate::Doomed } else { Fate::Open };
+            request.holders.clear();
+            request.members = members.cloned();
+            request.saving = Some(leader);
+        });
+    }
+
+    pub(super) fn add_copies(&mut self, node: NodeId, entries: &Stretch) {
+        self.change_among(entries, |request| request.set_copy(node, true));
+    }
+
+    pub(super) fn delete_copies(&mut self, node: NodeId, entries: &Stretch) {
+        self.change_among(entries, |request| request.set_copy(node, false));
+    }
+
+    /// Sets the copies of one server. `has_copy` returns `None` if it can't tell.
+    fn set_copies(&mut self, node: NodeId, has_copy: impl Fn(Key, &Request) -> Option<bool>) {
+        let is_news = |entry, request: &Request| {
+            let differs = |has| has != request.holders.contains(&node) || request.saving == Some(node);
+            has_copy(entry, request).is_some_and(differs)
+        };
+        self.change_from(LogIndex::GENESIS, is_news, |entry, request| {
+            request.set_copy(node, has_copy(entry, request) == Some(true));
+        });
+    }
+
+    /// A snapshot contains the committed entries up to `last`, and replaces all others.
+    pub(super) fn install(&mut self, node: NodeId, last: LogIndex, keeps_rest: bool) {
+        self.set_copies(node, |(index, _), request| {
+            if index <= last {
+                Some(request.fate == Fate::Committed)
+            } else {
+                (!keeps_rest).then_some(false)
+            }
+        });
+    }
+
+    /// A power failure can undo a deletion or a snapshot. The last entry of the restarted server shows that.
+    pub(super) fn recover(&mut self, node: NodeId, last: LogPosition) {
+        self.set_copies(node, |(index, term), _| {
+            if index > last.index || term > last.term {
+                Some(false)
+            } else {
+                (term == last.term).then_some(true)
+            }
+        });
+    }
+
+    /// A server that has stopped no longer saves anything.
+    pub(super) fn note_stops(&mut self, lifelines: &[Lifeline]) {
+        let is_stopped = |_, request: &Request| {
+            let is_its = |own: &Lifeline| Some(own.id) == request.saving && own.standing == Standing::Down;
+            lifelines.iter().any(is_its)
+        };
+        self.change_from(LogIndex::GENESIS, is_stopped, |_, request| request.saving = None);
+    }
+
+    pub(super) fn withhold(&mut self, entries: &Stretch) {
+        self.change_among(entries, |request| {
+            if request.fate == Fate::Open {
+                request.fate = Fate::Withheld;
+            }
+        });
+    }
+
+    /// `leader` is `None` if a follower has only learned of the commit.
+    pub(super) fn commit(&mut self, entries: &Stretch, leader: Option<NodeId>) {
+        let (Some((first, _)), Some(last)) = (entries.terms.first(), entries.last()) else {
+            return;
+        };
+        let first = self
+            .committed
+            .map_or(LogIndex::GENESIS, |known| known.index.min(*first));
+        self.committed = self.committed.max(Some(last));
+
+        let is_decided = |entry, request: &Request| match (request.fate, fate_after(entries, entry)) {
+            (Fate::Open | Fate::Withheld, Some(_)) => true,
+            // If a rule is broken, a leader can overrule another one.
+            (Fate::Committed, Some(Fate::Doomed)) | (Fate::Doomed, Some(Fate::Committed)) => leader.is_some(),
+            _ => false,
+        };
+        self.change_from(first, is_decided, |entry, request| {
+            request.fate = fate_after(entries, entry).unwrap_or(request.fate);
+            request.committer = leader.filter(|_| request.fate == Fate::Committed);
+        });
+    }
+}

@@ -1,0 +1,474 @@
+//! The words for a row of the Story.
+
+mod request;
+
+use std::collections::BTreeSet;
+
+use serde::Serialize;
+
+use self::request::{heads, of_request, of_results};
+use super::outcome::{
+    Election, Entries, EventKind, Outcome, Repair, Status, Workload, repaired_by, verb_and_server,
+};
+use super::row::Row;
+use crate::explain::cause::Violation;
+use crate::explain::meaning::{Fact, Meaning, NamedEntry};
+use crate::explain::words::list_of;
+use crate::explain::words::naming::by_position;
+use crate::playground::names::Names;
+use crate::playground::{Command, StoryLine, Weight};
+use crate::types::{NodeId, Term};
+
+/// A part of a sentence.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Piece {
+    /// Its words.
+    pub text: String,
+    /// Its look.
+    #[serde(flatten)]
+    pub tone: Tone,
+}
+
+/// The look of a part of a sentence.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(tag = "tone", rename_all = "camelCase", rename_all_fields = "camelCase")]
+pub enum Tone {
+    /// Like its row.
+    Plain,
+    /// A success.
+    Good,
+    /// An open result.
+    Waiting,
+    /// A failure.
+    Bad,
+    /// The name of an entry, which looks as it does in the logs.
+    Entry {
+        /// Its term.
+        term: Term,
+        /// True if it is filled.
+        is_committed: bool,
+    },
+}
+
+/// The parts of a sentence, with their spaces.
+pub type Sentence = Vec<Piece>;
+
+/// Returns the words of a sentence.
+pub fn text_of(sentence: &[Piece]) -> String {
+    sentence.iter().map(|piece| piece.text.as_str()).collect()
+}
+
+/// Creates a part of a sentence.
+pub fn piece(text: impl Into<String>, tone: Tone) -> Piece {
+    Piece {
+        text: text.into(),
+        tone,
+    }
+}
+
+/// Creates a part without a look of its own.
+pub fn plain(text: impl Into<String>) -> Piece {
+    piece(text, Tone::Plain)
+}
+
+fn entry(entry: &NamedEntry, is_committed: bool) -> Piece {
+    let term = entry.position.term;
+    piece(&entry.name, Tone::Entry { term, is_committed })
+}
+
+impl Row {
+    /// Describes its state after `passed` lines in several lengths, longest first.
+    pub fn sentences(&self, passed: usize) -> Vec<Sentence> {
+        let names = &*self.names;
+        let texts = match self.after(passed) {
+            Outcome::Event(EventKind::NewServer(id), _) => {
+                vec![format!("{} starts as a new server", names.of(*id))]
+            }
+            Outcome::Event(_, 1) => forms(&self.head, names).to_vec(),
+            Outcome::Event(_, count) => forms(&self.head, names)
+                .map(|text| format!("{text} ({count} times)"))
+                .to_vec(),
+            Outcome::Actions(commands) => of_actions(commands, self),
+            Outcome::Election(election) => of_election(election, names),
+            Outcome::Workload(workload) => of_workload(*workload),
+            Outcome::Snapshots(nodes) => vec![subject(names, nodes, "takes a snapshot", "take snapshots")],
+            Outcome::Violation(violation) => of_violation(violation),
+            Outcome::Request(request) => return of_request(request, self),
+            Outcome::Results(requests) => return of_results(requests, self),
+            Outcome::Entries(entries) => return of_entries(entries, names),
+            Outcome::Repair(repair) => return of_repair(repair, names),
+        };
+        texts.into_iter().map(|text| vec![plain(text)]).collect()
+    }
+
+    /// Returns why it has gone wrong after `passed` lines, if the row itself knows that.
+    pub fn reason(&self, passed: usize) -> Option<String> {
+        let names = &*self.names;
+        match self.after(passed) {
+            Outcome::Election(election) => match (&election.winner, election.outsider) {
+                (Some(_), Some(outsider)) => Some(format!(
+                    "{} was removed and doesn't know it, so it forced this election",
+                    names.of(outsider)
+                )),
+                (Some(_), None) => None,
+                (None, _) => match &election.second_vote {
+                    Some(misstep) => Some(misstep.words(names)),
+                    None => Some(election.failure?.words(names)),
+                },
+            },
+            Outcome::Violation(violation) => Some(match &violation.misstep {
+                Some(misstep) if !violation.is_side_effect => misstep.words(names),
+                Some(_) | None => violation.detail.clone(),
+            }),
+            outcome => outcome.requests().last()?.refusal.clone(),
+        }
+    }
+
+    /// Describes the command that has begun it.
+    pub fn action(&self) -> String {
+        match self.latest() {
+            Outcome::Request(request) => text_of(&heads(request, self)[0]),
+            _ => text_of(&self.sentences(usize::MAX)[0]),
+        }
+    }
+
+    /// Describes its last state in full.
+    pub fn text(&self) -> String {
+        let text = text_of(&self.sentences(usize::MAX)[0]);
+        match (self.latest(), self.reason(usize::MAX)) {
+            (Outcome::Violation(violation), _) => {
+                let misstep = violation.misstep.iter().filter(|_| !violation.is_side_effect);
+                let misstep = misstep.map(|own| own.words(&self.names));
+                let rule = violation.rule.map(|rule| format!("The rule {rule} was off"));
+                let parts: Vec<String> = [text].into_iter().chain(misstep).chain(rule).collect();
+                parts.join(". ")
+            }
+            (_, Some(reason)) => format!("{text} ({reason})"),
+            (_, None) => text,
+        }
+    }
+}
+
+/// Joins names: `a`, `a and b`, `a, b and c`.
+fn listed(names: Vec<Piece>) -> Sentence {
+    let count = names.len();
+    let mut sentence = Vec::new();
+    for (place, name) in names.into_iter().enumerate() {
+        if place > 0 {
+            sentence.push(plain(if place + 1 == count { " and " } else { ", " }));
+        }
+        sentence.push(name);
+    }
+    sentence
+}
+
+fn of_actions(commands: &[Command], row: &Row) -> Vec<String> {
+    let who = if row.is_scripted { "Script:" } else { "You" };
+    match commands {
+        [Command::Partition(groups)] => return of_partition(who, groups, row),
+        [_] => return forms(&row.head, &row.names).to_vec(),
+        _ => {}
+    }
+
+    let (verbs, servers): (BTreeSet<&str>, Vec<NodeId>) = commands.iter().filter_map(verb_and_server).unzip();
+    let Some(verb) = verbs
+        .first()
+        .filter(|_| verbs.len() == 1 && servers.len() == commands.len())
+    else {
+        let things: BTreeSet<&str> = commands.iter().filter_map(repaired_by).collect();
+        let things = text_of(&listed(things.into_iter().map(plain).collect()));
+        return vec![
+            format!("{who} heal {things}"),
+            format!("{who} heal {} faults", commands.len()),
+        ];
+    };
+
+    let names = servers
+        .iter()
+        .map(|id| plain(row.names.of(*id).to_string()))
+        .collect();
+    let objects = [
+        text_of(&listed(names)),
+        list_of(&row.names, &servers),
+        format!("{} servers", servers.len()),
+    ];
+    objects.map(|object| format!("{who} {verb} {object}")).to_vec()
+}
+
+fn of_partition(who: &str, groups: &[Vec<NodeId>], row: &Row) -> Vec<String> {
+    let is_named = |id: NodeId| groups.iter().any(|group| group.contains(&id));
+    let unnamed = row.lifelines.iter().filter(|own| !is_named(own.id));
+    let alone: Vec<Vec<NodeId>> = unnamed.map(|own| vec![own.id]).collect();
+    let groups: Vec<_> = groups
+        .iter()
+        .chain(&alone)
+        .filter(|group| !group.is_empty())
+        .collect();
+
+    let joined = |name: &dyn Fn(&Vec<NodeId>) -> String| {
+        let names: Vec<String> = groups.iter().copied().map(name).collect();
+        names.join(" | ")
+    };
+    let by_names = format!("{who} partition {}", joined(&|group| list_of(&row.names, group)));
+    match groups[..] {
+        [one, other] => {
+            let (small, large) = if one.len() <= other.len() {
+                (one, other)
+            } else {
+                (other, one)
+            };
+            let cut_off = format!("{who} cut {} off", list_of(&row.names, small));
+            if small.len() == 1 && large.len() > 1 {
+                return vec![cut_off];
+            }
+            vec![
+                by_names,
+                cut_off,
+                format!("{who} cut {} servers off", small.len()),
+            ]
+        }
+        _ => vec![
+            by_names,
+            format!(
+                "{who} make groups of {}",
+                joined(&|group| group.len().to_string())
+            ),
+            format!("{who} make {} groups", groups.len()),
+        ],
+    }
+}
+
+fn of_violation(violation: &Violation) -> Vec<String> {
+    let Violation { title, detail, .. } = violation;
+    if violation.is_side_effect {
+        return vec![
+            format!("Violated, but no harm yet: {title}. {detail}"),
+            "An unsafe step, but no harm yet".to_owned(),
+            "An unsafe step".to_owned(),
+        ];
+    }
+    vec![
+        format!("Violated: {title}. {detail}"),
+        format!("Violated: {title}"),
+    ]
+}
+
+/// Describes a single event in several lengths, and marks the entries that it names.
+pub fn of_event(line: &StoryLine, meaning: &Meaning) -> Vec<Sentence> {
+    let fact = &meaning.fact;
+    let named = match fact {
+        Fact::Appended { entry, .. } => std::slice::from_ref(entry),
+        Fact::OfEntries(entries)
+        | Fact::Saved { entries, .. }
+        | Fact::Withheld(entries)
+        | Fact::Deleted(entries)
+        | Fact::Committed(entries) => &entries.named[..],
+        _ => &[],
+    };
+    let is_committed = matches!(fact, Fact::Committed(_));
+
+    let marked = |text: String| {
+        let mut sentence = Vec::new();
+        let mut rest = text.as_str();
+        for named in named {
+            // A short command such as `1` also occurs inside other words.
+            let is_word = |at: &usize| {
+                let is_apart = |letter: Option<char>| letter.is_none_or(|letter| " (),:".contains(letter));
+                is_apart(rest[..*at].chars().next_back())
+                    && is_apart(rest[at + named.name.len()..].chars().next())
+            };
+            if let Some(at) = rest.match_indices(&named.name).map(|(at, _)| at).find(is_word) {
+                sentence.extend([plain(&rest[..at]), entry(named, is_committed)]);
+                rest = &rest[at + named.name.len()..];
+            }
+        }
+        sentence.push(plain(rest));
+        sentence
+    };
+    forms(line, &meaning.names).map(marked).to_vec()
+}
+
+/// Returns the long and the short text of a line, with a capital letter. A name keeps its spelling.
+fn forms(line: &StoryLine, names: &Names) -> [String; 2] {
+    [&line.long, &line.short].map(|text| {
+        // The line of a command never begins with a server, even if one is called `a` or `you`.
+        let first_word = text.split([' ', '\'']).next();
+        if line.weight != Weight::Act && names.all().any(|(_, name)| Some(name) == first_word) {
+            return text.clone();
+        }
+
+        let mut letters = text.chars();
+        let first = letters.next().map(|letter| letter.to_ascii_uppercase());
+        first.into_iter().chain(letters).collect()
+    })
+}
+
+/// Names servers, and adds the form of a verb that fits their number.
+fn subject<'n>(
+    names: &Names,
+    nodes: impl IntoIterator<Item = &'n NodeId>,
+    singular: &str,
+    plural: &str,
+) -> String {
+    match nodes.into_iter().collect::<Vec<_>>()[..] {
+        [one] => format!("{} {singular}", names.of(*one)),
+        [one, other] => format!("{} and {} {plural}", names.of(*one), names.of(*other)),
+        ref all => format!("{} {plural}", list_of(names, all.iter().copied())),
+    }
+}
+
+fn counted(count: usize, singular: &str, plural: &str) -> String {
+    format!("{count} {}", if count == 1 { singular } else { plural })
+}
+
+fn of_election(election: &Election, names: &Names) -> Vec<String> {
+    if let Some(winner) = &election.winner {
+        let wins = format!("{} wins term {}", names.of(winner.id), winner.term);
+        let remark = match winner.failed_terms {
+            _ if election.second_vote.is_some() => ", but a server voted twice".to_owned(),
+            0 => return vec![wins],
+            1 => ", after a failed election".to_owned(),
+            failed => {
+                let after = |what| format!("{wins}, after {failed} failed {what}");
+                return vec![after("elections"), after("tries"), wins];
+            }
+        };
+        return vec![format!("{wins}{remark}"), wins];
+    }
+
+    let Election { first, last, .. } = *election;
+    let who = |singular, plural| subject(names, election.candidates.keys(), singular, plural);
+    let many = counted(election.candidates.len(), "candidate loses", "candidates lose");
+    let fail = who("fails", "fail");
+
+    match (election.is_real, election.is_pending) {
+        (false, true) => vec![
+            format!(
+                "{} win an election (PreVote)",
+                who("asks if it could", "ask if they could")
+            ),
+            format!("{} for pre-votes", who("asks", "ask")),
+        ],
+        (false, false) => vec![format!("{} too few pre-votes", who("gets", "get"))],
+        // The last term can still be won.
+        (true, true) if first < last => vec![
+            format!(
+                "{} for votes in terms {first}–{last}, with no winner yet",
+                who("asks", "ask")
+            ),
+            format!("No winner yet in terms {first}–{last}"),
+        ],
+        (true, false) if first < last => vec![
+            format!("{fail} to win terms {first}–{last}"),
+            format!("{many} terms {first}–{last}"),
+        ],
+        (true, true) => vec![
+            format!("{} for votes in term {last}", who("asks", "ask")),
+            format!("{} for votes", who("asks", "ask")),
+        ],
+        (true, false) => vec![
+            format!("{fail} to win term {last}"),
+            format!("{many} term {last}"),
+        ],
+    }
+}
+
+/// Lists the counts that are not zero: `3 ok, 1 refused`.
+fn tally(counts: &[(usize, &str)]) -> String {
+    let counts = counts.iter().filter(|(count, _)| *count > 0);
+    let parts: Vec<String> = counts.map(|(count, word)| format!("{count} {word}")).collect();
+    parts.join(", ")
+}
+
+fn of_workload(workload: Workload) -> Vec<String> {
+    let Workload {
+        done,
+        refused,
+        unknown,
+        waiting,
+    } = workload;
+    let asked = done + refused + unknown + waiting;
+    let results = tally(&[
+        (done, "ok"),
+        (refused, "refused"),
+        (unknown, "unanswered"),
+        (waiting, "waiting"),
+    ]);
+    vec![
+        format!("Requests of clients: {results}"),
+        format!("Clients: {results}"),
+        format!("Clients: {done} of {asked} ok"),
+    ]
+}
+
+fn of_entries(entries: &Entries, names: &Names) -> Vec<Sentence> {
+    let Entries {
+        count,
+        committed,
+        lost,
+        ..
+    } = *entries;
+    let appends = plain(
+        entries
+            .leader
+            .map_or_else(String::new, |id| format!("{} appends ", names.of(id))),
+    );
+    let first = entry(&entries.first, committed > 0);
+    if count == 1 {
+        let result = match (committed, lost) {
+            (1, _) => Status::Committed,
+            (_, 1) => Status::Lost,
+            _ => Status::Waits,
+        };
+        let short = vec![first, plain(": "), result.word()];
+        return vec![[&[appends], &short[..]].concat(), short];
+    }
+
+    let results = tally(&[
+        (committed, "committed"),
+        (lost, "lost"),
+        (count - committed - lost, "waiting"),
+    ]);
+    let last = entry(&entries.last, committed == count);
+    vec![
+        vec![appends, first, plain(" … "), last, plain(format!(": {results}"))],
+        vec![plain(format!("{count} entries: {results}"))],
+    ]
+}
+
+fn of_repair(repair: &Repair, names: &Names) -> Vec<Sentence> {
+    let follower = names.of(repair.follower);
+    let deleted = &repair.deleted;
+    let progress = match (repair.is_done, repair.has_snapshot) {
+        (true, true) => "catches up from a snapshot",
+        (true, false) => "catches up",
+        (false, true) => "installs a snapshot",
+        (false, false) => "is behind the leader",
+    };
+    if deleted.named.is_empty() {
+        return vec![vec![plain(format!("{follower} {progress}"))]];
+    }
+
+    let count = usize::try_from(deleted.count()).unwrap_or(usize::MAX);
+    let gap = if count > deleted.named.len() { " … " } else { " " };
+    let mut sentence = vec![plain(format!("{follower} deletes"))];
+    match &deleted.named[..] {
+        all @ [first, .., last] if all.iter().all(|own| own.is_empty) => {
+            sentence.push(plain(format!(" {}", by_position(first.position, last.position))));
+        }
+        all => {
+            for (place, own) in all.iter().enumerate() {
+                sentence.extend([plain(if place == 0 { " " } else { gap }), entry(own, false)]);
+            }
+        }
+    }
+
+    let whole = repair
+        .is_done
+        .then(|| [&sentence[..], &[plain(format!(", and {progress}"))]].concat());
+    let short = vec![plain(format!(
+        "{follower} deletes {}",
+        counted(count, "entry", "entries")
+    ))];
+    whole.into_iter().chain([sentence, short]).collect()
+}

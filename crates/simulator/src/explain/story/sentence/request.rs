@@ -1,0 +1,182 @@
+//! The words for a request, and for what has become of it.
+
+use super::{Piece, Sentence, Tone, counted, entry, forms, listed, piece, plain};
+use crate::explain::meaning::{Answer, Ask, Standing};
+use crate::explain::story::outcome::{Request, Status};
+use crate::explain::story::row::Row;
+
+/// Maximum number of writes that one row names.
+const NAMED_MAX: usize = 12;
+
+impl Status {
+    /// Returns the word that each view has for it.
+    pub fn word(self) -> Piece {
+        match self {
+            Self::Waits => piece("pending", Tone::Waiting),
+            Self::Unanswered => piece("no answer", Tone::Waiting),
+            Self::Refused => piece("refused", Tone::Bad),
+            Self::Done => piece("ok", Tone::Good),
+            Self::Committed => piece("committed", Tone::Good),
+            Self::Doomed => piece("will be lost", Tone::Bad),
+            Self::Lost => piece("lost", Tone::Bad),
+        }
+    }
+
+    /// Returns the same as the end of a sentence about this number of requests: `are lost`.
+    pub fn predicate(self, count: usize) -> Piece {
+        let Piece { text, tone } = self.word();
+        let text = match (self, count) {
+            (Self::Doomed, _) => text,
+            (Self::Unanswered, 1) => format!("gets {text}"),
+            (Self::Unanswered, _) => format!("get {text}"),
+            (_, 1) => format!("is {text}"),
+            (_, _) => format!("are {text}"),
+        };
+        Piece { text, tone }
+    }
+}
+
+/// Names a request at the beginning of a sentence.
+fn name(request: &Request) -> Piece {
+    match (&request.ask, &request.entry) {
+        (Ask::Write(_), Some(own)) => entry(own, request.status() == Status::Committed),
+        (Ask::Write(name) | Ask::InSession(name) | Ask::Members(name) | Ask::Other(name), _) => plain(name),
+        (Ask::Retry(name), _) if request.is_repeated => plain(format!("An earlier retry of {name}")),
+        (Ask::Retry(name), _) => plain(format!("The retry of {name}")),
+        (Ask::Read(key), _) => plain(format!("The read of {key}")),
+    }
+}
+
+/// Returns what a read has found.
+fn found(request: &Request) -> Option<Piece> {
+    let (Ask::Read(key), Some(Answer::Done(value))) = (&request.ask, &request.answer) else {
+        return None;
+    };
+    let value = if value.is_empty() { "empty" } else { value };
+    Some(piece(format!("{key} is {value}"), Tone::Good))
+}
+
+/// Returns the words that can follow the status, longest first.
+fn details(request: &Request, row: &Row) -> Vec<String> {
+    // A lifeline that is down has no sign for its copy.
+    let down = row.lifelines.iter().filter(|own| own.standing == Standing::Down);
+    let holders: Vec<_> = request.counted_holders().collect();
+    let count = holders.len();
+    let down = down.filter(|own| holders.contains(&own.id)).count();
+    let is_all_up = down == 0;
+    let copies = match down {
+        _ if count == 0 || !matches!(request.ask, Ask::Write(_)) => String::new(),
+        0 => format!(", {}", counted(count, "copy", "copies")),
+        down => format!(", {} ({down} down)", counted(count, "copy", "copies")),
+    };
+
+    // Only a broken rule allows this, so it is never left out.
+    if count == 0 && request.status() == Status::Committed && matches!(request.ask, Ask::Write(_)) {
+        return vec![", 0 copies".to_owned()];
+    }
+
+    let mut details = match (request.status(), &request.answer) {
+        (Status::Waits, _) if request.is_withheld() => {
+            vec![format!("{copies}, but of an old term"), copies]
+        }
+        (Status::Waits, _) => match request.needs().filter(|_| !copies.is_empty()) {
+            Some(needs) if count < needs && is_all_up => vec![
+                format!(", with {count} of the {needs} copies it needs"),
+                format!("{copies}, needs {needs}"),
+                copies,
+            ],
+            Some(needs) if count < needs => vec![format!("{copies}, needs {needs}"), copies],
+            // Alone, a sufficient number of copies would contradict the status.
+            Some(_) => vec![format!("{copies}, but too few replies yet")],
+            None => vec![copies],
+        },
+        (Status::Committed, Some(Answer::Unknown)) => {
+            vec![format!("{copies}. The client got no answer"), copies]
+        }
+        // The usual answer to a write adds nothing.
+        (Status::Committed | Status::Done, Some(Answer::Done(value)))
+            if !matches!(&**value, "" | "ok") && !matches!(request.ask, Ask::Read(_) | Ask::Members(_)) =>
+        {
+            vec![format!("{copies}. Answer: {value}"), format!(": {value}")]
+        }
+        (Status::Committed, _) => vec![copies],
+        (Status::Refused, _) if request.is_committed() => vec![" by its session".to_owned()],
+        (Status::Lost, Some(Answer::Done(_))) => {
+            vec![", although the client got ok".to_owned(), " after ok".to_owned()]
+        }
+        _ => Vec::new(),
+    };
+    details.push(String::new());
+    details
+}
+
+/// Returns each head with each detail. The result matters most, so it is in all of them.
+fn combined(heads: &[Sentence], joint: &str, result: &Piece, details: &[String]) -> Vec<Sentence> {
+    let mut sentences = Vec::new();
+    for head in heads {
+        for detail in details {
+            let end = piece(format!("{}{detail}", result.text), result.tone);
+            sentences.push([&head[..], &[plain(joint), end]].concat());
+        }
+    }
+    sentences
+}
+
+/// Returns the words for its command, longest first.
+pub(super) fn heads(request: &Request, row: &Row) -> Vec<Sentence> {
+    let at = request
+        .node
+        .map(|node| format!(" at {}", row.names.of(node)))
+        .unwrap_or_default();
+    let [writes, reads] = if row.is_scripted {
+        ["A client writes ", "A client reads "]
+    } else {
+        ["You write ", "You read "]
+    };
+    match &request.ask {
+        Ask::Write(_) => vec![
+            vec![plain(writes), name(request), plain(&at)],
+            vec![name(request), plain(&at)],
+        ],
+        Ask::Read(key) => vec![
+            vec![plain(format!("{reads}{key}{at}"))],
+            vec![plain(format!("Read {key}{at}"))],
+        ],
+        Ask::InSession(_) | Ask::Retry(_) | Ask::Members(_) | Ask::Other(_) => {
+            let [long, short] = forms(&row.head, &row.names).map(plain);
+            vec![vec![long], vec![short], vec![name(request)]]
+        }
+    }
+}
+
+pub(super) fn of_request(request: &Request, row: &Row) -> Vec<Sentence> {
+    let result = found(request).unwrap_or_else(|| request.status().word());
+    combined(&heads(request, row), ": ", &result, &details(request, row))
+}
+
+pub(super) fn of_results(requests: &[Request], row: &Row) -> Vec<Sentence> {
+    let count = requests.len();
+    let last = &requests[count - 1];
+    if let Some(found) = found(last) {
+        return vec![vec![plain("The read returns: "), found]];
+    }
+
+    let mut heads = Vec::new();
+    if last.is_repeated && !matches!(last.ask, Ask::Retry(_)) {
+        heads.push(vec![plain("The first try of "), name(last)]);
+    } else if count <= NAMED_MAX {
+        heads.push(listed(requests.iter().map(name).collect()));
+    }
+    if count > 2 {
+        heads.push(vec![name(&requests[0]), plain(" … "), name(last)]);
+    }
+
+    // A detail must be true of each one.
+    let mut common = details(last, row);
+    for other in &requests[..count - 1] {
+        let own = details(other, row);
+        common.retain(|detail| own.contains(detail));
+    }
+    common.push(String::new());
+    combined(&heads, " ", &last.status().predicate(count), &common)
+}

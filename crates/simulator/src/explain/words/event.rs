@@ -1,0 +1,219 @@
+//! Texts for the events of the consensus algorithm.
+
+use super::election;
+use super::membership;
+use super::naming;
+use super::protection;
+use super::reading;
+use super::replication;
+use super::rerouting;
+use super::session;
+use super::snapshots;
+use super::telling::Telling;
+use crate::consensus::Event;
+use crate::explain::memory::Memory;
+use crate::explain::narrator::Describe;
+use crate::playground::names::Name;
+use crate::types::{LogIndex, NodeId};
+
+/// Describes an event. Events that only concern a time stamp are routine, because the leader
+/// appends one every second.
+pub(crate) fn line(memory: &Memory, describe: Describe<'_>, own: Name<'_>, event: &Event) -> Option<Telling> {
+    let telling = words(memory, describe, own, event)?;
+    let is_of_stamp =
+        |index: LogIndex| memory.is_stamp(own.id, index) || memory.is_received_stamp(own.id, index);
+    let is_routine = telling.index().is_some_and(is_of_stamp) && !is_about_several(memory, own, event);
+    Some(telling.folded_if(is_routine))
+}
+
+/// Returns true if the event concerns more entries than the one that its line names.
+fn is_about_several(memory: &Memory, own: Name<'_>, event: &Event) -> bool {
+    if let Event::Stored { first, last, .. } = event {
+        first != last
+    } else if let Event::CommittedByCounting { through, .. } | Event::CommitLearned { through, .. } = event {
+        memory.node(own.id).commit.next() != *through
+    } else if let Event::Flushed { through, .. } = event {
+        memory.node(own.id).durable.next() != *through
+    } else {
+        false
+    }
+}
+
+#[expect(clippy::too_many_lines, reason = "one arm for each event, and nothing else")]
+fn words(memory: &Memory, describe: Describe<'_>, own: Name<'_>, event: &Event) -> Option<Telling> {
+    let name = |id: &NodeId| describe.names.of(*id);
+    Some(match event {
+        Event::ElectionStarted {
+            term, origin, last, ..
+        } => election::started(memory, own, *term, *origin, *last),
+        Event::PreVoteStarted { asked, last, voters } => {
+            protection::pre_vote_started(own, *asked, *last, voters)
+        }
+        Event::PreVoteGranted {
+            candidate,
+            asked,
+            theirs,
+            own: its,
+        } => protection::pre_vote_granted(own, name(candidate), *asked, *theirs, *its),
+        Event::PreVoteRefused { candidate, reason } => {
+            protection::pre_vote_refused(own, name(candidate), *reason)
+        }
+        Event::PreVoteCounted { from, verdict, tally } => {
+            protection::pre_vote_counted(own, name(from), *verdict, tally)
+        }
+        Event::Stayed { reason } => protection::stayed(memory, own, *reason),
+        Event::LostQuorum { heard } => protection::lost_quorum(own, heard),
+        Event::TransferStarted {
+            target,
+            matched,
+            last,
+        } => protection::transfer_started(own, name(target), *matched, *last),
+        Event::TransferAsked { target } => protection::transfer_asked(own, name(target)),
+        Event::TransferAborted { target } => protection::transfer_aborted(own, name(target)),
+        Event::TransferRefused { reason } => protection::transfer_refused(memory, own, *reason),
+        Event::OwnVoteCounted { tally } => election::own_vote(own, tally),
+        Event::VoteGranted {
+            candidate,
+            theirs,
+            own: its,
+        } => election::vote_granted(memory, own, name(candidate), *theirs, *its),
+        Event::VoteRefused { candidate, reason } => election::vote_refused(own, name(candidate), *reason),
+        Event::VoteCounted { from, verdict, tally } => {
+            election::vote_counted(own, name(from), *verdict, tally)
+        }
+        Event::BecameLeader { tally, last } => election::leads(memory, own, tally, *last),
+        Event::AdoptedTerm {
+            before,
+            role,
+            from,
+            kind,
+        } => election::adopted(memory, own, *before, *role, name(from), *kind),
+        Event::RecognisedLeader { leader, role } => election::recognised(memory, own, name(leader), *role),
+        Event::Proposed { index, proposal } => {
+            replication::proposed(memory, describe, own, *index, *proposal)
+        }
+        Event::ProposalRefused { reason, .. } => replication::refused(memory, describe, own, *reason),
+        Event::Stored { leader, first, last } => {
+            replication::stored(memory, describe, own, name(leader), *first, *last)
+        }
+        Event::Truncated {
+            leader,
+            from,
+            through,
+            own: its,
+            theirs,
+        } => {
+            let what = naming::contents(memory, describe, own.id, *from, *through);
+            let short = naming::briefly(describe, *from, *through, memory.entry(own.id, *from));
+            replication::truncated(own, name(leader), (&short, &what), *from, (*its, *theirs))
+        }
+        Event::CheckFailed {
+            leader,
+            previous,
+            own: its,
+            hint,
+        } => replication::check_failed(own, name(leader), *previous, *its, *hint),
+        Event::MatchAdvanced { follower, matched } => {
+            replication::match_advanced(memory, own, name(follower), *matched)
+        }
+        Event::Backed {
+            follower,
+            rejected,
+            next,
+        } => replication::backed(own, name(follower), *rejected, *next),
+        Event::DataLost {
+            follower,
+            acknowledged,
+            rejected,
+        } => replication::data_lost(own, name(follower), *acknowledged, *rejected),
+        Event::CommittedByCounting {
+            through,
+            copies,
+            voters,
+            outgoing,
+        } => replication::committed(memory, describe, own, *through, (*copies, *voters), *outgoing),
+        Event::ConfigurationAppended {
+            index,
+            before,
+            after,
+            cause,
+        } => membership::appended(own, *index, before, after, *cause),
+        Event::PassedOn { leader, request, .. } => rerouting::passed_on(describe, own, name(leader), request),
+        Event::AnswerCame { leader, outcome, .. } => rerouting::answer_came(own, name(leader), *outcome),
+        Event::AnswerLost { leader, .. } => rerouting::answer_lost(own, name(leader)),
+        Event::WaitsEnded {
+            requests,
+            commit,
+            is_removed,
+        } => rerouting::waits_ended(own, *requests, *commit, *is_removed),
+        Event::Stamped { index, time } => session::stamped(own, *index, *time),
+        Event::ReadAppended { index } => reading::appended(own, *index),
+        Event::ReadWaits { round, index } => reading::waits(own, *round, *index),
+        Event::RoundConfirmed { round, by } => reading::round_confirmed(own, *round, by),
+        Event::ReadConfirmed { index } => reading::confirmed(own, *index),
+        Event::ReadByLease { index, left_nanos } => reading::by_lease(own, *index, *left_nanos),
+        Event::NoLease => reading::no_lease(own),
+        Event::ReadRefused { reason } => reading::refused(own, *reason),
+        Event::WaitingReadsRefused { count } => reading::waiting_refused(own, *count),
+        Event::ChangeRefused { reason } => membership::refused(own, *reason),
+        Event::ConfigurationChanged { before, after } => membership::changed(own, before, after),
+        Event::RemovedItself { index } => membership::removed_itself(own, *index),
+        Event::CaughtUp {
+            learner,
+            round,
+            took_nanos,
+            verdict,
+        } => {
+            // Without automatic promotion, the duration of later rounds has no effect.
+            let is_routine = *round > 1 && !memory.auto_promote();
+            membership::caught_up(own, name(learner), *round, *took_nanos, *verdict).folded_if(is_routine)
+        }
+        Event::SnapshotTaken { last, bytes, dropped } => snapshots::taken(own, *last, *bytes, *dropped),
+        Event::SnapshotOutdated { index } => snapshots::outdated(own, *index),
+        Event::SnapshotNeeded {
+            follower,
+            next,
+            base,
+            last,
+            bytes,
+        } => snapshots::needed(own, name(follower), *next, *base, (*last, *bytes)),
+        Event::SnapshotProgressed {
+            follower,
+            bytes,
+            total,
+            ..
+        } => snapshots::progressed(own, name(follower), *bytes, *total),
+        Event::SnapshotResumed {
+            follower,
+            bytes,
+            total,
+            ..
+        } => snapshots::resumed(own, name(follower), *bytes, *total),
+        Event::PieceReceived {
+            leader,
+            last,
+            bytes,
+            total,
+        } => snapshots::piece(own, name(leader), *last, (*bytes, *total)),
+        Event::SnapshotInstalled {
+            leader,
+            last,
+            bytes,
+            kept,
+            discarded,
+        } => snapshots::installed(own, name(leader), (*last, *bytes), *kept, *discarded),
+        Event::SnapshotNotNeeded { leader, last, commit } => {
+            snapshots::not_needed(own, name(leader), *last, *commit)
+        }
+        Event::CommitWithheld { position } => return replication::withheld(memory, describe, own, *position),
+        Event::CommitLearned {
+            leader,
+            through,
+            leaders,
+        } => replication::commit_learned(memory, describe, own, name(leader), (*through, *leaders)),
+        Event::Flushed { through, .. } => return replication::flushed(memory, describe, own, *through),
+        Event::Ignored { from, what, reason } => {
+            replication::ignored(own, from.as_ref().map(name), *what, *reason)
+        }
+    })
+}

@@ -1,0 +1,249 @@
+//! Texts for starts, stops, lost messages and violations.
+
+use super::gossip;
+use super::hand;
+use super::naming::{self, briefly, contents};
+use super::telling::Telling;
+use crate::check::Property;
+use crate::explain::memory::Memory;
+use crate::explain::narrator::Describe;
+use crate::explain::story::Mark;
+use crate::machine::{plain, readable};
+use crate::playground::names::Name;
+use crate::playground::names::frozen::detail_with_names;
+use crate::playground::{Loss, Stop};
+use crate::types::{
+    AppendEntries, AppendEntriesResponse, Envelope, LogIndex, LogPosition, Message, MessageKind, Term,
+};
+
+pub(crate) fn started(
+    own: Name<'_>,
+    term: Term,
+    last: LogPosition,
+    snapshot: LogIndex,
+    torn_bytes: u64,
+) -> Telling {
+    let is_new = term == Term::default() && last == LogPosition::GENESIS && torn_bytes == 0;
+    let telling = if is_new {
+        Telling::routine(own, format!("{own} starts with an empty disk"))
+    } else {
+        // The log of another implementation can leave out the entries.
+        let entry = if last == LogPosition::GENESIS {
+            String::new()
+        } else {
+            format!(", last entry {}", last.index)
+        };
+        let short = format!("{own} restarts: term {term}{entry}");
+        let torn = match torn_bytes {
+            0 => String::new(),
+            bytes => format!(". It removes {bytes} bytes of an incomplete write"),
+        };
+        Telling::turn(own, short.clone()).long(format!("{short}{torn}"))
+    };
+    telling
+        .because(
+            "A server starts with the term, vote and log on its disk, and as a follower",
+            "Figure 2",
+        )
+        .value(format!("term on its disk: {term}"))
+        .value(format!("last entry on its disk: {last}"))
+        .value(format!("committed, according to its snapshot: up to {snapshot}"))
+        .value(format!("removed from an incomplete write: {torn_bytes} bytes"))
+        .otherwise("Without its vote on disk, it could vote twice in a term.")
+}
+
+/// Describes how a server stopped, and what it lost. Returns `None` if the line about the command
+/// already says everything.
+pub(crate) fn stopped(memory: &Memory, describe: Describe<'_>, own: Name<'_>, how: &Stop) -> Option<Telling> {
+    match how {
+        Stop::Crash { unsynced_from: None } | Stop::PowerCut { lost: None } => None,
+        Stop::Crash {
+            unsynced_from: Some(first),
+        } => Some(
+            Telling::step(own, format!("{own} keeps {first}, not synced yet"))
+                .long(format!(
+                    "{own} keeps its entries from {first} on, but they are not synced. A power failure would lose them"
+                ))
+                .because(
+                    "Written data survives a crash of the process, but not a power failure",
+                    "",
+                )
+                .value(format!("{own}'s disk: synced up to {}", first.previous()))
+                .about(*first),
+        ),
+        Stop::PowerCut {
+            lost: Some((first, last)),
+        } => Some(lost(memory, describe, own, *first, *last)),
+        Stop::Failed { reason } => Some(
+            Telling::turn(own, format!("{own} fails: {}", readable(reason.as_bytes())))
+                .mark(Mark::Crash)
+                .because("A server with a failed disk stops", "")
+                .value(readable(reason.as_bytes())),
+        ),
+    }
+}
+
+fn lost(memory: &Memory, describe: Describe<'_>, own: Name<'_>, first: LogIndex, last: LogIndex) -> Telling {
+    let what = contents(memory, describe, own.id, first, last);
+    let short = briefly(describe, first, last, memory.entry(own.id, last));
+    let was = if first == last { "it was" } else { "they were" };
+    Telling::turn(own, format!("{own} loses {short}: not synced"))
+        .long(format!("{own} loses {what}: {was} not synced"))
+        .because("A power failure erases data that is not synced yet", "")
+        .value(format!(
+            "{own}'s disk: synced up to {}",
+            memory.node(own.id).durable
+        ))
+        .value(format!("{own} has not acknowledged it"))
+        .otherwise("After the sync, it would have survived.")
+        .about(first)
+}
+
+/// Describes a lost message. If a link delivers nothing, only the first important message is
+/// reported.
+pub(crate) fn message_lost(
+    memory: &Memory,
+    describe: Describe<'_>,
+    envelope: &Envelope,
+    reason: Loss,
+) -> Telling {
+    let (from, to) = describe.ends(envelope);
+    let what = named(describe, envelope);
+    let (cause, is_known) = match reason {
+        Loss::Cut => ("the link is cut", is_known_lost(memory, envelope)),
+        Loss::ReceiverDown => (
+            "the receiver is down",
+            is_known_lost(memory, envelope) || is_repeated(&envelope.message),
+        ),
+        Loss::Chance => ("the network lost it", false),
+        Loss::NoRoute => ("the address is unknown", memory.is_told(from.id, to.id)),
+        Loss::NobodyThere => ("the address is outdated", memory.is_told(from.id, to.id)),
+        Loss::ByHand => return hand::dropped(describe, envelope),
+    };
+    let short = format!("{what} to {to} is lost");
+    // If the sender has no valid address, heartbeats are reported too. They can be the only
+    // messages that show the problem.
+    let is_want_of_route = matches!(reason, Loss::NoRoute | Loss::NobodyThere);
+    let is_routine = memory.is_idle(envelope) || confirms_committed(memory, envelope);
+    let telling = if is_known || (is_routine && !is_want_of_route) {
+        Telling::routine(from, short)
+    } else {
+        Telling::step(from, short)
+    };
+    let telling = telling
+        .long(format!(
+            "{} does not reach {to}: {cause}",
+            named_in_full(memory, describe, envelope)
+        ))
+        .because(
+            "Messages can be lost. Raft sends important ones again",
+            "§5.3, §5.5",
+        )
+        .value(format!("{from} to {to}, term {}: {cause}", envelope.term));
+    gossip::want_of_route(telling, from, to, reason, memory.gossip())
+}
+
+/// Returns true if the leader sends the message again until there is an answer.
+fn is_repeated(message: &Message) -> bool {
+    matches!(message, Message::AppendEntries(_) | Message::InstallSnapshot(_))
+}
+
+/// Returns true if an earlier line already says that the message can't arrive. For vote requests,
+/// this is the line about the start of the election.
+fn is_known_lost(memory: &Memory, envelope: &Envelope) -> bool {
+    let is_request = envelope.message.kind() == MessageKind::RequestVote;
+    is_request || memory.is_told(envelope.from, envelope.to)
+}
+
+/// Returns true for an acknowledgement of entries that the follower already knows to be committed.
+fn confirms_committed(memory: &Memory, envelope: &Envelope) -> bool {
+    if let Message::AppendEntriesResponse(AppendEntriesResponse::Matched { through, .. }) = &envelope.message
+    {
+        *through <= memory.node(envelope.from).commit
+    } else {
+        false
+    }
+}
+
+fn named_in_full(memory: &Memory, describe: Describe<'_>, envelope: &Envelope) -> String {
+    let from = describe.names.of(envelope.from);
+    match &envelope.message {
+        Message::AppendEntriesResponse(AppendEntriesResponse::Matched { through, .. }) => {
+            let entry = contents(memory, describe, from.id, *through, *through);
+            format!("{from}'s acknowledgement of {entry}")
+        }
+        Message::AppendEntries(AppendEntries { entries, .. }) if !entries.is_empty() => {
+            let range = (entries.first_index(), entries.last_index());
+            let entries = naming::named(describe, range, |index| entries.entry(index));
+            format!("{from}'s {entries}")
+        }
+        _ => named(describe, envelope),
+    }
+}
+
+/// Names a message by its sender and its content: `S1's x=5`.
+pub(crate) fn named(describe: Describe<'_>, envelope: &Envelope) -> String {
+    let from = describe.names.of(envelope.from);
+    match &envelope.message {
+        Message::AppendEntries(AppendEntries { entries, .. }) if !entries.is_empty() => {
+            let (first, last) = (entries.first_index(), entries.last_index());
+            format!("{from}'s {}", briefly(describe, first, last, entries.entry(last)))
+        }
+        message => format!("{from}'s {}", message.kind().name()),
+    }
+}
+
+/// A line of a program's standard error.
+pub(crate) fn printed(node: Name<'_>, text: &str) -> Telling {
+    if node.id == crate::playground::RecordedPrint::NOBODY {
+        return Telling::act(None, plain(text));
+    }
+    Telling::step(node, format!("{node} prints: {}", plain(text)))
+}
+
+pub(crate) fn violated(describe: Describe<'_>, property: &str, detail: &str) -> Telling {
+    let detail = plain(detail);
+    let known = Property::of_name(property);
+    let title = known.map_or_else(|| readable(property.as_bytes()), |known| known.title().to_owned());
+    let (sentence, section) = known.map_or(("This holds at every moment", "Figure 3"), |known| {
+        (known.sentence(), known.section())
+    });
+    let is_about_states = matches!(
+        known,
+        Some(Property::StateMachineSafety | Property::SnapshotEqualsPrefix | Property::ClientsSeeOneLog)
+    );
+    let is_own = is_about_states && describe.played.is_own();
+    let (sentence, section) = if is_own {
+        (
+            "The same commands must lead to the same valid state and answers on every server",
+            "§2",
+        )
+    } else {
+        (sentence, section)
+    };
+
+    // The detail can start with the name of the property.
+    let detail = match detail.split_once("): ") {
+        Some((named, rest)) if named.starts_with(property) => rest.to_owned(),
+        Some(_) | None => detail,
+    };
+    let detail = match known {
+        Some(known) => detail_with_names(known, &detail, describe.names),
+        None => detail,
+    };
+
+    let otherwise = if is_own {
+        "Unless you have broken a rule of Raft, the mistake is in your state machine."
+    } else if known == Some(Property::ProgramAnswers) {
+        "Time stops here, so that you can see what the program had received."
+    } else if known == Some(Property::ReadsSeeAcknowledged) {
+        "This can't happen if every rule of Raft is kept. With leases, no clock may be much slower than the others, either."
+    } else {
+        "This can't happen if every rule of Raft is kept."
+    };
+    Telling::violation(format!("Violated: {title}"))
+        .because(sentence, section)
+        .long(format!("Violated: {title}. {detail}"))
+        .value(detail)
+        .otherwise(otherwise)
+}

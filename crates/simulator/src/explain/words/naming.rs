@@ -1,0 +1,129 @@
+//! The names of entries. An index alone is ambiguous, because entries of different terms can share it.
+
+use super::entries;
+use crate::explain::meaning::NamedEntry;
+use crate::explain::memory::Memory;
+use crate::explain::narrator::Describe;
+use crate::playground::names::frozen::configuration_with_names;
+use crate::types::{Entry, LogIndex, LogPosition, NodeId, Payload};
+
+/// Maximum number of entries of a range that are all named.
+pub(crate) const NAMED_MAX: usize = 3;
+
+/// Describes the content of an entry in a few characters.
+fn payload(describe: Describe<'_>, entry: &Entry) -> String {
+    match &entry.payload {
+        Payload::Configuration(configuration) => configuration_with_names(configuration, describe.names),
+        _ => describe.entry(&entry.payload),
+    }
+}
+
+pub(crate) fn is_named_by_term(describe: Describe<'_>, entry: &Entry) -> bool {
+    describe.names_terms && entry.payload == Payload::Noop
+}
+
+/// Names entries without commands: `entry 3 (term 4)`, `entries 3–5 (terms 2 to 4)`.
+pub fn by_position(first: LogPosition, last: LogPosition) -> String {
+    let range = entries(first.index, last.index);
+    if first.term == last.term {
+        format!("{range} (term {})", last.term)
+    } else {
+        format!("{range} (terms {} to {})", first.term, last.term)
+    }
+}
+
+/// Names one entry for the rows of the Story.
+pub(crate) fn named_entry(describe: Describe<'_>, index: LogIndex, entry: &Entry) -> NamedEntry {
+    let position = LogPosition::new(index, entry.term);
+    let is_empty = is_named_by_term(describe, entry);
+    let name = if is_empty {
+        by_position(position, position)
+    } else {
+        payload(describe, entry)
+    };
+    NamedEntry {
+        position,
+        name,
+        is_empty,
+    }
+}
+
+/// Formats a range of entries with their commands: `entry 6 (x=4)`, `entries 5–6 (x=3, x=4)`.
+pub(crate) fn named<'e>(
+    describe: Describe<'_>,
+    (first, last): (LogIndex, LogIndex),
+    entry: impl Fn(LogIndex) -> Option<&'e Entry>,
+) -> String {
+    let first = first.min(last);
+    let range = entries(first, last);
+    let are_few = last.number() - first.number() < NAMED_MAX as u64;
+    let shown: Option<Vec<&Entry>> = if are_few {
+        (first.number()..=last.number())
+            .map(|index| entry(LogIndex::new(index)))
+            .collect()
+    } else {
+        [first, last].into_iter().map(entry).collect()
+    };
+    let Some(shown) = shown else {
+        return range;
+    };
+
+    let is_empty = |entry: &&Entry| is_named_by_term(describe, entry);
+    if shown.iter().all(is_empty) {
+        let (first_term, last_term) = (shown[0].term, shown[shown.len() - 1].term);
+        return by_position(
+            LogPosition::new(first, first_term),
+            LogPosition::new(last, last_term),
+        );
+    }
+
+    // Beside commands, an entry without one is left out like those in the middle of a long range.
+    let mut names: Vec<Option<String>> = shown
+        .iter()
+        .map(|entry| (!is_empty(entry)).then(|| payload(describe, entry)))
+        .collect();
+    if !are_few {
+        names.insert(1, None);
+    }
+    names.dedup_by(|one, other| one.is_none() && other.is_none());
+
+    let gap = if names.contains(&None) { " " } else { ", " };
+    let names: Vec<&str> = names.iter().map(|name| name.as_deref().unwrap_or("…")).collect();
+    format!("{range} ({})", names.join(gap))
+}
+
+/// Like [`named`], for the log of a server.
+pub(super) fn contents(
+    memory: &Memory,
+    describe: Describe<'_>,
+    own: NodeId,
+    first: LogIndex,
+    last: LogIndex,
+) -> String {
+    named(describe, (first, last), |index| memory.entry(own, index))
+}
+
+/// Formats a range of entries for a short form: `x=4`, `3 entries`, `entry 3 (t4)`.
+pub(crate) fn briefly(
+    describe: Describe<'_>,
+    first: LogIndex,
+    last: LogIndex,
+    entry: Option<&Entry>,
+) -> String {
+    match entry {
+        _ if first < last => format!("{} entries", (last.number() - first.number()).saturating_add(1)),
+        Some(entry) if is_named_by_term(describe, entry) => format!("entry {last} (t{})", entry.term),
+        Some(entry) => payload(describe, entry),
+        None => entries(last, last),
+    }
+}
+
+/// Words a server's answer for an entry. A server answers a change of members with their numbers.
+pub(crate) fn answer_for(describe: Describe<'_>, entry: Option<&Entry>, answer: &[u8]) -> String {
+    match entry.map(|entry| &entry.payload) {
+        Some(Payload::Configuration(configuration)) if !describe.names.is_empty() => {
+            configuration_with_names(configuration, describe.names)
+        }
+        _ => describe.played.answer(answer),
+    }
+}

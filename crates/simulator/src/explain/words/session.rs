@@ -1,0 +1,229 @@
+//! Texts for client sessions (§8, thesis §6.3).
+
+use std::time::Duration;
+
+use super::duration;
+use super::telling::Telling;
+use crate::consensus::{RoleName, Rule};
+use crate::explain::memory::Memory;
+use crate::explain::narrator::Describe;
+use crate::machine::SessionRefusal;
+use crate::playground::names::Name;
+use crate::types::{ClusterTime, LogIndex, Payload, SerialNumber, SessionCommand, SessionId};
+
+pub(crate) fn you_open(to: Option<Name<'_>>, timeout_ms: u64) -> Telling {
+    let timeout = duration(Duration::from_millis(timeout_ms));
+    Telling::act(to, format!("you open a session {}", place(to)))
+        .long(format!(
+            "you open a session {}. It expires after {timeout} without use",
+            place(to)
+        ))
+        .because(
+            "In a session, a client can repeat a command, and it is executed once",
+            "§8, thesis §6.3",
+        )
+        .value("the session's ID will be the index of its entry".to_owned())
+}
+
+pub(crate) fn you_close(to: Option<Name<'_>>, session: SessionId) -> Telling {
+    Telling::act(to, format!("you close session {session} {}", place(to)))
+        .because(
+            "A client closes its session at the end. Unused sessions expire",
+            "thesis §6.3",
+        )
+        .value("every server deletes the session's answers, at the same entry".to_owned())
+        .otherwise(
+            "An open session needs memory, and a log entry with the time every second, until it expires.",
+        )
+}
+
+pub(crate) fn you_propose_in(
+    describe: Describe<'_>,
+    to: Option<Name<'_>>,
+    (session, serial): (SessionId, Option<SerialNumber>),
+    command: &str,
+) -> Telling {
+    let what = describe.typed(command);
+    let serial = serial.map_or_else(String::new, |serial| serial.to_string());
+    Telling::act(to, format!("you propose {session}{serial} {what} {}", place(to)))
+        .because(
+            "Clients assign unique serial numbers to every command; the state machine tracks the latest of each client",
+            "§8",
+        )
+        .value(format!("the session: {session}, and the command's number in it: {serial}"))
+        .otherwise("Sent without a session, a retry would be executed again.")
+}
+
+pub(crate) fn you_retry(memory: &Memory, describe: Describe<'_>, to: Option<Name<'_>>) -> Telling {
+    let last = memory.last_proposed();
+    let what = last.map_or_else(|| "it".to_owned(), |payload| describe.entry(payload));
+    let telling = Telling::act(to, format!("you repeat {what} {}", place(to)))
+        .because("A client without an answer repeats its command", "§8");
+    match last {
+        Some(Payload::SessionCommand(_)) => {
+            telling.value("it has the same session and serial number as before".to_owned())
+        }
+        Some(_) | None => {
+            telling.value("it is not a command of a session, so it can be executed twice".to_owned())
+        }
+    }
+}
+
+fn place(to: Option<Name<'_>>) -> String {
+    to.map_or_else(|| "at the leader".to_owned(), |to| format!("at {to}"))
+}
+
+pub(crate) fn stamped(own: Name<'_>, index: LogIndex, time: ClusterTime) -> Telling {
+    let seconds = duration(Duration::from_millis(time.nanos() / 1_000_000));
+    Telling::routine(own, format!("{own} appends the time: entry {index}"))
+        .long(format!(
+            "{own} appends the cluster's time as entry {index}: {seconds}"
+        ))
+        .because(
+            "Sessions expire by the time in the log, so all servers expire them at the same entry",
+            "thesis §6.3",
+        )
+        .value(format!("the cluster's time: {seconds}"))
+        .otherwise("By their own clocks, one server could expire a session that another still has.")
+        .about(index)
+}
+
+pub(crate) fn opened(own: Name<'_>, index: LogIndex, session: SessionId) -> Telling {
+    Telling::routine(
+        own,
+        format!("{own} applies entry {index}: session {session} is open"),
+    )
+    .because("A session is part of the replicated state", "thesis §6.3")
+    .value(format!("its ID is the index of its entry: {session}"))
+    .about(index)
+}
+
+pub(crate) fn closed(own: Name<'_>, index: LogIndex, session: SessionId) -> Telling {
+    Telling::routine(
+        own,
+        format!("{own} applies entry {index}: session {session} is closed"),
+    )
+    .because("A session is part of the replicated state", "thesis §6.3")
+    .value("its answers are deleted".to_owned())
+    .otherwise("A later command of this session is refused, because it might have been executed before.")
+    .about(index)
+}
+
+/// Describes expired sessions. All servers expire a session at the same entry, so only the leader's
+/// line is not routine.
+pub(crate) fn expired(memory: &Memory, own: Name<'_>, index: LogIndex, sessions: &[SessionId]) -> Telling {
+    let names: Vec<String> = sessions.iter().map(SessionId::to_string).collect();
+    let (what, verb) = if sessions.len() == 1 {
+        ("session", "has")
+    } else {
+        ("sessions", "have")
+    };
+    let names = names.join(" ");
+    let line = match memory.node(own.id).role() {
+        RoleName::Leader => Telling::step,
+        RoleName::Follower | RoleName::PreCandidate | RoleName::Candidate => Telling::routine,
+    };
+    line(own, format!("{what} {names} {verb} expired"))
+        .long(format!(
+            "{what} {names} {verb} expired, because no command came within the timeout"
+        ))
+        .because(
+            "Sessions expire by the time in the log, so all servers expire them at the same entry",
+            "thesis §6.3",
+        )
+        .value(format!("the time is that of entry {index}"))
+        .otherwise("A command in the session would have kept it open.")
+        .about(index)
+}
+
+pub(crate) fn was_closed(own: Name<'_>, index: LogIndex, session: SessionId) -> Telling {
+    Telling::routine(
+        own,
+        format!("{own} applies entry {index}: session {session} was not open"),
+    )
+    .because("A session is part of the replicated state", "thesis §6.3")
+    .value("it was closed before, has expired, or never existed".to_owned())
+    .about(index)
+}
+
+pub(crate) fn repeated(
+    describe: Describe<'_>,
+    own: Name<'_>,
+    index: LogIndex,
+    guarded: &SessionCommand,
+    answer: &[u8],
+) -> Telling {
+    let name = name(guarded);
+    let what = describe.entry(&Payload::Command(guarded.command.clone()));
+    Telling::step(own, format!("{own} already executed {name}"))
+        .long(format!(
+            "{own} already executed {name} ({what}): entry {index} returns the stored answer"
+        ))
+        .rule(Rule::SessionSerialCheck)
+        .value(format!(
+            "the serial number: {} of session {}",
+            guarded.serial, guarded.session
+        ))
+        .value(format!("the stored answer: {}", describe.played.answer(answer)))
+        .otherwise("Without the serial number, it would have been executed twice.")
+        .about(index)
+}
+
+pub(crate) fn not_executed(
+    own: Name<'_>,
+    index: LogIndex,
+    guarded: &SessionCommand,
+    reason: SessionRefusal,
+) -> Telling {
+    let name = name(guarded);
+    let why = match reason {
+        SessionRefusal::NoSession => "its session is not open",
+        SessionRefusal::Acknowledged => "its answer was already acknowledged",
+        SessionRefusal::WindowFull => "too many answers are not acknowledged",
+    };
+    Telling::step(own, format!("{own} does not execute {name}"))
+        .long(format!("{own} does not execute entry {index} ({name}): {why}"))
+        .because(
+            "A command of a closed session is not executed, because it might have been executed before",
+            "thesis §6.3",
+        )
+        .value(reason.to_string())
+        .about(index)
+}
+
+fn name(guarded: &SessionCommand) -> String {
+    format!("{}{}", guarded.session, guarded.serial)
+}
+
+pub(crate) fn told_opened(own: Name<'_>, session: SessionId) -> Telling {
+    Telling::step(own, format!("{own} answers: session {session} is open"))
+        .because(
+            "A session's ID is the index of the entry that opened it",
+            "thesis §6.3",
+        )
+        .otherwise("If this answer were lost, the session would expire without use.")
+}
+
+pub(crate) fn told_closed(own: Name<'_>, session: SessionId) -> Telling {
+    Telling::step(own, format!("{own} answers: session {session} is closed"))
+        .because(
+            "A client is answered when its request is applied",
+            "§5.3, thesis §6.3",
+        )
+        .otherwise(
+            "If this answer were lost, the client would ask again, and hear that the session is not open.",
+        )
+}
+
+pub(crate) fn told_refused(own: Name<'_>, index: LogIndex, reason: SessionRefusal) -> Telling {
+    Telling::turn(own, format!("{own} tells its client: not executed"))
+        .long(format!(
+            "{own} tells its client: entry {index} is in the log, but was not executed"
+        ))
+        .because(
+            "The client must know that its command was not executed",
+            "thesis §6.3",
+        )
+        .value(reason.to_string())
+        .about(index)
+}

@@ -1,0 +1,23 @@
+//! Texts for the steps of programs that differ from those of our algorithm.
+
+use super::telling::Telling;
+use crate::explain::story::Mark;
+use crate::machine::plain;
+use crate::playground::Difference;
+use crate::playground::names::Name;
+
+pub(crate) fn compared(own: Name<'_>, difference: &Difference) -> Telling {
+    // The sentence is a part of the trace, so it has the usual names. It quotes no command.
+    let sentence = own.names.apply(&plain(&difference.sentence));
+    let Some(rule) = difference.broken else {
+        return Telling::routine(own, sentence.clone())
+            .long(format!("Allowed: {sentence}"))
+            .because("The paper leaves this open", "");
+    };
+    Telling::turn(own, format!("{own} {}", rule.short()))
+        .long(format!("Wrong: {sentence} ({})", rule.section()))
+        .mark(Mark::Violation)
+        .because(rule.sentence(), rule.section())
+        .value(sentence)
+        .otherwise("Go back to the event before this line, to see what the program had received.")
+}
