@@ -54,6 +54,7 @@ use crate::cluster::session::{Playable, Recovery, Session};
 use crate::cluster::simulated::LostMessage;
 use crate::cluster::speed;
 use crate::cluster::speed::Speed;
+use crate::describe::faults::left_by_healing;
 use crate::describe::request;
 use crate::describe::why::Explanation;
 use crate::draw::draw_frame;
@@ -643,8 +644,10 @@ impl<W: Playable> App<W> {
             Ok(Intent::Each(commands)) => self.do_each(commands),
             Ok(Intent::EndFaults) => {
                 let commands = remedies(self.session.snapshot(), self.session.own_disks());
-                if commands.is_empty() {
-                    self.tell("No fault is on");
+                match left_by_healing(self.session.snapshot()) {
+                    Some(left) => self.tell(left),
+                    None if commands.is_empty() => self.tell("No fault is on"),
+                    None => {}
                 }
                 self.do_each(commands);
             }

@@ -13,4 +13,5 @@ mod observed;
 pub(crate) mod owner;
 pub(crate) mod palette;
 pub(crate) mod pictures;
+pub(crate) mod prediction;
 pub(crate) mod words;

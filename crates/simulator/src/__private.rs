@@ -19,17 +19,25 @@ pub use crate::playground::world::{
 /// The account of a run: what has happened, why, and what is possible now.
 pub mod explain {
     pub use crate::explain::cause::{
-        Cause, Failure, FailureKind, Misstep, Reason, Silence, Timeout, Violation, harm_of,
+        Cause, Failure, FailureKind, LineId, Misstep, Reason, Silence, Timeout, Violation, harm_of,
     };
     pub use crate::explain::decision::{Check, Checked, Decision};
-    pub use crate::explain::faults::{Fault, FaultKind, Faults, Reach, is_delayed};
+    pub use crate::explain::election::{Ballot, Election, Reply};
+    pub use crate::explain::faults::reach::{Reach, Way};
+    pub use crate::explain::faults::{Fault, FaultKind, Faults, is_delayed};
     pub use crate::explain::meaning::{
         Answer, Ask, Fact, Lifeline, Meaning, NamedEntry, Purpose, Standing, Stretch,
     };
+    pub use crate::explain::memory::traffic::Mishap;
     pub use crate::explain::narrator::{
-        credit_to_script, plain_meaning, tell_command_with_meaning, tell_with_meanings, with_names,
-        without_log_file,
+        account_of, credit_to_script, plain_meaning, tell_command_with_meaning, tell_with_meanings,
+        with_names, without_log_file,
     };
+    pub use crate::explain::outlook::candidacy::{Bar, Candidacy, Chance, Doubt, Prospect};
+    pub use crate::explain::outlook::commit::{Commit, Holdup, Stage, acknowledged};
+    pub use crate::explain::outlook::situation::{Leaderless, Situation};
+    pub use crate::explain::outlook::wait::{Wait, WaitKind};
+    pub use crate::explain::outlook::{Account, Outlook};
     pub use crate::explain::words::list_of;
     pub use crate::explain::words::naming::by_position;
     pub use crate::playground::names::frozen::{

@@ -5,10 +5,12 @@
 pub(crate) mod cause;
 mod causes;
 pub(crate) mod decision;
+pub(crate) mod election;
 mod facts;
 pub(crate) mod faults;
 pub(crate) mod meaning;
-mod memory;
+pub(crate) mod memory;
 pub(crate) mod narrator;
+pub(crate) mod outlook;
 pub(crate) mod story;
 pub(crate) mod words;

@@ -21,6 +21,7 @@ mod point;
 mod presenter;
 mod prompts;
 mod proposing;
+mod reasons;
 mod room;
 mod scenes;
 mod sharing;

@@ -49,7 +49,7 @@ impl<W: Playable> App<W> {
     }
 
     pub(super) fn why_row(&mut self, row: usize) {
-        let explanation = Explanation::of(self.session.story(), row, self.passed());
+        let explanation = Explanation::of(self.session.story(), row, self.passed(), &self.scene().outlook());
         self.view.overlay = Some(Overlay::Why(explanation.last_line()));
         self.explanation = Some(explanation);
     }
@@ -71,7 +71,10 @@ impl<W: Playable> App<W> {
             let rows = subject::rows_of(story, line).into_iter();
             let rows = rows.filter(|_| story.filter().is_none());
             let passed = self.passed().max(line + 1);
-            self.explanation = rows.map(|row| Explanation::of(story, row, passed)).find(has_it);
+            let now = story.outlook(self.session.snapshot());
+            self.explanation = rows
+                .map(|row| Explanation::of(story, row, passed, &now))
+                .find(has_it);
         }
         self.view.overlay = Some(Overlay::Why(line));
     }

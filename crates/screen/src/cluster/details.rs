@@ -4,7 +4,7 @@ use raft_play_files::__private::Labels;
 
 use super::machine::MachineFacts;
 use super::session::Playable;
-use crate::explain::{Meaning, Played};
+use crate::explain::{Account, Meaning, Played};
 use crate::language::Disks;
 use crate::playground::Snapshot;
 use crate::story::Told;
@@ -13,6 +13,11 @@ use crate::story::Told;
 pub trait Details {
     /// Returns the lines of the story since the last call, with the meaning of each.
     fn drain_told(&mut self) -> Vec<Told>;
+
+    /// Returns what the record adds to the current snapshot.
+    fn account(&mut self) -> Option<Account> {
+        None
+    }
 
     /// Returns the servers whose disks have their own settings.
     fn own_disks(&self) -> Disks {

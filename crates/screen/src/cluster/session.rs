@@ -232,6 +232,7 @@ impl<W: Playable> Session<W> {
             follows: true,
         });
         let snapshot = world.snapshot();
+        story.account = details(&mut world).and_then(Details::account);
         story.start = Some(Start::of(&snapshot, story.labels().is_some()));
         Self {
             live,

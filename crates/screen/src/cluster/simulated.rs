@@ -15,7 +15,9 @@ use super::progress::Work;
 use super::session::Banner;
 use super::session::Playable;
 use crate::check::Property;
-use crate::explain::{Played, credit_to_script, error_with_names, tell_with_meanings, with_names};
+use crate::explain::{
+    Account, Played, account_of, credit_to_script, error_with_names, tell_with_meanings, with_names,
+};
 use crate::language::Disks;
 use crate::machine::Inspect;
 use crate::player::Agenda;
@@ -403,6 +405,11 @@ impl<M: Inspect + Default> Details for NarratedWorld<M> {
     fn drain_told(&mut self) -> Vec<Told> {
         self.tell();
         std::mem::take(&mut self.lines)
+    }
+
+    fn account(&mut self) -> Option<Account> {
+        self.tell();
+        account_of(&self.narrator)
     }
 
     fn own_disks(&self) -> Disks {

@@ -10,8 +10,8 @@ use raft_play_files::__private::{Labels, Names};
 
 use super::filter::Filter;
 use super::start::Start;
-use crate::explain::{Meaning, Played};
-use crate::playground::StoryLine;
+use crate::explain::{Account, Meaning, Outlook, Played};
+use crate::playground::{Snapshot, StoryLine};
 use crate::story::{Chronicle, Rows, Told};
 
 /// The lines of a story, oldest first. All lines are identified by their index, whether the filter
@@ -30,6 +30,8 @@ pub struct Story {
     chosen: Option<usize>,
     /// `None` if the story belongs to no session.
     pub(crate) start: Option<Start>,
+    /// That of the moment which the session shows. `None` if the cluster is not simulated.
+    pub(crate) account: Option<Account>,
 }
 
 /// The lines that match the filter.
@@ -59,6 +61,7 @@ impl Story {
             played: Played::key_value(),
             chosen: None,
             start: None,
+            account: None,
         }
     }
 
@@ -151,6 +154,11 @@ impl Story {
             Step::Back => self.shown_at(before.checked_sub(1)?),
             Step::Forward => self.shown_at(before),
         }
+    }
+
+    /// Returns what is possible at the shown moment, whose state `snapshot` must be.
+    pub(crate) fn outlook<'a>(&'a self, snapshot: &'a Snapshot) -> Outlook<'a> {
+        Outlook::new(snapshot, self.account.as_ref())
     }
 
     pub(crate) fn meaning(&self, line: usize) -> &Meaning {

@@ -3,9 +3,10 @@
 
 use serde::Serialize;
 
+use crate::consensus::__private::AnyRule;
 use crate::explain::{Names, is_delayed};
 pub(crate) use crate::language::Disks;
-use crate::playground::{DiskSettings, LinkSettings, NodeView, Snapshot, Span};
+use crate::playground::{DiskSettings, LinkSettings, NodeView, Settings, Snapshot, Span, Whereabouts};
 use crate::types::NodeId;
 
 /// The place at which a fault acts.
@@ -69,6 +70,37 @@ pub(crate) fn faults(snapshot: &Snapshot, disks: &Disks) -> Vec<Fault> {
         all.extend(of_server(node));
     }
     all
+}
+
+/// Names a fault that `heal all` does not end, and the command that does.
+pub(crate) fn left_by_healing(snapshot: &Snapshot) -> Option<String> {
+    let (settings, usual) = (&snapshot.settings, Settings::default());
+    let (timeouts, [min, max]) = (
+        settings.election_timeout,
+        [Span::min, Span::max].map(|end| end(usual.election_timeout).as_millis()),
+    );
+    let held = snapshot
+        .messages
+        .iter()
+        .find(|own| matches!(own.whereabouts, Whereabouts::Held { .. }));
+
+    Some(if let Some(rule) = AnyRule::broken_in(settings.rules).next() {
+        format!("A rule is still off. :keep {} restores it", rule.word())
+    } else if timeouts != usual.election_timeout {
+        let kind = if timeouts.min() < 2 * usual.heartbeat {
+            "too short"
+        } else {
+            "unusual"
+        };
+        format!("The timeouts are still {kind}. :timeout {min}..{max} restores them")
+    } else if settings.heartbeat > usual.heartbeat {
+        format!(
+            "Heartbeats are still rare. :heartbeat {} restores them",
+            usual.heartbeat.as_millis()
+        )
+    } else {
+        format!("A message is still held. :release {} lets it go on", held?.id)
+    })
 }
 
 /// Returns the longest time, if it is more than twice as long as usual.

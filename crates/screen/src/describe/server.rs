@@ -5,13 +5,13 @@ use std::time::Duration;
 use serde::Serialize;
 
 use super::election::Tally;
-use super::prediction::{copies, counted};
+use super::prediction::{copies, counted, known};
 use crate::explain::without_log_file;
 
 use crate::cluster::story::Story;
 use crate::explain::Names;
 use crate::playground::{Condition, NodeView, Place, RoleView, Snapshot};
-use crate::types::NodeId;
+use crate::types::{LogIndex, NodeId};
 
 /// The current status of a server. Its condition hides its role.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -191,7 +191,30 @@ pub(crate) fn progress(
     };
 
     let entry = leader.log.entry(counted.index)?;
-    let (real, known) = (copies(leader, counted.index, snapshot), counted.known);
+    let known = counted.known;
+    let (fact, knowledge) = copies_and_knowledge(leader, counted.index, snapshot, story.names());
+    let rest = match counted.is_of_earlier_term {
+        _ if is_asked || known.is_joint() => String::new(),
+        true if knowledge.is_empty() => format!(", but it is from term {}", entry.term),
+        true => format!(", and it is from term {}", entry.term),
+        false => format!(", and {}", known.needed()),
+    };
+
+    let entry = counted.name(entry, story.played(), story.names());
+    let short = format!("{entry} has {fact}{knowledge}");
+    let shortest = format!("{entry}: {fact}{}", knowledge.replace(" but", ""));
+    Some(vec![format!("{short}{rest}"), short, shortest])
+}
+
+/// Describes the copies of an entry, and what its leader knows if that is another number.
+pub(crate) fn copies_and_knowledge(
+    leader: &NodeView,
+    index: LogIndex,
+    snapshot: &Snapshot,
+    names: &Names,
+) -> (String, String) {
+    let name = names.of(leader.id);
+    let (real, known) = (copies(leader, index, snapshot), known(leader, index, snapshot));
     let fact = match real.has() {
         _ if real.is_joint() => format!("copies at {}", real.shares()),
         // "0 copies" would contradict the entry in the leader's log.
@@ -206,15 +229,5 @@ pub(crate) fn progress(
         more if more > real.has() => format!(", but {name} counts {more}"),
         fewer => format!(", but {name} knows of only {fewer}"),
     };
-    let rest = match counted.is_of_earlier_term {
-        _ if is_asked || known.is_joint() => String::new(),
-        true if known == real => format!(", but it is from term {}", entry.term),
-        true => format!(", and it is from term {}", entry.term),
-        false => format!(", and {}", known.needed()),
-    };
-
-    let entry = counted.name(entry, story.played(), story.names());
-    let short = format!("{entry} has {fact}{knowledge}");
-    let shortest = format!("{entry}: {fact}{}", knowledge.replace(" but", ""));
-    Some(vec![format!("{short}{rest}"), short, shortest])
+    (fact, knowledge)
 }

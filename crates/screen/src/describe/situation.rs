@@ -1,14 +1,12 @@
 //! The situation of the cluster, in one sentence.
 
-use std::collections::BTreeSet;
-
 use super::content;
 use super::prediction::Count;
 use super::server::Standing;
 use crate::cluster::story::Story;
-use crate::explain::{Failure, FailureKind, Names, list_of};
-use crate::playground::{NodeView, Place, RoleView, Snapshot};
-use crate::story::{Outcome, Piece, Sentence, Status, Tone, piece, plain};
+use crate::explain::{Leaderless, Names, Outlook, Reach, Situation, Way, list_of};
+use crate::playground::{NodeView, Snapshot};
+use crate::story::{Piece, Sentence, Status, Tone, piece, plain};
 use crate::types::{LogPosition, NodeId};
 
 /// Returns what the Story says about the write with this entry.
@@ -25,11 +23,38 @@ pub(crate) fn situation(
         return Vec::new();
     }
 
-    match snapshot.leaders()[..] {
-        [] => vec![plain(without_leader(snapshot, story, passed))],
-        [leader] => with_leader(leader, snapshot, story, status_of),
-        ref leaders => with_leaders(leaders, snapshot, story, status_of),
-    }
+    let (outlook, names) = (story.outlook(snapshot), story.names());
+    let name = |node: &NodeView| names.of(node.id);
+    let text = match outlook.situation(story.chronicle(), passed) {
+        Situation::NoLeader(Some(reason)) => format!("No leader. {}.", obstacle(reason, names)),
+        Situation::NoLeader(None) => format!("No leader. {}.", candidates(snapshot, names)),
+        Situation::Outdated(old, _) if old.is_up() => format!(
+            "No working leader. {} does not know yet that term {} is over.",
+            name(old),
+            old.term
+        ),
+        Situation::Outdated(old, term) => format!(
+            "No working leader. {} is frozen in term {}, but term {term} has begun.",
+            name(old),
+            old.term
+        ),
+        Situation::Frozen(leader) => {
+            format!("{} leads term {}, but it is frozen.", name(leader), leader.term)
+        }
+        Situation::Disturbed(leader, id) => format!(
+            "{} leads term {}. {}.",
+            name(leader),
+            leader.term,
+            obstacle(Leaderless::Outsider(id), names)
+        ),
+        Situation::Led(leaders) => {
+            return match &leaders[..] {
+                [(leader, reach)] => with_leader(leader, reach, &outlook, story, status_of),
+                _ => with_leaders(&leaders, &outlook, story, status_of),
+            };
+        }
+    };
+    vec![plain(text)]
 }
 
 /// Says only who leads, for a reader who must find out the rest.
@@ -56,30 +81,6 @@ pub(crate) fn number(count: usize) -> String {
 pub(crate) fn servers(count: usize) -> String {
     let noun = if count == 1 { "server" } else { "servers" };
     format!("{} {noun}", number(count))
-}
-
-/// False if no message of one server can arrive at another.
-fn carries(from: &NodeView, to: &NodeView, snapshot: &Snapshot) -> bool {
-    const ALL_PPM: u32 = 1_000_000;
-
-    !snapshot.cut.contains(&(from.id, to.id)) && snapshot.link(from.id, to.id).loss_ppm < ALL_PPM
-}
-
-/// Counts the running voters with which a server can exchange messages, and the server itself.
-fn reach(node: &NodeView, snapshot: &Snapshot) -> Count {
-    let is_running = |node: &NodeView| node.is_up() && node.unreachable.is_none();
-    let is_linked = |other: &&NodeView| {
-        let has_ways =
-            node.id == other.id || (carries(node, other, snapshot) && carries(other, node, snapshot));
-        is_running(node) && is_running(other) && has_ways
-    };
-    let linked: BTreeSet<NodeId> = snapshot
-        .nodes
-        .iter()
-        .filter(is_linked)
-        .map(|other| other.id)
-        .collect();
-    Count::of(&linked, node, snapshot)
 }
 
 /// Returns the last command of a leader's log with its status, unless it is committed.
@@ -111,148 +112,94 @@ fn so_it_waits(reason: &str, (entry, status): (Piece, Status)) -> Sentence {
     vec![plain(format!("{reason}, so ")), entry, plain(end)]
 }
 
-/// True if some server reaches a majority.
-fn can_elect(snapshot: &Snapshot) -> bool {
-    let mut nodes = snapshot.nodes.iter();
-    nodes.any(|node| reach(node, snapshot).is_enough())
+/// Says why waiting will bring no leader, as a sentence without a full stop.
+pub(crate) fn obstacle(reason: Leaderless, names: &Names) -> String {
+    match reason {
+        Leaderless::NoneRuns => "No server runs".to_owned(),
+        Leaderless::NoMajority => "No server is connected to a majority, so none can win".to_owned(),
+        Leaderless::Outsider(id) => format!(
+            "{} was removed and doesn't know it, so it forces elections",
+            names.of(id)
+        ),
+        Leaderless::Failing(failure) => format!("Elections fail: {}", failure.words(names)),
+    }
 }
 
-/// Names a running server that the others have removed without its knowledge, and the harm that it does.
-fn of_outsider(snapshot: &Snapshot, names: &Names) -> Option<String> {
-    let protections = snapshot.settings.protections;
-    if protections.check_quorum || protections.pre_vote || snapshot.is_observed {
-        return None;
-    }
-
-    let is_unaware = |node: &&NodeView| {
-        snapshot.place(node.id) == Place::Outsider && snapshot.place_in(node.id, node) == Place::Voter
-    };
-    // A server that still hears its leader will learn of its removal.
-    let has_timed_out = |node: &&NodeView| {
-        let is_without_leader = matches!(
-            node.role,
-            RoleView::Candidate { .. } | RoleView::Follower { leader: None }
-        );
-        node.is_up() && is_without_leader
-    };
-    let mut outsiders = snapshot.nodes.iter().filter(has_timed_out).filter(is_unaware);
-    let outsider = outsiders.find(|node| reach(node, snapshot).is_enough())?;
-    Some(format!(
-        "{} was removed and doesn't know it, so it forces elections",
-        names.of(outsider.id)
-    ))
-}
-
-/// Says why waiting will bring no leader after `passed` lines, as a sentence without a full stop.
-pub(crate) fn obstacle(snapshot: &Snapshot, story: &Story, passed: usize) -> Option<String> {
-    const SEARCHED_ROWS: usize = 8;
-
-    if !snapshot.nodes.iter().any(NodeView::is_up) {
-        return Some("No server runs".to_owned());
-    }
-    if !can_elect(snapshot) {
-        return Some("No server is connected to a majority, so none can win".to_owned());
-    }
-    if let Some(outsider) = of_outsider(snapshot, story.names()) {
-        return Some(outsider);
-    }
-
-    // A command can have ended the reason of an earlier row.
-    let rows = story.rows().all()[..story.chronicle().begun(passed)].iter().rev();
-    let outcomes = rows.take(SEARCHED_ROWS).map(|row| row.after(passed));
-    let mut since_command = outcomes.take_while(|outcome| !matches!(outcome, Outcome::Actions(_)));
-    let election = since_command.find_map(|outcome| match outcome {
-        Outcome::Election(election) => Some(election),
-        _ => None,
-    })?;
-
-    // Other candidates can win, although this one can't.
-    let is_general = |failure: &Failure| {
-        matches!(
-            failure.kind,
-            FailureKind::TooSlow(_) | FailureKind::SlowDisk | FailureKind::Lost
-        )
-    };
-    let failure = election.failure.filter(is_general)?;
-    let has_failed_often = election.last > election.first.next() || !election.is_real;
-    (election.winner.is_none() && has_failed_often)
-        .then(|| format!("Elections fail: {}", failure.words(story.names())))
-}
-
-fn without_leader(snapshot: &Snapshot, story: &Story, passed: usize) -> String {
-    let names = story.names();
+fn candidates(snapshot: &Snapshot, names: &Names) -> String {
     let is_candidate = |node: &&NodeView| Standing::of(node, snapshot).is_active();
-    let candidates = snapshot.nodes.iter().filter(is_candidate);
-    let candidates: Vec<NodeId> = candidates.map(|node| node.id).collect();
-
-    let reason = obstacle(snapshot, story, passed).unwrap_or_else(|| match candidates[..] {
+    let candidates: Vec<NodeId> = snapshot
+        .nodes
+        .iter()
+        .filter(is_candidate)
+        .map(|node| node.id)
+        .collect();
+    match candidates[..] {
         [] => "The first timer to expire starts an election".to_owned(),
         [one] => format!("{} asks for votes", names.of(one)),
         [one, other] => format!("{} and {} ask for votes", names.of(one), names.of(other)),
         _ => format!("{} ask for votes", list_of(names, &candidates)),
-    });
-    format!("No leader. {reason}.")
+    }
 }
 
-fn with_leader(leader: &NodeView, snapshot: &Snapshot, story: &Story, status_of: StatusOf<'_>) -> Sentence {
-    let name = story.names().of(leader.id);
-    let term = leader.term;
-    let reach = reach(leader, snapshot);
+fn with_leader(
+    leader: &NodeView,
+    reach: &Reach,
+    outlook: &Outlook<'_>,
+    story: &Story,
+    status_of: StatusOf<'_>,
+) -> Sentence {
+    let leads = format!("{} leads term {}", story.names().of(leader.id), leader.term);
+    let count = Count::within(&outlook.members(leader), &reach.reached);
+    let (verb, shares) = (reach.way.verb(), count.shares());
 
-    if let Some(outsider) = of_outsider(snapshot, story.names()).filter(|_| reach.is_enough()) {
-        return vec![plain(format!("{name} leads term {term}. {outsider}."))];
-    }
-    let text = match Standing::of(leader, snapshot) {
-        Standing::Frozen => format!("{name} leads term {term}, but it is frozen."),
-        Standing::StaleLeader => {
-            format!("No working leader. {name} does not know yet that term {term} is over.")
-        }
-        _ if !reach.is_enough() => {
-            let reason = format!("{name} leads term {term}, but can reach only {}", reach.shares());
-            if let Some(entry) = waiting(leader, story, status_of) {
-                return so_it_waits(&reason, entry);
+    let text = if !reach.is_enough {
+        let reason = format!("{leads}, but {verb} only {shares}");
+        match waiting(leader, story, status_of) {
+            _ if leader.commit < leader.log.last_index() && !outlook.is_stalled(leader) => {
+                format!("{reason}.")
             }
-            format!("{reason}, so it can't commit.")
+            Some(entry) => return so_it_waits(&reason, entry),
+            None => format!("{reason}, so it can't commit."),
         }
-        _ if !reach.is_all() => {
-            format!(
-                "{name} leads term {term}. It can reach {} voters, which is a majority.",
-                reach.shares()
-            )
-        }
+    } else if !count.is_all() {
+        format!("{leads}. It {verb} {shares} voters, which is a majority.")
+    } else if leader.unknown.log || outlook.snapshot.is_observed {
         // A log says nothing about links, and nothing about a server that was killed.
-        _ if leader.unknown.log || snapshot.is_observed => format!("{name} leads term {term}."),
-        _ => format!("{name} leads term {term}, and can reach all voters."),
+        format!("{leads}.")
+    } else {
+        format!("{leads}, and can reach all voters.")
     };
     vec![plain(text)]
 }
 
 fn with_leaders(
-    leaders: &[&NodeView],
-    snapshot: &Snapshot,
+    leaders: &[(&NodeView, Reach)],
+    outlook: &Outlook<'_>,
     story: &Story,
     status_of: StatusOf<'_>,
 ) -> Sentence {
-    let (strong, weak): (Vec<&NodeView>, Vec<&NodeView>) = leaders
-        .iter()
-        .partition(|leader| reach(leader, snapshot).is_enough());
-
+    let (strong, weak): (Vec<_>, Vec<_>) = leaders.iter().partition(|(_, reach)| reach.is_enough);
     let name = |node: &NodeView| story.names().of(node.id);
+    let verb = weak
+        .iter()
+        .map(|(_, reach)| reach.way)
+        .reduce(|one, other| if one == other { one } else { Way::Mixed })
+        .unwrap_or(Way::Out)
+        .verb();
+
     // The leaders are ordered by term, the highest first.
     let reason = match strong[..] {
-        [] => "None can reach a majority".to_owned(),
-        [one] => format!("Only {} can reach a majority", name(one)),
-        [one, other, ..] if one.term == other.term => {
+        [] => format!("None {verb} a majority"),
+        [(one, _)] => format!("Only {} {verb} a majority", name(one)),
+        [(one, _), (other, _), ..] if one.term == other.term => {
             format!("{} and {} both lead term {}", name(one), name(other), one.term)
         }
-        [newest, other, ..] => format!("{} has not heard of term {} yet", name(other), newest.term),
+        [(newest, _), (other, _), ..] => format!("{} has not heard of term {} yet", name(other), newest.term),
     };
     let text = format!("{} leaders. {reason}", number(leaders.len()));
 
-    match weak
-        .into_iter()
-        .find_map(|leader| waiting(leader, story, status_of))
-    {
+    let mut stalled = weak.iter().filter(|(leader, _)| outlook.is_stalled(leader));
+    match stalled.find_map(|(leader, _)| waiting(leader, story, status_of)) {
         Some(entry) if strong.len() < 2 => so_it_waits(&text, entry),
         Some(_) | None => vec![plain(format!("{text}."))],
     }

@@ -6,13 +6,16 @@
 mod chain;
 mod requests;
 pub(crate) mod subject;
-mod waiting;
+
+use std::time::Duration;
 
 use self::chain::Chain;
-use self::waiting::Wait;
 use crate::cluster::story::Story;
-use crate::explain::{Fact, Failure, FailureKind, Violation};
+use crate::explain::{Fact, Failure, FailureKind, Misstep, Outlook, Violation, Wait, WaitKind};
 use crate::story::{Election, EventKind, Outcome, Repair, Row, Status, text_of};
+
+/// A healthy cluster commits within this time.
+const USUAL_TIME: Duration = Duration::from_millis(40);
 
 /// The cause of a row.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -43,8 +46,8 @@ pub(crate) struct ChainStep {
 }
 
 impl Explanation {
-    /// Explains a row as it is after `passed` lines. A later row is explained as it will end.
-    pub(crate) fn of(story: &Story, place: usize, passed: usize) -> Self {
+    /// Explains a row as it is `now`, after `passed` lines. A later row is explained as it will end.
+    pub(crate) fn of(story: &Story, place: usize, passed: usize, now: &Outlook<'_>) -> Self {
         let is_later = story.rows().all()[place].first >= passed;
         let passed = if is_later {
             subject::stop_of(story, place) + 1
@@ -63,7 +66,9 @@ impl Explanation {
             Outcome::Repair(repair) => of_repair(&mut chain, row, repair, deciding),
             Outcome::Event(EventKind::NewServer(_), _) => of_new_server(&mut chain, deciding),
             outcome => match outcome.requests().last() {
-                Some(request) => verdict = requests::explain(&mut chain, row, request, passed),
+                Some(request) => {
+                    verdict = requests::explain(&mut chain, row, request, passed, (!is_later).then_some(now))
+                }
                 None => chain.follow(deciding),
             },
         }
@@ -103,7 +108,7 @@ pub(crate) fn without_section(text: &str) -> &str {
 }
 
 /// Says why a row is stuck, or has gone wrong, after `passed` lines.
-pub(crate) fn reason(story: &Story, place: usize, passed: usize) -> Option<String> {
+pub(crate) fn reason(story: &Story, place: usize, passed: usize, now: &Outlook<'_>) -> Option<String> {
     let row = &story.rows().all()[place];
     if row.first >= passed {
         return None;
@@ -113,9 +118,19 @@ pub(crate) fn reason(story: &Story, place: usize, passed: usize) -> Option<Strin
         return row.reason(passed);
     };
 
-    // A fault closes the row, so all its lines have the same faults.
-    let wait = Wait::of(story, request, row.deciding_line(passed));
-    wait.is_stuck.then_some(wait.words)
+    // A closed row tells its own moment, and not the present.
+    let wait = if row.is_open_after(passed) {
+        now.wait(request)?
+    } else {
+        Wait::at_line(request, story.meaning(row.first))?
+    };
+
+    let is_stuck = match wait.kind {
+        WaitKind::OnTheWay => false,
+        WaitKind::HeldUp(..) | WaitKind::Unconfirmed(_) => now.snapshot.now.since(request.at) > USUAL_TIME,
+        _ => true,
+    };
+    is_stuck.then(|| wait.kind.words(story.names()))
 }
 
 fn titles_of(row: &Row, passed: usize) -> Vec<String> {
@@ -151,7 +166,12 @@ fn of_election(chain: &mut Chain<'_>, row: &Row, election: &Election, passed: us
 
     // The fault that keeps it from winning matters more than the one that began the elections.
     let timeout = story.meaning(campaign).cause.timeout();
-    let is_split = |failure: Failure| matches!(failure.kind, FailureKind::Split | FailureKind::OldLog);
+    let is_split = |failure: Failure| {
+        matches!(
+            failure.kind,
+            FailureKind::Split | FailureKind::Taken | FailureKind::OldLog
+        )
+    };
     chain.follow_all([timeout
         .filter(|own| !own.failure.is_some_and(is_split))
         .and_then(|own| own.obstacle)]);
@@ -162,8 +182,10 @@ fn of_election(chain: &mut Chain<'_>, row: &Row, election: &Election, passed: us
     match failure.kind {
         FailureKind::Removed => of_outsider,
         _ if !is_told => Some(format!("There is no winner, because {}.", failure.words(names))),
-        FailureKind::Split => Some("Random timeouts make another split vote unlikely.".to_owned()),
-        FailureKind::TooSlow(_) => Some("A timeout must be much longer than a round trip (§5.6).".to_owned()),
+        FailureKind::Split => Some("Raft relies on random timeouts to break such a tie (§5.2).".to_owned()),
+        FailureKind::ShortTimeout(_) | FailureKind::SlowNetwork => {
+            Some("A timeout must be much longer than a round trip (§5.6).".to_owned())
+        }
         _ => None,
     }
 }
@@ -171,7 +193,13 @@ fn of_election(chain: &mut Chain<'_>, row: &Row, election: &Election, passed: us
 fn of_violation(chain: &mut Chain<'_>, violation: &Violation, deciding: usize) {
     let story = chain.story;
     chain.add(deciding);
-    match (chain.line(violation.line), &violation.misstep) {
+    let line = match violation.misstep {
+        Some(Misstep::Other(_)) => violation
+            .line
+            .and_then(|id| story.chronicle().lines_at(id).next()),
+        _ => chain.line(violation.line),
+    };
+    match (line, &violation.misstep) {
         (Some(line), Some(misstep)) => chain.add_as(line, misstep.words(story.names())),
         (Some(line), None) => drop(chain.add(line)),
         (None, _) => {}
@@ -181,18 +209,7 @@ fn of_violation(chain: &mut Chain<'_>, violation: &Violation, deciding: usize) {
 
 fn of_repair(chain: &mut Chain<'_>, row: &Row, repair: &Repair, deciding: usize) {
     let story = chain.story;
-    let first = story.meaning(row.first);
-    let leader = waiting::newest_leader(&first.lifelines);
-
-    // The follower has fallen behind during a fault, or else it loses messages.
-    if let Some(leader) = leader {
-        let ended = first.faults.repair(leader.id, repair.follower, 0);
-        let slowing = first.faults.slowing(leader.id, repair.follower).next();
-        match ended {
-            Some((fault, end)) => chain.follow_all([fault.origin, Some(end)]),
-            None => chain.follow_all([slowing.and_then(|fault| fault.origin)]),
-        }
-    }
+    chain.follow_all(story.meaning(row.first).cause.after.iter().copied().map(Some));
 
     let has_deleted = !repair.deleted.named.is_empty();
     let wins = subject::wins_before(story, row.first + 1).next();

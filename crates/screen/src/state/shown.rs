@@ -19,7 +19,7 @@ use crate::describe::request;
 use crate::describe::verdict::Verdict;
 use crate::describe::why::subject;
 use crate::describe::{content, message, server, situation};
-use crate::explain::{Fact, Misstep, detail_with_names, list_of};
+use crate::explain::{Fact, Misstep, Outlook, detail_with_names, list_of};
 use crate::playground::{
     BarEnd, ClientBar, Condition, MessageId, MessageView, NodeView, RoleView, Whereabouts,
 };
@@ -27,6 +27,11 @@ use crate::story::{Outcome, Request, Sentence, Status};
 use crate::types::{Entries, LogIndex, Message, NodeId, Payload, VirtualTime};
 
 impl<'a> Scene<'a> {
+    /// Returns what is possible at the shown moment.
+    pub(crate) fn outlook(&self) -> Outlook<'a> {
+        self.story.outlook(self.snapshot)
+    }
+
     /// Returns the groups of the partition, or of the one that the user is drafting.
     pub(crate) fn groups(&self) -> Vec<Group> {
         let draft = self.view.draft();
@@ -276,7 +281,10 @@ impl<'a> Scene<'a> {
 
     /// Says why waiting will bring no leader, as a sentence without a full stop.
     pub(crate) fn why_no_winner(&self) -> Option<String> {
-        situation::obstacle(self.snapshot, self.story, self.journey.passed(self.story.len()))
+        let reason = self
+            .outlook()
+            .leaderless(self.story.chronicle(), self.journey.passed(self.story.len()))?;
+        Some(situation::obstacle(reason, self.story.names()))
     }
 
     /// Returns the server that gets a write while none leads, and refuses it as it would a real client. In a

@@ -3,12 +3,10 @@
 //! A line of the Story names the earlier lines that led to it. Following them ends at a command, or at the
 //! beginning of the run. The narrator finds them, because it also sees the heartbeats that the Story leaves
 //! out.
-//!
-//! Whatever does not happen has no line. So each line also has the [`Faults`] of its moment, which tell why
-//! a request still waits.
 
 use std::time::Duration;
 
+use super::faults::reach::Way;
 use crate::check::Property;
 use crate::types::{LogPosition, NodeId, Term, VirtualTime};
 
@@ -44,18 +42,22 @@ pub fn harm_of(property: Property) -> Option<&'static str> {
     found.map(|(_, words)| *words)
 }
 
+/// The identity of a line of the Story: the position of its event in the trace.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct LineId(pub u64);
+
 /// The cause of a line of the Story.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Cause {
-    /// The earlier lines that led to it, by their positions in the trace. The main cause is first.
-    pub after: Vec<u64>,
+    /// The earlier lines that led to it. The main cause is first.
+    pub after: Vec<LineId>,
     /// The facts that those lines don't tell.
     pub reason: Option<Box<Reason>>,
 }
 
 impl Cause {
     /// Creates a cause from the lines that are known.
-    pub(crate) fn after(lines: impl IntoIterator<Item = Option<u64>>) -> Self {
+    pub(crate) fn after(lines: impl IntoIterator<Item = Option<LineId>>) -> Self {
         let mut after = Vec::new();
         for line in lines.into_iter().flatten() {
             if !after.contains(&line) {
@@ -100,7 +102,7 @@ pub struct Timeout {
     /// Why the election before this one had no winner.
     pub failure: Option<Failure>,
     /// The line of the fault that has decided that failure.
-    pub obstacle: Option<u64>,
+    pub obstacle: Option<LineId>,
 }
 
 /// Why a server has not heard from a leader.
@@ -126,8 +128,10 @@ pub enum Silence {
     Lost(NodeId, u32),
     /// A command has dropped or held a message of this leader.
     Intercepted(NodeId),
-    /// The heartbeats of this leader take longer than the timer.
+    /// The heartbeats of this leader are slow.
     Late(NodeId),
+    /// The timer is shorter than the time between two heartbeats of this leader.
+    Hasty(NodeId),
     /// The server is no longer a member, and does not know it.
     Removed,
     /// The server has the entry that removes it, but does not know that it is committed.
@@ -143,30 +147,44 @@ pub struct Failure {
     pub kind: FailureKind,
 }
 
-/// The obstacle of a candidate.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// The obstacle of a candidate. A kind is to blame only if the earlier kinds have left a majority.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum FailureKind {
-    /// It is no longer a member, and does not know it.
-    Removed,
-    /// It reaches no majority.
+    /// It is down or frozen.
+    Stopped,
+    /// It can exchange messages with no majority.
     TooFew {
-        /// The voters that it reaches, including itself.
+        /// The voters with which it can, including itself.
         reached: usize,
         /// All its voters.
         voters: usize,
+        /// The direction that fails.
+        way: Way,
     },
+    /// The same was true when it asked, but no longer is.
+    WasCutOff,
+    /// Voters ignore higher terms, because that rule is off.
+    IgnoredTerm,
+    /// It is refused, and is no longer a member.
+    Removed,
     /// Too many voters have a newer log.
     OldLog,
     /// Too many voters still hear a leader.
     Ignored,
-    /// This timeout ends before the votes can arrive.
-    TooSlow(Duration),
-    /// A vote must be saved first, and that takes longer than the timeout.
-    SlowDisk,
-    /// Requests or votes were lost.
-    Lost,
+    /// Its term is over, or has another winner.
+    Taken,
     /// Other candidates have got the votes.
     Split,
+    /// This timeout ends before votes can arrive at the usual speed.
+    ShortTimeout(Duration),
+    /// Requests or votes have travelled too long.
+    SlowNetwork,
+    /// A vote must be saved first, and that has taken too long.
+    SlowDisk,
+    /// A command has dropped or held a request or a vote.
+    Intercepted,
+    /// Requests or votes were lost by chance.
+    Lost,
 }
 
 /// A violated guarantee.
@@ -185,7 +203,7 @@ pub struct Violation {
     /// The step in which that mattered.
     pub misstep: Option<Misstep>,
     /// The line of that step, or else the latest one that quotes the rule.
-    pub line: Option<u64>,
+    pub line: Option<LineId>,
     /// True if a rule is off, and no client can notice this yet.
     pub is_side_effect: bool,
 }

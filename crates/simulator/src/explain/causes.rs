@@ -6,21 +6,22 @@ mod elections;
 mod violations;
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
-use self::elections::Elections;
+use self::elections::Unrest;
 use self::violations::Missteps;
 use super::meaning::{Ask, Fact};
 use super::memory::Memory;
+use super::memory::traffic::Setback;
 use super::words::rerouting::refusal;
 use crate::consensus::{ChangeCause, Event, RoleName, Rule};
+use crate::explain::cause::LineId;
 use crate::explain::cause::{Cause, Reason};
 use crate::explain::faults::{FaultKind, Faults};
 use crate::explain::story::StoryLine;
 use crate::node::ClientAnswer;
 use crate::playground::names::{Name, Names};
-use crate::playground::{Command, Handling, Loss, MessageId, Record, Settings, Snapshot, Stop, TraceEvent};
-use crate::types::{ChangeRefusal, Envelope, NodeId, ProposalId, ProposalRefusal, VirtualTime};
+use crate::playground::{Command, Record, Snapshot, Stop, TraceEvent};
+use crate::types::{ChangeRefusal, LogIndex, LogPosition, NodeId, ProposalId, ProposalRefusal, VirtualTime};
 
 /// Maximum number of remembered requests to change the members.
 const CHANGES_KEPT: usize = 16;
@@ -38,76 +39,118 @@ pub(super) struct Line<'a> {
 #[derive(Clone, Copy)]
 struct Context<'a> {
     memory: &'a Memory,
-    faults: &'a Arc<Faults>,
+    faults: &'a Faults,
     commands: &'a Commands,
     at: VirtualTime,
     /// The position of the record. A cause names it only if it has a line.
-    ordinal: u64,
+    line: LineId,
+}
+
+impl<'a> Context<'a> {
+    fn of(record: &Record, memory: &'a Memory, commands: &'a Commands) -> Self {
+        Self {
+            memory,
+            faults: &memory.faults,
+            commands,
+            at: record.at,
+            line: LineId(record.ordinal),
+        }
+    }
+
+    /// Returns the line of a candidate's latest attempt.
+    fn campaign(self, candidate: NodeId) -> Option<LineId> {
+        self.memory.elections.latest(candidate)?.start
+    }
+
+    /// Returns the fault that keeps a follower from answering, or has hit a message since its last answer.
+    fn obstacle(self, leader: NodeId, follower: NodeId) -> Option<LineId> {
+        let mut blocking = self
+            .faults
+            .blocking(leader, follower)
+            .chain(self.faults.blocking(follower, leader));
+        if let Some(fault) = blocking.next() {
+            return fault.origin;
+        }
+
+        let answered = self.memory.node(leader).answered.get(&follower).copied();
+        self.memory
+            .traffic
+            .obstacle(leader, follower, answered.unwrap_or_default())
+    }
+
+    /// Returns the fault that has lost entries which a follower still lacks, and the end of that fault.
+    fn gap(self, follower: NodeId) -> [Option<LineId>; 2] {
+        let last = self.memory.node(follower).last_position();
+        let gaps = self.memory.traffic.gaps.iter().filter(|((_, to), gap)| {
+            *to == follower && gap.first > LogIndex::GENESIS && LogPosition::new(gap.last, gap.term) > last
+        });
+        let origin = gaps
+            .max_by_key(|(_, gap)| gap.setback.at)
+            .and_then(|(_, gap)| gap.setback.origin);
+
+        let mut ended = origin.into_iter().flat_map(|line| self.faults.ended_after(line));
+        [
+            origin,
+            ended
+                .find(|(fault, _)| fault.origin == origin)
+                .map(|(_, end)| end),
+        ]
+    }
 }
 
 /// The lines of the latest commands that act later.
 #[derive(Clone, Debug, Default)]
 struct Commands {
-    last: Option<(VirtualTime, u64, Command)>,
-    transfer: Option<u64>,
-    /// It has taken an address away.
-    address: Option<u64>,
-    snapshots: Option<u64>,
-    check_quorum: Option<u64>,
-    changes: BTreeMap<ProposalId, u64>,
+    last: Option<(VirtualTime, LineId, Command)>,
+    transfer: Option<LineId>,
+
+    snapshots: Option<LineId>,
+    check_quorum: Option<LineId>,
+    changes: BTreeMap<ProposalId, LineId>,
 }
 
 impl Commands {
     /// Returns the line of the last command, if it was given at this time and fits.
-    fn just_given(&self, now: VirtualTime, fits: impl Fn(&Command) -> bool) -> Option<u64> {
+    fn just_given(&self, now: VirtualTime, fits: impl Fn(&Command) -> bool) -> Option<LineId> {
         let (at, line, command) = self.last.as_ref()?;
         (*at == now && fits(command)).then_some(*line)
     }
 
     fn note(&mut self, record: &Record, command: &Command) {
-        let line = Some(record.ordinal);
+        let line = Some(LineId(record.ordinal));
         match command {
             Command::Via { command, .. } => return self.note(record, command),
             Command::Transfer(_) => self.transfer = line,
-            Command::LoseRoute { .. } | Command::Readdress(_) => self.address = line,
+
             Command::Compact { .. } | Command::Snapshot(_) => self.snapshots = line,
             Command::CheckQuorum(_) | Command::Lease(_) => self.check_quorum = line,
             _ => {}
         }
-        self.last = Some((record.at, record.ordinal, command.clone()));
+        self.last = Some((record.at, LineId(record.ordinal), command.clone()));
     }
 }
 
 /// The earlier events that can still become causes. Its size does not grow with the time of the run.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Causes {
-    /// Lines share them until one changes.
-    faults: Arc<Faults>,
     commands: Commands,
-    elections: Elections,
+    unrest: Unrest,
     missteps: Missteps,
     /// The line of the latest entry that has changed the members.
-    members: Option<u64>,
+    members: Option<LineId>,
 }
 
 impl Causes {
     pub(super) fn of(snapshot: &Snapshot) -> Self {
         Self {
-            faults: Arc::new(Faults::of(snapshot)),
-            elections: Elections::of(snapshot),
+            unrest: Unrest::of(snapshot),
             ..Self::default()
         }
     }
 
-    /// Takes over the settings of a run that has had no command yet.
-    pub(super) fn assume(&mut self, settings: &Settings) {
-        if self.commands.last.is_none() {
-            Arc::make_mut(&mut self.faults).assume(settings);
-        }
-    }
-
-    pub(super) fn faults(&self) -> &Arc<Faults> {
-        &self.faults
+    /// True after the first command.
+    pub(super) fn has_begun(&self) -> bool {
+        self.commands.last.is_some()
     }
 
     /// Notes a record, and returns its cause. Must be called for every record in order.
@@ -118,7 +161,6 @@ impl Causes {
         memory: &Memory,
         names: &Names,
     ) -> Cause {
-        self.note_faults(record);
         if let TraceEvent::Commanded(command) = &record.what {
             self.commands.note(record, command);
         }
@@ -127,39 +169,38 @@ impl Causes {
             self.note_change(record, line.fact);
         }
 
-        let cx = Context {
-            memory,
-            faults: &self.faults,
-            commands: &self.commands,
-            at: record.at,
-            ordinal: record.ordinal,
-        };
+        let cx = Context::of(record, memory, &self.commands);
+        if let Some((envelope, setback)) = Setback::of(record, cx.faults) {
+            self.unrest.note_setback(envelope, setback);
+            if matches!(record.what, TraceEvent::Lost { .. }) {
+                return Cause::after([setback.origin]);
+            }
+        }
+
         let by_command = || self.commands.just_given(record.at, |_| true);
         match (&record.what, line) {
-            (TraceEvent::Delivered { envelope, .. }, _) => self.elections.note_delivery(cx, envelope),
-            (TraceEvent::Lost { envelope, reason, .. }, _) => self.elections.note_loss(envelope, *reason),
+            (TraceEvent::Delivered { envelope, .. }, _) => self.unrest.note_delivery(cx, envelope),
+
             (TraceEvent::Started { node, .. }, _) => {
-                self.elections.note_start(cx, *node);
+                self.unrest.note_start(cx, *node);
                 return Cause::after([by_command()]);
             }
             (TraceEvent::Stopped { node, how }, _) => {
-                self.elections.note_stop(cx, *node);
-                let disk = self.faults.find(&FaultKind::BrokenDisk(*node));
+                self.unrest.note_stop(cx, *node);
+                let disk = cx.faults.find(&FaultKind::BrokenDisk(*node));
                 let disk = disk.filter(|_| matches!(how, Stop::Failed { .. }));
                 return Cause::after([disk.and_then(|fault| fault.origin), by_command()]);
             }
             (TraceEvent::Node { node, event }, _) => {
                 self.missteps.note_event(cx, *node, event);
-                let of_election = self.elections.note_event(cx, *node, event);
-                return of_election.unwrap_or_else(|| self.of_event(record, *node, event));
+                let of_election = self.unrest.note_event(cx, *node, event);
+                return of_election.unwrap_or_else(|| self.of_event(record, memory, *node, event));
             }
             (TraceEvent::Answered { node, answer, .. }, _) => {
                 return self.of_answer(cx, names.of(*node), answer);
             }
             (TraceEvent::Violated { property, .. }, Some(line)) => {
-                return self
-                    .missteps
-                    .of_violation(cx, property, line.words, &self.elections);
+                return self.missteps.of_violation(cx, property, line.words);
             }
             _ => {}
         }
@@ -172,71 +213,16 @@ impl Causes {
             ask: Ask::Members(_),
         } = fact
         {
-            self.commands.changes.insert(*id, record.ordinal);
+            self.commands.changes.insert(*id, LineId(record.ordinal));
             if self.commands.changes.len() > CHANGES_KEPT {
                 self.commands.changes.pop_first();
             }
         }
     }
 
-    fn note_faults(&mut self, record: &Record) {
-        let line = record.ordinal;
-        let intercepted = |id, Envelope { from, to, .. }: &Envelope| FaultKind::Intercepted(id, *from, *to);
-        match &record.what {
-            TraceEvent::Commanded(command) => Arc::make_mut(&mut self.faults).apply(command, line),
-            // The log of another implementation has no commands.
-            TraceEvent::Stopped { node, .. } => Arc::make_mut(&mut self.faults).stop(*node, line),
-            TraceEvent::Started { node, .. } => self.end(line, &FaultKind::Down(*node)),
-
-            TraceEvent::Handled {
-                message,
-                envelope,
-                how: Handling::Held,
-            } => Arc::make_mut(&mut self.faults).begin(intercepted(*message, envelope), Some(line)),
-            TraceEvent::Delivered { message, envelope } => self.note_arrival(line, *message, envelope),
-            TraceEvent::Lost {
-                message,
-                envelope,
-                reason,
-            } => {
-                let no_address = FaultKind::NoAddress(envelope.from, envelope.to);
-                match reason {
-                    Loss::ByHand => {
-                        Arc::make_mut(&mut self.faults).begin(intercepted(*message, envelope), Some(line));
-                    }
-                    Loss::NoRoute | Loss::NobodyThere if self.faults.find(&no_address).is_none() => {
-                        Arc::make_mut(&mut self.faults).begin(no_address, self.commands.address);
-                    }
-                    _ => {}
-                }
-                self.end(line, &intercepted(*message, envelope));
-            }
-            _ => {}
-        }
-    }
-
-    fn note_arrival(&mut self, line: u64, message: MessageId, envelope: &Envelope) {
-        let Envelope { from, to, .. } = *envelope;
-        self.end(line, &FaultKind::Intercepted(message, from, to));
-        self.end(line, &FaultKind::NoAddress(from, to));
-    }
-
-    /// Most records end no fault, and must not copy the shared ones.
-    fn end(&mut self, line: u64, kind: &FaultKind) {
-        if self.faults.find(kind).is_some() {
-            Arc::make_mut(&mut self.faults).end(line, |own| own == kind);
-        }
-    }
-
-    /// Returns the first fault that keeps one server from answering another.
-    fn obstacle(&self, one: NodeId, other: NodeId) -> Option<u64> {
-        let faults = &self.faults;
-        let blocking = faults.blocking(one, other).chain(faults.blocking(other, one));
-        blocking.chain(faults.slowing(one, other)).next()?.origin
-    }
-
     /// Returns the cause of an event that is no part of an election.
-    fn of_event(&mut self, record: &Record, own: NodeId, event: &Event) -> Cause {
+    fn of_event(&mut self, record: &Record, memory: &Memory, own: NodeId, event: &Event) -> Cause {
+        let cx = Context::of(record, memory, &self.commands);
         match event {
             Event::ConfigurationAppended {
                 before, after, cause, ..
@@ -245,20 +231,24 @@ impl Causes {
                     ChangeCause::Proposal(id) => self.commands.changes.get(id).copied(),
                     ChangeCause::LeaveJoint | ChangeCause::CaughtUp(_) => self.members,
                 };
-                self.members = Some(record.ordinal);
+                self.members = Some(LineId(record.ordinal));
 
                 // A fault keeps a removed server from learning of its removal.
                 let removed = &before.members() - &after.members();
-                self.elections.note_removal(&removed, record.ordinal);
-                let obstacles = removed.iter().map(|id| self.obstacle(own, *id));
+                self.unrest.note_removal(&removed, LineId(record.ordinal));
+                let obstacles = removed.iter().map(|id| cx.obstacle(own, *id));
                 Cause::after([request].into_iter().chain(obstacles))
             }
             Event::RemovedItself { .. } => Cause::after([self.members]),
             Event::TransferAborted { target } => {
-                Cause::after([self.obstacle(own, *target), self.commands.transfer])
+                Cause::after([cx.obstacle(own, *target), self.commands.transfer])
             }
-            Event::SnapshotTaken { .. } | Event::SnapshotNeeded { .. } => {
-                Cause::after([self.commands.snapshots])
+            Event::SnapshotTaken { .. } => Cause::after([self.commands.snapshots]),
+            Event::SnapshotNeeded { follower, .. } => {
+                Cause::after(cx.gap(*follower).into_iter().chain([self.commands.snapshots]))
+            }
+            Event::CheckFailed { .. } | Event::Truncated { .. } | Event::PieceReceived { .. } => {
+                Cause::after(cx.gap(own))
             }
             _ => Cause::default(),
         }
@@ -276,11 +266,11 @@ impl Causes {
                 match node.members.as_ref().filter(|_| node.role() == RoleName::Leader) {
                     Some(members) => (
                         format!("{name} can't confirm in time that it still leads"),
-                        self.faults.reach(own, members).origins.first().copied(),
+                        cx.faults.reach(own, members).origins.first().copied(),
                     ),
                     None => (
                         format!("{name} knows of no leader"),
-                        self.elections.why_no_leader(cx, own),
+                        self.unrest.why_no_leader(cx, own),
                     ),
                 }
             }
@@ -289,11 +279,11 @@ impl Causes {
                     "{name} is a follower, and believes that {} leads",
                     names.of(leader)
                 ),
-                self.obstacle(own, leader),
+                cx.faults.blocking(leader, own).find_map(|fault| fault.origin),
             ),
             ClientAnswer::Refused(ProposalRefusal::NotAMember) => (
                 format!("{name} is no longer a member"),
-                self.elections.removal_of(own),
+                self.unrest.removal_of(own),
             ),
             ClientAnswer::Refused(reason) => (refusal(names, reason), None),
             ClientAnswer::TransferRefused(reason) => (names.apply(&reason.to_string()), None),
@@ -301,10 +291,12 @@ impl Causes {
                 let line = match reason {
                     ChangeRefusal::UnderWay { .. } => self.members,
                     ChangeRefusal::Transferring { .. } => self.commands.transfer,
-                    ChangeRefusal::NotLeader { leader: None } => self.elections.why_no_leader(cx, own),
-                    ChangeRefusal::NothingCommitted { term } => self.elections.win_of(term),
+                    ChangeRefusal::NotLeader { leader: None } => self.unrest.why_no_leader(cx, own),
+                    ChangeRefusal::NothingCommitted { term } => {
+                        cx.memory.elections.win_of(term).and_then(|win| win.line)
+                    }
                     ChangeRefusal::NotAnswering { server, .. } | ChangeRefusal::LagsBehind { server, .. } => {
-                        self.obstacle(own, server)
+                        cx.obstacle(own, server)
                     }
                     _ => None,
                 };

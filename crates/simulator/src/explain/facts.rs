@@ -204,6 +204,7 @@ impl Facts<'_> {
             }
             Event::Flushed { through, .. } => Fact::Saved {
                 entries: self.stretch(own, node.durable.next(), *through),
+                snapshot: node.installing.filter(|last| last <= through),
                 is_caught_up: self.is_caught_up(own, *through),
             },
             Event::Truncated { from, through, .. } => Fact::Deleted(self.stretch(own, *from, *through)),

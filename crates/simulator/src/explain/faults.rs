@@ -1,16 +1,29 @@
 //! The faults of one moment, each with the line that began it.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+pub(crate) mod reach;
+pub(crate) mod side_effects;
+
+use std::collections::VecDeque;
 use std::time::Duration;
 
 use crate::consensus::Rule;
+use crate::explain::cause::LineId;
 use crate::playground::{
-    Command, Condition, DiskFault, DiskSettings, LinkSettings, MessageId, Settings, Snapshot, Span,
+    Command, Condition, DiskFault, DiskSettings, LinkSettings, Loss, Settings, Snapshot, Span,
 };
-use crate::types::{Configuration, NodeId, majority_of};
+use crate::types::NodeId;
 
 /// Maximum number of remembered faults that are over.
 const ENDED_KEPT: usize = 64;
+
+/// A message is slow if it takes longer: twice the usual maximum.
+pub(crate) const SLOW_MESSAGE: Duration = Duration::from_millis(30);
+
+/// The same for a sync.
+pub(crate) const SLOW_SYNC: Duration = Duration::from_millis(6);
+
+/// The longest usual time for a request and its answer, each after a sync.
+pub(crate) const USUAL_ROUND_TRIP: Duration = SLOW_MESSAGE.saturating_add(SLOW_SYNC);
 
 /// True if the longest time is more than twice as long as usual.
 pub fn is_delayed(span: Span, usual: Span) -> bool {
@@ -22,12 +35,12 @@ pub fn is_delayed(span: Span, usual: Span) -> bool {
 pub struct Fault {
     /// Its effect.
     pub kind: FaultKind,
-    /// The line that began it, by its position in the trace. `None` if it is older than the Story.
-    pub origin: Option<u64>,
+    /// The line that began it. `None` if it is older than the Story.
+    pub origin: Option<LineId>,
 }
 
-/// The senders and the receivers of some links. `None` means all servers.
-type Links = (Option<NodeId>, Option<NodeId>);
+/// A link by its sender and its receiver. `None` means all links.
+type Links = Option<(NodeId, NodeId)>;
 
 /// The effect of a fault.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -42,33 +55,42 @@ pub enum FaultKind {
     Cut(NodeId, NodeId),
     /// The first server lacks the address of the second.
     NoAddress(NodeId, NodeId),
-    /// A command has dropped or holds this message from the first server to the second.
-    Intercepted(MessageId, NodeId, NodeId),
+
     /// These links lose this share of their messages, in parts per million. With 0, they are an exception
     /// from an earlier fault.
     Loss(Links, u32),
     /// The messages on these links take this time. The usual time is an exception, too.
     Latency(Links, Span),
+    /// Some messages on these links are much slower than the others. With `false`, they are an exception.
+    Stragglers(Links, bool),
     /// A sync takes this time, on one disk or on all.
     DiskLatency(Option<NodeId>, Span),
     /// The server's disk fails or fills.
     BrokenDisk(NodeId),
     /// The server's clock runs fast.
     FastClock(NodeId),
-    /// The election timeouts are not the usual ones.
-    Timeouts,
+    /// Election timeouts can be shorter than usual.
+    ShortTimeouts,
     /// Heartbeats are rarer than usual.
     RareHeartbeats,
     /// The rule is off.
     RuleOff(Rule),
 }
 
-fn covers((senders, receivers): Links, from: NodeId, to: NodeId) -> bool {
-    senders.is_none_or(|id| id == from) && receivers.is_none_or(|id| id == to)
+fn covers(links: Links, from: NodeId, to: NodeId) -> bool {
+    links.is_none_or(|link| link == (from, to))
 }
 
-fn contains(wide: Links, narrow: Links) -> bool {
-    (wide.0.is_none() || wide.0 == narrow.0) && (wide.1.is_none() || wide.1 == narrow.1)
+/// Returns the links with this sender and this receiver. `None` means any.
+fn links_among(servers: &[NodeId], from: Option<NodeId>, to: Option<NodeId>) -> Vec<(NodeId, NodeId)> {
+    let ends = |end: Option<NodeId>| {
+        servers
+            .iter()
+            .copied()
+            .filter(move |id| end.is_none_or(|end| end == *id))
+    };
+    let links = ends(from).flat_map(|sender| ends(to).map(move |receiver| (sender, receiver)));
+    links.filter(|(sender, receiver)| sender != receiver).collect()
 }
 
 impl FaultKind {
@@ -88,60 +110,27 @@ impl FaultKind {
         }
     }
 
-    /// True if it can make a message of one server late for another, or the answer that must be saved first.
-    pub fn slows(&self, from: NodeId, to: NodeId) -> bool {
-        match *self {
-            Self::Intercepted(_, sender, receiver) => (sender, receiver) == (from, to),
-            Self::Loss(links, ppm) => ppm > 0 && from != to && covers(links, from, to),
-            Self::Latency(links, span) => {
-                is_delayed(span, LinkSettings::default().latency) && from != to && covers(links, from, to)
-            }
-            Self::DiskLatency(disk, span) => {
-                is_delayed(span, DiskSettings::default().latency) && disk.is_none_or(|id| id == to)
-            }
-            _ => false,
-        }
-    }
-
     /// True if it sets the same property as a later fault, in a part of its places.
     fn is_replaced_by(&self, later: &Self) -> bool {
         match (self, later) {
             (Self::Loss(own, _), Self::Loss(theirs, _))
-            | (Self::Latency(own, _), Self::Latency(theirs, _)) => contains(*theirs, *own),
+            | (Self::Latency(own, _), Self::Latency(theirs, _))
+            | (Self::Stragglers(own, _), Self::Stragglers(theirs, _)) => theirs.is_none() || theirs == own,
             (Self::DiskLatency(own, _), Self::DiskLatency(theirs, _)) => theirs.is_none() || theirs == own,
             (Self::Partition(_), Self::Partition(_)) => true,
             _ => false,
         }
     }
 
-    /// True if it decides this property of a link, and of the disk at its end.
-    fn sets(&self, other: &Self, from: NodeId, to: NodeId) -> bool {
-        match (self, other) {
-            (Self::Loss(links, _), Self::Loss(..)) | (Self::Latency(links, _), Self::Latency(..)) => {
-                covers(*links, from, to)
+    /// True if it is a setting of this link, or of the disk at its end.
+    fn sets(&self, from: NodeId, to: NodeId) -> bool {
+        match *self {
+            Self::Loss(links, _) | Self::Latency(links, _) | Self::Stragglers(links, _) => {
+                covers(links, from, to)
             }
-            (Self::DiskLatency(disk, _), Self::DiskLatency(..)) => disk.is_none_or(|id| id == to),
+            Self::DiskLatency(disk, _) => disk.is_none_or(|id| id == to),
             _ => false,
         }
-    }
-}
-
-/// The voters with which a server can exchange messages.
-#[derive(Clone, Debug)]
-pub struct Reach {
-    /// These voters. A voter that runs reaches itself.
-    pub reached: BTreeSet<NodeId>,
-    /// True if they are every majority that the server needs.
-    pub is_enough: bool,
-    /// The lines of the faults that block the other voters. The decisive one is first.
-    pub origins: Vec<u64>,
-}
-
-impl Reach {
-    /// True if these servers are every majority that a configuration needs.
-    pub(crate) fn is_majority(servers: &BTreeSet<NodeId>, members: &Configuration) -> bool {
-        let mut electorates = members.electorates();
-        electorates.all(|voters| voters.intersection(servers).count() >= majority_of(voters))
     }
 }
 
@@ -151,7 +140,7 @@ pub struct Faults {
     /// Oldest first.
     on: Vec<Fault>,
     /// Each with the line that ended it, in that order.
-    ended: VecDeque<(Fault, u64)>,
+    ended: VecDeque<(Fault, LineId)>,
 }
 
 impl Faults {
@@ -160,7 +149,7 @@ impl Faults {
         let mut faults = Self::default();
         faults.assume(&snapshot.settings);
         for (&(from, to), settings) in &snapshot.links {
-            faults.set_links((Some(from), Some(to)), settings, None);
+            faults.set_links(Some((from, to)), settings, None);
         }
 
         let groups = snapshot.partition.iter();
@@ -169,7 +158,7 @@ impl Faults {
             faults.begin(FaultKind::Partition(groups), None);
         }
         for &(from, to) in &snapshot.cut {
-            if faults.blocking(from, to).next().is_none() {
+            if !faults.is_cut(from, to) {
                 faults.begin(FaultKind::Cut(from, to), None);
             }
         }
@@ -188,13 +177,13 @@ impl Faults {
     pub(crate) fn assume(&mut self, settings: &Settings) {
         let usual = Settings::default();
         if settings.link != usual.link {
-            self.set_links((None, None), &settings.link, None);
+            self.set_links(None, &settings.link, None);
         }
         if settings.disk != usual.disk {
             self.begin(FaultKind::DiskLatency(None, settings.disk.latency), None);
         }
-        if settings.election_timeout != usual.election_timeout {
-            self.begin(FaultKind::Timeouts, None);
+        if settings.election_timeout.min() < usual.election_timeout.min() {
+            self.begin(FaultKind::ShortTimeouts, None);
         }
         if settings.heartbeat > usual.heartbeat {
             self.begin(FaultKind::RareHeartbeats, None);
@@ -210,7 +199,7 @@ impl Faults {
     }
 
     /// Returns the faults that have ended after a line, each with the line of its end. The latest is first.
-    pub fn ended_after(&self, line: u64) -> impl Iterator<Item = (&Fault, u64)> {
+    pub fn ended_after(&self, line: LineId) -> impl Iterator<Item = (&Fault, LineId)> {
         let ended = self.ended.iter().rev().map(|(fault, end)| (fault, *end));
         ended.take_while(move |(_, end)| *end > line)
     }
@@ -220,86 +209,108 @@ impl Faults {
         self.on.iter().find(|fault| fault.kind == *kind)
     }
 
-    /// Returns the faults that are on, except those from which a later one exempts this link.
-    fn acting(&self, from: NodeId, to: NodeId) -> impl Iterator<Item = &Fault> {
-        let is_acting = move |(place, fault): &(usize, &Fault)| {
-            let is_setting = fault.kind.sets(&fault.kind, from, to);
-            let mut later = self.on[place + 1..].iter();
-            !(is_setting && later.any(|later| later.kind.sets(&fault.kind, from, to)))
-        };
+    /// Returns the line that began this fault, if it is on.
+    pub fn origin_of(&self, kind: &FaultKind) -> Option<LineId> {
+        self.find(kind)?.origin
+    }
+
+    /// Returns this fault, if it was on at some time after a line.
+    pub(crate) fn since(&self, line: LineId, kind: &FaultKind) -> Option<&Fault> {
+        let mut ended = self.ended_after(line).map(|(fault, _)| fault);
+        self.find(kind)
+            .or_else(|| ended.find(|fault| fault.kind == *kind))
+    }
+
+    /// Returns the setting of a kind that is in force for a link. A later one replaces an earlier one.
+    fn setting(&self, from: NodeId, to: NodeId, is_kind: fn(&FaultKind) -> bool) -> Option<&Fault> {
         self.on
             .iter()
-            .enumerate()
-            .filter(is_acting)
-            .map(|(_, fault)| fault)
+            .rfind(|fault| is_kind(&fault.kind) && fault.kind.sets(from, to))
     }
 
     /// Returns the faults that stop all messages of one server to another, oldest first.
     pub fn blocking(&self, from: NodeId, to: NodeId) -> impl Iterator<Item = &Fault> {
-        self.acting(from, to)
+        let is_in_force = move |fault: &&Fault| {
+            !matches!(fault.kind, FaultKind::Loss(..))
+                || self.behind_loss(from, to, Loss::Chance) == Some(fault)
+        };
+        self.on
+            .iter()
             .filter(move |fault| fault.kind.blocks(from, to))
+            .filter(is_in_force)
     }
 
-    /// Returns the faults that can delay a request of one server to another, or its response.
-    pub fn slowing(&self, one: NodeId, other: NodeId) -> impl Iterator<Item = &Fault> {
-        let way = |from, to| {
-            self.acting(from, to)
-                .filter(move |fault| fault.kind.slows(from, to))
+    /// True if a link is cut or crosses the partition, whether its servers run or not.
+    pub fn is_cut(&self, from: NodeId, to: NodeId) -> bool {
+        self.behind_loss(from, to, Loss::Cut).is_some()
+    }
+
+    /// Returns the fault that loses a message in this way.
+    pub(crate) fn behind_loss(&self, from: NodeId, to: NodeId, loss: Loss) -> Option<&Fault> {
+        let cuts = |fault: &&Fault| {
+            matches!(fault.kind, FaultKind::Cut(..) | FaultKind::Partition(_)) && fault.kind.blocks(from, to)
         };
-        way(one, other).chain(way(other, one))
+        match loss {
+            Loss::Cut => self.on.iter().find(cuts),
+            Loss::Chance => self.setting(from, to, |kind| matches!(kind, FaultKind::Loss(..))),
+            Loss::ReceiverDown => self.find(&FaultKind::Down(to)),
+            Loss::NoRoute | Loss::NobodyThere => self.find(&FaultKind::NoAddress(from, to)),
+            Loss::ByHand => None,
+        }
     }
 
     /// Returns the latest fault between two servers that has ended after a line, and the line of its end.
-    pub fn repair(&self, one: NodeId, other: NodeId, after: u64) -> Option<(&Fault, u64)> {
+    pub fn repair(&self, one: NodeId, other: NodeId, after: LineId) -> Option<(&Fault, LineId)> {
         self.ended_after(after)
             .find(|(fault, _)| fault.kind.blocks(one, other) || fault.kind.blocks(other, one))
     }
 
-    /// Returns the longest time for a request and its response, if both servers must save before they send.
-    pub(crate) fn round_trip(&self, one: NodeId, other: NodeId) -> Duration {
-        let way = |from, to| {
-            let (mut link, mut disk) = (LinkSettings::default().latency, DiskSettings::default().latency);
-            for fault in &self.on {
-                match fault.kind {
-                    FaultKind::Latency(links, span) if covers(links, from, to) => link = span,
-                    FaultKind::DiskLatency(own, span) if own.is_none_or(|id| id == to) => disk = span,
-                    _ => {}
-                }
-            }
-            link.max() + disk.max()
-        };
-        way(one, other) + way(other, one)
-    }
-
-    /// Returns the voters that a server reaches, and the causes for the others.
-    pub fn reach(&self, server: NodeId, members: &Configuration) -> Reach {
-        let blockers = |voter: NodeId| {
-            let faults = self.blocking(server, voter).chain(self.blocking(voter, server));
-            (voter, faults.map(|fault| fault.origin).collect())
-        };
-        let blockers: BTreeMap<NodeId, BTreeSet<Option<u64>>> =
-            members.all_voters().into_iter().map(blockers).collect();
-        let reached_without = |origin: Option<u64>| -> BTreeSet<NodeId> {
-            let is_free = |own: &BTreeSet<Option<u64>>| own.iter().all(|own| own.is_some() && *own == origin);
-            let free = blockers.iter().filter(|(_, own)| is_free(own));
-            free.map(|(voter, _)| *voter).collect()
-        };
-
-        // The decisive fault is the latest one without which the server would have its majority.
-        let origins: BTreeSet<u64> = blockers.values().flatten().flatten().copied().collect();
-        let mut origins: Vec<u64> = origins.into_iter().rev().collect();
-        origins.sort_by_cached_key(|origin| !Reach::is_majority(&reached_without(Some(*origin)), members));
-
-        let reached = reached_without(None);
-        Reach {
-            is_enough: Reach::is_majority(&reached, members),
-            reached,
-            origins,
+    /// Returns the time that a server's disk takes for a sync.
+    pub(crate) fn sync_time(&self, id: NodeId) -> Span {
+        match self.setting(id, id, |kind| matches!(kind, FaultKind::DiskLatency(..))) {
+            Some(&Fault {
+                kind: FaultKind::DiskLatency(_, span),
+                ..
+            }) => span,
+            _ => DiskSettings::default().latency,
         }
     }
 
+    /// Returns the line of the latest fitting fault. Links and disks keep their order, so a fault that is
+    /// over can still hold up later work.
+    fn latest_origin(&self, fits: impl Fn(&FaultKind) -> bool) -> Option<LineId> {
+        let ended = self.ended.iter().map(|(fault, _)| fault);
+        ended.chain(&self.on).rfind(|fault| fits(&fault.kind))?.origin
+    }
+
+    /// Returns the line of the fault behind a message that is known to be slow.
+    pub(crate) fn origin_of_delay(&self, from: NodeId, to: NodeId) -> Option<LineId> {
+        let is_slow =
+            |kind: &FaultKind| matches!(kind, FaultKind::Latency(_, span) if span.max() > SLOW_MESSAGE);
+        match self.setting(from, to, |kind| matches!(kind, FaultKind::Latency(..))) {
+            Some(fault) if is_slow(&fault.kind) => fault.origin,
+            _ => self.latest_origin(|kind| {
+                kind.sets(from, to) && (is_slow(kind) || matches!(kind, FaultKind::Stragglers(_, true)))
+            }),
+        }
+    }
+
+    /// Returns the line of the fault behind a sync that is known to be slow.
+    pub(crate) fn origin_of_slow_disk(&self, id: NodeId) -> Option<LineId> {
+        self.latest_origin(|kind| {
+            kind.sets(id, id) && matches!(kind, FaultKind::DiskLatency(_, span) if span.max() > SLOW_SYNC)
+        })
+    }
+
+    /// Returns the line of the fault behind a timer that is known to be short.
+    pub(crate) fn origin_of_short_timer(&self, id: NodeId) -> Option<LineId> {
+        self.origin_of(&FaultKind::ShortTimeouts).or_else(|| {
+            self.latest_origin(|kind| [FaultKind::ShortTimeouts, FaultKind::FastClock(id)].contains(kind))
+        })
+    }
+
     /// Begins a fault, unless it is on.
-    pub(crate) fn begin(&mut self, kind: FaultKind, origin: Option<u64>) {
+    pub(crate) fn begin(&mut self, kind: FaultKind, origin: Option<LineId>) {
         if let Some(line) = origin {
             self.end(line, |own| *own != kind && own.is_replaced_by(&kind));
         }
@@ -308,14 +319,14 @@ impl Faults {
         }
     }
 
-    pub(crate) fn end(&mut self, line: u64, is_over: impl Fn(&FaultKind) -> bool) {
+    pub(crate) fn end(&mut self, line: LineId, is_over: impl Fn(&FaultKind) -> bool) {
         for fault in self.on.extract_if(.., |fault| is_over(&fault.kind)) {
             self.ended.push_back((fault, line));
         }
         self.ended.drain(..self.ended.len().saturating_sub(ENDED_KEPT));
     }
 
-    fn set(&mut self, kind: FaultKind, is_on: bool, line: u64) {
+    fn set(&mut self, kind: FaultKind, is_on: bool, line: LineId) {
         if is_on {
             self.begin(kind, Some(line));
         } else {
@@ -324,19 +335,23 @@ impl Faults {
     }
 
     /// A command sets all properties of its links. Those that it does not change keep their origins.
-    fn set_links(&mut self, links: Links, settings: &LinkSettings, origin: Option<u64>) {
-        self.begin(FaultKind::Loss(links, settings.loss_ppm), origin);
+    fn set_links(&mut self, links: Links, settings: &LinkSettings, origin: Option<LineId>) {
+        // The network never loses a duplicate, so such a link is not dead.
+        let most = LinkSettings::ALL_PPM - u32::from(settings.duplication_ppm > 0);
+        self.begin(FaultKind::Loss(links, settings.loss_ppm.min(most)), origin);
         self.begin(FaultKind::Latency(links, settings.latency), origin);
+        let has_stragglers = settings.reordering_ppm > 0 || settings.straggling_ppm > 0;
+        self.begin(FaultKind::Stragglers(links, has_stragglers), origin);
     }
 
-    fn set_cut(&mut self, links: &[(NodeId, NodeId)], is_cut: bool, line: u64) {
+    fn set_cut(&mut self, links: &[(NodeId, NodeId)], is_cut: bool, line: LineId) {
         for &(from, to) in links {
             self.set(FaultKind::Cut(from, to), is_cut, line);
         }
     }
 
-    /// Applies the command of a line.
-    pub(crate) fn apply(&mut self, command: &Command, line: u64) {
+    /// Applies the command of a line to a cluster with these servers.
+    pub(crate) fn apply(&mut self, command: &Command, line: LineId, servers: &[NodeId]) {
         use FaultKind::{Cut, Partition};
 
         let usual = Settings::default();
@@ -360,10 +375,25 @@ impl Faults {
                 self.set_cut(links, true, line);
             }
             Command::Link {
+                from: None,
+                to: None,
+                ref settings,
+            } => self.set_links(None, settings, Some(line)),
+            Command::Link {
                 from,
                 to,
                 ref settings,
-            } => self.set_links((from, to), settings, Some(line)),
+            } => {
+                for link in links_among(servers, from, to) {
+                    self.set_links(Some(link), settings, Some(line));
+                }
+            }
+            Command::LoseRoute { at, of } => self.set(FaultKind::NoAddress(at, of), true, line),
+            Command::Readdress(id) => {
+                for (from, to) in links_among(servers, None, Some(id)) {
+                    self.set(FaultKind::NoAddress(from, to), true, line);
+                }
+            }
 
             Command::Disk { node, settings } => {
                 self.set(FaultKind::DiskLatency(node, settings.latency), true, line);
@@ -372,10 +402,10 @@ impl Faults {
                 self.set(FaultKind::BrokenDisk(node), fault != DiskFault::Mended, line);
             }
             Command::Drift { node, ppm } => self.set(FaultKind::FastClock(node), ppm > 0, line),
-            Command::ElectionTimeout { min_ms, max_ms } => {
-                let span = Span::new(Duration::from_millis(min_ms), Duration::from_millis(max_ms));
-                self.set(FaultKind::Timeouts, false, line);
-                self.set(FaultKind::Timeouts, span != Some(usual.election_timeout), line);
+            Command::ElectionTimeout { min_ms, .. } => {
+                let is_short = Duration::from_millis(min_ms) < usual.election_timeout.min();
+                self.set(FaultKind::ShortTimeouts, false, line);
+                self.set(FaultKind::ShortTimeouts, is_short, line);
             }
             Command::Heartbeat { every_ms } => {
                 let is_rare = Duration::from_millis(every_ms) > usual.heartbeat;
@@ -388,38 +418,8 @@ impl Faults {
         }
     }
 
-    pub(crate) fn stop(&mut self, id: NodeId, line: u64) {
+    pub(crate) fn stop(&mut self, id: NodeId, line: LineId) {
         self.set(FaultKind::Frozen(id), false, line);
         self.set(FaultKind::Down(id), true, line);
-    }
-
-    /// Names what is still wrong after a command that sounds like a complete repair.
-    pub(crate) fn left_by(&self, command: &Command) -> Option<&'static str> {
-        let usual_link = LinkSettings::default().latency;
-        let of_network = |fault: &Fault| match fault.kind {
-            FaultKind::Loss(_, 1..) => Some("links still lose messages"),
-            FaultKind::Latency(_, span) if is_delayed(span, usual_link) => Some("delay stays"),
-            _ => None,
-        };
-
-        match *command {
-            Command::Heal => self.on.iter().find_map(of_network),
-            Command::Mend { from, to } | Command::MendOneWay { from, to } => {
-                let mut blocking = self.blocking(from, to);
-                let is_parted = blocking.any(|fault| matches!(fault.kind, FaultKind::Partition(_)));
-                is_parted.then_some("the partition stays")
-            }
-            Command::DiskFault {
-                node,
-                fault: DiskFault::Mended,
-            } => self.slowing(node, node).next().map(|_| "it stays slow"),
-            Command::Disk {
-                node: Some(id),
-                settings,
-            } if settings == DiskSettings::default() => {
-                self.find(&FaultKind::BrokenDisk(id)).map(|_| "it still fails")
-            }
-            _ => None,
-        }
     }
 }

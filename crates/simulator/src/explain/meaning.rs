@@ -94,6 +94,8 @@ pub enum Fact {
     Saved {
         /// The entries.
         entries: Stretch,
+        /// The last entry of a snapshot that the server has got, and has saved with them.
+        snapshot: Option<LogIndex>,
         /// True if the server now has an entry of its leader's term, and all committed ones.
         is_caught_up: bool,
     },

@@ -1,23 +1,27 @@
 //! The narrator's memory: values from earlier records that later lines need.
 
-mod network;
 mod node;
+pub(crate) mod traffic;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 
-use self::network::NetworkMemory;
 pub(super) use self::node::{NodeMemory, Standing};
+use self::traffic::{Setback, Traffic};
+use super::cause::LineId;
+use super::election::Elections;
+use super::faults::{FaultKind, Faults};
 use super::meaning::{self, Lifeline};
 use crate::consensus::__private::AnyRule;
-use crate::consensus::{Event, IgnoredInput, Rule, RuleSet};
+use crate::consensus::{Event, IgnoredInput, RoleName, Rule, RuleSet};
 use crate::node::RouteEvent;
-use crate::playground::{Command, Loss, NodeView, Record, Snapshot, Stop, TraceEvent};
+use crate::playground::{Command, Loss, NodeView, Record, Settings, Snapshot, Stop, TraceEvent};
 use crate::types::{
-    AppendEntriesResponse, Entries, Entry, Envelope, LogIndex, Message, MessageKind, NodeId, Payload,
-    ProposalId, SessionCommand, Term, VirtualTime,
+    AppendEntriesResponse, Configuration, Entries, Entry, Envelope, LogIndex, Message, MessageKind, NodeId,
+    Payload, ProposalId, SessionCommand, Term, VirtualTime,
 };
 
 /// Maximum number of remembered proposals.
@@ -25,11 +29,16 @@ const PROPOSALS_KEPT: usize = 1024;
 
 /// Everything that the narrator remembers.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Memory {
+pub(crate) struct Memory {
     nodes: BTreeMap<NodeId, NodeMemory>,
     /// The state of servers that have not occurred in any record.
     unseen: NodeMemory,
-    network: NetworkMemory,
+    /// Lines share them until one changes.
+    pub(super) faults: Arc<Faults>,
+    pub(super) traffic: Arc<Traffic>,
+    pub(super) elections: Elections,
+    /// The links for which the story already says that they deliver nothing.
+    told: BTreeSet<(NodeId, NodeId)>,
     pub(super) are_disks_unknown: bool,
     gossip: bool,
     auto_promote: bool,
@@ -50,11 +59,20 @@ impl Memory {
         let node = |view: &NodeView| (view.id, NodeMemory::of(view));
         Self {
             nodes: snapshot.nodes.iter().map(node).collect(),
-            network: NetworkMemory::of(snapshot),
+            faults: Arc::new(Faults::of(snapshot)),
+            elections: Elections::of(snapshot),
             gossip: snapshot.settings.gossip,
             auto_promote: snapshot.settings.auto_promote,
             rules: snapshot.settings.rules,
             ..Self::default()
+        }
+    }
+
+    pub(super) fn assume(&mut self, settings: &Settings, hidden: impl Iterator<Item = FaultKind>) {
+        let faults = Arc::make_mut(&mut self.faults);
+        faults.assume(settings);
+        for kind in hidden {
+            faults.begin(kind, None);
         }
     }
 
@@ -152,7 +170,7 @@ impl Memory {
 
     /// Returns the servers among `nodes` that `from` can't reach.
     pub(super) fn unreachable_from(&self, from: NodeId, nodes: &BTreeSet<NodeId>) -> BTreeSet<NodeId> {
-        let is_cut = |to: &&NodeId| !self.network.carries(from, **to);
+        let is_cut = |to: &&NodeId| self.faults.is_cut(from, **to);
         nodes.iter().filter(is_cut).copied().collect()
     }
 
@@ -160,6 +178,36 @@ impl Memory {
     pub(super) fn down_among(&self, nodes: &BTreeSet<NodeId>) -> BTreeSet<NodeId> {
         let is_down = |id: &&NodeId| self.nodes.get(id).is_some_and(|node| node.is_down);
         nodes.iter().filter(is_down).copied().collect()
+    }
+
+    /// True if the newest leader does not count a server among the members.
+    pub(super) fn is_removed(&self, id: NodeId) -> bool {
+        let leader = self.elections.newest_win().map(|win| self.node(win.candidate));
+        let members = leader.and_then(|leader| leader.members.as_ref());
+        members.is_some_and(|members| !members.is_member(id))
+    }
+
+    /// Returns the configuration of a candidate that asks these voters.
+    pub(super) fn members_beside(&self, id: NodeId, asked: &BTreeSet<NodeId>) -> Configuration {
+        // A power failure can have undone the change that was seen last.
+        match self.node(id).members.as_deref() {
+            Some(known) if known.voters_beside(id).eq(asked.iter().copied()) => known.clone(),
+            _ => Configuration::of_voters(asked.iter().copied().chain([id])),
+        }
+    }
+
+    /// True for a message between a leader and a follower that its receiver will accept as a sign of life.
+    pub(super) fn is_contact(&self, envelope: &Envelope) -> bool {
+        let term = self.node(envelope.to).term;
+        match envelope.message {
+            Message::AppendEntriesResponse(_) | Message::InstallSnapshotResponse(_) => envelope.term == term,
+            _ if envelope.term > term => is_of_leader(envelope) && self.keeps(Rule::StepDownOnHigherTerm),
+            _ => {
+                is_of_leader(envelope)
+                    && envelope.term == term
+                    && self.node(envelope.to).role() != RoleName::Leader
+            }
+        }
     }
 
     /// Returns whether learners become voters automatically when they have caught up.
@@ -191,7 +239,7 @@ impl Memory {
 
     /// Returns true if the story already says that this link delivers nothing.
     pub(super) fn is_told(&self, from: NodeId, to: NodeId) -> bool {
-        self.network.told.contains(&(from, to))
+        self.told.contains(&(from, to))
     }
 
     /// Returns true for a heartbeat, and for a response that tells the leader nothing new.
@@ -208,7 +256,11 @@ impl Memory {
 
     /// Updates the memory. Must be called after the record was converted into a line.
     pub(super) fn note(&mut self, record: &Record) {
+        self.note_faults(record);
+        self.note_exchanges(record);
+
         match &record.what {
+            TraceEvent::WriteBegun { node, due, .. } => self.node_mut(*node).note_write(*due, record.at),
             TraceEvent::Commanded(Command::TieTimers(tied)) => self.note_tie(tied, record.at),
             TraceEvent::Commanded(command) | TraceEvent::ClientAsked(command) => self.note_command(command),
             TraceEvent::Started {
@@ -217,17 +269,81 @@ impl Memory {
                 last,
                 snapshot,
                 ..
-            } => self.note_start(*node, *term, last.index, *snapshot),
+            } => self.note_start(*node, *term, (last.index, *snapshot), record.at),
             TraceEvent::Stopped { node, how } => self.note_stop(*node, how),
             TraceEvent::Node { node, event } => self.note_event(*node, event),
             TraceEvent::TimerFired { node, timer, after } => {
                 self.node_mut(*node).note_timer(*timer, *after, record.at);
             }
             TraceEvent::Sent { envelope, .. } => self.note_sent(envelope),
-            TraceEvent::Delivered { envelope, .. } => self.note_delivered(envelope),
+            TraceEvent::Delivered { envelope, .. } => self.note_delivered(envelope, record.at),
             TraceEvent::Lost { envelope, reason, .. } => self.note_lost(envelope, *reason),
             TraceEvent::Routes { node, event } => self.note_route(*node, event),
             _ => {}
+        }
+    }
+
+    fn note_faults(&mut self, record: &Record) {
+        let line = LineId(record.ordinal);
+        let ended = match &record.what {
+            TraceEvent::Commanded(command) => {
+                let servers: Vec<NodeId> = self.nodes.keys().copied().collect();
+                return Arc::make_mut(&mut self.faults).apply(command, line, &servers);
+            }
+            // The log of another implementation has no commands.
+            TraceEvent::Stopped { node, .. } => return Arc::make_mut(&mut self.faults).stop(*node, line),
+            TraceEvent::Started { node, .. } => FaultKind::Down(*node),
+            TraceEvent::Sent {
+                envelope,
+                due: Some(_),
+                ..
+            } => FaultKind::NoAddress(envelope.from, envelope.to),
+            TraceEvent::Routes {
+                node,
+                event: RouteEvent::Learned { news, .. },
+            } => FaultKind::NoAddress(*node, news.node),
+            TraceEvent::Lost {
+                envelope,
+                reason: Loss::NoRoute | Loss::NobodyThere,
+                ..
+            } => {
+                let kind = FaultKind::NoAddress(envelope.from, envelope.to);
+                if self.faults.find(&kind).is_none() {
+                    Arc::make_mut(&mut self.faults).begin(kind, None);
+                }
+                return;
+            }
+            _ => return,
+        };
+
+        // Most records end no fault, and must not copy the shared ones.
+        if self.faults.find(&ended).is_some() {
+            Arc::make_mut(&mut self.faults).end(line, |own| *own == ended);
+        }
+    }
+
+    /// Notes what becomes of requests and answers.
+    fn note_exchanges(&mut self, record: &Record) {
+        let mut elections = std::mem::take(&mut self.elections);
+        elections.note(record, self);
+
+        if let Some((envelope, setback)) = Setback::of(record, &self.faults) {
+            elections.note_setback(envelope, setback, self);
+            let Envelope { from, to, .. } = *envelope;
+            let (leader, follower) = if is_of_leader(envelope) {
+                (from, to)
+            } else {
+                (to, from)
+            };
+            let matched = self.node(leader).matched(follower);
+            Arc::make_mut(&mut self.traffic).note(envelope, setback, matched);
+        }
+        self.elections = elections;
+
+        if let TraceEvent::Delivered { envelope, .. } = &record.what
+            && let Message::Forward(forward) = &envelope.message
+        {
+            Arc::make_mut(&mut self.traffic).note_forward(forward.id, None);
         }
     }
 
@@ -296,22 +412,17 @@ impl Memory {
             Command::Freeze(node) => self.node_mut(*node).is_frozen = true,
             Command::Thaw(node) => self.node_mut(*node).is_frozen = false,
             Command::FireTimer(node) => self.node_mut(*node).is_forced = true,
-            Command::Partition(groups) => self.network.part(groups),
-            Command::CutOnly(links) => {
-                self.network = NetworkMemory::default();
-                self.network.cut(links);
-            }
-            Command::Cut { from, to } => self.network.cut(&[(*from, *to), (*to, *from)]),
-            Command::Mend { from, to } => self.network.mend(&[(*from, *to), (*to, *from)]),
-            Command::CutOneWay { from, to } => self.network.cut(&[(*from, *to)]),
-            Command::MendOneWay { from, to } => self.network.mend(&[(*from, *to)]),
+            Command::Partition(_) | Command::CutOnly(_) | Command::Heal => self.told.clear(),
+            Command::Mend { from, to } => self
+                .told
+                .retain(|link| ![(*from, *to), (*to, *from)].contains(link)),
             Command::Gossip(switch) => self.gossip = switch.is_on(),
             Command::AutoPromote(switch) => self.auto_promote = switch.is_on(),
-            Command::LoseRoute { at, of } => {
-                self.network.told.remove(&(*at, *of));
+            Command::LoseRoute { at, of } | Command::MendOneWay { from: at, to: of } => {
+                self.told.remove(&(*at, *of));
             }
-            Command::Readdress(node) => self.network.told.retain(|(_, to)| to != node),
-            Command::Heal => self.network = NetworkMemory::default(),
+            Command::Readdress(node) => self.told.retain(|(_, to)| to != node),
+
             Command::Break(rule) => self.rules = self.rules.without(*rule),
             Command::Keep(rule) => self.rules = self.rules.with(*rule),
             _ => {}
@@ -327,7 +438,13 @@ impl Memory {
         }
     }
 
-    fn note_start(&mut self, id: NodeId, term: Term, last: LogIndex, snapshot: LogIndex) {
+    fn note_start(
+        &mut self,
+        id: NodeId,
+        term: Term,
+        (last, snapshot): (LogIndex, LogIndex),
+        now: VirtualTime,
+    ) {
         let node = self.node_mut(id);
         let mut entries = std::mem::take(&mut node.entries);
         entries.split_off(&last.next());
@@ -337,10 +454,11 @@ impl Memory {
             commit: snapshot,
             has_no_vote: node.has_no_vote,
             members: node.members.take(),
+            restarted: node.is_down.then_some(now),
             entries,
             ..NodeMemory::default()
         };
-        self.network.told.retain(|(_, to)| *to != id);
+        self.told.retain(|(_, to)| *to != id);
     }
 
     fn note_stop(&mut self, id: NodeId, how: &Stop) {
@@ -369,13 +487,13 @@ impl Memory {
             Loss::Cut | Loss::ReceiverDown => true,
             Loss::Chance | Loss::ByHand => false,
             Loss::NoRoute | Loss::NobodyThere => {
-                self.network.told.insert((envelope.from, envelope.to));
+                self.told.insert((envelope.from, envelope.to));
                 return;
             }
         };
         let is_request = envelope.message.kind() == MessageKind::RequestVote;
         if is_link_dead && !is_request && !self.is_idle(envelope) {
-            self.network.told.insert((envelope.from, envelope.to));
+            self.told.insert((envelope.from, envelope.to));
         }
     }
 
@@ -383,15 +501,20 @@ impl Memory {
     fn note_route(&mut self, node: NodeId, event: &RouteEvent) {
         match event {
             RouteEvent::Learned { news, .. } => {
-                self.network.told.remove(&(node, news.node));
+                self.told.remove(&(node, news.node));
             }
             RouteEvent::Defended { .. } | RouteEvent::Refused { .. } | RouteEvent::Foreign { .. } => {}
         }
     }
 
     /// A forwarded request is the next one that its receiver accepts or refuses.
-    fn note_delivered(&mut self, envelope: &Envelope) {
+    fn note_delivered(&mut self, envelope: &Envelope, now: VirtualTime) {
+        let is_contact = self.is_contact(envelope);
         let node = self.node_mut(envelope.to);
+        if is_contact {
+            node.note_contact(envelope, now);
+        }
+
         node.received = Some(envelope.clone());
         node.has_stayed = false;
         if let Message::Forward(forward) = &envelope.message
@@ -449,9 +572,9 @@ impl Memory {
                 if let Event::ConfigurationAppended { after, .. }
                 | Event::ConfigurationChanged { after, .. } = other
                 {
-                    self.node_mut(id).has_no_vote = !after.is_voter(id);
+                    self.node_mut(id).note_members(id, after);
                 }
-                self.node_mut(id).note(other);
+                self.node_mut(id).note(id, other);
             }
         }
     }
@@ -465,4 +588,11 @@ impl Memory {
         let place = self.place_of_proposal(id)?;
         self.proposals.remove(place).map(|(_, payload)| payload)
     }
+}
+
+pub(super) fn is_of_leader(envelope: &Envelope) -> bool {
+    matches!(
+        envelope.message,
+        Message::AppendEntries(_) | Message::InstallSnapshot(_)
+    )
 }

@@ -15,14 +15,15 @@
 
 use std::sync::Arc;
 
-use super::cause::Cause;
+use super::cause::{Cause, LineId};
 use super::causes::{Causes, Line};
 use super::decision;
 use super::facts;
 use super::facts::Facts;
-use super::faults::Faults;
+use super::faults::{FaultKind, Faults};
 use super::meaning::{Fact, Lifeline, Meaning};
 use super::memory::Memory;
+use super::outlook::Account;
 #[cfg(doc)]
 use super::story::Weight;
 use super::story::chronicle::Told;
@@ -34,7 +35,7 @@ use crate::consensus::Event;
 use crate::machine::{Inspect, readable};
 use crate::playground::names::{Name, Names};
 use crate::playground::played::Played;
-use crate::playground::{Command, Record, Settings, Snapshot, Stop, Timer, TraceEvent};
+use crate::playground::{Command, Record, Settings, Snapshot, Stop, Switch, Timer, TraceEvent};
 use crate::types::{Entries, Envelope, NodeId, Payload, ProposalId, Term};
 
 /// How servers, entries and answers are put into words.
@@ -126,8 +127,15 @@ impl Narrator {
         &self.names
     }
 
-    pub(crate) fn knowing_settings(mut self, settings: &Settings) -> Self {
-        self.causes.assume(settings);
+    /// Takes over the settings of a run that has had no command yet, and the faults that no snapshot shows.
+    pub(crate) fn knowing_settings(
+        mut self,
+        settings: &Settings,
+        hidden: impl Iterator<Item = FaultKind>,
+    ) -> Self {
+        if !self.causes.has_begun() {
+            self.memory.assume(settings, hidden);
+        }
         self
     }
 
@@ -265,6 +273,11 @@ impl Narrator {
     }
 }
 
+/// Returns what a narrator knows about the present beyond a [`Snapshot`]. `None` for a foreign log.
+pub fn account_of(narrator: &Narrator) -> Option<Account> {
+    (!narrator.memory.are_disks_unknown).then(|| Account::of(&narrator.memory))
+}
+
 /// Makes a narrator use these names for the servers.
 pub fn with_names(narrator: Narrator, names: Names) -> Narrator {
     let names = Arc::new(names);
@@ -311,7 +324,7 @@ pub fn tell_with_meanings(
         narrator.memory.note(record);
 
         if let Some((mut line, fact, decision)) = line {
-            tell_what_is_left(&mut line, &fact, narrator.causes.faults());
+            tell_side_effects(&mut line, &fact, &narrator.memory.faults, &narrator.names);
             let meaning = Meaning {
                 fact,
                 decision,
@@ -367,8 +380,8 @@ fn for_story(mut line: StoryLine, record: &Record, names: &Names) -> StoryLine {
     line
 }
 
-/// Keeps the line of a repair from promising too much.
-fn tell_what_is_left(line: &mut StoryLine, fact: &Fact, faults: &Faults) {
+/// Adds what a command does besides, and keeps the line of a repair from promising too much.
+fn tell_side_effects(line: &mut StoryLine, fact: &Fact, faults: &Faults, names: &Names) {
     let Fact::Action(command) = fact else {
         return;
     };
@@ -376,6 +389,20 @@ fn tell_what_is_left(line: &mut StoryLine, fact: &Fact, faults: &Faults) {
         line.short = format!("{}; {left}", line.short);
         line.long = format!("{}, but {left}", line.long);
     }
+
+    let id = LineId(line.ordinal);
+    let disks = faults.replaced_disks(id);
+    let effect = match command {
+        Command::Disk { node: None, .. } if !disks.is_empty() => {
+            format!("replaces the setting of {}", words::list_of(names, &disks))
+        }
+        Command::Link {
+            from: None, to: None, ..
+        } if faults.has_replaced_links(id) => "replaces the settings of single links".to_owned(),
+        Command::Lease(Switch::On) => "includes CheckQuorum".to_owned(),
+        _ => return,
+    };
+    line.long = format!("{}, which {effect}", line.long);
 }
 
 /// Shortens the error of a disk for a narrow place, where the name of the file would hide the cause.
@@ -413,7 +440,7 @@ pub fn plain_meaning(narrator: &mut Narrator) -> Meaning {
         fact: Fact::default(),
         decision: None,
         cause: Cause::default(),
-        faults: Arc::clone(narrator.causes.faults()),
+        faults: Arc::clone(&narrator.memory.faults),
         answer: None,
         names: Arc::clone(&narrator.names),
         is_scripted: false,

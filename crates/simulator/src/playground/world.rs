@@ -60,6 +60,7 @@ use super::timeline::Rewind;
 use super::trace::Trace;
 use crate::check::Violation;
 use crate::consensus::RoleName;
+use crate::explain::faults::FaultKind;
 use crate::machine::Inspect;
 use crate::node::NodeSettings;
 use crate::types::{
@@ -127,9 +128,15 @@ pub fn played_in<M>(world: &World<M>) -> &'static Played {
 /// Gives a narrator the state machine of a world, and keeps it from telling what the world does not know: a
 /// log does not say when its servers save.
 pub fn narrator_for<M>(world: &World<M>, narrator: super::Narrator) -> super::Narrator {
+    let disks = own_disks(world)
+        .into_iter()
+        .map(|(id, disk)| FaultKind::DiskLatency(Some(id), disk.latency));
+    let cut = world.network.links.iter().filter(|(_, link)| link.is_cut);
+    let cuts = cut.map(|(&(from, to), _)| FaultKind::Cut(from, to));
+
     narrator
         .playing(world.played)
-        .knowing_settings(&world.settings)
+        .knowing_settings(&world.settings, disks.chain(cuts))
         .knowing_disks(world.replay.is_none())
 }
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 use raft_simulator::fuzz::Random;
 
 use super::outcomes::actions::action;
-use crate::cluster::details::drain_told;
+use crate::cluster::details::{Details as _, drain_told};
 use crate::cluster::session::Playable as _;
 use crate::cluster::story::Story;
 use crate::consensus::Event;
@@ -14,7 +14,7 @@ use crate::describe::why::Explanation;
 use crate::explain::{Ask, Fact};
 use crate::machine::KeyValue;
 use crate::playground::{
-    HostKind, Record, Rewind as _, Settings, TimedCommand, TraceEvent, World, WorldOptions,
+    HostKind, Record, Rewind as _, Settings, Snapshot, TimedCommand, TraceEvent, World, WorldOptions,
 };
 use crate::state::action::Action;
 use crate::story::{EventKind, Outcome, Status};
@@ -51,8 +51,8 @@ impl Run {
         }
     }
 
-    /// Plays the commands that are chosen by their times, and returns the Story.
-    fn story(&self, is_given: impl Fn(VirtualTime) -> bool, end: VirtualTime) -> Story {
+    /// Plays the commands that are chosen by their times, and returns the Story and the last state.
+    fn story(&self, is_given: impl Fn(VirtualTime) -> bool, end: VirtualTime) -> (Story, Snapshot) {
         let mut world = fresh(self.nodes, self.seed);
         for timed in self.commands.iter().filter(|timed| is_given(timed.at)) {
             world.run_into(timed.at, timed.after);
@@ -63,7 +63,8 @@ impl Run {
 
         let mut story = Story::new();
         story.extend_told(drain_told(&mut world));
-        story
+        story.account = world.account();
+        (story, world.snapshot())
     }
 
     fn trace(&self) -> Vec<Record> {
@@ -173,11 +174,15 @@ struct Tally {
 
 impl Tally {
     fn check(&mut self, run: &Run) {
-        let story = run.story(|_| true, run.end);
+        let (story, last) = run.story(|_| true, run.end);
         let trace = run.trace();
         let rows = story.rows().all();
         for (place, row) in rows.iter().enumerate() {
-            assert_steps_are_real(&story, &Explanation::of(&story, place, story.len()), &trace);
+            assert_steps_are_real(
+                &story,
+                &Explanation::of(&story, place, story.len(), &story.outlook(&last)),
+                &trace,
+            );
 
             // A write waits until the next command. A short wait has no cause.
             let is_waiting = matches!(trouble_of(&story, place, story.len()), Some(Trouble::Waits(_)));
@@ -196,7 +201,11 @@ impl Tally {
                     story.partition_point(|own| own.at <= story[line].at),
                 )
             };
-            let explanation = Explanation::of(&story, place, passed);
+            let then = is_waiting.then(|| run.story(|given| given < at, at));
+            let now = then
+                .as_ref()
+                .map_or(story.outlook(&last), |(story, state)| story.outlook(state));
+            let explanation = Explanation::of(&story, place, passed, &now);
             assert_steps_are_real(&story, &explanation, &trace);
 
             let is_short = is_waiting && (at.since(row.head.at) < SLACK || explanation.row != place);
@@ -235,7 +244,7 @@ impl Tally {
         let is_waiting = matches!(trouble, Trouble::Waits(_));
         let is_given = |given| given != blamed && (given < at || (given == at && !is_waiting));
         let end = if is_waiting { at } else { at.after(SLACK) };
-        if has(&run.story(is_given, end), &trouble, at) {
+        if has(&run.story(is_given, end).0, &trouble, at) {
             show("stays");
         } else {
             self.gone += 1;

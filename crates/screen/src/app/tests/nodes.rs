@@ -64,14 +64,24 @@ fn numbers_on_one_screen_agree() {
     // A write needs fewer events, but there can be heartbeats in between.
     for _ in 0..100 {
         let screen = super::screen(&mut keyboard, 200, 50);
-        let phrases = [
-            " confirmed copy, needs 3",
-            " confirmed copies, needs 3",
-            ", and needs 3",
-        ];
-        let phrases = phrases.iter().flat_map(|phrase| screen.match_indices(phrase));
-        let counts: Vec<&str> = phrases
-            .filter_map(|(at, _)| screen[..at].rsplit(' ').find(|word| is_count(word)))
+        // The inspector's answer can be wrapped, so it is read before that.
+        let scene = keyboard.app.scene();
+        let label = screen
+            .lines()
+            .filter(|line| line.contains("x=1 has "))
+            .map(str::to_owned);
+        let answers = crate::draw::inspector::node::answers(scene.snapshot.leaders()[0], &scene, "");
+        let texts: Vec<String> = label
+            .chain(answers.into_iter().map(|(_, answer)| answer))
+            .collect();
+        let counts: Vec<&str> = texts
+            .iter()
+            .filter_map(|text| {
+                text.split_once(", and needs 3")?
+                    .0
+                    .rsplit(' ')
+                    .find(|word| is_count(word))
+            })
             .map(|count| if count.starts_with("no") { "0" } else { count })
             .collect();
         assert!(matches!(counts[..], [] | [_, _]), "{screen}");

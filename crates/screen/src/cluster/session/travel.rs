@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Playable, Session};
+use crate::cluster::details::{Details, details};
 use crate::cluster::position::{BranchRow, Journey, Past};
 use crate::playground::{BranchId, Moment, ReturnPoint, TimedCommand, Weight};
 use crate::story::Told;
@@ -115,6 +116,7 @@ impl<W: Playable> Session<W> {
             self.world.resume_files();
         }
         self.snapshot = self.world.snapshot();
+        self.story.account = details(&mut self.world).and_then(Details::account);
         self.own_disks = super::own_disks_of(&mut self.world);
         self.machine = super::machine_facts_of(&mut self.world, &self.snapshot);
         self.disk = None;

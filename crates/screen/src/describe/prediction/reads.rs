@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::{Count, hear_each_other};
+use super::Count;
 use crate::consensus::Rule;
-use crate::playground::{Condition, NodeView, Place, RoleView, Snapshot};
+use crate::explain::Outlook;
+use crate::playground::{NodeView, RoleView, Snapshot};
 use crate::types::{LogIndex, NodeId};
 
 /// How a server would answer linearizable reads.
@@ -74,18 +75,7 @@ fn round(leader: &NodeView, snapshot: &Snapshot) -> Round {
     if !snapshot.settings.rules.keeps(Rule::ReadIndexQuorum) {
         return Round::Unasked;
     }
-    let confirms = |other: &&NodeView| {
-        other.condition == Condition::Up
-            && snapshot.place_in(other.id, leader) == Place::Voter
-            && other.term <= leader.term
-            && hear_each_other(leader.id, other.id, snapshot)
-    };
-    let confirming: BTreeSet<NodeId> = snapshot
-        .nodes
-        .iter()
-        .filter(confirms)
-        .map(|node| node.id)
-        .collect();
+    let confirming = Outlook::of(snapshot).confirming(leader);
     let count = Count::of(&confirming, leader, snapshot);
     if count.is_enough() {
         Round::Confirmed(confirming)

@@ -2,8 +2,7 @@
 
 use super::{ChainStep, without_section};
 use crate::cluster::story::Story;
-use crate::explain::{Fact, FaultKind, Purpose, Reason, list_of};
-use crate::playground::Command;
+use crate::explain::{Fact, LineId, Purpose, Reason, list_of};
 use crate::story::{Outcome, of_event, text_of};
 use crate::types::NodeId;
 
@@ -31,7 +30,7 @@ impl<'a> Chain<'a> {
     }
 
     /// Returns the line of a position in the trace.
-    pub(super) fn line(&self, ordinal: Option<u64>) -> Option<usize> {
+    pub(super) fn line(&self, ordinal: Option<LineId>) -> Option<usize> {
         self.story.chronicle().line_of(ordinal?)
     }
 
@@ -71,7 +70,7 @@ impl<'a> Chain<'a> {
     }
 
     /// Like [`follow`](Self::follow), for positions in the trace that are only causes of the outcome.
-    pub(super) fn follow_all(&mut self, ordinals: impl IntoIterator<Item = Option<u64>>) {
+    pub(super) fn follow_all(&mut self, ordinals: impl IntoIterator<Item = Option<LineId>>) {
         for ordinal in ordinals {
             if let Some(line) = self.line(ordinal) {
                 self.visit(line, 1);
@@ -159,15 +158,7 @@ impl<'a> Chain<'a> {
         let own_row = row.filter(|row| matches!(row.latest(), Outcome::Actions(_)) || row.first == line);
 
         if let Some(row) = own_row.filter(|_| self.is_command(line)) {
-            let mut ended = meaning.faults.ended_after(story[line].ordinal.saturating_sub(1));
-            let replaces = matches!(meaning.fact, Fact::Action(Command::Partition(_)))
-                && ended.any(|(fault, _)| matches!(fault.kind, FaultKind::Partition(_)));
-            let remark = if replaces {
-                ", instead of the earlier partition"
-            } else {
-                ""
-            };
-            return format!("{}{remark}", row.action());
+            return row.action();
         }
         match (&meaning.fact, meaning.cause.reason.as_deref(), story[line].node) {
             (_, Some(Reason::Timeout(timeout)), Some(own)) => timeout.words(own, names),

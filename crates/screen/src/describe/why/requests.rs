@@ -2,14 +2,27 @@
 
 use super::chain::Chain;
 use super::subject::{last_change, wins_before};
-use super::waiting::{Wait, members_of, server_of};
-use crate::explain::{Answer, Ask, Fact, FaultKind, NamedEntry, list_of};
+use crate::explain::{
+    Answer, Ask, Fact, FaultKind, Holdup, Lifeline, LineId, NamedEntry, Outlook, Standing, Wait, WaitKind,
+    list_of,
+};
 use crate::playground::Mark;
 use crate::story::{Outcome, Request, Row, Status, Winner};
 use crate::types::NodeId;
 
+/// The number of lines in which a lost message or a failed election is searched.
+const SEARCHED: usize = 200;
+
 /// Adds the steps of a request after `passed` lines. Returns the verdict if it still waits.
-pub(super) fn explain(chain: &mut Chain<'_>, row: &Row, request: &Request, passed: usize) -> Option<String> {
+///
+/// `now` is `None` if the screen shows another moment.
+pub(super) fn explain(
+    chain: &mut Chain<'_>,
+    row: &Row,
+    request: &Request,
+    passed: usize,
+    now: Option<&Outlook<'_>>,
+) -> Option<String> {
     let own_steps = [Some(request.lines.sent), request.lines.appended];
     for line in own_steps.map(|ordinal| chain.line(ordinal)).into_iter().flatten() {
         chain.add(line);
@@ -17,7 +30,7 @@ pub(super) fn explain(chain: &mut Chain<'_>, row: &Row, request: &Request, passe
 
     let deciding = row.deciding_line(passed);
     match (request.status(), &request.entry) {
-        (Status::Waits, _) => return Some(wait(chain, request, passed)),
+        (Status::Waits, _) => return Some(wait(chain, request, passed, now)),
         (Status::Committed | Status::Done, _) => succeed(chain, row, request, deciding),
         (Status::Refused, _) => refuse(chain, row, request, deciding),
         (Status::Doomed | Status::Lost, Some(entry)) => {
@@ -35,15 +48,33 @@ pub(super) fn explain(chain: &mut Chain<'_>, row: &Row, request: &Request, passe
 }
 
 /// Returns the verdict.
-fn wait(chain: &mut Chain<'_>, request: &Request, passed: usize) -> String {
+fn wait(chain: &mut Chain<'_>, request: &Request, passed: usize, now: Option<&Outlook<'_>>) -> String {
     let story = chain.story;
-    let wait = Wait::of(story, request, passed - 1);
-    chain.follow_all(wait.causes.into_iter().map(Some));
+    let wait = match now {
+        Some(now) => now.wait(request),
+        None => Wait::at_line(request, story.meaning(passed - 1)),
+    };
+    let mut verdict = "It is pending.".to_owned();
+    if let Some(Wait { kind, causes }) = wait {
+        verdict = format!("It is pending, because {}.", kind.words(story.names()));
+        chain.follow_all(causes.into_iter().map(Some));
+        match kind {
+            WaitKind::NoLeader => follow_fall(chain, request, passed),
+            WaitKind::NotInLog(_) | WaitKind::EarlierTerm(_) | WaitKind::HeldUp(_, Holdup::LaterTerm) => {
+                let term = request.entry.as_ref().map(|entry| entry.position.term);
+                let win = wins_before(story, passed)
+                    .next()
+                    .filter(|(winner, _)| Some(winner.term) > term);
+                chain.follow_all([win.map(|(_, line)| LineId(story[line].ordinal))]);
+            }
+            _ => {}
+        }
+    }
     follow_obstacles(chain, request, chain.line(request.lines.appended));
 
     let uncounted = &request.holders - &request.counted_holders().collect();
     if uncounted.is_empty() {
-        return format!("It is pending, because {}.", wait.words);
+        return verdict;
     }
 
     // A learner has never counted, but a removed server has.
@@ -56,21 +87,56 @@ fn wait(chain: &mut Chain<'_>, request: &Request, passed: usize) -> String {
     let change = last_change(story, passed).filter(|_| uncounted.iter().any(is_removed));
     chain.follow_all([change.map(|change| change.lines.sent)]);
     format!(
-        "It is pending, because {}. Only voters count, so a copy at {} doesn't help.",
-        wait.words,
+        "{verdict} Only voters count, so a copy at {} doesn't help.",
         list_of(story.names(), &uncounted)
     )
+}
+
+/// Adds the end of the leader that has appended a request, and the obstacle of the elections since then.
+fn follow_fall(chain: &mut Chain<'_>, request: &Request, passed: usize) {
+    let story = chain.story;
+    let since = chain.line(request.lines.appended).unwrap_or(0).min(passed - 1);
+
+    // Its leader has led without a break until it fell.
+    let term = request.entry.as_ref().map(|entry| entry.position.term);
+    let leads = |own: &Lifeline| {
+        (Some(own.id), Some(own.term), own.standing) == (request.server(), term, Standing::Leader)
+    };
+    let meanings = &story.chronicle().meanings()[since..passed];
+    let led = meanings.partition_point(|meaning| meaning.lifelines.iter().any(leads));
+    let fall = (1..meanings.len())
+        .contains(&led)
+        .then(|| LineId(story[since + led].ordinal));
+
+    let mut recent = meanings.iter().rev().take(SEARCHED);
+    chain.follow_all([fall, recent.find_map(|meaning| meaning.cause.timeout()?.obstacle)]);
+}
+
+/// Adds the fault that has lost the first message with a request, or with its entry, before a line.
+fn follow_loss(chain: &mut Chain<'_>, request: &Request, before: usize) {
+    let entry = request.entry.as_ref().map(|entry| entry.position);
+    let is_its = |fact: &Fact| match fact {
+        Fact::OfEntries(entries) => entry.is_some_and(|own| entries.term_at(own.index) == Some(own.term)),
+        fact => *fact == Fact::OfRequest(Some(request.id)),
+    };
+
+    let story = chain.story;
+    let lines = (chain.line(Some(request.lines.sent)).unwrap_or(before)..before).take(SEARCHED);
+    let mut own = lines
+        .map(|line| story.meaning(line))
+        .filter(|own| is_its(&own.fact));
+    chain.follow_all([own.find_map(|own| own.cause.after.first().copied())]);
 }
 
 /// Adds the faults that have kept the leader of a request from a majority at a line.
 fn follow_obstacles(chain: &mut Chain<'_>, request: &Request, line: Option<usize>) {
     let story = chain.story;
-    let Some((line, server)) = line.zip(server_of(story, request)) else {
+    let Some((line, server)) = line.zip(request.server()) else {
         return;
     };
 
     let then = story.meaning(line);
-    let reach = then.faults.reach(server, &members_of(request, &then.lifelines));
+    let reach = then.faults.reach(server, &request.voters(&then.lifelines));
     if !reach.is_enough {
         chain.follow_all(reach.origins.into_iter().take(2).map(Some));
     }
@@ -124,7 +190,7 @@ fn refuse(chain: &mut Chain<'_>, row: &Row, request: &Request, deciding: usize) 
     // The change before it, or the leader's first entry, may be stuck.
     let now = story.meaning(answer);
     if let Some(server) = story[answer].node.filter(|_| !now.cause.after.is_empty()) {
-        let reach = now.faults.reach(server, &members_of(request, &now.lifelines));
+        let reach = now.faults.reach(server, &request.voters(&now.lifelines));
         let origins = reach.origins.into_iter().filter(|_| !reach.is_enough);
         chain.follow_all(origins.map(Some));
     }
@@ -176,14 +242,7 @@ fn lose(chain: &mut Chain<'_>, request: &Request, entry: &NamedEntry, deciding: 
     if let Some(&(_, line)) = wins.last() {
         chain.add_root(line);
     }
-    if let Some((line, server)) = appended.zip(server_of(story, request)) {
-        let then = story.meaning(line);
-        let mut slowing = then
-            .lifelines
-            .iter()
-            .flat_map(|other| then.faults.slowing(server, other.id));
-        chain.follow_all([slowing.next().and_then(|fault| fault.origin)]);
-    }
+    follow_loss(chain, request, decided);
 
     // Its last copy is deleted when the new leader reaches it.
     if let (Some(own), Some((winner, _))) = (story[deciding].node, wins.first())
@@ -200,7 +259,7 @@ fn lose(chain: &mut Chain<'_>, request: &Request, entry: &NamedEntry, deciding: 
 /// Adds the steps of a request whose server has neither appended it nor got an answer from the leader.
 fn give_up(chain: &mut Chain<'_>, request: &Request, deciding: usize, passed: usize) {
     let story = chain.story;
-    let (Some(server), Some(sent)) = (server_of(story, request), chain.line(Some(request.lines.sent))) else {
+    let (Some(server), Some(sent)) = (request.server(), chain.line(Some(request.lines.sent))) else {
         return;
     };
 
@@ -212,7 +271,6 @@ fn give_up(chain: &mut Chain<'_>, request: &Request, deciding: usize, passed: us
         return chain.follow_all([stop.origin, frozen.and_then(|fault| fault.origin)]);
     }
 
-    let wait = Wait::of(story, request, deciding);
-    chain.follow_all(wait.causes.into_iter().map(Some));
+    follow_loss(chain, request, deciding);
     chain.add(deciding);
 }

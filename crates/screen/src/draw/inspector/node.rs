@@ -1,17 +1,19 @@
 //! The server tab: the state of a server, and answers to typical questions about it.
 
-use std::collections::BTreeSet;
+mod outlook;
+
 use std::time::Duration;
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
+use self::outlook::{can_win, why_not_committed};
 use super::super::text::{Pen, fit, wrap};
-use crate::describe::prediction::{self, CommitOutlook, Count, Missing, ReadOutlook, Round};
+use crate::describe::prediction::{self, ReadOutlook, Round};
 use crate::draw::label::NameColumn;
 use crate::draw::text::fill;
 use crate::draw::theme::Theme;
-use crate::explain::{Names, list_of};
+use crate::explain::{FaultKind, Names, Outlook, list_of};
 use crate::lesson::Step;
 use crate::playground::{Condition, NodeView, Place, RoleView, Snapshot, Unknown};
 use crate::state::view::Scene;
@@ -112,7 +114,7 @@ fn in_rows(lines: &[String], gap: &str, spare: &mut usize) -> Vec<String> {
 /// answers that would give it away are left out. `reveal` says how the user sees the note's answer.
 pub(crate) fn answers(node: &NodeView, scene: &Scene<'_>, reveal: &str) -> Vec<Answer> {
     let snapshot = scene.snapshot;
-    let notes = &scene.view.notes;
+    let (notes, outlook) = (&scene.view.notes, scene.outlook());
     let names = scene.story.names();
 
     if snapshot.is_observed {
@@ -123,7 +125,7 @@ pub(crate) fn answers(node: &NodeView, scene: &Scene<'_>, reveal: &str) -> Vec<A
         });
         return reached
             .into_iter()
-            .chain([why_not_committed(node, snapshot, names)])
+            .chain([why_not_committed(node, &outlook, names)])
             .collect();
     }
     let predicted = |(question, answer)| {
@@ -150,11 +152,11 @@ pub(crate) fn answers(node: &NodeView, scene: &Scene<'_>, reveal: &str) -> Vec<A
     // elections.
     let sessions = which_sessions(node);
     let (can_win, later_can_win) = if sessions.is_some() {
-        (None, can_win(node, snapshot, names))
+        (None, can_win(node, &outlook, names))
     } else {
-        (can_win(node, snapshot, names), None)
+        (can_win(node, &outlook, names), None)
     };
-    let (question, answer) = why_not_committed(node, snapshot, names);
+    let (question, answer) = why_not_committed(node, &outlook, names);
     // The question itself would say if everything is committed.
     let question = if notes.ask() {
         "What is committed?".to_owned()
@@ -168,7 +170,7 @@ pub(crate) fn answers(node: &NodeView, scene: &Scene<'_>, reveal: &str) -> Vec<A
         can_win.map(predicted),
         Some(what_is_read(node, scene)),
         later_can_win.map(predicted),
-        Some(what_it_hears(node, snapshot, names)),
+        Some(what_it_hears(node, &outlook, names)),
         Some(what_runs(node, snapshot)),
         later_routes,
     ];
@@ -231,138 +233,6 @@ fn facts(node: &NodeView, names: &Names, hides_commits: bool) -> Vec<String> {
 /// A question and its answer.
 pub(crate) type Answer = (String, String);
 
-fn why_not_committed(node: &NodeView, snapshot: &Snapshot, names: &Names) -> Answer {
-    let name = names.of(node.id);
-    let answer = match prediction::commit(node, snapshot) {
-        CommitOutlook::AllCommitted => {
-            let answer = if node.log.last_index() == LogIndex::GENESIS {
-                "the log is empty".to_owned()
-            } else {
-                "yes".to_owned()
-            };
-            return ("Is its whole log committed?".to_owned(), answer);
-        }
-        CommitOutlook::Down => {
-            let answer =
-                "unknown: a server does not save its commit index. When it restarts, the leader tells it";
-            return ("What is committed?".to_owned(), answer.to_owned());
-        }
-        CommitOutlook::NoLeader => {
-            let question = format!("Is entry {} committed?", node.commit.next());
-            return (
-                question,
-                format!("{name} can't know until it hears from a leader"),
-            );
-        }
-        CommitOutlook::LeaderKnows { leader } => {
-            let question = format!("Is entry {} committed?", node.commit.next());
-            let answer = format!(
-                "yes, but {name} won't know until a message from {} arrives",
-                names.of(leader)
-            );
-            return (question, answer);
-        }
-        CommitOutlook::LeaderWaits {
-            leader,
-            differs: true,
-        } => {
-            format!(
-                "{}, its leader, has a different entry there, or none",
-                names.of(leader)
-            )
-        }
-        CommitOutlook::LeaderWaits {
-            leader,
-            differs: false,
-        } => {
-            format!("{}, its leader, has not committed it yet", names.of(leader))
-        }
-        CommitOutlook::EarlierTerm {
-            term,
-            known,
-            own,
-            is_committed,
-        } => {
-            let own = match own {
-                Some((own, acks)) => {
-                    format!(
-                        "entry {own}, of term {}: {}",
-                        node.term,
-                        acks.full("confirmed copy", "confirmed copies")
-                    )
-                }
-                None => format!("an entry of term {}", node.term),
-            };
-            if is_committed {
-                format!("it is committed, but {name} does not know yet. It waits for {own} (§5.4.2)")
-            } else {
-                let known = known.shares();
-                format!(
-                    "{known} voters have it, but it is from term {term}, so {name} may not commit it yet. It waits for {own} (§5.4.2)"
-                )
-            }
-        }
-        CommitOutlook::Waits { known, missing } => {
-            format!(
-                "{}: {}",
-                known.full("confirmed copy", "confirmed copies"),
-                reasons(node.id, &missing, names)
-            )
-        }
-    };
-    let index = node.commit.next();
-    (format!("Why is entry {index} not committed?"), answer)
-}
-
-/// Describes why acknowledgements are missing. Groups servers with the same reason, and sorts by
-/// the expected order.
-fn reasons(own: NodeId, missing: &[(NodeId, Missing)], names: &Names) -> String {
-    let mut groups: Vec<((String, String), Vec<NodeId>)> = Vec::new();
-    let mut sorted = missing.to_vec();
-    sorted.sort_by_key(|&(node, missing)| (missing, node));
-    for (node, missing) in sorted {
-        let reason = reason(node == own, missing);
-        match groups.iter_mut().find(|(other, _)| *other == reason) {
-            Some((_, nodes)) => nodes.push(node),
-            None => groups.push((reason, vec![node])),
-        }
-    }
-    let phrases: Vec<String> = groups
-        .iter()
-        .map(|(reason, nodes)| {
-            if *nodes == [own] {
-                format!("its own copy {}", reason.0)
-            } else {
-                let words = if nodes.len() == 1 { &reason.0 } else { &reason.1 };
-                format!("{} {words}", list_of(names, nodes))
-            }
-        })
-        .collect();
-    phrases.join(", ")
-}
-
-/// Returns a reason as it is said of one server, and of several.
-fn reason(is_own: bool, missing: Missing) -> (String, String) {
-    let soon = |one: &str, many: &str, left| {
-        (
-            format!("{one} in {}", short(left)),
-            format!("{many} in {}", short(left)),
-        )
-    };
-    let state = |state: &str| (format!("is {state}"), format!("are {state}"));
-    match missing {
-        Missing::Disk(left) if is_own => state(&format!("on disk in {}", short(left))),
-        Missing::Disk(left) => soon("will have it on disk", "will have it on disk", left),
-        Missing::Answer(left) => soon("will confirm it", "will confirm it", left),
-        Missing::Request(left) => soon("gets it", "get it", left),
-        Missing::Unsent => state("waiting for it to be sent"),
-        Missing::Frozen => state("frozen"),
-        Missing::CutOff => state("cut off"),
-        Missing::Down => state("down"),
-        Missing::Unknown => state("missing"),
-    }
-}
-
 /// Formats a duration: tenths of milliseconds below 10 ms, whole seconds from 10 s.
 pub(super) fn short(duration: Duration) -> String {
     let micros = duration.as_micros();
@@ -373,99 +243,15 @@ pub(super) fn short(duration: Duration) -> String {
     }
 }
 
-/// Predicts an election. If the server is a leader, predicts it for the server whose timer expires
-/// next.
-fn can_win(node: &NodeView, snapshot: &Snapshot, names: &Names) -> Option<Answer> {
-    let leads = |node: &NodeView| matches!(node.role, RoleView::Leader { .. });
-    let next = || {
-        let can_start = |other: &&NodeView| {
-            other.is_up() && !leads(other) && snapshot.place_in(other.id, node) == Place::Voter
-        };
-        let others = snapshot.nodes.iter().filter(can_start);
-        others.min_by_key(|other| other.timer.map(|timer| timer.deadline))
-    };
-    let candidate = if leads(node) && node.condition != Condition::Down {
-        next()?
-    } else {
-        node
-    };
-    let question = if candidate.id == node.id {
-        format!("Can {} win an election now?", names.of(node.id))
-    } else {
-        format!("Can {} replace it now?", names.of(candidate.id))
-    };
-    if !candidate.is_up() {
-        return Some((question, "no: it is not running".to_owned()));
-    }
-    let configuration = candidate.log.configuration();
-    if !configuration.voters.is_empty() && !configuration.is_voter(candidate.id) {
-        let answer = "no: it is not a voter in its configuration (§6)";
-        return Some((question, answer.to_owned()));
-    }
-    let outlook = prediction::election(candidate, snapshot);
-    let count = Count::of(&outlook.granting, candidate, snapshot);
-    let mut in_the_end = &outlook.granting | &outlook.asked;
-    in_the_end.extend(&outlook.unreceived);
-    let term = outlook.term;
-    let ahead = verb(&outlook.ahead, "has a newer log", "have newer logs");
-    let taken = verb(&outlook.taken, "is", "are");
-    let (own, others): (BTreeSet<NodeId>, _) = outlook.unreceived.iter().partition(|id| **id == candidate.id);
-    let has_voted = verb(&others, "has", "have");
-    let against = [
-        (
-            &own,
-            "has voted for itself, but its vote is not on disk yet".to_owned(),
-        ),
-        (
-            &others,
-            format!("{has_voted} voted for it, and the response is on its way"),
-        ),
-        (
-            &outlook.loyal,
-            format!(
-                "{} while there is a leader (thesis §4.2.3)",
-                verb(&outlook.loyal, "ignores candidates", "ignore candidates")
-            ),
-        ),
-        (&outlook.asked, "can still vote for it".to_owned()),
-        (&outlook.ahead, format!("{ahead} (§5.4.1)")),
-        (
-            &outlook.taken,
-            format!("{taken} in a later term, or voted for another server"),
-        ),
-        (&outlook.unreachable, "can't be reached".to_owned()),
-    ];
-    let against: Vec<String> = against
-        .iter()
-        .filter(|(nodes, _)| !nodes.is_empty())
-        .map(|(nodes, reason)| format!("{} {reason}", list_of(names, *nodes)))
-        .collect();
-    let can_win = Count::of(&in_the_end, candidate, snapshot).is_enough();
-    let verdict = if can_win { "yes" } else { "no" };
-    let granting = list_of(names, &outlook.granting);
-    let votes = count.full("vote", "votes");
-    let votes = match candidate.role {
-        _ if outlook.granting.is_empty() => format!("{verdict}: no votes yet in term {term}"),
-        RoleView::Candidate { .. } => {
-            format!("{verdict}: in term {term}, it has the votes of {granting} ({votes})")
-        }
-        RoleView::PreCandidate { .. } | RoleView::Follower { .. } | RoleView::Leader { .. } => {
-            format!("{verdict}: in term {term}, {granting} would vote for it ({votes})")
-        }
-    };
-    let parts: Vec<String> = std::iter::once(votes).chain(against).collect();
-    Some((question, parts.join("; ")))
-}
-
-fn verb<'a>(nodes: &BTreeSet<NodeId>, one: &'a str, many: &'a str) -> &'a str {
-    if nodes.len() == 1 { one } else { many }
-}
-
 fn what_is_read(node: &NodeView, scene: &Scene<'_>) -> Answer {
     let question = "What would a read return?".to_owned();
     if node.condition == Condition::Down {
         return (question, "nothing: the server is down".to_owned());
     }
+    if node.condition == Condition::Frozen {
+        return (question, "nothing while the server is frozen".to_owned());
+    }
+
     let pairs: Vec<String> = node
         .contents
         .iter()
@@ -488,7 +274,7 @@ fn other_reads(node: &NodeView, snapshot: &Snapshot, names: &Names) -> String {
         ReadOutlook::Elsewhere { leader, is_passed_on } => {
             return match (leader.map(|id| names.of(id)), is_passed_on) {
                 (Some(leader), true) => format!("Other reads go to {leader}"),
-                (Some(leader), false) => format!("It refuses other reads, because {leader} leads"),
+                (Some(leader), false) => format!("It refuses other reads, and names {leader} as the leader"),
                 (None, _) => "It refuses other reads, because it knows of no leader".to_owned(),
             };
         }
@@ -525,7 +311,7 @@ fn other_reads(node: &NodeView, snapshot: &Snapshot, names: &Names) -> String {
             format!("ReadIndex {asked}. {lease}. {by_log}")
         }
         Round::Unconfirmed(count) => format!(
-            "ReadIndex and the log give no answer: it reaches {} voters, and {}. {lease}",
+            "ReadIndex and the log give no answer: {} voters would confirm it, and it {}. {lease}",
             count.shares(),
             count.needed()
         ),
@@ -581,7 +367,8 @@ fn where_others_are(node: &NodeView, snapshot: &Snapshot, names: &Names) -> Opti
     Some(("Which addresses does it know?".to_owned(), routes.join(", ")))
 }
 
-fn what_it_hears(node: &NodeView, snapshot: &Snapshot, names: &Names) -> Answer {
+fn what_it_hears(node: &NodeView, outlook: &Outlook<'_>, names: &Names) -> Answer {
+    let snapshot = outlook.snapshot;
     let question = "Are its links working?".to_owned();
     match node.condition {
         Condition::Up => {}
@@ -595,14 +382,20 @@ fn what_it_hears(node: &NodeView, snapshot: &Snapshot, names: &Names) -> Answer 
             .map(|other| other.id)
             .filter(|&other| other != node.id)
     };
-    let deaf: Vec<NodeId> = others()
-        .filter(|&other| snapshot.cut.contains(&(other, node.id)))
-        .collect();
-    let mute: Vec<NodeId> = others()
-        .filter(|&other| snapshot.cut.contains(&(node.id, other)))
-        .collect();
+    let is_dead = |from, to| {
+        let mut faults = outlook.faults().blocking(from, to);
+        faults.any(|own| !matches!(own.kind, FaultKind::Down(_) | FaultKind::Frozen(_)))
+    };
+    let loses = |other| snapshot.link(node.id, other).loss_ppm + snapshot.link(other, node.id).loss_ppm > 0;
+    let deaf: Vec<NodeId> = others().filter(|&other| is_dead(other, node.id)).collect();
+    let mute: Vec<NodeId> = others().filter(|&other| is_dead(node.id, other)).collect();
     let answer = if deaf.is_empty() && mute.is_empty() {
-        "yes, all of them".to_owned()
+        if others().any(loses) {
+            "yes, but messages can be lost"
+        } else {
+            "yes, all of them"
+        }
+        .to_owned()
     } else if deaf == mute {
         format!("cut off from {}", list_of(names, &deaf))
     } else {

@@ -94,7 +94,7 @@ pub(super) fn overview(scene: &Scene<'_>, explained: usize, height: u16, columns
     let (story, room) = (scene.story, usize::from(height));
     let passed = scene.journey.passed(story.len());
     let with_cause = |row: usize| {
-        let cause = Explanation::of(story, row, passed).brief(story);
+        let cause = Explanation::of(story, row, passed, &scene.outlook()).brief(story);
         let cause = cause.map(|text| Item::Reason(row, fit(&text, columns).into_owned()));
         [Item::Row(row)].into_iter().chain(cause).collect::<Vec<_>>()
     };
@@ -127,10 +127,10 @@ fn reason(scene: &Scene<'_>, row: usize, columns: u16) -> Vec<Item> {
     let passed = scene.journey.passed(story.len());
     let cause = || {
         chosen_row(scene).filter(|chosen| *chosen == row)?;
-        Explanation::of(story, row, passed).brief(story)
+        Explanation::of(story, row, passed, &scene.outlook()).brief(story)
     };
 
-    let text = why::reason(story, row, passed).or_else(cause);
+    let text = why::reason(story, row, passed, &scene.outlook()).or_else(cause);
     let lines = text
         .into_iter()
         .flat_map(|text| wrap_rows(&text, columns, REASON_LINES));

@@ -119,7 +119,8 @@ impl Outcomes {
             let row = |place| {
                 let row = Row::of_outcome(story, place, passed, scene.view.explained());
                 Row {
-                    reason: why::reason(story, place, passed).filter(|_| !scene.view.notes.ask()),
+                    reason: why::reason(story, place, passed, &scene.outlook())
+                        .filter(|_| !scene.view.notes.ask()),
                     is_explained: chosen.map_or(row.is_explained, |chosen| chosen == place),
                     ..row
                 }

@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use super::elections::Elections;
 use super::{Context, Line};
 use crate::check::Property;
 use crate::consensus::{Event, Rule};
+use crate::explain::cause::LineId;
 use crate::explain::cause::{Cause, Misstep, Reason, Violation, harm_of};
+use crate::explain::election::Elections;
 use crate::explain::faults::{Fault, FaultKind};
 use crate::explain::memory::Memory;
 use crate::explain::story::StoryLine;
@@ -14,16 +15,19 @@ use crate::machine::readable;
 use crate::types::{LogPosition, NodeId, Term};
 
 /// The votes of a server in its latest term, each with its line.
-type Votes = (Term, Vec<(NodeId, u64)>);
+type Votes = (Term, Vec<(NodeId, LineId)>);
+
+/// A rule, with the line that has switched it off.
+type RuleOff = (Rule, Option<LineId>);
 
 /// The steps that only a broken rule allows.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Missteps {
     votes: BTreeMap<NodeId, Votes>,
     /// The latest one that has a name, with its line and the rules that can have allowed it.
-    latest: Option<(Misstep, u64, &'static [Rule])>,
+    latest: Option<(Misstep, LineId, &'static [Rule])>,
     /// The latest line that quotes a rule that is off.
-    quoted: Option<(u64, Rule)>,
+    quoted: Option<(LineId, Rule)>,
 }
 
 /// A restart can lose a vote that is not on disk.
@@ -32,7 +36,7 @@ const RULES_OF_VOTES: &[Rule] = &[Rule::OneVotePerTerm, Rule::PersistVoteBeforeA
 impl Missteps {
     pub(super) fn note_line(&mut self, line: Line<'_>, memory: &Memory) {
         if let Some(rule) = line.rule.filter(|rule| !memory.keeps(*rule)) {
-            self.quoted = Some((line.words.ordinal, rule));
+            self.quoted = Some((LineId(line.words.ordinal), rule));
         }
     }
 
@@ -51,7 +55,7 @@ impl Missteps {
                         voter: own,
                         candidate,
                     };
-                    self.latest = Some((misstep, cx.ordinal, &[Rule::UpToDateCheck]));
+                    self.latest = Some((misstep, cx.line, &[Rule::UpToDateCheck]));
                 }
             }
             Event::CommittedByCounting { through, .. } if !cx.memory.keeps(Rule::CommitOwnTermOnly) => {
@@ -60,7 +64,7 @@ impl Missteps {
                         leader: own,
                         entry: LogPosition::new(through, entry.term),
                     };
-                    self.latest = Some((misstep, cx.ordinal, &[Rule::CommitOwnTermOnly]));
+                    self.latest = Some((misstep, cx.line, &[Rule::CommitOwnTermOnly]));
                 }
             }
             _ => {}
@@ -82,20 +86,20 @@ impl Missteps {
                 candidates: [first, candidate],
                 term,
             };
-            self.latest = Some((misstep, cx.ordinal, RULES_OF_VOTES));
+            self.latest = Some((misstep, cx.line, RULES_OF_VOTES));
         }
-        given.push((candidate, cx.ordinal));
+        given.push((candidate, cx.line));
     }
 
     /// Names a voter that the two leaders of the latest term have in common.
-    fn note_common_voter(&mut self, elections: &Elections) -> Option<[Option<u64>; 2]> {
+    fn note_common_voter(&mut self, elections: &Elections) -> Option<[Option<LineId>; 2]> {
         let mut wins = elections.wins().rev();
         let second = wins.next()?;
         let first = wins.find(|win| win.term == second.term)?;
-        let candidates = [first.leader, second.leader];
+        let candidates = [first.candidate, second.candidate];
 
-        let common = first.votes.intersection(&second.votes);
-        if let Some(&voter) = common.min_by_key(|voter| candidates.contains(voter)) {
+        let common = &first.votes() & &second.votes();
+        if let Some(&voter) = common.iter().min_by_key(|voter| candidates.contains(voter)) {
             let votes = self.votes.get(&voter).into_iter().flat_map(|(_, votes)| votes);
             let lines = votes.filter(|(own, _)| candidates.contains(own));
             let misstep = Misstep::TwoVotes {
@@ -109,13 +113,25 @@ impl Missteps {
         Some([second.line, first.line])
     }
 
-    pub(super) fn of_violation(
-        &mut self,
-        cx: Context<'_>,
-        name: &str,
-        line: &StoryLine,
-        elections: &Elections,
-    ) -> Cause {
+    /// Returns the rule behind a violation, among those that are or were off. `None` if several could be.
+    fn blamed<'r>(&self, property: Option<Property>, off: &'r [RuleOff]) -> Option<&'r RuleOff> {
+        let only = |is_suspect: &dyn Fn(&Rule) -> bool| {
+            let mut suspects = off.iter().filter(|(rule, _)| is_suspect(rule));
+            let first = suspects.next()?;
+            suspects.all(|(rule, _)| *rule == first.0).then_some(first)
+        };
+
+        let suspects = match property {
+            Some(Property::DurableBeforeSent) => &[Rule::PersistVoteBeforeAnswering],
+            Some(Property::AcknowledgedDurable) => &[Rule::PersistEntriesBeforeAcknowledging],
+            Some(Property::ExactlyOnce) => &[Rule::SessionSerialCheck, Rule::SessionsInSnapshot][..],
+            _ => self.latest.as_ref().map_or(&[][..], |(_, _, rules)| rules),
+        };
+        only(&|rule| suspects.contains(rule)).or_else(|| only(&|_| true))
+    }
+
+    pub(super) fn of_violation(&mut self, cx: Context<'_>, name: &str, line: &StoryLine) -> Cause {
+        let elections = &cx.memory.elections;
         let property = Property::of_name(name);
         let wins = match property {
             Some(Property::ElectionSafety) => self.note_common_voter(elections).unwrap_or_default(),
@@ -126,17 +142,18 @@ impl Missteps {
         };
 
         // The harm can come after the rule is restored.
-        let ended = cx.faults.ended_after(0).map(|(fault, _)| fault);
+        let ended = cx.faults.ended_after(LineId::default()).map(|(fault, _)| fault);
         let of_rule = |fault: &Fault| match fault.kind {
             FaultKind::RuleOff(rule) => Some((rule, fault.origin)),
             _ => None,
         };
         let off: Vec<_> = cx.faults.on().rev().chain(ended).filter_map(of_rule).collect();
-        let suspects = self.latest.as_ref().map_or(&[][..], |(_, _, rules)| rules);
         let is_of_program = property == Some(Property::ProgramAnswers);
-        let blamed = off.iter().find(|(rule, _)| suspects.contains(rule));
-        let blamed = blamed.or(off.first()).filter(|_| !is_of_program);
-
+        let blamed = if is_of_program {
+            None
+        } else {
+            self.blamed(property, &off)
+        };
         let is_off_now = cx.faults.on().any(|fault| of_rule(fault).is_some());
         let is_side_effect = is_off_now && !is_of_program && property.and_then(harm_of).is_none();
         let detail = line.why.values.first().cloned().unwrap_or_default();
@@ -152,7 +169,7 @@ impl Missteps {
             .map(|(_, line, _)| *line)
             .or(quoted.map(|(line, _)| line));
         if is_side_effect && self.latest.is_none() {
-            self.latest = Some((Misstep::Other(detail.clone()), cx.ordinal, &[]));
+            self.latest = Some((Misstep::Other(detail.clone()), cx.line, &[]));
         }
 
         let violation = Violation {

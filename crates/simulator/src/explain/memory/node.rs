@@ -6,6 +6,8 @@ use std::time::Duration;
 
 use crate::consensus::{Event, IgnoreReason, IgnoredInput, RoleName};
 use crate::explain::decision::Check;
+use crate::explain::faults::SLOW_SYNC;
+use crate::explain::faults::reach::is_majority;
 use crate::playground::{Condition, NodeView, RoleView, Timer};
 use crate::types::{
     AppendEntries, AppendEntriesResponse, Configuration, Entry, Envelope, LogIndex, LogPosition, Message,
@@ -23,7 +25,19 @@ pub(crate) struct NodeMemory {
     pub(crate) standing: Standing,
     pub(crate) is_down: bool,
     pub(super) is_frozen: bool,
-    /// Its configuration as the leader. `None` if that is unknown.
+    /// Its vote in this term. `None` also if that is unknown.
+    pub(crate) vote: Option<NodeId>,
+    /// The time at which that vote is on disk, once its write has begun.
+    pub(crate) vote_saved_at: Option<VirtualTime>,
+    /// The end of its last slow write.
+    pub(crate) slow_until: VirtualTime,
+    /// The time at which it last heard a leader.
+    pub(super) heard: Option<VirtualTime>,
+    /// The time of the last answer of each follower.
+    pub(crate) answered: BTreeMap<NodeId, VirtualTime>,
+    /// The time of its last restart.
+    pub(crate) restarted: Option<VirtualTime>,
+    /// Its configuration. `None` if that is unknown.
     pub(crate) members: Option<Arc<Configuration>>,
     pub(crate) commit: LogIndex,
     pub(crate) durable: LogIndex,
@@ -101,6 +115,14 @@ impl NodeMemory {
         };
         let mut node = Self {
             term: view.term,
+            vote: view.vote,
+            vote_saved_at: Some(VirtualTime::default()),
+            slow_until: view
+                .writes
+                .iter()
+                .map(|(_, done)| *done)
+                .max()
+                .unwrap_or_default(),
             standing,
             is_down: view.condition == Condition::Down,
             is_frozen: view.condition == Condition::Frozen,
@@ -169,6 +191,34 @@ impl NodeMemory {
         }
     }
 
+    /// Returns the last entry that this leader knows a follower to have.
+    pub(super) fn matched(&self, follower: NodeId) -> LogIndex {
+        match &self.standing {
+            Standing::Leader { matched, .. } => matched.get(&follower).copied().unwrap_or_default(),
+            _ => LogIndex::GENESIS,
+        }
+    }
+
+    /// Returns when it last heard a leader. For a leader, that is the time since which a majority has answered.
+    pub(crate) fn contact(&self, own: NodeId) -> Option<VirtualTime> {
+        if self.role() != RoleName::Leader {
+            return self.heard;
+        }
+
+        let members = self.members.as_ref()?;
+        let has_majority = |since: &&VirtualTime| {
+            is_majority(members, |id| id == own || self.answered.get(&id) >= Some(since))
+        };
+        self.answered.values().filter(has_majority).max().copied()
+    }
+
+    pub(crate) fn last_position(&self) -> LogPosition {
+        let last = self.entries.last_key_value();
+        last.map_or(LogPosition::GENESIS, |(index, entry)| {
+            LogPosition::new(*index, entry.term)
+        })
+    }
+
     pub(crate) fn last_index(&self) -> LogIndex {
         self.entries.keys().next_back().copied().unwrap_or_default()
     }
@@ -212,6 +262,26 @@ impl NodeMemory {
         }
     }
 
+    pub(super) fn note_write(&mut self, due: VirtualTime, now: VirtualTime) {
+        if due.since(now) > SLOW_SYNC {
+            self.slow_until = due;
+        }
+        self.vote_saved_at.get_or_insert(due);
+    }
+
+    pub(super) fn note_members(&mut self, own: NodeId, members: &Arc<Configuration>) {
+        self.has_no_vote = !members.is_voter(own);
+        self.members = if_known(Arc::clone(members));
+    }
+
+    pub(super) fn note_contact(&mut self, envelope: &Envelope, now: VirtualTime) {
+        if super::is_of_leader(envelope) {
+            self.heard = Some(now);
+        } else {
+            self.answered.insert(envelope.from, now);
+        }
+    }
+
     pub(super) fn note_timer(&mut self, timer: Timer, after: Duration, now: VirtualTime) {
         // A tie also names servers without an election timer. Their next timeout is a natural one.
         self.is_forced = timer == Timer::Election && self.tied_at == Some(now);
@@ -221,16 +291,20 @@ impl NodeMemory {
         };
     }
 
-    pub(super) fn note(&mut self, event: &Event) {
+    pub(super) fn note(&mut self, own: NodeId, event: &Event) {
         match event {
+            Event::VoteGranted { candidate, .. } => {
+                (self.vote, self.vote_saved_at) = (Some(*candidate), None)
+            }
             Event::ElectionStarted { term, asked, .. } => {
-                self.term = *term;
+                (self.term, self.vote, self.vote_saved_at) = (*term, Some(own), None);
                 self.standing = Standing::Candidate {
                     asking: Some(asked.clone()),
                 };
                 (self.waited, self.is_forced) = (None, false);
             }
             Event::BecameLeader { tally, .. } => {
+                self.answered.clear();
                 self.members = if_known(Arc::new(tally.configuration.clone()));
                 self.standing = Standing::Leader {
                     matched: BTreeMap::new(),
@@ -238,6 +312,7 @@ impl NodeMemory {
                 };
             }
             Event::AdoptedTerm { .. } => {
+                self.vote = None;
                 self.term = self.received.as_ref().map_or(self.term, |envelope| envelope.term);
                 self.standing = Standing::Follower;
             }
@@ -252,7 +327,6 @@ impl NodeMemory {
                 self.keep(*index, Entry { term, payload });
             }
             Event::ConfigurationAppended { index, after, .. } => {
-                self.members = if_known(Arc::clone(after));
                 let entry = Entry::configuration(self.term, after.clone());
                 self.keep(*index, entry);
             }

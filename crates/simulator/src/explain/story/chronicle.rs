@@ -1,10 +1,11 @@
 //! A Story that can be read at any of its moments.
 
-use std::ops::RangeBounds;
+use std::ops::{Range, RangeBounds};
 
-use super::StoryLine;
 use super::outcome::Request;
 use super::rows::Rows;
+use super::{Mark, StoryLine};
+use crate::explain::cause::LineId;
 use crate::explain::meaning::{Lifeline, Meaning};
 
 /// The number of rows in which a request is searched, so that a frame costs the same in a long run.
@@ -43,11 +44,19 @@ impl Chronicle {
         self.row_of_line.get(line).copied()
     }
 
-    /// Returns the line of a position in the trace, unless it is forgotten.
-    pub fn line_of(&self, ordinal: u64) -> Option<usize> {
-        let line = self.lines.partition_point(|line| line.ordinal < ordinal);
-        self.lines.get(line).filter(|own| own.ordinal == ordinal)?;
-        Some(line)
+    /// Returns the index of a line, unless it is forgotten.
+    pub fn line_of(&self, id: LineId) -> Option<usize> {
+        let mut lines = self.lines_at(id);
+        let first = lines.clone().next();
+        lines
+            .find(|line| self.lines[*line].mark != Some(Mark::Violation))
+            .or(first)
+    }
+
+    /// Returns the lines at a position of the trace. A violation shares its position with the next event.
+    pub fn lines_at(&self, LineId(ordinal): LineId) -> Range<usize> {
+        self.lines.partition_point(|line| line.ordinal < ordinal)
+            ..self.lines.partition_point(|line| line.ordinal <= ordinal)
     }
 
     /// Returns the number of rows that have begun after `passed` lines.

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use crate::explain::cause::{Failure, Misstep, Violation};
-use crate::explain::meaning::{Answer, Ask, NamedEntry, Stretch};
+use crate::explain::cause::{Failure, LineId, Misstep, Violation};
+use crate::explain::meaning::{Answer, Ask, Lifeline, NamedEntry, Stretch};
 use crate::playground::{Command, DiskFault, DiskSettings, LinkSettings};
 use crate::types::{Configuration, NodeId, ProposalId, Term, VirtualTime};
 
@@ -109,6 +109,8 @@ pub struct Request {
     pub lines: RequestLines,
     /// The leader that has committed its entry.
     pub committer: Option<NodeId>,
+    /// The leader that has appended it, or else the server that has got it.
+    pub(super) server: Option<NodeId>,
     pub(super) fate: Fate,
     /// True after a retry. Then its fate is no longer that of its command.
     pub(super) is_repeated: bool,
@@ -118,17 +120,17 @@ pub struct Request {
     pub(super) taken_at: Option<VirtualTime>,
 }
 
-/// The lines at which a request has changed, by their positions in the trace.
+/// The lines at which a request has changed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct RequestLines {
     /// Its command.
-    pub sent: u64,
+    pub sent: LineId,
     /// A leader has appended its entry.
-    pub appended: Option<u64>,
+    pub appended: Option<LineId>,
     /// Its entry was committed, or can no longer be.
-    pub decided: Option<u64>,
+    pub decided: Option<LineId>,
     /// Its client has got the answer.
-    pub answered: Option<u64>,
+    pub answered: Option<LineId>,
 }
 
 /// The state of an entry.
@@ -164,6 +166,17 @@ pub enum Status {
 }
 
 impl Request {
+    /// Returns the leader that has appended it, or else the server that has got it.
+    pub const fn server(&self) -> Option<NodeId> {
+        self.server
+    }
+
+    /// Returns the configuration that decides about it. If that is unknown, all these servers vote.
+    pub fn voters(&self, lifelines: &[Lifeline]) -> Configuration {
+        let known = self.members.as_deref().cloned();
+        known.unwrap_or_else(|| Configuration::of_voters(lifelines.iter().map(|own| own.id)))
+    }
+
     /// True if its entry is committed. A session can refuse the command all the same.
     pub fn is_committed(&self) -> bool {
         self.fate == Fate::Committed

@@ -4,6 +4,9 @@ use std::sync::Arc;
 
 use super::outcome::{Outcome, Status};
 use super::{StoryLine, Weight};
+use crate::explain::cause::LineId;
+use crate::explain::faults::Faults;
+use crate::explain::faults::side_effects::Reconnection;
 use crate::explain::meaning::Lifeline;
 use crate::playground::names::Names;
 use crate::types::{NodeId, VirtualTime};
@@ -20,8 +23,12 @@ pub struct Row {
     /// The servers as they are when the next row begins.
     pub lifelines: Arc<[Lifeline]>,
     pub(super) names: Arc<Names>,
+    /// The faults after its first line.
+    pub(super) faults: Arc<Faults>,
     /// True if a script has given its command, and not the user.
     pub(super) is_scripted: bool,
+    /// The index of the line that has closed it.
+    pub(super) closed_by: Option<usize>,
     /// Each state with the line that caused it. There is at least one.
     pub(super) states: Vec<(usize, Outcome)>,
 }
@@ -31,6 +38,17 @@ impl Row {
     pub fn after(&self, passed: usize) -> &Outcome {
         let known = self.states.partition_point(|(line, _)| *line < passed);
         &self.states[known.checked_sub(1).unwrap_or(self.states.len() - 1)].1
+    }
+
+    /// True if it can still change after this number of lines.
+    pub fn is_open_after(&self, passed: usize) -> bool {
+        self.closed_by.is_none_or(|line| line >= passed)
+    }
+
+    /// Returns the servers that its partition has reconnected.
+    pub(super) fn reconnection(&self) -> Option<Reconnection> {
+        let all: Vec<NodeId> = self.lifelines.iter().map(|own| own.id).collect();
+        self.faults.reconnection(LineId(self.head.ordinal), &all)
     }
 
     /// Returns its last state.

@@ -112,7 +112,14 @@ impl Rows {
 
     /// Closes all rows.
     pub fn close(&mut self) {
-        self.closed = self.count();
+        self.close_up_to(self.count());
+    }
+
+    fn close_up_to(&mut self, count: usize) {
+        for row in self.closed..count {
+            self.kept[row - self.taken].closed_by = Some(self.passed);
+        }
+        self.closed = self.closed.max(count);
     }
 
     /// Removes the closed rows, and returns them.
@@ -184,11 +191,11 @@ impl Rows {
             _ => false,
         };
         if is_turning_point || self.has_changed_servers(now) {
-            self.closed = self.count() - usize::from(self.continues_last_row(now));
+            self.close_up_to(self.count() - usize::from(self.continues_last_row(now)));
             self.show_servers_in_last_row(now);
             self.deposed_at = matches!(now.meaning.fact, Fact::OfElection(_)).then_some(now.line.at);
         }
-        self.closed = self.closed.max(self.count().saturating_sub(OPEN_MAX));
+        self.close_up_to(self.count().saturating_sub(OPEN_MAX));
     }
 
     /// True if other servers run or lead than at the line before.
@@ -278,8 +285,14 @@ impl Rows {
             }
             Fact::Saved {
                 entries,
+                snapshot,
                 is_caught_up,
-            } => self.save(now, node?, entries, *is_caught_up),
+            } => {
+                if let Some(last) = snapshot {
+                    self.requests.save_snapshot(node?, *last);
+                }
+                self.save(now, node?, entries, *is_caught_up)
+            }
             Fact::Committed(entries) => self.commit(now, entries),
 
             Fact::Started { unsynced, last } => Some(self.start(now, node?, unsynced, *last)),
@@ -304,6 +317,8 @@ impl Rows {
             lifelines: Arc::clone(&now.meaning.lifelines),
             names: Arc::clone(&now.meaning.names),
             is_scripted: now.meaning.is_scripted,
+            faults: Arc::clone(&now.meaning.faults),
+            closed_by: None,
             states: vec![(self.passed, outcome)],
         });
         self.count() - 1

@@ -120,6 +120,29 @@ impl Row {
                 Some(misstep) if !violation.is_side_effect => misstep.words(names),
                 Some(_) | None => violation.detail.clone(),
             }),
+            Outcome::Actions(commands) => {
+                // The user who names all groups knows which servers are together.
+                let is_isolation = matches!(&commands[..], [Command::Partition(groups)] if groups.len() == 2 && groups.iter().any(|own| own.len() == 1));
+                if !is_isolation || self.is_scripted {
+                    return None;
+                }
+
+                let typed = |group: &Vec<NodeId>| {
+                    group
+                        .iter()
+                        .map(|id| id.number().to_string())
+                        .collect::<Vec<_>>()
+                        .join(",")
+                };
+                let groups: Vec<String> = self.reconnection()?.groups.iter().map(typed).collect();
+                Some(format!(":partition {} keeps both cuts", groups.join("|")))
+            }
+            Outcome::Event(EventKind::NewServer(id), _) => {
+                let mut others = self.lifelines.iter().filter(|own| own.id != *id);
+                others
+                    .all(|own| self.faults.is_cut(own.id, *id))
+                    .then(|| "it is in no group of the partition, so it is cut off".to_owned())
+            }
             outcome => outcome.requests().last()?.refusal.clone(),
         }
     }
@@ -218,14 +241,20 @@ fn of_partition(who: &str, groups: &[Vec<NodeId>], row: &Row) -> Vec<String> {
                 (other, one)
             };
             let cut_off = format!("{who} cut {} off", list_of(&row.names, small));
-            if small.len() == 1 && large.len() > 1 {
-                return vec![cut_off];
+            let mut forms = row.reconnection().map_or_else(Vec::new, |own| {
+                let servers = list_of(&row.names, &own.servers);
+                vec![
+                    format!("{cut_off}, which reconnects {servers}"),
+                    format!("{cut_off}, reconnect {servers}"),
+                ]
+            });
+            forms.push(cut_off);
+
+            if small.len() > 1 || large.len() == 1 {
+                forms.insert(0, by_names);
+                forms.push(format!("{who} cut {} servers off", small.len()));
             }
-            vec![
-                by_names,
-                cut_off,
-                format!("{who} cut {} servers off", small.len()),
-            ]
+            forms
         }
         _ => vec![
             by_names,

@@ -2,9 +2,15 @@
 
 use std::time::Duration;
 
+use super::list_of;
 use crate::explain::cause::{Failure, FailureKind, Misstep, Silence};
+use crate::explain::faults::reach::Way;
+use crate::explain::outlook::commit::Holdup;
+use crate::explain::outlook::wait::WaitKind;
 use crate::playground::names::Names;
 use crate::types::NodeId;
+
+const IGNORED_TERM: &str = "servers ignore new terms: step-down-on-higher-term is off";
 
 /// Rounds to whole milliseconds, which is exact enough for a reason.
 fn millis(time: Duration) -> u128 {
@@ -47,7 +53,8 @@ impl Silence {
             Self::Lost(leader, 1) => format!("a message of its leader {} was lost", name(leader)),
             Self::Lost(leader, count) => format!("{count} messages of its leader {} were lost", name(leader)),
             Self::Intercepted(leader) => format!("a heartbeat of {} was dropped or held", name(leader)),
-            Self::Late(leader) => format!("the next heartbeat of {} comes too late", name(leader)),
+            Self::Late(leader) => format!("the heartbeats of {} are slow", name(leader)),
+            Self::Hasty(leader) => format!("the next heartbeat of {} comes too late", name(leader)),
             Self::RemovedUnconfirmed => "it has not learned that its removal is committed".to_owned(),
             Self::Removed => "it was removed and doesn't know it, so it gets no heartbeats".to_owned(),
         }
@@ -61,25 +68,88 @@ impl Failure {
         match self.kind {
             FailureKind::Removed => format!("{candidate} was removed, so it gets too few votes"),
             FailureKind::TooFew {
-                reached: 0 | 1,
-                voters,
-            } if voters > 1 => {
-                format!("{candidate} can't reach any other voter")
+                reached: 1,
+                voters: 2..,
+                way: Way::Out,
+            } => format!("{candidate} can't reach any other voter"),
+            FailureKind::Stopped => format!("{candidate} has stopped"),
+            FailureKind::TooFew { reached, voters, way } if 2 * reached > voters => {
+                format!(
+                    "{candidate} {} no majority of both the old and the new voters",
+                    way.verb()
+                )
             }
-            FailureKind::TooFew { reached, voters } if 2 * reached > voters => {
-                format!("{candidate} can't reach a majority of both the old and the new voters")
+            FailureKind::TooFew { reached, voters, way } => {
+                format!("{candidate} {} only {reached} of {voters} voters", way.verb())
             }
-            FailureKind::TooFew { reached, voters } => {
-                format!("{candidate} can reach only {reached} of {voters} voters")
-            }
+            FailureKind::WasCutOff => format!("{candidate} was not connected to a majority when it asked"),
+            FailureKind::IgnoredTerm => IGNORED_TERM.to_owned(),
+            FailureKind::Taken => format!("{candidate} asks for a term that is already taken"),
+            FailureKind::SlowNetwork => "the network is too slow, so votes come too late".to_owned(),
+            FailureKind::Intercepted => "a request or a vote was dropped or held".to_owned(),
             FailureKind::OldLog => format!("the log of {candidate} is not up-to-date"),
             FailureKind::Ignored => format!("the voters still hear a leader, and ignore {candidate}"),
-            FailureKind::TooSlow(timeout) => {
+            FailureKind::ShortTimeout(timeout) => {
                 format!("a timeout of {} ms is shorter than a round trip", millis(timeout))
             }
             FailureKind::SlowDisk => "a slow disk takes too long to save a vote".to_owned(),
             FailureKind::Lost => "too many messages are lost".to_owned(),
             FailureKind::Split => "the candidates split the vote".to_owned(),
+        }
+    }
+}
+
+impl Way {
+    /// Returns the verb for the voters with which a server still has contact.
+    pub const fn verb(self) -> &'static str {
+        match self {
+            Self::Out => "can reach",
+            Self::In => "hears",
+            Self::Mixed => "gets answers from",
+        }
+    }
+}
+
+impl WaitKind {
+    /// Says why a request, which is `it` here, waits.
+    pub fn words(&self, names: &Names) -> String {
+        let name = |id: &NodeId| names.of(*id);
+        match self {
+            Self::Frozen(id) => format!("{} is frozen", name(id)),
+            Self::NoLeader => "there is no leader to commit it".to_owned(),
+            Self::NotInLog(leader) => {
+                format!("the new leader {} lacks it, so no server sends it", name(leader))
+            }
+            Self::OutOfReach(leader, reach) => {
+                let others = list_of(names, reach.reached.iter().filter(|id| *id != leader));
+                if others.is_empty() {
+                    format!("{} {} no other voter", name(leader), reach.way.verb())
+                } else {
+                    format!("{} {} only {others}", name(leader), reach.way.verb())
+                }
+            }
+            Self::EarlierTerm(leader) => format!(
+                "{} may not count the copies of an entry of an earlier term",
+                name(leader)
+            ),
+            Self::Unconfirmed(leader) => format!("{} must first confirm that it still leads", name(leader)),
+            Self::HeldUp(leader, Holdup::LaterTerm) => {
+                format!("{} doesn't know yet that its term is over", name(leader))
+            }
+            Self::HeldUp(_, Holdup::IgnoredTerm) => IGNORED_TERM.to_owned(),
+            Self::HeldUp(_, Holdup::Blocked) => "the servers that it needs can't answer".to_owned(),
+            Self::HeldUp(_, Holdup::SlowNetwork) => "the network is slow".to_owned(),
+            Self::HeldUp(_, Holdup::SlowDisk) => {
+                "a server answers only after its slow disk has saved".to_owned()
+            }
+            Self::HeldUp(_, Holdup::Held) => "a message is held".to_owned(),
+            Self::HeldUp(_, Holdup::Lost) => "messages were lost, and must be sent again".to_owned(),
+            Self::HeldUp(_, Holdup::Behind) => "followers must get earlier entries first".to_owned(),
+            Self::NotForwarded(server) => format!(
+                "{} has forwarded it, but that message has not arrived",
+                name(server)
+            ),
+            Self::OnTheWay => "its messages are still on their way".to_owned(),
         }
     }
 }

@@ -1,115 +1,100 @@
-//! Finds why a server has not heard from its leader.
+//! Finds why a server has not heard from its leader, from what has become of the heartbeats.
 
-use std::time::Duration;
-
-use super::{Context, Elections, Server};
-use crate::explain::cause::Silence;
+use super::{Context, Server, Unrest};
+use crate::explain::cause::{LineId, Silence};
 use crate::explain::faults::{Fault, FaultKind};
-use crate::playground::Settings;
+use crate::explain::memory::traffic::Mishap;
+use crate::playground::{Command, Settings};
 use crate::types::{NodeId, Term};
 
 /// A reason with the line that caused it.
-type Found = (Silence, Option<u64>);
+type Found = (Silence, Option<LineId>);
 
-impl Elections {
+impl Unrest {
     pub(super) fn silence(&self, cx: Context<'_>, own: NodeId) -> Option<Found> {
-        let server = self.servers.get(&own)?;
-        let newest = self.newest_win().map(|win| win.leader);
-        if newest.is_none() && cx.memory.node(own).term == Term::default() {
+        let (server, node) = (self.servers.get(&own)?, cx.memory.node(own));
+        let newest = cx.memory.elections.newest_win().map(|win| win.candidate);
+        if newest.is_none() && node.term == Term::default() {
             return Some((Silence::NoLeaderYet, None));
         }
-
-        // The server can have missed the election of the newest leader.
-        let leaders = || {
-            [server.leader, newest]
-                .into_iter()
-                .flatten()
-                .filter(|id| *id != own)
-        };
-        let certain = leaders().find_map(|leader| self.certain_silence(cx, own, server, leader));
-        let own_fall = server.fall.filter(|_| newest == Some(own));
-        certain
-            .or(own_fall.map(|(line, _)| (Silence::WasLeader, line)))
-            .or_else(|| leaders().find_map(|leader| likely_silence(cx, own, server, leader)))
-    }
-
-    /// Returns a reason for which no heartbeat could arrive.
-    fn certain_silence(
-        &self,
-        cx: Context<'_>,
-        own: NodeId,
-        server: &Server,
-        leader: NodeId,
-    ) -> Option<Found> {
-        if self.is_removed(cx, own) {
-            let silence = if cx.memory.node(own).has_no_vote {
+        if cx.memory.is_removed(own) && newest != Some(own) {
+            let silence = if node.has_no_vote {
                 Silence::RemovedUnconfirmed
             } else {
                 Silence::Removed
             };
             return Some((silence, server.removal));
         }
+        if newest == Some(own)
+            && let Some((line, _)) = server.fall
+        {
+            return Some((Silence::WasLeader, line));
+        }
 
-        // The first fault has stopped the heartbeats, even if it is over by now.
-        let ended = cx.faults.ended_after(server.heard).map(|(fault, _)| fault);
-        let ended = ended.filter(|fault| fault.kind.blocks(leader, own));
-        let faults = cx.faults.blocking(leader, own).chain(ended);
-        let of_faults = faults.filter_map(|fault| {
-            let silence = match fault.kind {
-                // A leader that stops has a fall. The timer of a stopped server does not run.
-                FaultKind::Down(_) => return None,
-                FaultKind::Frozen(id) if id == own => Silence::WasFrozen,
-                FaultKind::Frozen(_) => Silence::Frozen(leader),
-                _ => Silence::Cut(leader),
+        // The server can have missed the election of the newest leader.
+        let mut leaders = [server.leader, newest]
+            .into_iter()
+            .flatten()
+            .filter(|id| *id != own);
+        let found = leaders.find_map(|leader| self.silence_of(cx, own, server, leader));
+        found.or_else(|| {
+            cx.commands
+                .just_given(cx.at, |command| *command == Command::Thaw(own))?;
+            Some((
+                Silence::WasFrozen,
+                cx.faults.since(server.heard, &FaultKind::Frozen(own))?.origin,
+            ))
+        })
+    }
+
+    fn silence_of(&self, cx: Context<'_>, own: NodeId, server: &Server, leader: NodeId) -> Option<Found> {
+        let of_leader = server.missed.iter().filter(|((id, _), _)| *id == leader);
+        let most = of_leader.max_by_key(|(_, (count, _))| *count);
+        let missed = most.map(|(&(_, mishap), &(count, origin))| {
+            let silence = match mishap {
+                Mishap::Cut | Mishap::Down => Silence::Cut(leader),
+                Mishap::Lost => Silence::Lost(leader, count),
+                Mishap::Held | Mishap::Dropped => Silence::Intercepted(leader),
+                Mishap::Late => Silence::Late(leader),
             };
-            Some((silence, fault.origin))
+            (silence, origin)
         });
 
-        let is_down = cx.faults.find(&FaultKind::Down(leader)).is_some();
+        // A leader that sends nothing is a reason by itself. Only a cut can have come before that.
+        let frozen = |fault: &Fault| (Silence::Frozen(leader), fault.origin);
         let fall = self.servers.get(&leader).and_then(|leader| leader.fall);
-        let fall = fall.map(|(line, silence)| (silence, line));
-        let fall = fall.or(is_down.then_some((Silence::Down(leader), None)));
-        of_faults.chain(fall).min_by_key(|(_, line)| *line)
+        let down = cx.faults.find(&FaultKind::Down(leader));
+        let ends = [
+            fall.map(|(line, silence)| (silence, line)),
+            down.map(|fault| (Silence::Down(leader), fault.origin)),
+            cx.faults.find(&FaultKind::Frozen(leader)).map(frozen),
+        ];
+        if let Some(end) = ends.into_iter().flatten().min_by_key(|(_, line)| *line) {
+            let cut = missed.filter(|(silence, line)| *silence == Silence::Cut(leader) && *line < end.1);
+            return cut.or(Some(end));
+        }
+
+        // A usual timer outlasts two heartbeats, so a single mishap is the reason only if there is no other.
+        let usual = Settings::default();
+        let waited = cx.memory.node(own).waited;
+        let hasty = (Silence::Hasty(leader), cx.faults.origin_of_short_timer(own));
+        if waited.is_some_and(|waited| waited < usual.heartbeat) {
+            return Some(hasty);
+        }
+        if most.is_some_and(|(_, (count, _))| *count > 1) {
+            return missed;
+        }
+
+        let thawed = cx
+            .faults
+            .since(server.heard, &FaultKind::Frozen(leader))
+            .map(frozen);
+        thawed.or(missed).or_else(|| {
+            if waited? < 2 * usual.heartbeat {
+                return Some(hasty);
+            }
+            let rare = cx.faults.since(server.heard, &FaultKind::RareHeartbeats)?;
+            Some((Silence::Hasty(leader), rare.origin))
+        })
     }
-
-    /// True if the newest leader does not count a server among the members.
-    pub(super) fn is_removed(&self, cx: Context<'_>, id: NodeId) -> bool {
-        let leader = self.newest_win().map(|win| cx.memory.node(win.leader));
-        let members = leader.and_then(|leader| leader.members.as_ref());
-        members.is_some_and(|members| !members.is_member(id))
-    }
-}
-
-/// Returns a reason for which some heartbeats were lost or late.
-fn likely_silence(cx: Context<'_>, own: NodeId, server: &Server, leader: NodeId) -> Option<Found> {
-    let ended = || cx.faults.ended_after(server.heard).map(|(fault, _)| fault);
-    let find = |is_it: fn(&FaultKind) -> bool| {
-        let mut faults = cx.faults.on().rev().chain(ended());
-        faults.find(|fault| is_it(&fault.kind) && fault.kind.slows(leader, own))
-    };
-
-    let waited = cx.memory.node(own).waited;
-    let timer = short_timer(cx, own, waited);
-    if let Some(&missed) = server.missed.get(&leader) {
-        let loss = find(|kind| matches!(kind, FaultKind::Loss(..)));
-        let line = loss.or(timer).and_then(|fault| fault.origin);
-        return Some((Silence::Lost(leader, missed), line));
-    }
-    if let Some(fault) = find(|kind| matches!(kind, FaultKind::Intercepted(..))) {
-        return Some((Silence::Intercepted(leader), fault.origin));
-    }
-
-    let fault = timer
-        .or_else(|| cx.faults.find(&FaultKind::RareHeartbeats))
-        .or_else(|| find(|kind| matches!(kind, FaultKind::Latency(..))))
-        .or_else(|| cx.faults.slowing(leader, own).next())?;
-    Some((Silence::Late(leader), fault.origin))
-}
-
-/// Returns the fault that has made a server's timer shorter than any usual one.
-pub(super) fn short_timer(cx: Context<'_>, own: NodeId, waited: Option<Duration>) -> Option<&Fault> {
-    let is_short = waited? < Settings::default().election_timeout.min();
-    let timeouts = cx.faults.find(&FaultKind::Timeouts);
-    let fault = timeouts.or_else(|| cx.faults.find(&FaultKind::FastClock(own)));
-    fault.filter(|_| is_short)
 }

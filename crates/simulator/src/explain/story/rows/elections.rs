@@ -12,7 +12,9 @@ use crate::types::{NodeId, Term};
 const fn reached(failure: &Failure) -> usize {
     match failure.kind {
         FailureKind::TooFew { reached, .. } => reached,
-        _ => usize::MAX,
+        // Without that rule, no election can be won.
+        FailureKind::IgnoredTerm => usize::MAX,
+        _ => usize::MAX - 1,
     }
 }
 

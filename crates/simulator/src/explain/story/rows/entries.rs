@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use super::requests::fate_after;
 use super::{Now, Rows, key};
-use crate::explain::cause::Reason;
-use crate::explain::meaning::{Answer, Ask, Fact, Lifeline, NamedEntry, Purpose, Stretch};
+use crate::explain::cause::{LineId, Reason};
+use crate::explain::meaning::{Answer, Ask, Fact, Lifeline, NamedEntry, Purpose, Standing, Stretch};
 use crate::explain::story::outcome::{Entries, Fate, Outcome, Request, RequestLines, Workload};
 use crate::playground::{Command, Mark};
 use crate::types::{Configuration, NodeId, ProposalId};
@@ -17,7 +17,20 @@ const ENTRIES_MAX: usize = 4096;
 impl Rows {
     pub(super) fn request(&mut self, now: Now<'_>, id: ProposalId, ask: &Ask) -> usize {
         let is_frozen = |own: &Lifeline| Some(own.id) == now.line.node && own.is_frozen;
+        let leaders = now
+            .meaning
+            .lifelines
+            .iter()
+            .filter(|own| own.standing == Standing::Leader);
+        let leader = leaders.max_by_key(|own| own.term).map(|own| own.id);
+
+        // The line of a change of the members names the server that it is about.
+        let receiver = match ask {
+            Ask::Members(_) | Ask::Other(_) => None,
+            _ => now.line.node.or(leader),
+        };
         let request = Request {
+            server: receiver,
             id,
             at: now.line.at,
             node: now.line.node,
@@ -28,7 +41,7 @@ impl Rows {
             members: self.requests.newest_members(),
             refusal: None,
             lines: RequestLines {
-                sent: now.line.ordinal,
+                sent: LineId(now.line.ordinal),
                 ..RequestLines::default()
             },
             committer: None,
@@ -101,7 +114,7 @@ impl Rows {
         }
 
         let mut results = Vec::new();
-        for before in self.requests.take_touched(now.line.ordinal) {
+        for before in self.requests.take_touched(LineId(now.line.ordinal)) {
             let (request, row) = self
                 .requests
                 .get(before.id)

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::{Key, key};
+use crate::explain::cause::LineId;
 use crate::explain::meaning::{Answer, Ask, Lifeline, NamedEntry, Standing, Stretch};
 use crate::explain::story::outcome::{Fate, Request, Status};
 use crate::types::{Configuration, LogIndex, LogPosition, NodeId, ProposalId, Term, VirtualTime};
@@ -39,7 +40,7 @@ pub(super) fn fate_after(committed: &Stretch, (index, term): Key) -> Option<Fate
 }
 
 impl Request {
-    fn note_line(&mut self, before: &Self, line: u64) {
+    fn note_line(&mut self, before: &Self, line: LineId) {
         if self.entry != before.entry {
             (self.lines.appended, self.lines.decided) = (Some(line), None);
         }
@@ -87,7 +88,7 @@ impl Requests {
 
     /// Returns the requests that were touched since the last call, as they were before. `line` has
     /// changed them.
-    pub(super) fn take_touched(&mut self, line: u64) -> Vec<Request> {
+    pub(super) fn take_touched(&mut self, line: LineId) -> Vec<Request> {
         let touched: Vec<Request> = std::mem::take(&mut self.before).into_values().collect();
         for before in &touched {
             if let Some((request, _)) = self.all.get_mut(&before.id) {
@@ -223,7 +224,7 @@ impl Requests {
             request.fate = if is_doomed { Fate::Doomed } else { Fate::Open };
             request.holders.clear();
             request.members = members.cloned();
-            request.saving = Some(leader);
+            (request.server, request.saving) = (Some(leader), Some(leader));
         });
     }
 
@@ -250,10 +251,17 @@ impl Requests {
     pub(super) fn install(&mut self, node: NodeId, last: LogIndex, keeps_rest: bool) {
         self.set_copies(node, |(index, _), request| {
             if index <= last {
-                Some(request.fate == Fate::Committed)
+                (request.fate != Fate::Committed).then_some(false)
             } else {
                 (!keeps_rest).then_some(false)
             }
+        });
+    }
+
+    /// The entries in a snapshot count as copies once that is on disk.
+    pub(super) fn save_snapshot(&mut self, node: NodeId, last: LogIndex) {
+        self.set_copies(node, |(index, _), request| {
+            (index <= last && request.is_committed()).then_some(true)
         });
     }
 

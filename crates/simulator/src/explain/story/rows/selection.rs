@@ -36,6 +36,17 @@ impl Rows {
         if let Some((rank, _)) = latest.find(|(_, row)| self.changes_leaders(*row)) {
             *rank = Rank::Essential;
         }
+        // The newest outcome shows what the last command has led to. Snapshots come by themselves.
+        let is_news = |row: usize| {
+            !matches!(
+                self.kept[row].latest(),
+                Outcome::Snapshots(_) | Outcome::Workload(_)
+            )
+        };
+        if let Some((rank, _)) = ranked.iter_mut().find(|(_, row)| is_news(*row)) {
+            *rank = Rank::Essential;
+        }
+
         ranked.sort_unstable();
 
         let mut chosen: Vec<usize> = ranked.iter().rev().take(room).map(|(_, row)| *row).collect();

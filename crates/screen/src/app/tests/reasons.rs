@@ -1,0 +1,151 @@
+//! The words of reasons, for runs in which the faults that are on suggest a wrong one.
+
+use super::screen;
+use crate::draw::inspector::node::answers;
+use crate::state::action::Action;
+use crate::story::text_of;
+use crate::testing::Keyboard;
+
+/// Types lines, which semicolons separate, after S5 has won.
+pub(super) fn typed(lines: &str) -> Keyboard {
+    typed_into(Keyboard::new(5, 42), &format!("wait 500ms; {lines}"))
+}
+
+fn typed_into(mut keyboard: Keyboard, lines: &str) -> Keyboard {
+    for line in lines.split("; ") {
+        keyboard.app.update(Action::Words(line.to_owned()));
+        let toast = keyboard.app.scene().view.toast.as_ref();
+        assert!(toast.is_none_or(|toast| !toast.is_error), "{line}: {toast:?}");
+    }
+    keyboard
+}
+
+/// Returns the toast, the headline, the inspector's answers, the rows, and the chain of the latest one.
+fn all_texts(mut keyboard: Keyboard) -> String {
+    let scene = keyboard.app.scene();
+    let mut texts = vec![keyboard.toast().to_owned(), text_of(&scene.situation())];
+    for node in &scene.snapshot.nodes {
+        let answers = answers(node, &scene, "").into_iter();
+        texts.extend(answers.map(|(question, answer)| format!("{question} {answer}")));
+    }
+    texts.extend(scene.story.rows().all().iter().map(crate::story::Row::text));
+
+    keyboard.press("Enter");
+    let chain = keyboard.app.frame().explanation.unwrap();
+    texts.extend(chain.steps.iter().map(|step| step.text.clone()));
+    texts.extend(chain.verdict.clone());
+    texts.join("\n")
+}
+
+/// Each row has the lines, words that must be there, and words that must not.
+fn assert_says(cases: &[(&str, &str, &str)]) {
+    let mut failures = Vec::new();
+    for (lines, right, wrong) in cases {
+        let texts = all_texts(typed(lines));
+        if !texts.contains(right) || texts.contains(wrong) {
+            failures.push(format!("> {lines}\n{texts}"));
+        }
+    }
+    assert!(failures.is_empty(), "{}", failures.join("\n\n"));
+}
+
+#[test]
+fn a_failed_election_names_what_became_of_its_votes() {
+    assert_says(&[
+        (
+            "latency 200; disk 1 20; crash 5; wait 3s",
+            "the network is too slow",
+            "slow disk",
+        ),
+        ("loss 30%; tie; wait 600ms", "split the vote", "too many messages"),
+        (
+            "break step-down-on-higher-term; crash 5; wait 5s",
+            "step-down-on-higher-term is off",
+            "unlikely",
+        ),
+        (
+            "freeze 5; wait 600ms; crash 4,1; wait 2s",
+            "No working leader",
+            "S5 leads term 1",
+        ),
+    ]);
+}
+
+#[test]
+fn a_waiting_write_names_what_became_of_its_messages() {
+    assert_says(&[
+        (
+            "loss 1%; disk 900; write x=1; wait 500ms",
+            "slow disk",
+            "lost, and",
+        ),
+        (
+            "cut 1>5; cut 2>5; cut 3>5; write x=1; wait 300ms",
+            "S5 hears only S4",
+            "can reach only",
+        ),
+        (
+            "cut 1>5; cut 2>5; cut 3>5; write x=1; wait 300ms",
+            "committed? it has 5 copies",
+            "confirmed cop",
+        ),
+    ]);
+
+    let lines = "figure-2 on; wait 500ms; isolate 5; write 5 x=1; wait 1s; heal; wait 2s";
+    let mut keyboard = typed_into(Keyboard::new(5, 42), lines);
+    keyboard.press("Enter ← ←");
+    let verdict = keyboard.app.frame().explanation.unwrap().verdict.clone().unwrap();
+    assert!(verdict.contains("no server sends it"), "{verdict}");
+}
+
+#[test]
+fn the_inspector_promises_no_win_while_elections_fail() {
+    for lines in [
+        "latency 400ms; wait 3s",
+        "disk 400; wait 3s",
+        "wait 500ms; loss 100%; x=1; wait 2s",
+    ] {
+        let texts = all_texts(typed_into(Keyboard::new(3, 1), lines));
+        assert!(
+            texts.contains("Can S2 win an election now? no"),
+            "> {lines}\n{texts}"
+        );
+    }
+}
+
+#[test]
+fn an_action_tells_all_that_it_does() {
+    assert_says(&[
+        (
+            "isolate 2; isolate 3",
+            "You cut S3 off, which reconnects S2",
+            "reconnects S3",
+        ),
+        ("isolate 2; isolate 3", ":partition 1,4,5|2|3", "reconnects S1"),
+        (
+            "partition 1,2|3,4,5; partition 1|2|3,4,5",
+            "You partition S1 | S2",
+            "reconnects",
+        ),
+        (
+            "disk 1 400; disk 10",
+            "replaces the setting of S1",
+            "setting of S2",
+        ),
+        (
+            "timeout 3; wait 1s; heal all",
+            ":timeout 150..300",
+            "No fault is on",
+        ),
+        ("heal all", "No fault is on", ":timeout"),
+    ]);
+}
+
+#[test]
+fn a_small_story_shows_the_newest_outcome() {
+    let writes = "x=1; wait 100ms; ".repeat(10);
+    let mut keyboard = typed(&format!("compact 4; crash 1; {writes}restart 1; wait 1s"));
+
+    let screen = screen(&mut keyboard, 80, 24);
+    assert!(screen.contains("S1 catches up from a snapshot"), "{screen}");
+}

@@ -1,0 +1,351 @@
+//! One attempt to win a term: what has become of each request for a vote, and of each answer.
+
+mod failure;
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::time::Duration;
+
+use super::cause::LineId;
+use super::faults::SLOW_SYNC;
+use super::memory::Memory;
+use super::memory::traffic::{Mishap, Setback};
+use crate::consensus::{Event, IgnoreReason, Tally, Verdict, VoteRefusal};
+use crate::playground::{Record, Snapshot, TraceEvent};
+use crate::types::{Configuration, Envelope, Message, NodeId, Term, VirtualTime};
+
+/// Maximum number of remembered wins.
+const WINS_KEPT: usize = 16;
+
+/// An attempt of one candidate.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Election {
+    /// The server.
+    pub candidate: NodeId,
+    /// The term that it wants to lead.
+    pub term: Term,
+    /// True if it has become the leader.
+    pub is_won: bool,
+    /// One for each voter.
+    pub ballots: BTreeMap<NodeId, Ballot>,
+    /// The line of its start. `None` if that is older than the Story.
+    pub(crate) start: Option<LineId>,
+    /// The same for its win.
+    pub(crate) line: Option<LineId>,
+    is_pre_vote: bool,
+    begun: VirtualTime,
+    members: Configuration,
+}
+
+/// A request for a vote, with its answer.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Ballot {
+    /// The voter's decision, once the request has arrived.
+    pub reply: Option<Reply>,
+    phase: Phase,
+    /// The beginning of that phase.
+    since: VirtualTime,
+    /// The copies of its message that are on their way. The network can duplicate one.
+    travelling: u32,
+    /// The reason why its message does not arrive.
+    setback: Option<Setback>,
+    /// The refusal that a lost request would have got. Then its loss has cost nothing.
+    foregone: Option<VoteRefusal>,
+    /// The longest of its waits, if that is unusual.
+    delay: Option<Delay>,
+}
+
+/// A voter's decision.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Reply {
+    /// It votes for the candidate.
+    Granted,
+    /// A rule forbids that.
+    Refused(VoteRefusal),
+    /// It ignores higher terms, because that rule is off.
+    Ignored,
+}
+
+/// The steps of a ballot, in their order.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+enum Phase {
+    #[default]
+    CandidateSaves,
+    Request,
+    VoterSaves,
+    Answer,
+    Counted,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Delay {
+    length: Duration,
+    is_of_disk: bool,
+    origin: Option<LineId>,
+}
+
+impl Election {
+    fn new(candidate: NodeId, term: Term) -> Self {
+        Self {
+            candidate,
+            term,
+            is_won: false,
+            ballots: BTreeMap::new(),
+            start: None,
+            line: None,
+            is_pre_vote: false,
+            begun: VirtualTime::default(),
+            members: Configuration::default(),
+        }
+    }
+
+    /// Returns the other servers that have voted for the candidate.
+    pub fn supporters(&self) -> Vec<NodeId> {
+        let supports = |id: &NodeId| *id != self.candidate && self.ballots[id].reply == Some(Reply::Granted);
+        self.ballots.keys().copied().filter(supports).collect()
+    }
+
+    /// Returns the servers whose votes the candidate has counted.
+    pub(crate) fn votes(&self) -> BTreeSet<NodeId> {
+        let counted = self.ballots.iter().filter(|(_, own)| own.is_vote());
+        counted.map(|(id, _)| *id).collect()
+    }
+
+    fn count(&mut self, tally: &Tally) {
+        if self.members != tally.configuration {
+            self.members = tally.configuration.clone();
+        }
+        for voter in &tally.granted {
+            let ballot = self.ballots.entry(*voter).or_default();
+            (ballot.reply, ballot.phase) = (Some(Reply::Granted), Phase::Counted);
+        }
+    }
+}
+
+impl Ballot {
+    /// Returns why the request has not arrived.
+    pub fn mishap(&self) -> Option<Mishap> {
+        self.reply.is_none().then_some(self.setback?.mishap)
+    }
+
+    fn is_vote(&self) -> bool {
+        self.phase == Phase::Counted && self.reply == Some(Reply::Granted)
+    }
+
+    fn enter(&mut self, phase: Phase, now: VirtualTime) {
+        (self.phase, self.since, self.travelling, self.setback) = (phase, now, 0, None);
+    }
+
+    /// Returns the wait for a disk, from the beginning of this phase to a time.
+    fn wait_for_disk(&self, server: NodeId, until: VirtualTime, memory: &Memory) -> Option<Delay> {
+        // A frozen server sends later than its disk has allowed.
+        let length = until.min(memory.node(server).slow_until).since(self.since);
+        (length > SLOW_SYNC).then(|| Delay {
+            length,
+            is_of_disk: true,
+            origin: memory.faults.origin_of_slow_disk(server),
+        })
+    }
+}
+
+/// The latest attempt of each candidate, and the latest wins.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Elections {
+    latest: BTreeMap<NodeId, Election>,
+    /// In the order in which they happened.
+    wins: VecDeque<Election>,
+}
+
+impl Elections {
+    pub(super) fn of(snapshot: &Snapshot) -> Self {
+        let leaders = snapshot.leaders().into_iter().rev();
+        let wins = leaders.map(|leader| Election {
+            is_won: true,
+            ..Election::new(leader.id, leader.term)
+        });
+        Self {
+            latest: BTreeMap::new(),
+            wins: wins.collect(),
+        }
+    }
+
+    pub(super) fn latest(&self, candidate: NodeId) -> Option<&Election> {
+        self.latest.get(&candidate)
+    }
+
+    pub(super) fn wins(&self) -> impl DoubleEndedIterator<Item = &Election> {
+        self.wins.iter()
+    }
+
+    pub(super) fn newest_win(&self) -> Option<&Election> {
+        self.wins.iter().max_by_key(|win| win.term)
+    }
+
+    pub(super) fn win_of(&self, term: Term) -> Option<&Election> {
+        self.wins.iter().rfind(|win| win.term == term)
+    }
+
+    /// Returns the ballot that a message belongs to, and the phase in which it travels.
+    fn ballot_of(&mut self, envelope: &Envelope) -> Option<(&mut Ballot, Phase)> {
+        let Envelope { from, to, term, .. } = *envelope;
+        let (candidate, voter, phase, is_pre_vote) = match envelope.message {
+            Message::RequestVote(_) => (from, to, Phase::Request, false),
+            Message::RequestPreVote(_) => (from, to, Phase::Request, true),
+            Message::RequestVoteResponse(_) => (to, from, Phase::Answer, false),
+            Message::RequestPreVoteResponse(_) => (to, from, Phase::Answer, true),
+            _ => return None,
+        };
+
+        // Rounds of pre-votes share their term, so the candidate can't tell their answers apart either.
+        let election = self.latest.get_mut(&candidate)?;
+        let fits = election.is_pre_vote == is_pre_vote && (is_pre_vote || election.term == term);
+        fits.then_some((election.ballots.get_mut(&voter)?, phase))
+    }
+
+    /// Notes a record, which `memory` has not noted yet.
+    pub(super) fn note(&mut self, record: &Record, memory: &Memory) {
+        match &record.what {
+            TraceEvent::Node { node, event } => self.note_event(record, *node, event, memory),
+            TraceEvent::Sent { envelope, .. } => self.note_sent(record.at, envelope, memory),
+            _ => {}
+        }
+    }
+
+    fn note_sent(&mut self, now: VirtualTime, envelope: &Envelope, memory: &Memory) {
+        let Some((ballot, phase)) = self.ballot_of(envelope) else {
+            return;
+        };
+
+        if ballot.phase < phase {
+            ballot.delay = ballot.delay.max(ballot.wait_for_disk(envelope.from, now, memory));
+            ballot.enter(phase, now);
+        }
+        if ballot.phase == phase {
+            ballot.travelling += 1;
+            ballot.setback = None;
+        }
+    }
+
+    pub(super) fn note_setback(&mut self, envelope: &Envelope, setback: Setback, memory: &Memory) {
+        let Some((ballot, _)) = self
+            .ballot_of(envelope)
+            .filter(|(own, phase)| own.phase == *phase)
+        else {
+            return;
+        };
+
+        if setback.mishap == Mishap::Late {
+            let delay = Delay {
+                length: setback.delay,
+                is_of_disk: false,
+                origin: setback.origin,
+            };
+            ballot.delay = ballot.delay.max(Some(delay));
+            return;
+        }
+
+        ballot.travelling = ballot.travelling.saturating_sub(1);
+        if ballot.travelling == 0 {
+            ballot.setback = Some(setback);
+            ballot.foregone = failure::foregone(envelope, memory);
+        }
+    }
+
+    fn note_event(&mut self, record: &Record, own: NodeId, event: &Event, memory: &Memory) {
+        let line = Some(LineId(record.ordinal));
+        match event {
+            Event::ElectionStarted { term, asked, .. }
+            | Event::PreVoteStarted {
+                asked: term,
+                voters: asked,
+                ..
+            } => {
+                let members = memory.members_beside(own, asked);
+                let ballot = Ballot {
+                    since: record.at,
+                    ..Ballot::default()
+                };
+                let mut election = Election {
+                    ballots: asked.iter().map(|id| (*id, ballot.clone())).collect(),
+                    start: line,
+                    is_pre_vote: matches!(event, Event::PreVoteStarted { .. }),
+                    begun: record.at,
+                    members,
+                    ..Election::new(own, *term)
+                };
+                if !election.is_pre_vote {
+                    election.ballots.insert(own, ballot);
+                }
+                self.latest.insert(own, election);
+            }
+            Event::VoteCounted {
+                from,
+                verdict: Verdict::Refused,
+                ..
+            }
+            | Event::PreVoteCounted {
+                from,
+                verdict: Verdict::Refused,
+                ..
+            } => {
+                if let Some(ballot) = self
+                    .latest
+                    .get_mut(&own)
+                    .and_then(|own| own.ballots.get_mut(from))
+                {
+                    ballot.reply.take_if(|reply| *reply == Reply::Granted);
+                    ballot.enter(Phase::Counted, record.at);
+                }
+            }
+            Event::OwnVoteCounted { tally }
+            | Event::VoteCounted { tally, .. }
+            | Event::PreVoteCounted { tally, .. } => {
+                if let Some(election) = self.latest.get_mut(&own) {
+                    election.count(tally);
+                }
+            }
+            Event::BecameLeader { tally, .. } => {
+                let known = self.latest.remove(&own).filter(|known| known.term == tally.term);
+                let mut election = known.unwrap_or_else(|| Election::new(own, tally.term));
+                election.count(tally);
+                (election.is_won, election.line) = (true, line);
+
+                self.latest.insert(own, election.clone());
+                self.wins.push_back(election);
+                if self.wins.len() > WINS_KEPT {
+                    self.wins.pop_front();
+                }
+            }
+            _ => {
+                if let Some(reply) = Reply::of(event)
+                    && let Some(request) = &memory.node(own).received
+                    && let Some((ballot, Phase::Request)) = self.ballot_of(request)
+                    && ballot.phase < Phase::VoterSaves
+                {
+                    ballot.reply = Some(reply);
+                    ballot.enter(Phase::VoterSaves, record.at);
+                }
+            }
+        }
+    }
+}
+
+impl Reply {
+    /// Returns the decision that an event is, if its server has just got a request for its vote.
+    pub(super) fn of(event: &Event) -> Option<Self> {
+        match *event {
+            Event::VoteGranted { .. } | Event::PreVoteGranted { .. } => Some(Self::Granted),
+            Event::VoteRefused { reason, .. } | Event::PreVoteRefused { reason, .. } => {
+                Some(Self::Refused(reason))
+            }
+            Event::Ignored {
+                reason: IgnoreReason::Quiet(quiet),
+                ..
+            } => Some(Self::Refused(VoteRefusal::Quiet(quiet))),
+            Event::Ignored {
+                reason: IgnoreReason::RuleBroken,
+                ..
+            } => Some(Self::Ignored),
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,87 @@
+//! The one answer to whether a server can exchange messages with others.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::Faults;
+use crate::explain::cause::LineId;
+use crate::types::{Configuration, NodeId, majority_of};
+
+/// The voters with which a server can exchange messages.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Reach {
+    /// These voters. A voter that runs reaches itself.
+    pub reached: BTreeSet<NodeId>,
+    /// The direction that keeps the others away.
+    pub way: Way,
+    /// True if they are every majority that the server needs.
+    pub is_enough: bool,
+    /// The lines of the faults that block the other voters. The decisive one is first.
+    pub origins: Vec<LineId>,
+}
+
+/// The direction in which a server has lost its contact with some voters.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Way {
+    /// Its messages reach none of them.
+    Out,
+    /// It reaches some of them, but hears none.
+    In,
+    /// It only reaches some of them, and only hears others.
+    Mixed,
+}
+
+/// True if the voters that count are every majority that a configuration needs.
+pub(crate) fn is_majority(members: &Configuration, counts: impl Fn(NodeId) -> bool) -> bool {
+    let mut electorates = members.electorates();
+    electorates.all(|voters| voters.iter().filter(|id| counts(**id)).count() >= majority_of(voters))
+}
+
+/// Returns the kind of obstacle that costs a majority, if the voters with earlier kinds are left out first.
+pub(crate) fn decisive<K: Copy + Ord>(members: &Configuration, obstacles: &BTreeMap<NodeId, K>) -> Option<K> {
+    let kinds: BTreeSet<K> = obstacles.values().copied().collect();
+    let is_decisive = |kind: &K| !is_majority(members, |id| obstacles.get(&id).is_none_or(|own| own > kind));
+    kinds.into_iter().find(is_decisive)
+}
+
+impl Faults {
+    /// True if a message of one server can have an effect on another.
+    pub fn carries(&self, from: NodeId, to: NodeId) -> bool {
+        self.blocking(from, to).next().is_none()
+    }
+
+    /// True if two servers can exchange messages.
+    pub fn connects(&self, one: NodeId, other: NodeId) -> bool {
+        self.carries(one, other) && self.carries(other, one)
+    }
+
+    /// Returns the voters that a server reaches and hears, and the causes for the others.
+    pub fn reach(&self, server: NodeId, members: &Configuration) -> Reach {
+        let voters = members.all_voters().into_iter();
+        let (reached, others): (BTreeSet<_>, BTreeSet<_>) = voters.partition(|id| self.connects(server, *id));
+        let way = if !others.iter().any(|id| self.carries(server, *id)) {
+            Way::Out
+        } else if !others.iter().any(|id| self.carries(*id, server)) {
+            Way::In
+        } else {
+            Way::Mixed
+        };
+
+        // The decisive fault is the latest one without which the server would have its majority.
+        let blockers = |voter| self.blocking(server, voter).chain(self.blocking(voter, server));
+        let all = others.iter().copied().flat_map(blockers);
+        let origins: BTreeSet<LineId> = all.filter_map(|fault| fault.origin).collect();
+        let mut origins: Vec<LineId> = origins.into_iter().rev().collect();
+        origins.sort_by_cached_key(|origin| {
+            !is_majority(members, |id| {
+                blockers(id).all(|fault| fault.origin == Some(*origin))
+            })
+        });
+
+        Reach {
+            is_enough: is_majority(members, |id| reached.contains(&id)),
+            reached,
+            way,
+            origins,
+        }
+    }
+}

@@ -1,0 +1,162 @@
+//! What is possible now: can a server win, commit or read, and what does a request wait for?
+//!
+//! Nothing here runs the algorithm. The tests do, and compare each answer with a copy of the world.
+
+pub(crate) mod candidacy;
+pub(crate) mod commit;
+pub(crate) mod situation;
+pub(crate) mod wait;
+
+use std::borrow::Cow;
+use std::cell::OnceCell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::faults::reach::{Reach, is_majority};
+use super::faults::{FaultKind, Faults};
+use super::memory::Memory;
+use super::memory::traffic::Traffic;
+use crate::consensus::Rule;
+use crate::playground::{MessageView, NodeView, Snapshot};
+use crate::types::{Configuration, NodeId, Term, VirtualTime};
+
+/// The facts about a moment that only the record shows, and a [`Snapshot`] does not.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Account {
+    faults: Arc<Faults>,
+    traffic: Arc<Traffic>,
+    /// The time at which each server last heard a leader, or as the leader a majority.
+    contacts: BTreeMap<NodeId, VirtualTime>,
+    restarts: BTreeMap<NodeId, VirtualTime>,
+}
+
+impl Account {
+    pub(super) fn of(memory: &Memory) -> Self {
+        let ids = || memory.lifelines().map(|own| own.id);
+        Self {
+            faults: Arc::clone(&memory.faults),
+            traffic: Arc::clone(&memory.traffic),
+            contacts: ids()
+                .filter_map(|id| Some((id, memory.node(id).contact(id)?)))
+                .collect(),
+            restarts: ids()
+                .filter_map(|id| Some((id, memory.node(id).restarted?)))
+                .collect(),
+        }
+    }
+
+    fn without_record(snapshot: &Snapshot) -> Self {
+        let mut faults = Faults::of(snapshot);
+        for node in snapshot.nodes.iter().filter(|node| node.unreachable.is_some()) {
+            faults.begin(FaultKind::Down(node.id), None);
+        }
+        Self {
+            faults: Arc::new(faults),
+            ..Self::default()
+        }
+    }
+}
+
+/// A moment of a cluster, to which questions can be put.
+#[derive(Debug)]
+pub struct Outlook<'a> {
+    /// The cluster.
+    pub snapshot: &'a Snapshot,
+    recorded: Option<&'a Account>,
+    assumed: OnceCell<Account>,
+}
+
+impl<'a> Outlook<'a> {
+    /// Combines a snapshot with the account of the same moment. Real clusters have none.
+    pub const fn new(snapshot: &'a Snapshot, account: Option<&'a Account>) -> Self {
+        Self {
+            snapshot,
+            recorded: account,
+            assumed: OnceCell::new(),
+        }
+    }
+
+    /// Looks at a snapshot alone. It shows neither lost messages nor the speeds of single disks.
+    pub const fn of(snapshot: &'a Snapshot) -> Self {
+        Self::new(snapshot, None)
+    }
+
+    fn account(&self) -> &Account {
+        self.recorded.unwrap_or_else(|| {
+            self.assumed
+                .get_or_init(|| Account::without_record(self.snapshot))
+        })
+    }
+
+    /// Returns the faults that are on.
+    pub fn faults(&self) -> &Faults {
+        &self.account().faults
+    }
+
+    fn keeps(&self, rule: Rule) -> bool {
+        self.snapshot.settings.rules.keeps(rule)
+    }
+
+    /// False for real servers and foreign logs, whose messages and disks are not all known.
+    fn sees_all(&self) -> bool {
+        !self.snapshot.is_observed && !self.snapshot.nodes.iter().any(|node| node.unknown.log)
+    }
+
+    /// Returns the configuration by which a server counts. If none is known, all servers vote.
+    pub fn members(&self, node: &'a NodeView) -> Cow<'a, Configuration> {
+        let all = || {
+            Cow::Owned(Configuration::of_voters(
+                self.snapshot.nodes.iter().map(|node| node.id),
+            ))
+        };
+        let mut members = self
+            .snapshot
+            .configuration_of(node)
+            .map_or_else(all, Cow::Borrowed);
+        if !self.keeps(Rule::JointNeedsBothMajorities) {
+            members.to_mut().outgoing = None;
+        }
+        if !self.keeps(Rule::LearnersDoNotCount) {
+            let members = members.to_mut();
+            members.voters.append(&mut members.learners);
+        }
+        members
+    }
+
+    /// Returns the voters with which a server can exchange messages.
+    pub fn reach(&self, node: &'a NodeView) -> Reach {
+        self.faults().reach(node.id, &self.members(node))
+    }
+
+    fn reaches_majority(&self, node: &'a NodeView) -> bool {
+        is_majority(&self.members(node), |id| self.faults().connects(node.id, id))
+    }
+
+    /// True if a server would not enter this term, because the rule for that is off.
+    fn ignores_term(&self, node: &NodeView, term: Term) -> bool {
+        node.term < term && !self.keeps(Rule::StepDownOnHigherTerm)
+    }
+
+    /// Returns the voters that would confirm a leadership for a read (§8).
+    pub fn confirming(&self, leader: &'a NodeView) -> BTreeSet<NodeId> {
+        let follows = |node: &NodeView| node.term <= leader.term && !self.ignores_term(node, leader.term);
+        let mut voters = self.reach(leader).reached;
+        voters.retain(|id| self.snapshot.node(*id).is_some_and(follows));
+        voters
+    }
+
+    fn messages(&self, from: NodeId, to: NodeId) -> impl Iterator<Item = &'a MessageView> + use<'a> {
+        let all = self.snapshot.messages.iter();
+        all.filter(move |own| (own.envelope.from, own.envelope.to) == (from, to))
+    }
+
+    fn until(&self, time: VirtualTime) -> Duration {
+        time.since(self.snapshot.now)
+    }
+
+    /// Returns the time until a disk has finished all that it has begun.
+    fn busy(&self, node: &NodeView) -> Option<Duration> {
+        node.writes.iter().map(|(_, done)| self.until(*done)).max()
+    }
+}

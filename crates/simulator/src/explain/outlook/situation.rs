@@ -1,0 +1,152 @@
+//! The situation of the whole cluster: which servers lead, and whether that helps.
+
+use super::Outlook;
+use super::candidacy::Chance;
+use super::wait::WaitKind;
+use crate::explain::cause::{Failure, FailureKind};
+use crate::explain::faults::reach::{Reach, is_majority};
+use crate::explain::story::chronicle::Chronicle;
+use crate::explain::story::outcome::Outcome;
+use crate::playground::{NodeView, Place, RoleView};
+use crate::types::{NodeId, Term};
+
+/// The number of rows in which the latest election is searched.
+const SEARCHED_ROWS: usize = 8;
+
+/// The most important fact about a cluster.
+#[derive(Clone, Debug)]
+pub enum Situation<'a> {
+    /// No server leads. If waiting will not help, this is the reason.
+    NoLeader(Option<Leaderless>),
+    /// The only leader can't go on, because too many voters have left its term. This is the highest term.
+    Outdated(&'a NodeView, Term),
+    /// The only leader is frozen.
+    Frozen(&'a NodeView),
+    /// The only leader works, but this removed server forces elections.
+    Disturbed(&'a NodeView, NodeId),
+    /// These servers lead, the highest term first. Each has the voters that it reaches.
+    Led(Vec<(&'a NodeView, Reach)>),
+}
+
+/// The reason why a cluster gets no leader that lasts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Leaderless {
+    /// All servers are down or frozen.
+    NoneRuns,
+    /// No server can exchange messages with a majority.
+    NoMajority,
+    /// This server was removed and does not know it.
+    Outsider(NodeId),
+    /// Elections have failed again and again, and no server is sure to win the next one.
+    Failing(Failure),
+}
+
+impl<'a> Outlook<'a> {
+    /// Returns the situation. `passed` lines of the Story have happened.
+    pub fn situation(&self, story: &Chronicle, passed: usize) -> Situation<'a> {
+        let leaders = self.snapshot.leaders();
+        match leaders[..] {
+            [] => return Situation::NoLeader(self.leaderless(story, passed)),
+            [leader] if self.is_outdated(leader) => {
+                let terms = self.snapshot.nodes.iter().map(|node| node.term);
+                return Situation::Outdated(leader, terms.fold(leader.term, Term::max));
+            }
+            [leader] if !leader.is_up() => return Situation::Frozen(leader),
+            [leader] => {
+                if let Some(outsider) = self.outsider()
+                    && self.reaches_majority(leader)
+                {
+                    return Situation::Disturbed(leader, outsider);
+                }
+            }
+            _ => {}
+        }
+        Situation::Led(
+            leaders
+                .into_iter()
+                .map(|leader| (leader, self.reach(leader)))
+                .collect(),
+        )
+    }
+
+    /// True if a leader's reach keeps it from committing its last entry. Confirmations can be under way.
+    pub fn is_stalled(&self, leader: &'a NodeView) -> bool {
+        let wait = self.wait_at(leader, leader.log.last_index());
+        wait.is_some_and(|wait| matches!(wait.kind, WaitKind::OutOfReach(..) | WaitKind::Frozen(_)))
+    }
+
+    fn is_outdated(&self, leader: &'a NodeView) -> bool {
+        let follows = |id| self.snapshot.node(id).is_none_or(|node| node.term <= leader.term);
+
+        // Until another server has won, a cut says more than the terms behind it.
+        let is_cut_off = || leader.is_up() && !self.reaches_majority(leader);
+        self.snapshot.current_leader().is_none()
+            || (!is_majority(&self.members(leader), follows) && !is_cut_off())
+    }
+
+    /// Returns why waiting will bring no leader.
+    pub fn leaderless(&self, story: &Chronicle, passed: usize) -> Option<Leaderless> {
+        let nodes = || self.snapshot.nodes.iter().filter(|node| node.is_up());
+        if nodes().next().is_none() {
+            return Some(Leaderless::NoneRuns);
+        }
+
+        // The votes for a candidate can have left before the fault.
+        let has_hope = |node: &'a NodeView| {
+            let has_asked = matches!(node.role, RoleView::Candidate { .. }) && self.sees_all();
+            has_asked && self.candidacy(node).chance != Chance::No
+        };
+        if !nodes().any(|node| self.reaches_majority(node)) {
+            return (!nodes().any(has_hope)).then_some(Leaderless::NoMajority);
+        }
+        if let Some(outsider) = self.outsider() {
+            return Some(Leaderless::Outsider(outsider));
+        }
+
+        let failure = repeated_failure(story, passed)?;
+        nodes()
+            .all(|node| self.candidacy(node).chance != Chance::Yes)
+            .then_some(Leaderless::Failing(failure))
+    }
+
+    /// Returns a running server that the others have removed without its knowledge, if it can disturb them.
+    fn outsider(&self) -> Option<NodeId> {
+        let snapshot = self.snapshot;
+        let protections = snapshot.settings.protections;
+        if protections.check_quorum || protections.pre_vote || snapshot.is_observed {
+            return None;
+        }
+
+        // A server that still hears its leader will learn of its removal.
+        let disturbs = |node: &&'a NodeView| {
+            matches!(
+                node.role,
+                RoleView::Candidate { .. } | RoleView::Follower { leader: None }
+            ) && snapshot.place(node.id) == Place::Outsider
+                && snapshot.place_in(node.id, node) == Place::Voter
+                && self.reaches_majority(node)
+        };
+        snapshot.nodes.iter().find(disturbs).map(|node| node.id)
+    }
+}
+
+/// Returns why the elections since the last command have failed, if that can hit any candidate.
+fn repeated_failure(story: &Chronicle, passed: usize) -> Option<Failure> {
+    use FailureKind::{IgnoredTerm, Lost, ShortTimeout, SlowDisk, SlowNetwork};
+
+    let rows = story.rows().all()[..story.begun(passed)].iter().rev();
+    let outcomes = rows.take(SEARCHED_ROWS).map(|row| row.after(passed));
+    let mut since_command = outcomes.take_while(|outcome| !matches!(outcome, Outcome::Actions(_)));
+    let election = since_command.find_map(|outcome| match outcome {
+        Outcome::Election(election) => Some(election),
+        _ => None,
+    })?;
+
+    let failure = election.failure?;
+    let is_general = matches!(
+        failure.kind,
+        IgnoredTerm | Lost | ShortTimeout(_) | SlowDisk | SlowNetwork
+    );
+    let has_failed_often = election.last > election.first.next() || !election.is_real;
+    (is_general && has_failed_often && election.winner.is_none()).then_some(failure)
+}
