@@ -14,6 +14,7 @@ mod common {
 mod clusters;
 mod core_properties;
 mod data_directory;
+mod explanations;
 mod frozen_nodes;
 mod fuzz;
 mod gossip;

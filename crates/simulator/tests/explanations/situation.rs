@@ -1,0 +1,158 @@
+//! Judges the headline, and compares it with the inspector.
+
+use std::collections::BTreeSet;
+
+use raft_consensus::types::NodeId;
+use raft_consensus::{Event, ReadWay};
+use raft_simulator::__private::explain::{Chance, Leaderless, Reach, Situation, Way};
+use raft_simulator::playground::{Command, Condition, NodeView, Record, TraceEvent};
+
+use super::Court;
+use super::run::{Frame, events_of, is_quorum};
+use super::writes::commits;
+
+pub fn is_true_reach(frame: &Frame<'_>, leader: &NodeView, reach: &Reach) -> bool {
+    let members = leader.log.configuration();
+    let those = |fits: &dyn Fn(NodeId) -> bool| -> BTreeSet<NodeId> {
+        members.all_voters().into_iter().filter(|id| fits(*id)).collect()
+    };
+    let (reached, heard) = (
+        those(&|id| frame.delivers(leader.id, id)),
+        those(&|id| frame.delivers(id, leader.id)),
+    );
+
+    let both = &reached & &heard;
+    let named = match reach.way {
+        Way::Out => &reached,
+        Way::In => &heard,
+        Way::Mixed => &both,
+    };
+    *named == reach.reached && reach.is_enough == is_quorum(members, |id| both.contains(&id))
+}
+
+fn is_outsider(frame: &Frame<'_>, id: NodeId) -> bool {
+    let lacks_it = |node: &NodeView| !node.log.configuration().is_member(id);
+    frame.node(id).is_up()
+        && frame.node(id).log.configuration().is_voter(id)
+        && frame.seen.nodes.iter().any(lacks_it)
+}
+
+/// True if a leader commits a new write in its term, with the voters that it has.
+fn takes_write(frame: &Frame<'_>, leader: &NodeView) -> bool {
+    let write = Command::Propose {
+        to: Some(leader.id),
+        command: "new=1".to_owned(),
+    };
+    commits(
+        &frame.play(0, Some(write), 300, |_| false),
+        leader,
+        leader.log.last_index().next(),
+    )
+}
+
+fn confirms_read(frame: &Frame<'_>, leader: &NodeView) -> bool {
+    let read = Command::Read {
+        at: Some(leader.id),
+        query: "x".to_owned(),
+        way: ReadWay::Index,
+    };
+    let records = frame.play(0, Some(read), 300, |_| false);
+    let mut events = events_of(&records, leader.id).take_while(|own| {
+        !matches!(
+            own,
+            Event::BecameLeader { .. } | Event::ConfigurationAppended { .. }
+        )
+    });
+    let asked = events.find_map(|own| {
+        if let Event::ReadWaits { round, .. } = own {
+            Some(round)
+        } else {
+            None
+        }
+    });
+    events.any(|own| matches!(own, Event::RoundConfirmed { round, .. } if Some(round) >= asked))
+}
+
+pub fn judge(frame: &Frame<'_>, court: &mut Court) {
+    let Frame {
+        outlook, seen, run, ..
+    } = frame;
+    let leaders = seen.leaders();
+    let situation = outlook.situation(&run.story, run.story.lines().len());
+
+    let is_true = match &situation {
+        Situation::NoLeader(reason) => {
+            if let Some(reason) = reason {
+                court.judge("no leader", reason, (), is_leaderless(frame, *reason));
+            }
+            leaders.is_empty()
+        }
+        Situation::Outdated(leader, term) => {
+            *term > leader.term
+                && seen.nodes.iter().any(|node| node.term == *term)
+                && (!seen.broken.is_empty() || !takes_write(frame, leader))
+        }
+        Situation::Frozen(leader) => {
+            leader.condition == Condition::Frozen
+                && is_quorum(leader.log.configuration(), |id| {
+                    seen.node(id).is_none_or(|own| own.term <= leader.term)
+                })
+        }
+        Situation::Disturbed(_, id) => leaders.len() == 1 && is_outsider(frame, *id),
+        Situation::Led(all) => {
+            let holds = |(leader, reach): &(&NodeView, Reach)| {
+                is_true_reach(frame, leader, reach) && (reach.is_enough || !takes_write(frame, leader))
+            };
+            all.len() == leaders.len() && all.iter().all(holds)
+        }
+    };
+    court.judge("situation", &situation, (), is_true);
+
+    for leader in leaders.into_iter().filter(|leader| leader.is_up()) {
+        if outlook.is_stalled(leader) {
+            court.judge(
+                "stalled",
+                (),
+                leader.id,
+                !commits(frame.future(), leader, leader.log.last_index()),
+            );
+        }
+
+        let confirming = outlook.confirming(leader);
+        if !is_quorum(leader.log.configuration(), |id| confirming.contains(&id)) {
+            court.judge("no read", (), leader.id, !confirms_read(frame, leader));
+        }
+    }
+}
+
+fn is_leaderless(frame: &Frame<'_>, reason: Leaderless) -> bool {
+    let mut chances = frame
+        .seen
+        .nodes
+        .iter()
+        .map(|node| frame.outlook.candidacy(node).chance);
+    let is_win = |record: &Record| {
+        matches!(
+            record.what,
+            TraceEvent::Node {
+                event: Event::BecameLeader { .. },
+                ..
+            }
+        )
+    };
+    match reason {
+        Leaderless::NoneRuns => !frame.seen.nodes.iter().any(NodeView::is_up),
+        Leaderless::NoMajority => !frame.future().iter().any(is_win) && chances.all(|own| own == Chance::No),
+        Leaderless::Outsider(id) => is_outsider(frame, id),
+        // The failure itself is judged at its line.
+        Leaderless::Failing(failure) => {
+            let mut timeouts = frame
+                .run
+                .story
+                .meanings()
+                .iter()
+                .filter_map(|own| own.cause.timeout());
+            timeouts.any(|own| own.failure == Some(failure)) && chances.all(|own| own != Chance::Yes)
+        }
+    }
+}

@@ -1,0 +1,338 @@
+//! Judges what is said about requests and entries: their copies, their fates, and what they wait for.
+
+use raft_consensus::types::{Envelope, LogIndex, Message, NodeId};
+use raft_consensus::{Event, Rule};
+use raft_simulator::__private::explain::{Ask, Commit, Holdup, Stage, Wait, WaitKind};
+use raft_simulator::__private::story::{Outcome, Request, Status};
+use raft_simulator::playground::{
+    Command, Condition, DiskSettings, LinkSettings, Loss, MessageView, NodeView, Record, RoleView,
+    TraceEvent, Whereabouts,
+};
+
+use super::Court;
+use super::run::{Frame, Run, events_of, is_quorum, is_slow_link, is_slow_sync, ms, sets_link};
+use super::situation::is_true_reach;
+
+/// True if a leader commits an entry before its term or its configuration ends.
+pub fn commits(records: &[Record], leader: &NodeView, index: LogIndex) -> bool {
+    let is_end = |own: &&Event| {
+        matches!(
+            own,
+            Event::BecameLeader { .. } | Event::ConfigurationAppended { .. }
+        )
+    };
+    let mut events = events_of(records, leader.id).take_while(|own| !is_end(own));
+    events.any(|own| matches!(own, Event::CommittedByCounting { through, .. } if *through >= index))
+}
+
+fn has_confirmed(leader: &NodeView, id: NodeId, index: LogIndex) -> bool {
+    match &leader.role {
+        _ if id == leader.id => leader.durable >= index,
+        RoleView::Leader { peers, .. } => peers.get(&id).is_some_and(|peer| peer.matched >= index),
+        _ => false,
+    }
+}
+
+/// True for a message of a leader's term between it and a follower, other than a heartbeat.
+fn is_between(envelope: &Envelope, leader: &NodeView, id: NodeId) -> bool {
+    let ends = (envelope.from, envelope.to);
+    let is_heartbeat = matches!(&envelope.message, Message::AppendEntries(own) if own.entries.is_empty());
+    envelope.term == leader.term && (ends == (leader.id, id) || ends == (id, leader.id)) && !is_heartbeat
+}
+
+fn is_held(message: &MessageView) -> bool {
+    matches!(message.whereabouts, Whereabouts::Held { .. })
+}
+
+/// Returns the lost messages between a leader and a follower, except entries that were confirmed since.
+fn losses<'a>(
+    frame: &Frame<'a>,
+    leader: &'a NodeView,
+    id: NodeId,
+) -> impl Iterator<Item = (&'a Envelope, Loss)> {
+    frame.run.trace.iter().filter_map(move |record| match &record.what {
+        TraceEvent::Lost { envelope, reason, .. } if is_between(envelope, leader, id) => {
+            let is_made_up = matches!(&envelope.message, Message::AppendEntries(own) if has_confirmed(leader, id, own.last_index()));
+            (!is_made_up).then_some((envelope, *reason))
+        }
+        _ => None,
+    })
+}
+
+pub fn judge(frame: &Frame<'_>, court: &mut Court) {
+    for node in &frame.seen.nodes {
+        judge_commit(frame, node, court);
+    }
+
+    for request in frame
+        .run
+        .requests()
+        .into_iter()
+        .filter(|own| own.status() == Status::Waits)
+    {
+        let wait = frame.outlook.wait(request);
+        if matches!(request.ask, Ask::Write(_)) && frame.seen.now.since(request.at) > ms(100) {
+            court.count("stuck writes");
+            if wait.as_ref().is_some_and(|own| own.kind != WaitKind::OnTheWay) {
+                court.count("stuck writes with a reason");
+            }
+        }
+
+        if let Some(wait) = wait {
+            court.judge(
+                "wait",
+                &wait.kind,
+                (&request.ask, &wait.causes),
+                is_true_wait(frame, request, &wait),
+            );
+            if let WaitKind::HeldUp(_, holdup) = wait.kind {
+                court.count(&format!("holdup {holdup:?}"));
+            }
+        }
+    }
+
+    // An open row shows the present.
+    let story = &frame.run.story;
+    let open = story
+        .rows()
+        .all()
+        .iter()
+        .filter(|row| row.is_open_after(story.lines().len()));
+    for row in open.filter(|row| matches!(row.latest(), Outcome::Request(_))) {
+        let request = &row.latest().requests()[0];
+        let Some(entry) = request.entry.as_ref().map(|own| own.position) else {
+            continue;
+        };
+        if let Some(node) = frame
+            .seen
+            .nodes
+            .iter()
+            .find(|own| own.log.term_at(entry.index) == Some(entry.term))
+            && frame.seen.broken.is_empty()
+        {
+            let is_true = request.holders == frame.seen.holders(node, entry.index)
+                && request.is_committed() == frame.seen.is_committed(node, entry.index);
+            court.judge("copies", (), (&request.ask, &request.holders), is_true);
+        }
+    }
+}
+
+fn judge_commit(frame: &Frame<'_>, node: &NodeView, court: &mut Court) {
+    let (claim, index) = (frame.outlook.commit(node), node.commit.next());
+    let is_same = |id: &NodeId| frame.node(*id).log.term_at(index) == node.log.term_at(index);
+    let is_true = match &claim {
+        Commit::Complete => node.commit >= node.log.last_index(),
+        Commit::Down => node.condition == Condition::Down,
+        Commit::NoLeader => !matches!(
+            node.role,
+            RoleView::Leader { .. } | RoleView::Follower { leader: Some(_) }
+        ),
+        Commit::Unannounced(_) => frame.seen.is_committed(node, index) || !frame.seen.broken.is_empty(),
+        Commit::AtLeader(id) => is_same(id) && !frame.seen.is_committed(node, index),
+        Commit::Differs(id) => !is_same(id),
+        Commit::EarlierTerm(own) => {
+            node.log.term_at(index) < Some(node.term)
+                && own.is_none_or(|own| node.log.term_at(own) == Some(node.term))
+        }
+        Commit::Awaits(stages) => {
+            for (&id, &stage) in stages {
+                court.judge(
+                    "stage",
+                    stage,
+                    (node.id, id),
+                    is_true_stage(frame, node, id, stage),
+                );
+            }
+            stages.keys().all(|id| !has_confirmed(node, *id, index))
+        }
+    };
+    court.judge("commit", &claim, node.id, is_true);
+}
+
+fn is_true_stage(frame: &Frame<'_>, leader: &NodeView, id: NodeId, stage: Stage) -> bool {
+    let (voter, index, now) = (frame.node(id), leader.commit.next(), frame.seen.now);
+    let mut messages = frame
+        .seen
+        .messages
+        .iter()
+        .filter(|own| is_between(&own.envelope, leader, id));
+    let brings_it = |own: &MessageView| matches!(&own.envelope.message, Message::AppendEntries(own) if own.entries.entry(index).is_some());
+    let arrives = |own: &MessageView, left| !is_held(own) && own.due.since(now) == left;
+
+    match stage {
+        Stage::Disk(left) => {
+            voter.log.last_index() >= index && voter.writes.iter().any(|(_, done)| done.since(now) == left)
+        }
+        Stage::Answer(left) => messages.any(|own| own.envelope.from == id && arrives(own, left)),
+        Stage::Request(left) => messages.any(|own| brings_it(own) && arrives(own, left)),
+        Stage::Held => messages.any(is_held),
+        Stage::Lost => !messages.any(brings_it) && losses(frame, leader, id).next().is_some(),
+        Stage::Unsent => !messages.any(brings_it),
+        Stage::IgnoresTerm => {
+            voter.term < leader.term && !frame.seen.settings.rules.keeps(Rule::StepDownOnHigherTerm)
+        }
+        Stage::LaterTerm => voter.term > leader.term,
+        Stage::Unheard => frame.is_link_dead(id, leader.id) && !frame.is_link_dead(leader.id, id),
+        Stage::Unreached => frame.is_link_dead(leader.id, id),
+        Stage::Frozen => voter.condition == Condition::Frozen,
+        Stage::Down => voter.condition == Condition::Down,
+        Stage::Unknown => false,
+    }
+}
+
+fn is_true_wait(frame: &Frame<'_>, request: &Request, wait: &Wait) -> bool {
+    let entry = request.entry.as_ref().map(|own| own.position);
+    let has_it = |node: &NodeView| entry.is_some_and(|own| node.log.term_at(own.index) == Some(own.term));
+    let is_forward = |own: &Envelope| matches!(&own.message, Message::Forward(own) if own.id == request.id);
+    let forward = frame
+        .seen
+        .messages
+        .iter()
+        .find(|own| is_forward(&own.envelope) && !is_held(own));
+    let leaders = frame.seen.leaders();
+
+    // An entry of an earlier term is committed only with a later one.
+    let needed = |leader: &NodeView| {
+        let counts_all = !frame.seen.settings.rules.keeps(Rule::CommitOwnTermOnly);
+        let mut later = leader
+            .log
+            .iter()
+            .filter(|(index, _)| *index >= entry.unwrap().index);
+        later
+            .find(|(_, own)| counts_all || own.term == leader.term)
+            .unwrap()
+            .0
+    };
+
+    match wait.kind {
+        WaitKind::Frozen(id) => frame.node(id).condition == Condition::Frozen,
+        WaitKind::NoLeader => leaders.iter().all(|own| own.term < entry.unwrap().term),
+        WaitKind::NotInLog(id) => leaders[0].id == id && !leaders.iter().any(|own| has_it(own)),
+        WaitKind::OutOfReach(id, ref reach) => {
+            let leader = frame.node(id);
+            is_true_reach(frame, leader, reach)
+                && !reach.is_enough
+                && entry.is_none_or(|own| !commits(frame.future(), leader, own.index))
+        }
+        WaitKind::EarlierTerm(id) => has_it(frame.node(id)) && entry.unwrap().term < frame.node(id).term,
+        WaitKind::Unconfirmed(id) => {
+            matches!(request.ask, Ask::Read(_)) && leaders.iter().any(|own| own.id == id)
+        }
+        WaitKind::NotForwarded(_) => {
+            let has_arrived = |own: &Record| matches!(&own.what, TraceEvent::Delivered { envelope, .. } if is_forward(envelope));
+            forward.is_none() && !frame.run.trace.iter().any(has_arrived)
+        }
+        WaitKind::HeldUp(_, holdup) if entry.is_none() => {
+            holdup == Holdup::SlowNetwork && forward.is_some_and(|own| own.due.since(own.sent) > ms(15))
+        }
+        WaitKind::HeldUp(id, holdup) => {
+            let (leader, blamed) = (
+                frame.node(id),
+                wait.causes.first().and_then(|line| frame.run.command(*line)),
+            );
+            let mut voters = leader.log.configuration().all_voters().into_iter();
+            voters.any(|id| {
+                !has_confirmed(leader, id, needed(leader)) && holds_up(frame, leader, id, holdup, blamed)
+            })
+        }
+        WaitKind::OnTheWay if entry.is_none() => forward.is_some(),
+        WaitKind::OnTheWay => leaders.iter().filter(|own| has_it(own)).any(|leader| {
+            is_quorum(leader.log.configuration(), |id| {
+                let travels = |own: &MessageView| is_between(&own.envelope, leader, id) && !is_held(own);
+                has_confirmed(leader, id, needed(leader))
+                    || !frame.node(id).writes.is_empty()
+                    || frame.seen.messages.iter().any(travels)
+            })
+        }),
+    }
+}
+
+/// True if this has happened to a voter that has not confirmed, and the blamed command can have done it.
+fn holds_up(
+    frame: &Frame<'_>,
+    leader: &NodeView,
+    id: NodeId,
+    holdup: Holdup,
+    blamed: Option<&Command>,
+) -> bool {
+    let voter = frame.node(id);
+    let mut messages = frame
+        .seen
+        .messages
+        .iter()
+        .filter(|own| is_between(&own.envelope, leader, id));
+    match holdup {
+        Holdup::Blocked => !frame.delivers(leader.id, id) || !frame.delivers(id, leader.id),
+        Holdup::LaterTerm => voter.term > leader.term,
+        Holdup::IgnoredTerm => {
+            voter.term < leader.term && blamed == Some(&Command::Break(Rule::StepDownOnHigherTerm))
+        }
+        Holdup::Held => messages.any(is_held) && blamed.is_none_or(|own| matches!(own, Command::Hold(_))),
+        Holdup::SlowNetwork => messages.any(|own| {
+            let ends = (own.envelope.from, own.envelope.to);
+            own.due.since(own.sent) > ms(15) && blamed.is_none_or(|own| sets_link(own, ends, is_slow_link))
+        }),
+        Holdup::SlowDisk => {
+            !voter.writes.is_empty()
+                && frame
+                    .run
+                    .trace
+                    .iter()
+                    .any(|own| blamed.is_some_and(|blamed| is_slow_sync(own, blamed, frame.seen.now)))
+        }
+        Holdup::Lost => losses(frame, leader, id)
+            .any(|(envelope, loss)| blamed.is_none_or(|own| loses(own, envelope, loss))),
+        Holdup::Behind => voter.log.last_position() != leader.log.last_position(),
+    }
+}
+
+/// True if a command can have lost a message in this way.
+pub fn loses(command: &Command, envelope: &Envelope, loss: Loss) -> bool {
+    let ends @ (from, to) = (envelope.from, envelope.to);
+    match (loss, command) {
+        (Loss::Chance, _) => sets_link(command, ends, |link| link.loss_ppm > 0),
+        (Loss::Cut, Command::Partition(groups)) => {
+            !groups.iter().any(|own| own.contains(&from) && own.contains(&to))
+        }
+        (Loss::Cut, Command::CutOnly(links)) => links.contains(&ends),
+        (Loss::Cut, _) => *command == Command::CutOneWay { from, to },
+        (Loss::ReceiverDown, Command::Crash(id) | Command::CutPower(id)) => *id == to,
+        (Loss::ReceiverDown, _) => false,
+        (Loss::NoRoute | Loss::NobodyThere, _) => *command == Command::LoseRoute { at: from, of: to },
+        (Loss::ByHand, _) => matches!(command, Command::Drop(_)),
+    }
+}
+
+/// Ends the faults, and checks that no write comes back which is said to be lost.
+pub fn judge_losses(run: &mut Run, court: &mut Court) {
+    let is_gone = |own: &&Request| match own.status() {
+        Status::Doomed | Status::Lost | Status::Refused => true,
+        Status::Waits | Status::Unanswered | Status::Done | Status::Committed => false,
+    };
+    let gone: Vec<Request> = run.requests().into_iter().filter(is_gone).cloned().collect();
+    if gone.is_empty() || run.has_given(|own| matches!(own, Command::Break(_))) {
+        return;
+    }
+
+    run.give(Command::Heal);
+    run.give(Command::Link {
+        from: None,
+        to: None,
+        settings: LinkSettings::default(),
+    });
+    run.give(Command::Disk {
+        node: None,
+        settings: DiskSettings::default(),
+    });
+    for node in run.world.snapshot().nodes {
+        run.give(Command::Restart(node.id));
+        run.give(Command::Thaw(node.id));
+    }
+    run.wait(1500);
+
+    for request in gone {
+        let Ask::Write(text) = &request.ask else { continue };
+        let applies = |own: &Record| matches!(&own.what, TraceEvent::Applied { payload, .. } if payload.command().is_some_and(|own| own == text));
+        court.judge("fate", request.status(), text, !run.trace.iter().any(applies));
+    }
+}
