@@ -49,6 +49,7 @@ pub mod explain {
 
 /// The rows of the Story, and their words.
 pub mod story {
+    pub use crate::explain::story::chronicle::summary::LINES_MAX;
     pub use crate::explain::story::chronicle::{Chronicle, Told};
     pub use crate::explain::story::outcome::{
         Election, EventKind, Outcome, Repair, Request, RequestLines, Status, Winner, verb_and_server,

@@ -13,6 +13,7 @@ mod help;
 mod keys;
 mod knowledge;
 mod links;
+mod long_runs;
 mod names;
 mod nodes;
 mod notes;

@@ -39,6 +39,7 @@ use crate::playground::{
 };
 use crate::possible;
 use crate::save::{Fingerprint, Past};
+use crate::story::{Chronicle, LINES_MAX};
 use crate::types::{NodeId, VirtualTime};
 
 /// A cluster that the user interface can run, inspect and rewind.
@@ -144,11 +145,6 @@ pub(crate) enum Mirrored {
     Never,
 }
 
-/// Maximum number of stored story lines. At the highest speed, a cluster produces more than anyone
-/// can read.
-const STORY_LIMIT: usize = 20_000;
-/// Number of lines that are kept when the maximum is exceeded.
-const STORY_KEPT: usize = 15_000;
 /// Maximum length of a run that is shared and repeated, in trace records. Repeating such a run
 /// takes a few seconds.
 pub const REPLAY_MOST: u64 = 1_000_000;
@@ -697,16 +693,14 @@ impl<W: Playable> Session<W> {
 
         let has_lines = !lines.is_empty();
         let first = self.world.told().saturating_sub(lines.len() as u64);
-        let known = self.travels.forgotten + self.story.len() as u64;
+        let known = self.travels.untold + self.story.chronicle().told();
         let known = usize::try_from(known.saturating_sub(first)).unwrap_or(usize::MAX);
         if let Some(journal) = &mut self.journal {
             journal.extend(lines.iter().skip(known).map(|(line, _)| line.clone()));
         }
         self.story.extend_told(lines.into_iter().skip(known));
-        if self.story.len() > STORY_LIMIT {
-            let surplus = self.story.len() - STORY_KEPT;
-            self.story.forget(surplus);
-            self.travels.forgotten += surplus as u64;
+        if self.story.len() > LINES_MAX {
+            self.story.rewrite(Chronicle::shorten);
         }
         has_lines
     }

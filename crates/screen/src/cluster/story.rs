@@ -3,7 +3,7 @@
 //! The outcomes and the lines that match the filter are stored, so that a frame doesn't have to read the
 //! whole story.
 
-use std::ops::{Deref, Range, RangeBounds};
+use std::ops::{Deref, Range};
 use std::sync::LazyLock;
 
 use raft_play_files::__private::{Labels, Names};
@@ -223,33 +223,29 @@ impl Story {
         }
     }
 
-    fn keep(&mut self, lines: impl RangeBounds<usize>) {
+    /// Changes the lines in a way that can change their indices.
+    pub(super) fn rewrite(&mut self, change: impl FnOnce(&mut Chronicle)) {
+        change(self.chronicle.get_or_insert_default());
+        self.chronicle.take_if(|chronicle| chronicle.told() == 0);
+
         self.chosen = None;
-        if let Some(chronicle) = &mut self.chronicle {
-            chronicle.keep(lines);
+        if let Some(mut only) = self.only.take() {
+            only.shown.clear();
+            only.take_in(self, 0);
+            self.only = Some(only);
         }
-        self.chronicle.take_if(|chronicle| chronicle.lines().is_empty());
     }
 
     /// Keeps only the first `lines` lines.
     pub fn truncate(&mut self, lines: usize) {
-        let shown = self.shown_before(lines);
-        self.keep(..lines);
-        if let Some(only) = &mut self.only {
-            only.shown.truncate(shown);
-        }
+        self.rewrite(|chronicle| chronicle.truncate(chronicle.number_of(lines)));
     }
 
     /// Removes the first `lines` lines.
     pub fn forget(&mut self, lines: usize) {
-        let shown = self.shown_before(lines);
-        self.keep(lines..);
-        if let Some(only) = &mut self.only {
-            only.shown.drain(..shown);
-            for line in &mut only.shown {
-                *line -= lines;
-            }
-        }
+        let rest = self.told_from(lines);
+        self.truncate(0);
+        self.extend_told(rest);
     }
 
     /// Replaces all lines. The filter stays.

@@ -71,7 +71,7 @@ impl Signs {
             Outcome::Event(EventKind::Failure, _) => signs.mark(node, Sign::Stop),
             Outcome::Event(EventKind::NewServer(id), _) => signs.mark([*id], Sign::Event),
             Outcome::Event(..) | Outcome::Entries(_) => signs.mark(node, Sign::Event),
-            Outcome::Workload(_) | Outcome::Violation(_) => {}
+            Outcome::Workload(_) | Outcome::Omitted(_) | Outcome::Violation(_) => {}
         }
 
         // A server that is down takes no part, even if it has a vote or a copy on its disk.

@@ -70,6 +70,10 @@ pub(super) fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Bu
         let key = keymap::key_for("learn").unwrap_or_else(|| ":learn".to_owned());
         pane::foot(&format!("New to Raft? Press {key} to learn"), theme, area, buffer);
     }
+    let summary = scene.story.chronicle().summary();
+    if summary.is_some_and(|old| scene.journey.passed(scene.story.len()) <= old.lines().len()) {
+        pane::foot("routine events are left out", theme, area, buffer);
+    }
     if scene.story.shown_len() == 0 {
         for (row, line) in (0..).zip(wrap(empty(scene), inner.width.saturating_sub(2))) {
             Pen::new(buffer, inner, row).skip(1).write(&line, theme.faint);

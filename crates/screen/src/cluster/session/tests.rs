@@ -220,7 +220,7 @@ fn a_long_story_forgets_its_beginning() {
     let mut session = Session::new(Clockwork::new(&due));
     for _ in 0..100 {
         session.tick(Duration::from_millis(10), speed(10, 1));
-        assert!(session.story().len() <= STORY_LIMIT);
+        assert!(session.story().len() <= LINES_MAX);
     }
     assert_eq!(
         session.story().last().map(|line| line.at.nanos()),

@@ -1,14 +1,15 @@
 //! Moving through time within a session.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
 
 use super::{Playable, Session};
 use crate::cluster::details::{Details, details};
 use crate::cluster::position::{BranchRow, Journey, Past};
 use crate::playground::{BranchId, Moment, ReturnPoint, TimedCommand, Weight};
-use crate::story::Told;
+use crate::story::{Chronicle, Told};
 use crate::types::{NodeId, VirtualTime};
-use std::time::Duration;
 
 /// The result of an undo.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -32,8 +33,8 @@ pub(super) struct Bookmark {
 /// The history of a session, except for the current branch.
 #[derive(Debug, Default)]
 pub(super) struct Travels {
-    /// The number of lines that were removed from the start of the story.
-    pub(super) forgotten: u64,
+    /// The number of lines that the cluster had told before the session began.
+    pub(super) untold: u64,
     /// The line of the story that the user went to, by index.
     cursor: Option<usize>,
     /// The stories of the other branches, from the point where each one begins.
@@ -57,19 +58,19 @@ pub(super) struct Aside {
 }
 
 /// The story of a branch, from the point where it begins.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 struct Tail {
     /// The number of lines before the first one, counted from the start of the run.
     from: u64,
     lines: Vec<Told>,
+    /// All lines before those, if the branch has shortened them itself.
+    summary: Option<Arc<Chronicle>>,
 }
 
 impl Travels {
-    /// Creates an empty history. `forgotten` is the number of lines that were removed from the
-    /// start of the story.
-    pub(super) fn new(forgotten: u64) -> Self {
+    pub(super) fn new(untold: u64) -> Self {
         Self {
-            forgotten,
+            untold,
             ..Self::default()
         }
     }
@@ -109,6 +110,13 @@ impl<W: Playable> Session<W> {
         self.journey.here(self.story.len())
     }
 
+    /// Returns how many of the first `told` lines of the cluster the story has.
+    fn passed(&self, told: u64) -> usize {
+        self.story
+            .chronicle()
+            .passed(told.saturating_sub(self.travels.untold))
+    }
+
     /// Updates everything that is derived from the state of the cluster.
     pub(super) fn look(&mut self) {
         self.note_end();
@@ -128,7 +136,7 @@ impl<W: Playable> Session<W> {
             Some(live) => (!live.follows, live.known_until),
             None => (self.timeline.is_past(&self.world), self.timeline.end().at),
         };
-        let passed = self.world.told().saturating_sub(self.travels.forgotten);
+        let told = self.world.told();
         let branches = self.timeline.branches();
         let row = |branch: &crate::playground::Branch<W::Checkpoint>| BranchRow {
             id: branch.id(),
@@ -140,9 +148,7 @@ impl<W: Playable> Session<W> {
         self.journey = Journey {
             cursor: self.travels.cursor,
             past: is_past.then(|| Past {
-                passed: usize::try_from(passed)
-                    .unwrap_or(usize::MAX)
-                    .min(self.story.len()),
+                passed: self.passed(told),
                 end,
             }),
             branch,
@@ -173,11 +179,7 @@ impl<W: Playable> Session<W> {
     /// Puts the cursor on a line after the first `told` ones. One event can have several lines, such as a
     /// commit and the answer to its client. The cursor must not jump over a decision or a win among them.
     pub(super) fn point_at_decision(&mut self, told: u64) {
-        let [first, end] = [told, self.world.told()].map(|count| {
-            let kept = count.saturating_sub(self.travels.forgotten);
-            usize::try_from(kept).unwrap_or(usize::MAX).min(self.story.len())
-        });
-
+        let [first, end] = [told, self.world.told()].map(|told| self.passed(told));
         let shown = || (first..end).filter(|line| self.story.is_shown(*line));
         let decision = shown().find(|line| self.story.meaning(*line).decision.is_some());
         let turn = shown().find(|line| self.story[*line].weight == Weight::Turn);
@@ -202,7 +204,7 @@ impl<W: Playable> Session<W> {
 
     /// Goes to the moment after this line of the story. Returns false if it is no longer stored.
     pub fn go_to_line(&mut self, line: usize) -> bool {
-        let told = self.travels.forgotten + line as u64;
+        let told = self.travels.untold + self.story.chronicle().number_of(line);
         let goal = self
             .story
             .get(line)
@@ -384,7 +386,7 @@ impl<W: Playable> Session<W> {
             self.arrive(None);
             return has_arrived;
         }
-        self.put_story_aside(shown, self.story.len());
+        self.put_story_aside(shown);
         let has_arrived = go(self);
         self.take_story_out(if has_arrived { id } else { shown });
         self.arrive(None);
@@ -427,8 +429,19 @@ impl<W: Playable> Session<W> {
         self.travels.undone.clear();
         self.travels.left = left;
         if let Some(left) = left {
-            let passed = usize::try_from(told.saturating_sub(self.travels.forgotten)).unwrap_or(usize::MAX);
-            self.put_story_aside(left, passed);
+            self.put_story_aside(left);
+            let from = told
+                .saturating_sub(self.travels.untold)
+                .min(self.story.chronicle().told());
+            self.story.rewrite(|chronicle| chronicle.truncate(from));
+
+            self.travels.tails.insert(
+                self.timeline.branch().id(),
+                Tail {
+                    from,
+                    ..Tail::default()
+                },
+            );
             self.travels.tails.retain(|id, _| {
                 let mut branches = self.timeline.branches().iter();
                 branches.any(|branch| branch.id() == *id)
@@ -436,51 +449,36 @@ impl<W: Playable> Session<W> {
         }
     }
 
-    /// Stores the story of a branch from the point where it begins. Keeps the first `left_here`
-    /// lines as the current story.
-    fn put_story_aside(&mut self, id: BranchId, left_here: usize) {
-        let from = self
-            .travels
-            .tails
-            .get(&id)
-            .map_or(0, |tail| tail.from)
-            .max(self.travels.forgotten);
-        let own = usize::try_from(from - self.travels.forgotten).unwrap_or(usize::MAX);
-        let left_here = left_here.min(self.story.len());
-        let lines = self.story.told_from(own);
-        self.story.truncate(left_here);
-        self.travels.tails.insert(id, Tail { from, lines });
-        let here = self.timeline.branch().id();
-        if here != id {
-            let from = self.travels.forgotten + left_here as u64;
-            let lines = Vec::new();
-            self.travels.tails.insert(here, Tail { from, lines });
+    /// Stores the story of a branch from the point where it begins.
+    fn put_story_aside(&mut self, id: BranchId) {
+        let (chronicle, tail) = (self.story.chronicle(), self.travels.tails.entry(id).or_default());
+        if let Some(summary) = chronicle.summary().filter(|summary| summary.told() > tail.from) {
+            (tail.from, tail.summary) = (summary.told(), Some(Arc::clone(summary)));
         }
+        tail.lines = self.story.told_from(chronicle.passed(tail.from));
     }
 
     /// Restores the story of a branch from its own lines and those of the branches that it comes
     /// from.
     fn take_story_out(&mut self, id: BranchId) {
-        let mut story: Vec<Told> = Vec::new();
-        let mut first = 0;
-        for tail in self
-            .lineage(id)
-            .into_iter()
+        let lineage = self.lineage(id);
+        let tails: Vec<&Tail> = lineage
+            .iter()
             .rev()
-            .filter_map(|id| self.travels.tails.get(&id))
-        {
-            let shared = usize::try_from(tail.from.saturating_sub(first)).unwrap_or(usize::MAX);
-            story.truncate(shared);
-            if shared > story.len() || story.is_empty() {
-                // The lines in between were removed, so the lines before them can't be used.
-                story.clear();
-                first = tail.from;
+            .filter_map(|id| self.travels.tails.get(id))
+            .collect();
+
+        let mut story = Chronicle::default();
+        for (place, tail) in tails.iter().enumerate() {
+            match &tail.summary {
+                Some(summary) => story = Chronicle::after(Arc::clone(summary)),
+                None => story.truncate(tail.from),
             }
-            story.extend_from_slice(&tail.lines);
+            let end = tails.get(place + 1).map_or(u64::MAX, |next| next.from);
+            story.extend((tail.from..end).zip(&tail.lines).map(|(_, told)| told.clone()));
         }
-        self.story.truncate(0);
-        self.story.extend_told(story);
-        self.travels.forgotten = first;
+        self.story.rewrite(|chronicle| *chronicle = story);
+
         if let Some(tail) = self.travels.tails.get_mut(&id) {
             tail.lines = Vec::new();
         }

@@ -175,7 +175,7 @@ impl NodeMemory {
     }
 
     /// Returns the last received message with its sender, if it is an AppendEntries.
-    fn request(&self) -> Option<(NodeId, &AppendEntries)> {
+    pub(crate) fn request(&self) -> Option<(NodeId, &AppendEntries)> {
         let envelope = self.received.as_ref()?;
         match &envelope.message {
             Message::AppendEntries(request) => Some((envelope.from, request)),

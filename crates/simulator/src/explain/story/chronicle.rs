@@ -1,6 +1,9 @@
 //! A Story that can be read at any of its moments.
 
-use std::ops::{Range, RangeBounds};
+pub(crate) mod summary;
+
+use std::ops::Range;
+use std::sync::Arc;
 
 use super::outcome::Request;
 use super::rows::Rows;
@@ -21,9 +24,53 @@ pub struct Chronicle {
     meanings: Vec<Meaning>,
     row_of_line: Vec<usize>,
     rows: Rows,
+    /// For each line, the number of lines of the run before it, including the dropped ones.
+    numbers: Vec<u64>,
+    /// The number of all lines of the run.
+    told: u64,
+    /// The shortened beginning, on its own. It has no summary itself.
+    summary: Option<Arc<Self>>,
+}
+
+impl Extend<Told> for Chronicle {
+    fn extend<T: IntoIterator<Item = Told>>(&mut self, lines: T) {
+        for told in lines {
+            self.push(told);
+        }
+    }
 }
 
 impl Chronicle {
+    /// Creates a Story that goes on after a shortened beginning.
+    pub fn after(summary: Arc<Self>) -> Self {
+        let beginning = Self::clone(&summary);
+        Self {
+            summary: Some(summary),
+            ..beginning
+        }
+    }
+
+    /// Returns the shortened beginning, if there is one.
+    pub const fn summary(&self) -> Option<&Arc<Self>> {
+        self.summary.as_ref()
+    }
+
+    /// Returns the number of all lines of the run, including the dropped ones.
+    pub const fn told(&self) -> u64 {
+        self.told
+    }
+
+    /// Returns the number of lines of the run before the line with this index.
+    pub fn number_of(&self, line: usize) -> u64 {
+        let beyond = || self.told.saturating_add((line - self.lines.len()) as u64);
+        self.numbers.get(line).copied().unwrap_or_else(beyond)
+    }
+
+    /// Returns how many of the first `told` lines of the run are still there.
+    pub fn passed(&self, told: u64) -> usize {
+        self.numbers.partition_point(|number| *number < told)
+    }
+
     /// Returns all lines.
     pub fn lines(&self) -> &[StoryLine] {
         &self.lines
@@ -85,17 +132,39 @@ impl Chronicle {
     /// Appends a line.
     pub fn push(&mut self, (line, meaning): Told) {
         self.row_of_line.push(self.rows.add(&line, &meaning));
+        self.numbers.push(self.told);
+        self.told += 1;
         self.lines.push(line);
         self.meanings.push(meaning);
     }
 
-    /// Keeps only these lines, and finds their rows again.
-    pub fn keep(&mut self, kept: impl RangeBounds<usize>) {
-        let Self { lines, meanings, .. } = std::mem::take(self);
-        for (index, told) in lines.into_iter().zip(meanings).enumerate() {
-            if kept.contains(&index) {
-                self.push(told);
-            }
+    /// Keeps only what is left of the first `told` lines of the run.
+    pub fn truncate(&mut self, told: u64) {
+        if told >= self.told {
+            return;
         }
+
+        let passed = self.passed(told);
+        let (mut old, mut complete) = std::mem::take(self).into_parts();
+        complete.truncate(passed.saturating_sub(old.lines.len()));
+        if told < old.told {
+            old.cut_summary(told);
+        }
+        if old.told > 0 {
+            *self = Self::after(Arc::new(old));
+        }
+        self.extend(complete);
+    }
+
+    /// Returns the shortened beginning, and the lines after it.
+    fn into_parts(self) -> (Self, Vec<Told>) {
+        let old = self.summary.map(Arc::unwrap_or_clone).unwrap_or_default();
+        let complete = self
+            .lines
+            .into_iter()
+            .zip(self.meanings)
+            .skip(old.lines.len())
+            .collect();
+        (old, complete)
     }
 }

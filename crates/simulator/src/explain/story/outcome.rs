@@ -31,6 +31,8 @@ pub enum Outcome {
     Snapshots(BTreeSet<NodeId>),
     /// A violated guarantee. Those that only lead to it, or come with it, are its events.
     Violation(Violation),
+    /// This number of old rows of a long run, for which there is no more room.
+    Omitted(usize),
 }
 
 /// The kind of a single event.

@@ -60,7 +60,7 @@ impl Row {
     pub fn weight(&self) -> Weight {
         match self.latest() {
             Outcome::Results(_) => Weight::Turn,
-            Outcome::Workload(_) => Weight::Step,
+            Outcome::Workload(_) | Outcome::Omitted(_) => Weight::Step,
             _ => self.head.weight,
         }
     }
@@ -98,7 +98,7 @@ impl Row {
                 first_with(&|state| matches!(state, Outcome::Repair(own) if !own.deleted.named.is_empty()))
             }
             outcome @ (Outcome::Violation(_) | Outcome::Actions(_)) => first_with(&|state| state == outcome),
-            Outcome::Event(..) | Outcome::Results(_) => Some(self.first),
+            Outcome::Event(..) | Outcome::Results(_) | Outcome::Omitted(_) => Some(self.first),
             _ => None,
         };
 

@@ -11,6 +11,7 @@ mod entries;
 mod repairs;
 mod requests;
 mod selection;
+mod summary;
 mod violations;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -81,6 +82,8 @@ pub struct Rows {
     deposed_at: Option<VirtualTime>,
 
     requests: Requests,
+    /// The lines that have changed one of them.
+    request_lines: Vec<usize>,
     /// The workload's requests that have no answer yet.
     of_workload: BTreeMap<ProposalId, usize>,
     latest_request: Option<usize>,
@@ -129,7 +132,7 @@ impl Rows {
         rows
     }
 
-    /// Adds the next line, and returns the number of its row.
+    /// Adds the next line, and returns the place of its row in [`all`](Self::all).
     pub fn add(&mut self, line: &StoryLine, meaning: &Meaning) -> usize {
         let now = Now { line, meaning };
         let count = self.count();
@@ -161,7 +164,7 @@ impl Rows {
 
         self.lifelines = Arc::clone(&meaning.lifelines);
         self.passed += 1;
-        row
+        row.saturating_sub(self.taken)
     }
 
     fn count(&self) -> usize {

@@ -90,6 +90,10 @@ impl Row {
                 .to_vec(),
             Outcome::Actions(commands) => of_actions(commands, self),
             Outcome::Election(election) => of_election(election, names),
+            Outcome::Omitted(count) => vec![
+                format!("{count} rows are left out here, to save memory"),
+                format!("{count} rows are left out"),
+            ],
             Outcome::Workload(workload) => of_workload(*workload),
             Outcome::Snapshots(nodes) => vec![subject(names, nodes, "takes a snapshot", "take snapshots")],
             Outcome::Violation(violation) => of_violation(violation),

@@ -113,8 +113,13 @@ impl Rows {
             _ => {}
         }
 
+        let touched = self.requests.take_touched(LineId(now.line.ordinal));
+        if !touched.is_empty() && !self.forgets {
+            self.request_lines.push(self.passed);
+        }
+
         let mut results = Vec::new();
-        for before in self.requests.take_touched(LineId(now.line.ordinal)) {
+        for before in touched {
             let (request, row) = self
                 .requests
                 .get(before.id)

@@ -101,6 +101,7 @@ impl Rows {
             | Outcome::Request(_)
             | Outcome::Results(_)
             | Outcome::Violation(_)
+            | Outcome::Omitted(_)
             | Outcome::Event(EventKind::Failure, _) => Rank::Essential,
         }
     }
