@@ -22,6 +22,7 @@ pub mod explain {
         Cause, Failure, FailureKind, LineId, Misstep, Reason, Silence, Timeout, Violation, harm_of,
     };
     pub use crate::explain::decision::{Check, Checked, Decision};
+    pub use crate::explain::effects::{Effect, Effects};
     pub use crate::explain::election::{Ballot, Election, Reply};
     pub use crate::explain::faults::reach::{Reach, Way};
     pub use crate::explain::faults::{Fault, FaultKind, Faults, is_delayed};
@@ -37,7 +38,7 @@ pub mod explain {
     pub use crate::explain::outlook::commit::{Commit, Holdup, Stage, acknowledged};
     pub use crate::explain::outlook::situation::{Leaderless, Situation};
     pub use crate::explain::outlook::wait::{Wait, WaitKind};
-    pub use crate::explain::outlook::{Account, Outlook};
+    pub use crate::explain::outlook::{Absence, Account, Outlook};
     pub use crate::explain::words::list_of;
     pub use crate::explain::words::naming::by_position;
     pub use crate::playground::names::frozen::{

@@ -5,6 +5,7 @@
 pub(crate) mod cause;
 mod causes;
 pub(crate) mod decision;
+pub(crate) mod effects;
 pub(crate) mod election;
 mod facts;
 pub(crate) mod faults;

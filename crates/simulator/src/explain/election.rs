@@ -9,6 +9,7 @@ use super::cause::LineId;
 use super::faults::SLOW_SYNC;
 use super::memory::Memory;
 use super::memory::traffic::{Mishap, Setback};
+use super::outlook::Absence;
 use crate::consensus::{Event, IgnoreReason, Tally, Verdict, VoteRefusal};
 use crate::playground::{Record, Snapshot, TraceEvent};
 use crate::types::{Configuration, Envelope, Message, NodeId, Term, VirtualTime};
@@ -122,9 +123,13 @@ impl Election {
 }
 
 impl Ballot {
-    /// Returns why the request has not arrived.
-    pub fn mishap(&self) -> Option<Mishap> {
-        self.reply.is_none().then_some(self.setback?.mishap)
+    /// Returns why the voter has taken no part.
+    pub fn absence(&self) -> Option<Absence> {
+        match self.reply {
+            Some(Reply::Refused(VoteRefusal::StaleTerm { own, .. })) => Some(Absence::LaterTerm(own)),
+            Some(_) => None,
+            None => Some(self.setback?.mishap.into()),
+        }
     }
 
     fn is_vote(&self) -> bool {

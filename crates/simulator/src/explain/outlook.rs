@@ -16,7 +16,7 @@ use std::time::Duration;
 use super::faults::reach::{Reach, is_majority};
 use super::faults::{FaultKind, Faults};
 use super::memory::Memory;
-use super::memory::traffic::Traffic;
+use super::memory::traffic::{Mishap, Traffic};
 use crate::consensus::Rule;
 use crate::playground::{MessageView, NodeView, Snapshot};
 use crate::types::{Configuration, NodeId, Term, VirtualTime};
@@ -54,6 +54,27 @@ impl Account {
         Self {
             faults: Arc::new(faults),
             ..Self::default()
+        }
+    }
+}
+
+/// The reason why a server takes nothing from another one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Absence {
+    /// It does not run.
+    Down,
+    /// Its link is cut.
+    Cut,
+    /// It refuses messages of a term that is lower than this one.
+    LaterTerm(Term),
+}
+
+impl From<Mishap> for Absence {
+    fn from(mishap: Mishap) -> Self {
+        if mishap == Mishap::Down {
+            Self::Down
+        } else {
+            Self::Cut
         }
     }
 }
@@ -127,6 +148,27 @@ impl<'a> Outlook<'a> {
     /// Returns the voters with which a server can exchange messages.
     pub fn reach(&self, node: &'a NodeView) -> Reach {
         self.faults().reach(node.id, &self.members(node))
+    }
+
+    /// Returns all servers with which a server can exchange messages, voters or not.
+    pub fn group(&self, id: NodeId) -> Vec<&'a NodeView> {
+        self.snapshot
+            .nodes
+            .iter()
+            .filter(|other| self.faults().connects(id, other.id))
+            .collect()
+    }
+
+    /// Returns why a server takes no message that another one has sent, or `None` if it can.
+    pub fn absence(&self, server: NodeId, sender: NodeId) -> Option<Absence> {
+        let (node, theirs) = (self.snapshot.node(server)?, self.snapshot.node(sender)?.term);
+        if !node.is_up() {
+            Some(Absence::Down)
+        } else if self.faults().is_cut(sender, server) {
+            Some(Absence::Cut)
+        } else {
+            (node.term > theirs).then_some(Absence::LaterTerm(node.term))
+        }
     }
 
     fn reaches_majority(&self, node: &'a NodeView) -> bool {

@@ -340,13 +340,16 @@ impl<'s> Game<'s> {
             seen: &seen,
             requests: &requests,
         };
-        let journal = last.map_or_else(Journal::default, |last| {
-            let before = Moment {
-                seen: &last.seen,
-                requests: &last.requests,
-            };
-            last.journal.after(made.is_some(), &self.records, before, now)
-        });
+        let journal = last.map_or_else(
+            || Journal::of(&seen),
+            |last| {
+                let before = Moment {
+                    seen: &last.seen,
+                    requests: &last.requests,
+                };
+                last.journal.after(made.is_some(), &self.records, before, now)
+            },
+        );
         Turn {
             made,
             meant: None,

@@ -9,11 +9,11 @@ use raft_play_files::__private::Promise;
 
 use super::game::{Move, Turn};
 use super::harm::{self, connected_majority, is_majority};
-use super::news::{Absence, Arrival, Cargo, Election, Fate, Journal, News};
+use super::news::{Arrival, Cargo, Fate, Journal, News};
 use super::report::Sentence;
 use super::wording::{Named, list, with_verb};
-use crate::consensus::Rule;
 use crate::describe::request;
+use crate::explain::{Absence, Election, Outlook};
 use crate::playground::{BarEnd, ClientBar, NodeView, Place, Snapshot};
 use crate::state::course::Tool;
 use crate::types::NodeId;
@@ -108,13 +108,6 @@ fn harmless_candidate(write: &Named, turn: &Turn) -> Option<String> {
         .then(|| format!("A win of {id} can't lose it: that needs a leader without it."))
 }
 
-/// True if the rule for votes keeps a server from every majority.
-fn is_too_old(node: &NodeView, seen: &Snapshot) -> bool {
-    let would_vote = |voter: &&NodeView| voter.log.last_position() <= node.log.last_position();
-    let voters: Vec<&NodeView> = seen.nodes.iter().filter(would_vote).collect();
-    seen.settings.rules.keeps(Rule::UpToDateCheck) && !is_majority(&voters, seen)
-}
-
 /// Says why the servers that lack a write do not endanger it. It suggests nothing that needs a learner to
 /// lead.
 fn outsiders(holders: &[NodeId], lacking: &[&NodeView], seen: &Snapshot) -> Option<String> {
@@ -122,7 +115,7 @@ fn outsiders(holders: &[NodeId], lacking: &[&NodeView], seen: &Snapshot) -> Opti
         seen.node(*id)
             .is_some_and(|node| seen.place_in(*id, node) != Place::Learner)
     };
-    let can_win = lacking.iter().any(|node| !is_too_old(node, seen));
+    let can_win = lacking.iter().any(|node| !Outlook::of(seen).is_too_old(node));
     let mut lacking = ids(lacking.iter().copied());
     if seen.leaders().iter().any(|leader| lacking.contains(&leader.id)) {
         return None;
@@ -131,7 +124,9 @@ fn outsiders(holders: &[NodeId], lacking: &[&NodeView], seen: &Snapshot) -> Opti
     if let [only] = holders
         && can_lead(only)
         && !lacking.is_empty()
-        && lacking.iter().all(|id| seen.cut.contains(&(*only, *id)))
+        && lacking
+            .iter()
+            .all(|id| Outlook::of(seen).faults().is_cut(*only, *id))
     {
         return Some(format!("A cut erases nothing, and {only} can pass it on later."));
     }
@@ -566,13 +561,13 @@ fn no_full_disk(turn: &Turn) -> String {
     let Some(leader) = seen.current_leader() else {
         return format!("{full}'s disk is full, but no server leads, so no write can wait.");
     };
-    let group = harm::group_of(leader, seen);
+    let group = Outlook::of(seen).group(leader.id);
     if is_majority(&group, seen) {
         format!(
             "{full}'s disk is full, but {} are a majority without it.",
             list(ids(group))
         )
-    } else if seen.cut.contains(&(leader.id, full)) {
+    } else if Outlook::of(seen).faults().is_cut(leader.id, full) {
         format!(
             "{full}'s disk is full, but a cut keeps {} from {full} anyway.",
             leader.id

@@ -5,11 +5,12 @@ use std::slice::from_ref;
 
 use raft_play_files::__private::Promise;
 
-use super::news::{Ballot, Journal, News};
+use super::news::{Journal, News};
 use super::report::Sentence;
 use super::wording::{Named, list};
 use crate::check::Property;
 use crate::describe::request;
+use crate::explain::{Outlook, Reply};
 use crate::playground::{BarEnd, ClientBar, NodeView, RoleView, Snapshot};
 use crate::types::NodeId;
 
@@ -112,17 +113,12 @@ pub(super) fn is_majority(servers: &[&NodeView], seen: &Snapshot) -> bool {
     2 * servers.len() > seen.nodes.len()
 }
 
-/// Returns the running servers that a server can reach, with itself.
-pub(super) fn group_of<'s>(node: &NodeView, seen: &'s Snapshot) -> Vec<&'s NodeView> {
-    let is_reached = |other: &&NodeView| other.is_up() && !seen.cut.contains(&(node.id, other.id));
-    seen.nodes.iter().filter(is_reached).collect()
-}
-
 /// Returns the running servers that reach each other, if they are a majority.
 pub(super) fn connected_majority(seen: &Snapshot) -> Option<Vec<&NodeView>> {
-    let running = seen.nodes.iter().filter(|node| node.is_up());
-    running
-        .map(|node| group_of(node, seen))
+    let outlook = Outlook::of(seen);
+    seen.nodes
+        .iter()
+        .map(|node| outlook.group(node.id))
         .find(|group| is_majority(group, seen))
 }
 
@@ -322,7 +318,7 @@ pub(super) fn failed_election<'s>(seen: &'s Snapshot, journal: &Journal) -> Opti
         group
             .iter()
             .any(|node| node.id == election.candidate && is_candidate(node))
-            && ballots.any(|(id, ballot)| has(*id) && *ballot == Ballot::Ignored)
+            && ballots.any(|(id, ballot)| has(*id) && ballot.reply == Some(Reply::Ignored))
     });
     (is_ignored && !seen.leaders().iter().any(|leader| has(leader.id))).then_some(group)
 }
@@ -348,7 +344,8 @@ fn stalled_write(seen: &Snapshot, requests: &[ClientBar], journal: &Journal) -> 
     }
 
     let leader = *seen.leaders().first()?;
-    let write = waiting_at(leader.id, requests).filter(|_| is_majority(&group_of(leader, seen), seen))?;
+    let write =
+        waiting_at(leader.id, requests).filter(|_| is_majority(&Outlook::of(seen).group(leader.id), seen))?;
     let harm = Harm::new(format!(
         "{} gets no answer, though {} can reach a majority.",
         write.words, leader.id
@@ -364,14 +361,14 @@ pub(super) fn has_full_disk(node: &NodeView) -> bool {
 fn write_behind_full_disk(seen: &Snapshot, requests: &[ClientBar]) -> Option<Harm> {
     let leader = seen.current_leader()?;
     let write = waiting_at(leader.id, requests)?;
-    let is_reached = |node: &&NodeView| !seen.cut.contains(&(leader.id, node.id));
+    let is_reached = |node: &&NodeView| !Outlook::of(seen).faults().is_cut(leader.id, node.id);
     let full = seen
         .nodes
         .iter()
         .filter(is_reached)
         .find(|node| has_full_disk(node))?;
 
-    let mut group = group_of(leader, seen);
+    let mut group = Outlook::of(seen).group(leader.id);
     let lacks_majority = !is_majority(&group, seen);
     group.push(full);
     let harm = Harm::new(format!(

@@ -5,15 +5,16 @@ mod reader;
 use std::collections::BTreeMap;
 
 use super::wording::{self, Named};
+use crate::explain::{Absence, Effects, Election};
 use crate::playground::{ClientBar, Record, Snapshot};
-use crate::types::{AppendEntriesResponse, Envelope, LogPosition, Message, NodeId, Term, VirtualTime};
+use crate::types::{AppendEntriesResponse, Envelope, LogPosition, Message, NodeId, Term};
 
 /// The news of all moves of a try.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Journal {
     moves: Vec<Page>,
-    /// The servers whose disks do not have their votes yet.
-    pub(super) unsaved_votes: BTreeMap<NodeId, UnsavedVote>,
+    /// It has read all records so far.
+    pub(super) effects: Effects,
 }
 
 /// The part of a journal that is about one move.
@@ -23,12 +24,6 @@ struct Page {
     ends: BTreeMap<NodeId, LogPosition>,
     /// In the order of the events.
     news: Vec<News>,
-}
-
-#[derive(Clone, Copy, Debug)]
-pub(super) struct UnsavedVote {
-    pub(super) candidate: NodeId,
-    saved_at: VirtualTime,
 }
 
 /// A cluster with all requests so far.
@@ -97,8 +92,8 @@ pub(super) enum News {
     Confirmed {
         leader: NodeId,
         entry: Named,
-        /// The followers that had confirmed it to the leader.
-        by: Vec<NodeId>,
+        /// The followers that had confirmed it to the leader. `None` if a later leader has committed it.
+        by: Option<Vec<NodeId>>,
     },
     /// A request has ended in another way. For a read, that can be its answer.
     Ended {
@@ -128,15 +123,6 @@ pub(super) enum Arrival {
     AfterStop,
 }
 
-/// The reason why a server takes no part.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Absence {
-    Down,
-    Cut,
-    /// It refuses messages of a term that is lower than this one.
-    LaterTerm(Term),
-}
-
 /// The content of a message, or of a write to a disk.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Cargo {
@@ -157,28 +143,15 @@ pub(super) enum Fate {
     SavedAfterCrash,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Election {
-    pub(super) candidate: NodeId,
-    pub(super) term: Term,
-    pub(super) is_won: bool,
-    /// The servers that its request has not reached yet are missing.
-    pub(super) ballots: BTreeMap<NodeId, Ballot>,
-}
-
-/// The result of a request for a vote.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Ballot {
-    Granted,
-    /// The voter's log is more up-to-date. It ends with this entry, unless a snapshot has replaced that.
-    LogAhead(Option<Named>),
-    VotedFor(NodeId),
-    /// The voter ignores higher terms.
-    Ignored,
-    Absent(Absence),
-}
-
 impl Journal {
+    /// Begins before the first move.
+    pub(super) fn of(seen: &Snapshot) -> Self {
+        Self {
+            moves: Vec::new(),
+            effects: Effects::of(seen),
+        }
+    }
+
     /// Adds the events of a turn. Unless it begins with a move, it continues the turn before it.
     pub(super) fn after(
         &self,
@@ -187,7 +160,7 @@ impl Journal {
         before: Moment<'_>,
         now: Moment<'_>,
     ) -> Self {
-        let (news, unsaved_votes) = reader::read(self, records, before, now);
+        let (news, effects) = reader::read(self, records, before, now);
         let mut moves = self.moves.clone();
         if is_move {
             let nodes = before.seen.nodes.iter();
@@ -196,7 +169,7 @@ impl Journal {
         } else if let Some(last) = moves.last_mut() {
             last.news.extend(news);
         }
-        Self { moves, unsaved_votes }
+        Self { moves, effects }
     }
 
     /// Returns the news of the last move.
@@ -258,48 +231,6 @@ impl Journal {
             .elections()
             .rfind(|(number, own)| own.is_won && *number == self.moves())?;
         Some(won)
-    }
-}
-
-impl Election {
-    /// Returns the other servers that have voted for the candidate.
-    pub(super) fn supporters(&self) -> Vec<NodeId> {
-        let granted = self
-            .ballots
-            .iter()
-            .filter(|(_, ballot)| **ballot == Ballot::Granted);
-        granted.map(|(id, _)| *id).collect()
-    }
-}
-
-impl Absence {
-    /// Returns why a server takes nothing from another one, or `None` if it can.
-    pub(super) fn of(server: NodeId, sender: NodeId, seen: &Snapshot) -> Option<Self> {
-        let (node, theirs) = (seen.node(server)?, seen.node(sender)?.term);
-        if !node.is_up() {
-            Some(Self::Down)
-        } else if seen.cut.contains(&(sender, server)) {
-            Some(Self::Cut)
-        } else {
-            (node.term > theirs).then_some(Self::LaterTerm(node.term))
-        }
-    }
-
-    /// Returns a clause for each reason, with all servers that have it.
-    pub(super) fn clauses(servers: &[(NodeId, Self)]) -> Vec<String> {
-        let clause = |alike: &[(NodeId, Self)]| {
-            let ids: Vec<NodeId> = alike.iter().map(|(id, _)| *id).collect();
-            let are = wording::with_verb(&ids, "is", "are");
-            match alike[0].1 {
-                Self::Down => format!("{are} down"),
-                Self::Cut => format!("{are} out of reach"),
-                Self::LaterTerm(term) => format!("{are} in the higher term {term}"),
-            }
-        };
-        servers
-            .chunk_by(|one, other| one.1 == other.1)
-            .map(clause)
-            .collect()
     }
 }
 

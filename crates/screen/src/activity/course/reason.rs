@@ -4,10 +4,11 @@ use raft_play_files::__private::Promise;
 
 use super::game::{Move, Turn};
 use super::harm;
-use super::news::{Absence, Arrival, Ballot, Cargo, Election, Fate, News};
+use super::news::{Arrival, Cargo, Fate, News};
 use super::tools::has_rare_heartbeats;
 use super::wording::{self, Named, list, with_verb};
 use crate::describe::request;
+use crate::explain::{Ballot, Election, Reply};
 use crate::playground::{NodeView, Snapshot};
 use crate::state::course::Tool;
 use crate::types::NodeId;
@@ -109,7 +110,7 @@ impl<'a> Step<'a> {
         let lacking = ids(&|node| !entry.is_in(node));
         let saving = ids(&|node| entry.is_in(node) && node.durable < entry.position.index);
         let missed = self.find(|news| match news {
-            News::Missed { servers, .. } => Some(list(Absence::clauses(servers))),
+            News::Missed { servers, .. } => Some(list(wording::absences(servers))),
             _ => None,
         });
 
@@ -235,7 +236,7 @@ impl<'a> Step<'a> {
         missed.or_else(|| {
             self.until(returns).find_map(|news| match news {
                 News::Election(own)
-                    if own.is_won && matches!(own.ballots.get(&id), Some(Ballot::Absent(_))) =>
+                    if own.is_won && own.ballots.get(&id).and_then(Ballot::absence).is_some() =>
                 {
                     Some(format!(
                         "{id} then takes no part in the election that {} wins.",
@@ -263,7 +264,11 @@ impl<'a> Step<'a> {
         }
 
         let commit = self.find(|news| match news {
-            News::Confirmed { leader, entry, by } if by.contains(&id) => Some(format!(
+            News::Confirmed {
+                leader,
+                entry,
+                by: Some(by),
+            } if by.contains(&id) => Some(format!(
                 "{leader} then sends {entry} to {id}, and says “ok” because a majority has it."
             )),
             _ => None,
@@ -305,7 +310,11 @@ impl<'a> Step<'a> {
             News::GaveWay { leader, .. } => Some(leader),
             _ => None,
         });
-        if election.ballots.values().any(|ballot| *ballot == Ballot::Ignored) {
+        if election
+            .ballots
+            .values()
+            .any(|ballot| ballot.reply == Some(Reply::Ignored))
+        {
             format!("{id} will move on to term {term}. The others ignore that, and stay in their old term.")
         } else if let Some(leader) = deposed {
             format!("{id} does not win, but its term {term} makes {leader} give way.")

@@ -7,11 +7,13 @@ use raft_play_files::__private::Promise;
 
 use super::game::{Move, Turn};
 use super::harm;
-use super::news::{Absence, Arrival, Ballot, Cargo, Election, Fate, Journal, News};
+use super::news::{Arrival, Cargo, Fate, News};
 use super::tools::{has_rare_heartbeats, timers_stand_still};
 use super::wording::{self, Named, capital, list, with_verb};
+use crate::consensus::VoteRefusal;
 use crate::describe::deciding::Mark;
 use crate::describe::request;
+use crate::explain::{Absence, Ballot, Election, Outlook, Reply};
 use crate::playground::{BarEnd, ClientBar, NodeView, Snapshot, Whereabouts};
 use crate::state::course::Tool;
 use crate::types::NodeId;
@@ -132,7 +134,13 @@ fn weighed(promise: Promise, turn: &Turn) -> Vec<(Weight, Sentence)> {
         News::Election(election) => Some(election),
         _ => None,
     });
-    let chosen = elections.max_by_key(|election| (election.is_won, election.ballots.len()));
+    let is_decided = |ballot: &&Ballot| ballot.reply.is_some() || ballot.absence().is_some();
+    let chosen = elections.max_by_key(|election| {
+        (
+            election.is_won,
+            election.ballots.values().filter(is_decided).count(),
+        )
+    });
 
     let is_replacement = |id: &NodeId, entries: &[Named]| {
         news.iter().any(|own| {
@@ -201,7 +209,7 @@ fn sentence(news: &News, turn: &Turn) -> Sentence {
             how,
         } => copied(*leader, followers, entries, *how),
         News::Missed { entry, servers } => {
-            let reasons = list(Absence::clauses(servers));
+            let reasons = list(wording::absences(servers));
             let ids: Vec<NodeId> = servers.iter().map(|(id, _)| *id).collect();
             let subject = if ids.len() == 1 { "it" } else { "they" };
             Sentence::new(format!("{reasons}, so {subject} missed {entry}."))
@@ -210,7 +218,7 @@ fn sentence(news: &News, turn: &Turn) -> Sentence {
         News::Unstuck { to, loss } => Sentence::new(match loss {
             Some(why) => format!(
                 "The stuck message is lost, because {}.",
-                Absence::clauses(&[(*to, *why)]).concat()
+                wording::absences(&[(*to, *why)]).concat()
             ),
             None => format!("The stuck message has reached {to}."),
         }),
@@ -259,22 +267,9 @@ fn sentence(news: &News, turn: &Turn) -> Sentence {
         News::DiskFull { server } => {
             Sentence::new(format!("The log filled {server}'s disk, so {server} stopped."))
         }
-        News::Confirmed { leader, entry, by } => {
-            // The answer to a numbered write is the new value of x.
-            let is_numbered = turn.requests.iter().any(|bar| bar.serial.is_some());
-            let answers = if is_numbered { "answered" } else { "said “ok”" };
-            Sentence::new(if by.is_empty() {
-                format!("{leader} committed {entry} and {answers}, though no other server had confirmed it.")
-            } else {
-                format!(
-                    "{} confirmed {entry}, so {leader} committed it and {answers}.",
-                    list(by)
-                )
-            })
-            .marking(&[&[*leader], &by[..]].concat(), std::slice::from_ref(entry))
-        }
+        News::Confirmed { leader, entry, by } => confirmed(*leader, entry, by.as_deref(), turn),
         News::Ended { server, request } => Sentence::new(ended(*server, request)),
-        News::Election(own) => election(own, &turn.journal),
+        News::Election(own) => election(own, turn),
         News::GaveWay { leader, from, term } => Sentence::new(format!(
             "{leader} heard of term {term} from {from}, and stepped down."
         )),
@@ -282,6 +277,27 @@ fn sentence(news: &News, turn: &Turn) -> Sentence {
             "Only one server can be cut off at a time, so {server} is connected again."
         )),
     }
+}
+
+fn confirmed(leader: NodeId, entry: &Named, by: Option<&[NodeId]>, turn: &Turn) -> Sentence {
+    // The answer to a numbered write is the new value of x.
+    let is_numbered = turn.requests.iter().any(|bar| bar.serial.is_some());
+    let answers = if is_numbered { "answered" } else { "said “ok”" };
+
+    Sentence::new(match by {
+        None => format!("{leader} learned that {entry} is committed, and {answers}."),
+        Some([]) => {
+            format!("{leader} committed {entry} and {answers}, though no other server had confirmed it.")
+        }
+        Some(by) => format!(
+            "{} confirmed {entry}, so {leader} committed it and {answers}.",
+            list(by)
+        ),
+    })
+    .marking(
+        &[&[leader], by.unwrap_or_default()].concat(),
+        std::slice::from_ref(entry),
+    )
 }
 
 fn copied(leader: NodeId, followers: &[NodeId], entries: &[Named], how: Arrival) -> Sentence {
@@ -313,7 +329,7 @@ fn ended(server: NodeId, bar: &ClientBar) -> String {
     }
 }
 
-fn election(election: &Election, journal: &Journal) -> Sentence {
+fn election(election: &Election, Turn { journal, seen, .. }: &Turn) -> Sentence {
     let Election { candidate, term, .. } = *election;
     if election.is_won {
         let supporters = election.supporters();
@@ -325,20 +341,26 @@ fn election(election: &Election, journal: &Journal) -> Sentence {
     }
 
     let mut marks = Vec::new();
-    let absent = election.ballots.iter().filter_map(|(id, ballot)| match ballot {
-        Ballot::Absent(why) => Some((*id, *why)),
-        _ => None,
-    });
-    let mut reasons = Absence::clauses(&absent.collect::<Vec<_>>());
+    let absent = election
+        .ballots
+        .iter()
+        .filter_map(|(id, ballot)| Some((*id, ballot.absence()?)));
+    let mut reasons = wording::absences(&absent.collect::<Vec<_>>());
     for (&voter, ballot) in &election.ballots {
-        reasons.push(match ballot {
-            Ballot::Granted | Ballot::Absent(_) => continue,
-            Ballot::Ignored => format!("{voter} ignores that higher term"),
-            Ballot::VotedFor(other) if *other == voter => format!("{voter} has voted for itself"),
-            Ballot::VotedFor(other) => format!("{voter} has voted for {other}"),
-            Ballot::LogAhead(None) => format!("{voter}'s log is more up-to-date"),
-            Ballot::LogAhead(Some(entry)) => {
-                let index = entry.position.index;
+        reasons.push(match ballot.reply {
+None | Some(Reply::Granted | Reply::Refused(VoteRefusal::StaleTerm { .. } | VoteRefusal::Quiet(_))) => continue,
+Some(Reply::Ignored) => format!("{voter} ignores that higher term"),
+Some(Reply::Refused(VoteRefusal::AlreadyVoted { vote })) if vote == voter => format!("{voter} has voted for itself"),
+Some(Reply::Refused(VoteRefusal::AlreadyVoted { vote })) => format!("{voter} has voted for {vote}"),
+Some(Reply::Refused(VoteRefusal::LogBehind { own, .. })) => {
+// A snapshot can have replaced the voter's last entry.
+let last = seen.node(voter).and_then(|node| Named::at(node, own.index));
+let Some(entry) = last.filter(|entry| entry.position == own) else {
+reasons.push(format!("{voter}'s log is more up-to-date"));
+continue;
+};
+
+let index = entry.position.index;
                 marks.push(Mark { server: voter, index });
                 match journal.overtaking(voter, candidate) {
                     Some((number, first)) if number < journal.moves() => {
@@ -396,7 +418,7 @@ fn unrepaired(turn: &Turn) -> Option<Sentence> {
     let seen = &turn.seen;
     let leader = seen.current_leader().filter(|_| has_rare_heartbeats(seen))?;
     let is_behind = |node: &&NodeView| {
-        Absence::of(node.id, leader.id, seen).is_none()
+        Outlook::of(seen).absence(node.id, leader.id).is_none()
             && node.log.last_position() != leader.log.last_position()
     };
     let behind: Vec<NodeId> = seen.nodes.iter().filter(is_behind).map(|node| node.id).collect();
@@ -420,8 +442,10 @@ pub(super) fn pending(promise: Promise, turn: &Turn) -> Vec<Pending> {
     let mut pending = Vec::new();
     for node in seen.nodes.iter().filter(|node| node.is_up()) {
         let cargo = if promise == Promise::OneLeader {
-            let vote = turn.journal.unsaved_votes.get(&node.id);
-            vote.map(|vote| Cargo::Vote(vote.candidate))
+            turn.journal
+                .effects
+                .unsaved_vote(node.id, seen.now)
+                .map(Cargo::Vote)
         } else {
             let unsaved: Vec<Named> = Named::all_of(node)
                 .filter(|own| own.position.index > node.durable)
@@ -440,8 +464,8 @@ pub(super) fn pending(promise: Promise, turn: &Turn) -> Vec<Pending> {
         .filter(|own| own.whereabouts == Whereabouts::OnTheWire)
     {
         let (sender, receiver) = (message.envelope.from, message.envelope.to);
-        let Some(own) =
-            Cargo::of(&message.envelope, seen).filter(|_| Absence::of(receiver, sender, seen).is_none())
+        let Some(own) = Cargo::of(&message.envelope, seen)
+            .filter(|_| Outlook::of(seen).absence(receiver, sender).is_none())
         else {
             continue;
         };

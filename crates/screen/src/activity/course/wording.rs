@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 use std::fmt::{self, Display};
 
 use crate::describe::beginner::Vocabulary;
+use crate::explain::Absence;
 use crate::playground::NodeView;
-use crate::types::{Entry, LogIndex, LogPosition, Payload};
+use crate::types::{Entry, LogIndex, LogPosition, NodeId, Payload};
 
 /// An entry, with the name that it has in the picture.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -96,4 +97,21 @@ pub(super) fn capital(clause: &str) -> String {
     clause
         .strip_prefix("the ")
         .map_or_else(|| clause.to_owned(), |rest| format!("The {rest}"))
+}
+
+/// Returns a clause for each reason, with all servers that have it.
+pub(super) fn absences(servers: &[(NodeId, Absence)]) -> Vec<String> {
+    let clause = |alike: &[(NodeId, Absence)]| {
+        let ids: Vec<NodeId> = alike.iter().map(|(id, _)| *id).collect();
+        let are = with_verb(&ids, "is", "are");
+        match alike[0].1 {
+            Absence::Down => format!("{are} down"),
+            Absence::Cut => format!("{are} out of reach"),
+            Absence::LaterTerm(term) => format!("{are} in the higher term {term}"),
+        }
+    };
+    servers
+        .chunk_by(|one, other| one.1 == other.1)
+        .map(clause)
+        .collect()
 }

@@ -191,8 +191,18 @@ impl<'a> Outlook<'a> {
         (!is_voter && !was_voter).then_some(Bar::NoVoter)
     }
 
+    /// True if a server's log keeps it from every majority, even if all servers run.
+    pub fn is_too_old(&self, node: &'a NodeView) -> bool {
+        let would_vote = |id| {
+            self.snapshot
+                .node(id)
+                .is_some_and(|voter| !self.refuses_log(voter, node))
+        };
+        !is_majority(&self.members(node), would_vote)
+    }
+
     /// True if a voter refuses a candidate for its log (§5.4.1).
-    pub fn refuses_log(&self, voter: &NodeView, candidate: &NodeView) -> bool {
+    fn refuses_log(&self, voter: &NodeView, candidate: &NodeView) -> bool {
         let (own, theirs) = (voter.log.last_position(), candidate.log.last_position());
         let mut broken = AnyRule::broken_in(self.snapshot.settings.rules);
         let is_older = if broken.any(|rule| rule == AnyRule::Part(Pitfall::LastTermFirst)) {

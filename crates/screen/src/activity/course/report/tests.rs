@@ -129,7 +129,7 @@ impl Played<'_> {
                 };
                 after.requests.iter().any(is_answered)
                     && entry.is_in(node(after, *leader))
-                    && by.iter().all(had)
+                    && by.iter().flatten().all(had)
             }
             News::Ended { request, .. } => after.requests.contains(request) && request.end != BarEnd::Waiting,
             News::Election(election) => self.is_true_election(election),
@@ -156,15 +156,20 @@ impl Played<'_> {
         election.ballots.iter().filter(|_| is_new).all(|(id, ballot)| {
             let voter = node(self.after, *id);
             let is_later = voter.term > election.term;
-            match ballot {
-                Ballot::Granted => is_later || voter.vote == Some(election.candidate),
-                Ballot::VotedFor(other) => is_later || voter.vote == Some(*other),
-                Ballot::LogAhead(entry) => {
-                    let theirs = node(self.before, election.candidate).log.last_position();
-                    entry.as_ref().is_none_or(|entry| entry.position > theirs)
+            match ballot.reply {
+                Some(Reply::Granted) => {
+                    is_later || *id == election.candidate || voter.vote == Some(election.candidate)
                 }
-                Ballot::Ignored => voter.term < election.term,
-                Ballot::Absent(why) => self.is_absent(*id, election.candidate, *why),
+                Some(Reply::Refused(VoteRefusal::AlreadyVoted { vote })) => {
+                    is_later || voter.vote == Some(vote)
+                }
+                Some(Reply::Refused(VoteRefusal::LogBehind { own, .. })) => {
+                    own > node(self.before, election.candidate).log.last_position()
+                }
+                Some(Reply::Ignored) => voter.term < election.term,
+                Some(Reply::Refused(_)) | None => ballot
+                    .absence()
+                    .is_none_or(|why| self.is_absent(*id, election.candidate, why)),
             }
         })
     }
