@@ -25,36 +25,32 @@ mod point;
 mod pointer;
 mod possible;
 mod recovery;
+mod replay;
 mod saving;
 pub(crate) mod slides;
 pub(crate) mod start;
 mod time;
 pub(crate) mod travel;
+mod update;
 mod why;
 
-use raft_play_files::__private::{Names, drill_plan, latest_plan};
+use raft_play_files::__private::Names;
 use ratatui::layout::Rect;
 
 pub(crate) use doing::Doing;
 pub use opening::Navigation;
-use overlay::{Touch, Typed};
 use pointer::Press;
 
 use crate::activity::Activity;
 use crate::activity::context::{self, Messages};
-use crate::activity::course::Request;
 use crate::activity::free::Free;
-use crate::activity::keeping::{Keeping, Leaving};
+use crate::activity::keeping::Keeping;
 use crate::activity::notes::with_steps;
 pub use crate::activity::playback::NextTurn;
-use crate::cluster::filter::Filter;
 use crate::cluster::progress::Watcher;
-use crate::cluster::session::Recording;
 use crate::cluster::session::{Playable, Recovery, Session};
 use crate::cluster::simulated::LostMessage;
-use crate::cluster::speed;
 use crate::cluster::speed::Speed;
-use crate::describe::faults::left_by_healing;
 use crate::describe::request;
 use crate::describe::why::Explanation;
 use crate::draw::draw_frame;
@@ -62,22 +58,17 @@ use crate::explain::Played;
 use crate::input::keymap;
 use crate::input::keymap::KeyHint;
 use crate::input::palette::Scope;
-use crate::language::remedies;
 use crate::lesson::Step as Note;
-use crate::state::action::{Action, Exit, Size};
-use crate::state::course::Learn;
+use crate::state::action::{Exit, Size};
 use crate::state::explanation::Arrival;
 use crate::state::first_steps::FirstSteps;
 use crate::state::frame::Frame;
-use crate::state::intent::Intent;
-use crate::state::opening::Opening;
 use crate::state::overlay::Mode;
 use crate::state::prompt::History;
-use crate::state::servers::{ONLY_KEY_VALUE, Servers, needs_key_value};
-use crate::state::view::{Host, Motion, OpenRow, Overlay, Pace, Scene, Tab, View};
+use crate::state::servers::Servers;
+use crate::state::view::{Host, Motion, OpenRow, Overlay, Pace, Scene, View};
 use crate::store::files::Owner;
 pub use crate::store::files::Repeat;
-use crate::store::host::Overwrite;
 
 /// The application: a cluster, the user's view of it, and the saves.
 pub struct App<W: Playable> {
@@ -90,7 +81,7 @@ pub struct App<W: Playable> {
     shelf: Vec<OpenRow>,
     /// Cached previews of saves, by name. Valid while the open dialog is open.
     previews: BTreeMap<String, Vec<String>>,
-    /// The number in the last proposal of [`Action::ProposeNext`].
+    /// The number in the last proposal of `Action::ProposeNext`.
     proposed: u64,
     messages: Messages,
     size: Size,
@@ -334,251 +325,10 @@ impl<W: Playable> App<W> {
         self.shared.as_deref()
     }
 
-    /// Repeats a recorded run up to its last moment, and pauses there.
-    ///
-    /// # Errors
-    ///
-    /// Returns a message for the user if the run can't be repeated. Time is then paused where the
-    /// run stopped.
-    pub fn replay(&mut self, recording: Recording<'_>) -> Result<(), String> {
-        let Recording {
-            commands,
-            until,
-            events,
-        } = recording;
-        let replayed = self.session.replay(commands, until, events);
-        self.view.pace = Pace::Paused;
-        self.view.violation = self.session.violation();
-        replayed
-    }
-
-    /// Schedules a recorded run for [`catch_up`](Self::catch_up), which can show its progress. It
-    /// continues a run that is scheduled already.
-    pub fn repeat_later(&mut self, run: Repeat) {
-        let mut commands = self.to_repeat.take().unwrap_or_default().commands;
-        commands.extend(run.commands);
-        self.to_repeat = Some(Repeat { commands, ..run });
-    }
-
-    /// Repeats the run that was scheduled by [`repeat_later`](Self::repeat_later). If this fails,
-    /// the screen shows why. Also continues to recover the past of an opened save.
-    pub fn catch_up(&mut self) {
-        let is_behind = self.recovery.is_some() || self.to_repeat.is_some();
-        self.recover_and_repeat();
-
-        // A paused screen gets no tick, so the goals of a task would wait for the next key.
-        if is_behind {
-            self.follow(Some(std::time::Duration::ZERO));
-        }
-    }
-
-    fn recover_and_repeat(&mut self) {
-        self.recover_for_a_frame();
-        // The recovered past replaces the session, so it must be complete before commands follow.
-        while self.recovery.is_some() && self.to_repeat.is_some() {
-            self.recover_for_a_frame();
-        }
-
-        let script = self.repeated.take();
-        let Some(Repeat {
-            commands,
-            until,
-            events,
-            back_to,
-        }) = self.to_repeat.take()
-        else {
-            return;
-        };
-        let recording = Recording {
-            commands: &commands,
-            until,
-            events,
-        };
-        if let Err(sentence) = self.replay(recording) {
-            self.complain(sentence);
-        } else if let Some(at) = back_to {
-            self.go_to_time(at);
-        } else if let Some(script) = script {
-            self.check_repeated(&script);
-        }
-        self.follow_servers();
-    }
-
     /// Reports the progress of long work to this watcher, which can stop the work.
     pub fn watch(&mut self, watcher: Watcher) {
         self.files.get_mut().watch(&watcher);
         self.session.watch(watcher);
-    }
-
-    /// Executes an action.
-    pub fn update(&mut self, action: Action) {
-        match action {
-            // These actions are not a response to the toast, so it stays.
-            Action::Resize(_) | Action::Leave(_) | Action::Suspend | Action::Repaint => {
-                self.carry_out(action);
-            }
-            action => {
-                let toast = self.view.toast.take();
-                if action == Action::Back {
-                    self.keeping.asked = None;
-                }
-                // If an error is shown, `Esc` only closes it.
-                let is_read = action == Action::Back
-                    && self.view.overlay.is_none()
-                    && toast.is_some_and(|toast| toast.is_error);
-                if !is_read {
-                    self.carry_out(action);
-                }
-                self.follow_servers();
-                self.follow(None);
-                self.show_complaint();
-            }
-        }
-        self.read_disk();
-    }
-
-    /// Reads the disk of the selected server if the inspector shows it.
-    fn read_disk(&mut self) {
-        let is_seen = self.view.tab == Tab::Disk && self.has_inspector();
-        let node = is_seen
-            .then(|| self.view.selected(self.session.snapshot()))
-            .flatten();
-        self.session.read_disk(node);
-    }
-
-    fn carry_out(&mut self, action: Action) {
-        if self.played().is_own() && needs_key_value(&action) {
-            return self.complain(ONLY_KEY_VALUE);
-        }
-        if !self.view.servers.allow(&action) {
-            return self.complain(self.view.servers.refusal());
-        }
-
-        let actions = self.trail.actions;
-        self.note_action(&action);
-        if self.trail.actions > actions {
-            // The user has gone on, and may have forgotten the warning.
-            self.keeping.asked.take_if(|asked| *asked == Leaving::Quitting);
-        }
-        if self.recover_before(&action) {
-            let work = self.session.work_done();
-            self.execute(action);
-            if self.session.work_done() > work {
-                self.keeping.asked = None;
-            }
-        }
-    }
-
-    #[expect(clippy::too_many_lines, reason = "one line for each action")]
-    fn execute(&mut self, action: Action) {
-        match action {
-            Action::ToggleRun => self.toggle_run(),
-            Action::Run => self.go(Pace::Running),
-            Action::Pause => self.pause(),
-            Action::NextLine => self.next_line(),
-            Action::PreviousLine => self.previous_line(),
-            Action::ToMark(step) => self.go_to_mark(step),
-            Action::Home => self.go_home(),
-            Action::End => self.go_to_end(),
-            Action::GoTo(at) => self.go_to_time(at),
-            Action::GoToBookmark(name) => self.go_to_bookmark(&name),
-            Action::Bookmark(name) => self.bookmark(&name),
-            Action::Undo if self.can_return() => self.return_to_left(),
-            Action::Undo if self.can_undo_answer() => self.undo_answer(),
-            Action::Undo => self.undo(),
-            Action::Redo if self.can_redo_edit() => self.redo_edit(),
-            Action::Redo => self.redo(),
-            Action::Branch(name) => self.show_branch(&name),
-            Action::Compare(name) => self.compare(&name, self.session.snapshot().now),
-            Action::Slower => {
-                let slower = speed::slower(self.speed_now(), self.session.snapshot());
-                self.change_speed(slower, "This is the slowest speed.");
-            }
-            Action::Faster => {
-                let faster = speed::faster(self.speed_now(), self.session.snapshot());
-                self.change_speed(faster, "This is the fastest speed.");
-            }
-            Action::SetSpeed(speed) => self.set_speed(speed),
-            Action::Pick(id) => self.pick(id),
-            Action::PickNeighbour(step) => self.pick_neighbour(step),
-            Action::PickLeader => self.pick_leader(),
-            Action::FollowLeader => self.select_leader(),
-            Action::Back => self.back(),
-            Action::OnSelected(verb) => self.on_selected(verb),
-            Action::Do(command) => self.command(command),
-            Action::ProposeNext => self.propose_next(),
-            Action::ToggleWorkload => self.toggle_workload(),
-            Action::Propose { to, command } => {
-                self.propose(to, &command);
-            }
-            Action::Words(line) => self.as_typed(&line, |app| app.run_words(&line)),
-            Action::Ask(question) => self.ask(question),
-            Action::Why => self.why(),
-            Action::WhyLine(line) => self.why_line(line),
-            Action::WhyOf(thing) => self.why_of(thing, None),
-            Action::WhyChosen => self.why_chosen(),
-            Action::Help => self.open_help(None),
-            Action::TurnNotes(step) => self.turn_notes(step),
-            Action::Lecture(name) => self.try_open(Opening::Lecture(name, (1, 1))),
-            Action::Learn(action) => self.learn(action),
-            Action::Logs(state) => self.type_logs(state),
-            Action::EditLogs(edit) => self.edit_logs(edit),
-            Action::Possible(question) => self.ask_possible(question),
-            Action::PossibleHere(outcome) => self.ask_here(outcome),
-            Action::ShowNotes(shown) => self.view.notes.hidden = !shown,
-            Action::Scroll(step) => self.scroll(step),
-            Action::CycleZoom => self.cycle_zoom(),
-            Action::TogglePresenter => self.view.presents = !self.view.presents,
-            Action::ToggleFields => self.view.shows_fields = !self.view.shows_fields,
-            Action::Zoom(pane) => self.view.zoom = pane,
-            Action::Filter(text) => self.session.show_only(Filter::new(&text)),
-            Action::OnMessage(verb) => self.on_message(verb),
-            Action::ListOnly(id) => self.list_only(id),
-            Action::FoldMessages => self.fold_messages(),
-            Action::ToggleManual => self.toggle_manual(),
-            Action::NextTab if !self.has_inspector() => self.show_tab(self.view.tab),
-            Action::NextTab => self.show_tab(self.view.tab.next(self.view.servers)),
-            Action::ShowTab(tab) => self.show_tab(tab),
-            Action::MoveLink(way) => self.move_link(way),
-            Action::MoveSlider(step) => self.move_slider(step),
-            Action::MoveFinger(reach) => self.move_finger(reach),
-            Action::OnLink(verb) => self.on_link(verb),
-            Action::SetTheme(theme) => self.view.theme = theme,
-            Action::SetMotion(motion) => self.view.motion = motion,
-            Action::Save(name) => self.save(&name, Overwrite::No),
-            Action::Open(name) => self.try_open(Opening::Name(name)),
-            Action::NewCluster(nodes) => self.try_open(Opening::New(Some(nodes), None)),
-            Action::Script(name) => self.script(&name),
-            Action::Share(file) => self.share(file.as_deref()),
-            Action::Lamport { file, stretch } => self.lamport(&file, stretch),
-            Action::Record { file, stretch, steps } => self.record(&file, stretch, steps),
-            Action::Grade => self.grade(),
-            Action::Answer(question, text) => self.answer(question, &text),
-            Action::EditAnswer(question) => self.edit_answer(question),
-            Action::Student(name) => self.try_open(Opening::Student(name)),
-            Action::HandIn => self.hand_in(),
-            Action::Export(name) => self.export(&name),
-            Action::Confirm => self.touch(Touch::Confirm),
-            Action::Choose(step) => self.touch(Touch::Choose(step)),
-            Action::Complete => self.complete(),
-            Action::Edit(request) => self.touch(Touch::Type(Typed::Key(request))),
-            Action::Paste(text) => self.touch(Touch::Type(Typed::Text(&text))),
-            Action::MoveIntoGroup(id) => self.move_into_group(id),
-            Action::NewGroup => self.new_group(),
-            Action::LinkTo(id) => self.link_to(id),
-            Action::Press(place) => self.press(place),
-            Action::Drag(place) => self.drag(place),
-            Action::Release(place) => self.release(place),
-            Action::Wheel(place, step) => self.wheel(place, step),
-            Action::Unbound(key) => self.explain_unbound(&key),
-            Action::Resize(size) => self.size = size,
-            Action::Leave(_) | Action::Suspend if self.view.host == Host::Page => {
-                self.complain("Close the page to leave.");
-            }
-            Action::Leave(exit) => self.quit(exit),
-            Action::Suspend => self.suspend(),
-            Action::Repaint => self.request = Some(AppRequest::Repaint),
-        }
     }
 
     /// Returns the state machine of the cluster.
@@ -634,86 +384,6 @@ impl<W: Playable> App<W> {
     pub fn warn(&mut self, sentence: &str) {
         self.messages.journal = None;
         self.complain(sentence);
-    }
-
-    /// Runs the palette command that a key is bound to.
-    fn run_words(&mut self, line: &str) {
-        match crate::input::palette::intent(line, &self.scope()) {
-            Ok(Intent::Released(action)) => self.carry_out(action),
-            Ok(Intent::Help(search)) => self.open_help(Some(search)),
-            Ok(Intent::Each(commands)) => self.do_each(commands),
-            Ok(Intent::EndFaults) => {
-                let commands = remedies(self.session.snapshot(), self.session.own_disks());
-                match left_by_healing(self.session.snapshot()) {
-                    Some(left) => self.tell(left),
-                    None if commands.is_empty() => self.tell("No fault is on"),
-                    None => {}
-                }
-                self.do_each(commands);
-            }
-            Ok(
-                Intent::Open(_)
-                | Intent::Figure2(_)
-                | Intent::Possible(_)
-                | Intent::Wait(_)
-                | Intent::Seed(_)
-                | Intent::Note(_),
-            ) if self.view.servers != Servers::Simulated => {
-                self.complain(self.view.servers.refusal());
-            }
-            Ok(Intent::Open(opening)) => self.try_open(opening),
-            Ok(Intent::Figure2(is_plain)) => self.begin_again(is_plain),
-            // These are about the whole run, so its past must be there.
-            Ok(Intent::Wait(_) | Intent::Note(_) | Intent::Row(_)) if !self.recover_before(&Action::Run) => {}
-            Ok(Intent::Wait(wait)) => self.wait(&wait),
-            Ok(Intent::Row(step)) => self.move_by_row(step),
-            Ok(Intent::Seed(seed)) => self.reseed(seed),
-            Ok(Intent::Note(text)) => self.note(text.as_deref()),
-            Ok(Intent::Possible(text)) => self.ask_in_words(&text),
-            Err(sentence) => self.complain(sentence),
-        }
-    }
-
-    fn learn(&mut self, action: Learn) {
-        let seed = self.session.snapshot().seed;
-        let done = match (action, self.parts()) {
-            (Learn::Drill, _) => Ok(Some(Request::Open(Opening::quiz(drill_plan(
-                latest_plan(seed),
-                &[],
-            ))))),
-            (Learn::Begin(place), _) => {
-                let place = place.map(|(chapter, step)| format!("{chapter}.{step}"));
-                Ok(Some(Request::Open(Opening::Course(place))))
-            }
-            (Learn::Quiz(seed), _) => Ok(Some(Request::Open(Opening::Quiz(
-                seed.map(crate::quiz::Plan::first),
-                crate::quiz::EXERCISES,
-            )))),
-            (
-                action,
-                (Activity::Course(learning) | Activity::Quiz(learning) | Activity::Story(learning), mut cx),
-            ) => learning.act(&mut cx, action),
-            _ => Err("The course is not open. :learn opens it".to_owned()),
-        };
-        match done {
-            Ok(Some(Request::Pick(id))) => self.pick(id),
-            Ok(Some(Request::Open(opening))) => self.try_open(opening),
-            Ok(Some(Request::Leave)) => self.leave_course(),
-            Ok(None) => {}
-            Err(sentence) => self.complain(sentence),
-        }
-    }
-
-    fn explain_unbound(&mut self, key: &str) {
-        if self.mode() == Mode::Course {
-            self.tell(format!("{key} has no function here. ? gives a hint."));
-        } else if self.view.overlay.is_some() {
-            self.complain(format!("{key} has no function here. Esc closes this."));
-        } else {
-            self.complain(format!(
-                "{key} has no function. ? lists all keys, : all commands."
-            ));
-        }
     }
 
     fn tell(&mut self, text: impl Into<String>) {

@@ -38,7 +38,8 @@ use super::*;
 use crate::activity::context::TOAST;
 use crate::cluster::story::Step;
 use crate::playground::{Command, Condition};
-use crate::state::view::Overlay;
+use crate::state::action::Action;
+use crate::state::view::{Overlay, Tab};
 use crate::testing::{Keyboard, key};
 use crate::types::NodeId;
 

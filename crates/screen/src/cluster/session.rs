@@ -1,14 +1,20 @@
 //! A session: a cluster together with its story, its recorded commands and its timeline.
 
+mod commands;
 mod compare;
 mod goal;
+mod mirror;
 mod past;
 mod play;
+mod playable;
 mod run;
 mod travel;
 mod wait;
 
+pub use commands::Recording;
+pub(crate) use mirror::Mirrored;
 pub(crate) use past::Recovery;
+pub use playable::{Banner, Playable};
 pub use run::Ticked;
 pub use travel::Undone;
 pub(crate) use wait::Waited;
@@ -32,98 +38,14 @@ use super::story::Story;
 use crate::explain::credit_to_script;
 use crate::language::Disks;
 use crate::lesson::Guide;
-use crate::player::{Player, Stop};
+use crate::player::Player;
 use crate::playground::{
-    BranchId, ClientBar, ClientsView, Command, CommandError, DiskRecords, Moment, PORTION, Rewind, Snapshot,
-    StoryLine, TimedCommand, Timeline,
+    BranchId, ClientBar, ClientsView, DiskRecords, Moment, Snapshot, StoryLine, TimedCommand, Timeline,
 };
 use crate::possible;
-use crate::save::{Fingerprint, Past};
+use crate::save::Fingerprint;
 use crate::story::{Chronicle, LINES_MAX};
 use crate::types::{NodeId, VirtualTime};
-
-/// A cluster that the user interface can run, inspect and rewind.
-pub trait Playable: Rewind + Sized {
-    /// Executes a command now.
-    ///
-    /// # Errors
-    ///
-    /// Returns the reason if the command is invalid. The cluster has not changed then.
-    fn command(&mut self, command: Command) -> Result<(), CommandError>;
-
-    /// Returns the lines of the story since the last call. They leave out heartbeats.
-    fn drain_story(&mut self) -> Vec<StoryLine>;
-
-    /// Returns the facts that only the clusters of raft-play know. This is no API.
-    #[doc(hidden)]
-    fn __private_details(&mut self) -> Option<&mut dyn Details> {
-        None
-    }
-
-    /// Returns the current state of the cluster.
-    fn snapshot(&mut self) -> Snapshot;
-
-    /// Returns the most recently lost messages, oldest first.
-    fn lost(&self) -> &[LostMessage] {
-        &[]
-    }
-
-    /// Returns the history of the clients, and whether it is linearizable.
-    fn clients(&self) -> ClientsView;
-
-    /// Returns up to `count` of the latest requests of clients, oldest first.
-    fn requests(&self, _count: usize) -> Vec<ClientBar> {
-        Vec::new()
-    }
-
-    /// Returns the number of client requests and responses so far. On one branch, the same number
-    /// implies the same client history.
-    fn clients_heard(&self) -> u64;
-
-    /// Reads a server's disk. Returns `None` if the server doesn't exist.
-    fn disk_records(&mut self, node: NodeId) -> Option<DiskRecords>;
-
-    /// Returns the violated property that has stopped time, if any.
-    fn violation(&self) -> Option<Banner>;
-
-    /// Reports the progress of the following calls to `work`, or stops doing so. Returns the
-    /// previous work.
-    fn work_on(&mut self, work: Option<Work>) -> Option<Work>;
-
-    /// Takes over the open files of the previous cluster, which mirror the servers' disks.
-    fn take_files_from(&mut self, before: Self);
-
-    /// Syncs the files that mirror the servers' disks.
-    fn sync_files(&mut self);
-
-    /// Writes the current state to the user's data folder, if that has stayed at another one.
-    fn resume_files(&mut self) {}
-
-    /// Returns the errors of those files since the last call.
-    fn drain_complaints(&mut self) -> Vec<String>;
-
-    /// Takes over what a real cluster has done since the last call. Returns the time up to which
-    /// everything is known, or `None` if no real cluster is running.
-    fn receive(&mut self) -> Option<VirtualTime> {
-        None
-    }
-
-    /// Attaches the run that led to the current state, and returns the one that was attached. The files
-    /// of the screen attach it to a cluster that they open, and take it from one that they save.
-    fn replace_past(&mut self, _past: Option<Past>) -> Option<Past> {
-        None
-    }
-
-    /// True if this cluster has the trace of the other one, but another state.
-    fn is_edit_of(&mut self, _other: &mut Self) -> bool {
-        false
-    }
-
-    /// Forgets everything before now if it needs too much memory. Returns true if it did.
-    fn forget_past(&mut self) -> bool {
-        false
-    }
-}
 
 /// A real cluster that runs while the session shows it.
 #[derive(Clone, Copy, Debug)]
@@ -132,17 +54,6 @@ struct Live {
     known_until: VirtualTime,
     /// True if the session shows the present.
     follows: bool,
-}
-
-/// Which run the user's data folder follows.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Mirrored {
-    /// The end of the branch in which the user acted last.
-    Branch(BranchId),
-    /// None, until the user acts.
-    Waiting,
-    /// None, because the folder belongs to another cluster.
-    Never,
 }
 
 /// Maximum length of a run that is shared and repeated, in trace records. Repeating such a run
@@ -310,11 +221,6 @@ impl<W: Playable> Session<W> {
         self.world.carried_out()
     }
 
-    /// Returns true if the run is short enough to be shared and repeated.
-    pub fn is_repeatable(&self) -> bool {
-        self.world.happened().saturating_sub(self.begun) <= REPLAY_MOST
-    }
-
     /// Takes over the files and the settings of the previous session: the story filter, the work
     /// limit and the watcher.
     pub fn take_over(&mut self, before: Self) {
@@ -323,43 +229,6 @@ impl<W: Playable> Session<W> {
         self.watcher = before.watcher;
         self.world.take_files_from(before.world);
         self.mirrored = Mirrored::Never;
-    }
-
-    /// Returns what the data folder must follow if this run is opened again at this moment.
-    pub(crate) fn mirrored_again(&self) -> Mirrored {
-        match self.mirrored {
-            _ if self.is_mirrored() => Mirrored::Branch(BranchId::MAIN),
-            Mirrored::Never => Mirrored::Never,
-            Mirrored::Branch(_) | Mirrored::Waiting => Mirrored::Waiting,
-        }
-    }
-
-    pub(crate) fn mirror(&mut self, mirrored: Mirrored) {
-        self.mirrored = mirrored;
-        self.look();
-    }
-
-    fn is_mirrored(&self) -> bool {
-        self.mirrored == Mirrored::Branch(self.timeline.branch().id()) && !self.timeline.is_past(&self.world)
-    }
-
-    /// Returns a number that grows with each command, bookmark, edit and answer of the user. It is 0 if
-    /// the user has only watched.
-    pub(crate) fn work_done(&self) -> u64 {
-        self.work
-    }
-
-    /// Counts something that the user did, and that must not be lost.
-    pub(crate) fn note_work(&mut self) {
-        self.work += 1;
-    }
-
-    /// Counts a change of the cluster by the user.
-    fn note_change(&mut self) {
-        self.note_work();
-        if self.mirrored != Mirrored::Never {
-            self.mirrored = Mirrored::Branch(self.timeline.branch().id());
-        }
     }
 
     /// Makes time stop at this time, for example because a task ends. `None` removes the limit.
@@ -392,16 +261,6 @@ impl<W: Playable> Session<W> {
             self.world.go_on();
         }
         passes
-    }
-
-    /// Syncs the files that mirror the servers' disks. Called when time is paused.
-    pub fn sync_files(&mut self) {
-        self.world.sync_files();
-    }
-
-    /// Returns the errors of those files since the last call.
-    pub fn drain_complaints(&mut self) -> Vec<String> {
-        self.world.drain_complaints()
     }
 
     /// Returns the current state of the cluster.
@@ -445,34 +304,6 @@ impl<W: Playable> Session<W> {
     /// Sets the story filter. `None` shows all lines.
     pub fn show_only(&mut self, filter: Option<Filter>) {
         self.story.show_only(filter);
-    }
-
-    /// Returns the recorded commands.
-    pub fn commands(&self) -> &[TimedCommand] {
-        self.timeline.commands()
-    }
-
-    /// Returns the recorded run up to the current moment.
-    pub fn run_so_far(&self) -> Recording<'_> {
-        Recording {
-            commands: self.commands(),
-            until: self.snapshot.now,
-            events: self.carried_out(),
-        }
-    }
-
-    /// Returns the whole run of the current branch, also if the session shows its past. If the last
-    /// command was undone, the run ends before it.
-    pub fn whole_run(&self) -> Recording<'_> {
-        if self.travels.has_undone() {
-            return self.run_so_far();
-        }
-        let end = self.timeline.end();
-        Recording {
-            commands: self.timeline.branch().commands(),
-            until: end.at,
-            events: end.after,
-        }
     }
 
     /// Returns the violated safety property, if any.
@@ -547,132 +378,6 @@ impl<W: Playable> Session<W> {
         is_due && !self.is_over() && self.world.violation().is_none()
     }
 
-    /// Executes a command and records it.
-    ///
-    /// # Errors
-    ///
-    /// Returns the reason if the command is invalid. Nothing is recorded then.
-    pub fn command(&mut self, command: Command) -> Result<(), CommandError> {
-        self.unsaved_command(command)?;
-        self.note_change();
-        if self.is_mirrored() {
-            self.world.resume_files();
-        }
-        Ok(())
-    }
-
-    /// Like [`command`](Self::command), for a command that is not the user's own.
-    pub(crate) fn scripted_command(&mut self, command: Command) -> Result<(), CommandError> {
-        self.as_script(|session| session.unsaved_command(command))
-    }
-
-    fn as_script<T>(&mut self, commands: impl FnOnce(&mut Self) -> T) -> T {
-        self.is_scripted = true;
-        let done = commands(self);
-        self.is_scripted = false;
-        done
-    }
-
-    /// Like [`command`](Self::command), for a command that is no work to be saved, such as a move in a level.
-    pub(crate) fn unsaved_command(&mut self, command: Command) -> Result<(), CommandError> {
-        if let Some(live) = self.live {
-            if !live.follows {
-                let reason = "This is the past. End returns to the running cluster";
-                return Err(CommandError::Observed(reason.to_owned()));
-            }
-            // The recording contains the command.
-            return self.world.command(command);
-        }
-        let (given, told) = (self.timeline.here(&self.world), self.world.told());
-        self.world.command(command.clone())?;
-        let left = self.timeline.command(&mut self.world, given, command);
-        self.branched(left, told);
-        self.leave_cursor();
-        self.harvest();
-        self.look();
-        Ok(())
-    }
-
-    /// Repeats a recorded run. It ends at the time `until`, after `events` events at that time.
-    ///
-    /// # Errors
-    ///
-    /// Returns a message for the user if a command fails, or if the run is longer than
-    /// [`REPLAY_MOST`]. The session then stays where the run stopped.
-    pub fn replay(
-        &mut self,
-        commands: &[TimedCommand],
-        until: VirtualTime,
-        events: u32,
-    ) -> Result<(), String> {
-        let until = until.max(self.world.now());
-        let replayed = self.at_once(|session| {
-            session.work("repeating the run", until, |session| {
-                session.replay_all(commands, until, events)
-            })
-        });
-        self.harvest();
-        self.look();
-        replayed
-    }
-
-    fn replay_all(
-        &mut self,
-        commands: &[TimedCommand],
-        until: VirtualTime,
-        events: u32,
-    ) -> Result<(), String> {
-        for timed in commands {
-            self.replay_into(timed.at, timed.after)?;
-            let done = self.replay_command(timed);
-            done.map_err(|error| format!("The command at {} can't be repeated: {error}", timed.at))?;
-        }
-        self.replay_into(until, events)
-    }
-
-    fn replay_command(&mut self, timed: &TimedCommand) -> Result<(), CommandError> {
-        let given = self.timeline.here(&self.world);
-        self.world.command(timed.command.clone())?;
-        self.timeline
-            .command(&mut self.world, given, timed.command.clone());
-        self.harvest();
-        Ok(())
-    }
-
-    fn replay_into(&mut self, at: VirtualTime, after: u32) -> Result<(), String> {
-        while self.is_repeatable() {
-            if self.replay_portion(at, after) {
-                return Ok(());
-            }
-            if !self.world.goes_on() {
-                return Err(format!(
-                    "Stopped at {} of {at} s. Space continues from here",
-                    self.world.now()
-                ));
-            }
-        }
-        Err(format!(
-            "The run is longer than {REPLAY_MOST} events, so it was repeated only up to {} of {at} s",
-            self.world.now()
-        ))
-    }
-
-    /// Executes up to [`PORTION`] events, also after violations. Returns true if the moment is reached.
-    fn replay_portion(&mut self, at: VirtualTime, after: u32) -> bool {
-        let mut left = PORTION;
-        let stop = self.play(&mut Player::to(at, after), |_| {
-            left -= 1;
-            left > 0
-        });
-        self.harvest();
-        stop != Stop::Interrupted
-    }
-
-    /// Returns a sentence about a scheduled command that the cluster has refused since the last call.
-    pub(crate) fn take_refusal(&mut self) -> Option<String> {
-        details(&mut self.world)?.take_refusal()
-    }
-
     /// Returns the servers whose disks have their own settings.
     pub(crate) fn own_disks(&self) -> &Disks {
         &self.own_disks
@@ -704,28 +409,6 @@ impl<W: Playable> Session<W> {
         }
         has_lines
     }
-}
-
-/// A violated safety property.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Banner {
-    /// The name of the property: `Leader Completeness`.
-    pub property: String,
-    /// The violation: `S5 leads term 5 without entry 2`.
-    pub detail: String,
-    /// The time of the violation.
-    pub at: VirtualTime,
-}
-
-/// A recorded run.
-#[derive(Clone, Copy, Debug)]
-pub struct Recording<'a> {
-    /// The commands, in order of time.
-    pub commands: &'a [TimedCommand],
-    /// The current time, at which the recording ends.
-    pub until: VirtualTime,
-    /// The number of events that have been executed at that time.
-    pub events: u32,
 }
 
 #[cfg(test)]

@@ -4,6 +4,7 @@ use super::run::SEARCH_LIMIT;
 use super::*;
 use crate::cluster::speed::Rate;
 use crate::cluster::speed::Speed;
+use crate::playground::{Command, CommandError, Rewind};
 use crate::playground::{HostKind, Weight};
 use crate::testing::Keyboard;
 

@@ -1,0 +1,275 @@
+//! Leads each action and each typed line to the function that carries it out.
+
+use raft_play_files::__private::{drill_plan, latest_plan};
+
+use super::overlay::{Touch, Typed};
+use super::{App, AppRequest};
+use crate::activity::Activity;
+use crate::activity::course::Request;
+use crate::activity::keeping::Leaving;
+use crate::cluster::filter::Filter;
+use crate::cluster::session::Playable;
+use crate::cluster::speed;
+use crate::describe::faults::left_by_healing;
+use crate::language::remedies;
+use crate::state::action::Action;
+use crate::state::course::Learn;
+use crate::state::intent::Intent;
+use crate::state::opening::Opening;
+use crate::state::overlay::Mode;
+use crate::state::servers::{ONLY_KEY_VALUE, Servers, needs_key_value};
+use crate::state::view::{Host, Pace, Tab};
+use crate::store::host::Overwrite;
+
+impl<W: Playable> App<W> {
+    /// Executes an action.
+    pub fn update(&mut self, action: Action) {
+        match action {
+            // These actions are not a response to the toast, so it stays.
+            Action::Resize(_) | Action::Leave(_) | Action::Suspend | Action::Repaint => {
+                self.carry_out(action);
+            }
+            action => {
+                let toast = self.view.toast.take();
+                if action == Action::Back {
+                    self.keeping.asked = None;
+                }
+                // If an error is shown, `Esc` only closes it.
+                let is_read = action == Action::Back
+                    && self.view.overlay.is_none()
+                    && toast.is_some_and(|toast| toast.is_error);
+                if !is_read {
+                    self.carry_out(action);
+                }
+                self.follow_servers();
+                self.follow(None);
+                self.show_complaint();
+            }
+        }
+        self.read_disk();
+    }
+
+    /// Reads the disk of the selected server if the inspector shows it.
+    pub(super) fn read_disk(&mut self) {
+        let is_seen = self.view.tab == Tab::Disk && self.has_inspector();
+        let node = is_seen
+            .then(|| self.view.selected(self.session.snapshot()))
+            .flatten();
+        self.session.read_disk(node);
+    }
+
+    pub(super) fn carry_out(&mut self, action: Action) {
+        if self.played().is_own() && needs_key_value(&action) {
+            return self.complain(ONLY_KEY_VALUE);
+        }
+        if !self.view.servers.allow(&action) {
+            return self.complain(self.view.servers.refusal());
+        }
+
+        let actions = self.trail.actions;
+        self.note_action(&action);
+        if self.trail.actions > actions {
+            // The user has gone on, and may have forgotten the warning.
+            self.keeping.asked.take_if(|asked| *asked == Leaving::Quitting);
+        }
+        if self.recover_before(&action) {
+            let work = self.session.work_done();
+            self.execute(action);
+            if self.session.work_done() > work {
+                self.keeping.asked = None;
+            }
+        }
+    }
+
+    #[expect(clippy::too_many_lines, reason = "one line for each action")]
+    fn execute(&mut self, action: Action) {
+        match action {
+            Action::ToggleRun => self.toggle_run(),
+            Action::Run => self.go(Pace::Running),
+            Action::Pause => self.pause(),
+            Action::NextLine => self.next_line(),
+            Action::PreviousLine => self.previous_line(),
+            Action::ToMark(step) => self.go_to_mark(step),
+            Action::Home => self.go_home(),
+            Action::End => self.go_to_end(),
+            Action::GoTo(at) => self.go_to_time(at),
+            Action::GoToBookmark(name) => self.go_to_bookmark(&name),
+            Action::Bookmark(name) => self.bookmark(&name),
+            Action::Undo if self.can_return() => self.return_to_left(),
+            Action::Undo if self.can_undo_answer() => self.undo_answer(),
+            Action::Undo => self.undo(),
+            Action::Redo if self.can_redo_edit() => self.redo_edit(),
+            Action::Redo => self.redo(),
+            Action::Branch(name) => self.show_branch(&name),
+            Action::Compare(name) => self.compare(&name, self.session.snapshot().now),
+            Action::Slower => {
+                let slower = speed::slower(self.speed_now(), self.session.snapshot());
+                self.change_speed(slower, "This is the slowest speed.");
+            }
+            Action::Faster => {
+                let faster = speed::faster(self.speed_now(), self.session.snapshot());
+                self.change_speed(faster, "This is the fastest speed.");
+            }
+            Action::SetSpeed(speed) => self.set_speed(speed),
+            Action::Pick(id) => self.pick(id),
+            Action::PickNeighbour(step) => self.pick_neighbour(step),
+            Action::PickLeader => self.pick_leader(),
+            Action::FollowLeader => self.select_leader(),
+            Action::Back => self.back(),
+            Action::OnSelected(verb) => self.on_selected(verb),
+            Action::Do(command) => self.command(command),
+            Action::ProposeNext => self.propose_next(),
+            Action::ToggleWorkload => self.toggle_workload(),
+            Action::Propose { to, command } => {
+                self.propose(to, &command);
+            }
+            Action::Words(line) => self.as_typed(&line, |app| app.run_words(&line)),
+            Action::Ask(question) => self.ask(question),
+            Action::Why => self.why(),
+            Action::WhyLine(line) => self.why_line(line),
+            Action::WhyOf(thing) => self.why_of(thing, None),
+            Action::WhyChosen => self.why_chosen(),
+            Action::Help => self.open_help(None),
+            Action::TurnNotes(step) => self.turn_notes(step),
+            Action::Lecture(name) => self.try_open(Opening::Lecture(name, (1, 1))),
+            Action::Learn(action) => self.learn(action),
+            Action::Logs(state) => self.type_logs(state),
+            Action::EditLogs(edit) => self.edit_logs(edit),
+            Action::Possible(question) => self.ask_possible(question),
+            Action::PossibleHere(outcome) => self.ask_here(outcome),
+            Action::ShowNotes(shown) => self.view.notes.hidden = !shown,
+            Action::Scroll(step) => self.scroll(step),
+            Action::CycleZoom => self.cycle_zoom(),
+            Action::TogglePresenter => self.view.presents = !self.view.presents,
+            Action::ToggleFields => self.view.shows_fields = !self.view.shows_fields,
+            Action::Zoom(pane) => self.view.zoom = pane,
+            Action::Filter(text) => self.session.show_only(Filter::new(&text)),
+            Action::OnMessage(verb) => self.on_message(verb),
+            Action::ListOnly(id) => self.list_only(id),
+            Action::FoldMessages => self.fold_messages(),
+            Action::ToggleManual => self.toggle_manual(),
+            Action::NextTab if !self.has_inspector() => self.show_tab(self.view.tab),
+            Action::NextTab => self.show_tab(self.view.tab.next(self.view.servers)),
+            Action::ShowTab(tab) => self.show_tab(tab),
+            Action::MoveLink(way) => self.move_link(way),
+            Action::MoveSlider(step) => self.move_slider(step),
+            Action::MoveFinger(reach) => self.move_finger(reach),
+            Action::OnLink(verb) => self.on_link(verb),
+            Action::SetTheme(theme) => self.view.theme = theme,
+            Action::SetMotion(motion) => self.view.motion = motion,
+            Action::Save(name) => self.save(&name, Overwrite::No),
+            Action::Open(name) => self.try_open(Opening::Name(name)),
+            Action::NewCluster(nodes) => self.try_open(Opening::New(Some(nodes), None)),
+            Action::Script(name) => self.script(&name),
+            Action::Share(file) => self.share(file.as_deref()),
+            Action::Lamport { file, stretch } => self.lamport(&file, stretch),
+            Action::Record { file, stretch, steps } => self.record(&file, stretch, steps),
+            Action::Grade => self.grade(),
+            Action::Answer(question, text) => self.answer(question, &text),
+            Action::EditAnswer(question) => self.edit_answer(question),
+            Action::Student(name) => self.try_open(Opening::Student(name)),
+            Action::HandIn => self.hand_in(),
+            Action::Export(name) => self.export(&name),
+            Action::Confirm => self.touch(Touch::Confirm),
+            Action::Choose(step) => self.touch(Touch::Choose(step)),
+            Action::Complete => self.complete(),
+            Action::Edit(request) => self.touch(Touch::Type(Typed::Key(request))),
+            Action::Paste(text) => self.touch(Touch::Type(Typed::Text(&text))),
+            Action::MoveIntoGroup(id) => self.move_into_group(id),
+            Action::NewGroup => self.new_group(),
+            Action::LinkTo(id) => self.link_to(id),
+            Action::Press(place) => self.press(place),
+            Action::Drag(place) => self.drag(place),
+            Action::Release(place) => self.release(place),
+            Action::Wheel(place, step) => self.wheel(place, step),
+            Action::Unbound(key) => self.explain_unbound(&key),
+            Action::Resize(size) => self.size = size,
+            Action::Leave(_) | Action::Suspend if self.view.host == Host::Page => {
+                self.complain("Close the page to leave.");
+            }
+            Action::Leave(exit) => self.quit(exit),
+            Action::Suspend => self.suspend(),
+            Action::Repaint => self.request = Some(AppRequest::Repaint),
+        }
+    }
+
+    /// Runs the palette command that a key is bound to.
+    fn run_words(&mut self, line: &str) {
+        match crate::input::palette::intent(line, &self.scope()) {
+            Ok(Intent::Released(action)) => self.carry_out(action),
+            Ok(Intent::Help(search)) => self.open_help(Some(search)),
+            Ok(Intent::Each(commands)) => self.do_each(commands),
+            Ok(Intent::EndFaults) => {
+                let commands = remedies(self.session.snapshot(), self.session.own_disks());
+                match left_by_healing(self.session.snapshot()) {
+                    Some(left) => self.tell(left),
+                    None if commands.is_empty() => self.tell("No fault is on"),
+                    None => {}
+                }
+                self.do_each(commands);
+            }
+            Ok(
+                Intent::Open(_)
+                | Intent::Figure2(_)
+                | Intent::Possible(_)
+                | Intent::Wait(_)
+                | Intent::Seed(_)
+                | Intent::Note(_),
+            ) if self.view.servers != Servers::Simulated => {
+                self.complain(self.view.servers.refusal());
+            }
+            Ok(Intent::Open(opening)) => self.try_open(opening),
+            Ok(Intent::Figure2(is_plain)) => self.begin_again(is_plain),
+            // These are about the whole run, so its past must be there.
+            Ok(Intent::Wait(_) | Intent::Note(_) | Intent::Row(_)) if !self.recover_before(&Action::Run) => {}
+            Ok(Intent::Wait(wait)) => self.wait(&wait),
+            Ok(Intent::Row(step)) => self.move_by_row(step),
+            Ok(Intent::Seed(seed)) => self.reseed(seed),
+            Ok(Intent::Note(text)) => self.note(text.as_deref()),
+            Ok(Intent::Possible(text)) => self.ask_in_words(&text),
+            Err(sentence) => self.complain(sentence),
+        }
+    }
+
+    fn learn(&mut self, action: Learn) {
+        let seed = self.session.snapshot().seed;
+        let done = match (action, self.parts()) {
+            (Learn::Drill, _) => Ok(Some(Request::Open(Opening::quiz(drill_plan(
+                latest_plan(seed),
+                &[],
+            ))))),
+            (Learn::Begin(place), _) => {
+                let place = place.map(|(chapter, step)| format!("{chapter}.{step}"));
+                Ok(Some(Request::Open(Opening::Course(place))))
+            }
+            (Learn::Quiz(seed), _) => Ok(Some(Request::Open(Opening::Quiz(
+                seed.map(crate::quiz::Plan::first),
+                crate::quiz::EXERCISES,
+            )))),
+            (
+                action,
+                (Activity::Course(learning) | Activity::Quiz(learning) | Activity::Story(learning), mut cx),
+            ) => learning.act(&mut cx, action),
+            _ => Err("The course is not open. :learn opens it".to_owned()),
+        };
+        match done {
+            Ok(Some(Request::Pick(id))) => self.pick(id),
+            Ok(Some(Request::Open(opening))) => self.try_open(opening),
+            Ok(Some(Request::Leave)) => self.leave_course(),
+            Ok(None) => {}
+            Err(sentence) => self.complain(sentence),
+        }
+    }
+
+    fn explain_unbound(&mut self, key: &str) {
+        if self.mode() == Mode::Course {
+            self.tell(format!("{key} has no function here. ? gives a hint."));
+        } else if self.view.overlay.is_some() {
+            self.complain(format!("{key} has no function here. Esc closes this."));
+        } else {
+            self.complain(format!(
+                "{key} has no function. ? lists all keys, : all commands."
+            ));
+        }
+    }
+}

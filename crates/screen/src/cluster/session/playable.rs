@@ -1,0 +1,104 @@
+//! The interface between a session and its cluster.
+
+use crate::cluster::details::Details;
+use crate::cluster::progress::Work;
+use crate::cluster::simulated::LostMessage;
+use crate::playground::{
+    ClientBar, ClientsView, Command, CommandError, DiskRecords, Rewind, Snapshot, StoryLine,
+};
+use crate::save::Past;
+use crate::types::{NodeId, VirtualTime};
+
+/// A cluster that the user interface can run, inspect and rewind.
+pub trait Playable: Rewind + Sized {
+    /// Executes a command now.
+    ///
+    /// # Errors
+    ///
+    /// Returns the reason if the command is invalid. The cluster has not changed then.
+    fn command(&mut self, command: Command) -> Result<(), CommandError>;
+
+    /// Returns the lines of the story since the last call. They leave out heartbeats.
+    fn drain_story(&mut self) -> Vec<StoryLine>;
+
+    /// Returns the facts that only the clusters of raft-play know. This is no API.
+    #[doc(hidden)]
+    fn __private_details(&mut self) -> Option<&mut dyn Details> {
+        None
+    }
+
+    /// Returns the current state of the cluster.
+    fn snapshot(&mut self) -> Snapshot;
+
+    /// Returns the most recently lost messages, oldest first.
+    fn lost(&self) -> &[LostMessage] {
+        &[]
+    }
+
+    /// Returns the history of the clients, and whether it is linearizable.
+    fn clients(&self) -> ClientsView;
+
+    /// Returns up to `count` of the latest requests of clients, oldest first.
+    fn requests(&self, _count: usize) -> Vec<ClientBar> {
+        Vec::new()
+    }
+
+    /// Returns the number of client requests and responses so far. On one branch, the same number
+    /// implies the same client history.
+    fn clients_heard(&self) -> u64;
+
+    /// Reads a server's disk. Returns `None` if the server doesn't exist.
+    fn disk_records(&mut self, node: NodeId) -> Option<DiskRecords>;
+
+    /// Returns the violated property that has stopped time, if any.
+    fn violation(&self) -> Option<Banner>;
+
+    /// Reports the progress of the following calls to `work`, or stops doing so. Returns the
+    /// previous work.
+    fn work_on(&mut self, work: Option<Work>) -> Option<Work>;
+
+    /// Takes over the open files of the previous cluster, which mirror the servers' disks.
+    fn take_files_from(&mut self, before: Self);
+
+    /// Syncs the files that mirror the servers' disks.
+    fn sync_files(&mut self);
+
+    /// Writes the current state to the user's data folder, if that has stayed at another one.
+    fn resume_files(&mut self) {}
+
+    /// Returns the errors of those files since the last call.
+    fn drain_complaints(&mut self) -> Vec<String>;
+
+    /// Takes over what a real cluster has done since the last call. Returns the time up to which
+    /// everything is known, or `None` if no real cluster is running.
+    fn receive(&mut self) -> Option<VirtualTime> {
+        None
+    }
+
+    /// Attaches the run that led to the current state, and returns the one that was attached. The files
+    /// of the screen attach it to a cluster that they open, and take it from one that they save.
+    fn replace_past(&mut self, _past: Option<Past>) -> Option<Past> {
+        None
+    }
+
+    /// True if this cluster has the trace of the other one, but another state.
+    fn is_edit_of(&mut self, _other: &mut Self) -> bool {
+        false
+    }
+
+    /// Forgets everything before now if it needs too much memory. Returns true if it did.
+    fn forget_past(&mut self) -> bool {
+        false
+    }
+}
+
+/// A violated safety property.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Banner {
+    /// The name of the property: `Leader Completeness`.
+    pub property: String,
+    /// The violation: `S5 leads term 5 without entry 2`.
+    pub detail: String,
+    /// The time of the violation.
+    pub at: VirtualTime,
+}
