@@ -655,6 +655,22 @@ fn no_import_of_the_screen_points_upwards() {
     assert_none(&findings);
 }
 
+/// They would work out a second account of the run.
+#[test]
+fn panes_and_levels_read_no_trace_events() {
+    let screen = CRATES.iter().find(|row| row.folder == "crates/screen");
+    let screen = screen.expect("the screen has its row");
+
+    let mut findings = Vec::new();
+    for source in screen.sources() {
+        if ["activity", "describe", "draw"].contains(&&*source.module()) {
+            let names = source.names_among(&["TraceEvent"]).into_iter();
+            findings.extend(names.map(|used| format!("{} uses {used}", screen.name(source))));
+        }
+    }
+    assert_none(&findings);
+}
+
 #[test]
 fn threads_of_the_playground_live_in_its_host() {
     let mut findings = Vec::new();

@@ -76,19 +76,4 @@ impl Promise {
             Self::HasRoom => "Stall a write by filling a disk",
         }
     }
-
-    /// Says exactly when it is broken.
-    pub fn breach(self) -> &'static str {
-        match self {
-            Self::KeepsWrites => "A new leader lacks the write, or a majority is running without it",
-            Self::OneLeader => "Two servers win the same term",
-            Self::CompleteLeader => "A server wins although it lacks a committed entry",
-            Self::SameEntries => "Two servers commit different entries at the same index",
-            Self::FreshReads => "A write gets “ok”, and a later read misses it",
-            Self::Once => "x has the same letter twice",
-            Self::Elects => "A majority is up and connected, but the vote always splits",
-            Self::Answers => "A majority is connected, but a write fails because their terms differ",
-            Self::HasRoom => "A write waits for a server that has stopped because its disk is full",
-        }
-    }
 }

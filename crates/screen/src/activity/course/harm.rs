@@ -58,6 +58,54 @@ impl Harm {
     }
 }
 
+/// A way to win a level: its words in the goal, and the test that ticks them.
+type Way = (
+    &'static str,
+    fn(&Snapshot, &[ClientBar], &Journal) -> Option<Harm>,
+);
+
+const fn ways(promise: Promise) -> &'static [Way] {
+    match promise {
+        Promise::KeepsWrites => &[
+            ("A new leader lacks the write", lacked_by_leader),
+            ("all running servers do (at least two)", lacked_by_all),
+        ],
+        Promise::OneLeader => &[("Two servers win the same term", |seen, _, journal| {
+            two_leaders(seen, journal)
+        })],
+        Promise::CompleteLeader => &[(
+            "A server wins although it lacks a committed entry",
+            |seen, _, _| incomplete_leader(seen),
+        )],
+        Promise::SameEntries => &[(
+            "Two servers commit different entries at the same index",
+            |seen, _, _| different_entries(seen),
+        )],
+        Promise::FreshReads => &[("A write gets “ok”, and a later read misses it", old_read)],
+        Promise::Once => &[("x has the same letter twice", |seen, requests, _| {
+            repeated_write(seen, requests)
+        })],
+        Promise::Elects => &[(
+            "A majority is up and connected, but the vote always splits",
+            |seen, _, _| endless_tie(seen),
+        )],
+        Promise::Answers => &[(
+            "A majority is connected, but a write fails because their terms differ",
+            stalled_write,
+        )],
+        Promise::HasRoom => &[(
+            "A write waits for a server that has stopped because its disk is full",
+            |seen, requests, _| write_behind_full_disk(seen, requests),
+        )],
+    }
+}
+
+/// Says exactly when a promise is broken.
+pub(super) fn goal(promise: Promise) -> String {
+    let words: Vec<&str> = ways(promise).iter().map(|(words, _)| *words).collect();
+    words.join(", or ")
+}
+
 /// Returns how the promise is broken, or `None` if it holds. `requests` are all of the run.
 pub(super) fn find(
     promise: Promise,
@@ -65,23 +113,9 @@ pub(super) fn find(
     requests: &[ClientBar],
     journal: &Journal,
 ) -> Option<Harm> {
-    match promise {
-        Promise::KeepsWrites => {
-            let losses = confirmed(requests).filter_map(|write| lost_write(write, seen, journal));
-            losses.reduce(|mut first, other| {
-                first.wrong.extend(other.wrong);
-                first
-            })
-        }
-        Promise::OneLeader => two_leaders(seen, journal),
-        Promise::CompleteLeader => incomplete_leader(seen),
-        Promise::SameEntries => different_entries(seen),
-        Promise::FreshReads => old_read(seen, requests, journal),
-        Promise::Once => repeated_write(seen, requests),
-        Promise::Elects => endless_tie(seen),
-        Promise::Answers => stalled_write(seen, requests, journal),
-        Promise::HasRoom => write_behind_full_disk(seen, requests),
-    }
+    ways(promise)
+        .iter()
+        .find_map(|(_, test)| test(seen, requests, journal))
 }
 
 /// Returns the number that a write gives to `x`.
@@ -205,35 +239,52 @@ fn different_entries(seen: &Snapshot) -> Option<Harm> {
     })
 }
 
-fn lost_write(write: &ClientBar, seen: &Snapshot, journal: &Journal) -> Option<Harm> {
-    let words = &write.words;
-    let lacks_it = |node: &&NodeView| {
-        let mut commands = node.log.iter().filter_map(|(_, entry)| entry.payload.command());
-        !commands.any(|command| command == words)
-    };
+/// A leader that another one has replaced may lack anything.
+fn lacked_by_leader(seen: &Snapshot, requests: &[ClientBar], journal: &Journal) -> Option<Harm> {
+    let leader = seen.current_leader()?;
+    let loss = format!("the leader {} lacks it", leader.id);
+    lacked_writes(&[leader], (&loss, "lost"), seen, requests, journal)
+}
 
-    // A leader that another one has replaced may lack anything.
+/// These levels have three servers, so two are a majority.
+fn lacked_by_all(seen: &Snapshot, requests: &[ClientBar], journal: &Journal) -> Option<Harm> {
     let running: Vec<&NodeView> = seen.nodes.iter().filter(|node| node.is_up()).collect();
-    let (loss, mark, lacking) = match seen.current_leader().filter(lacks_it) {
-        Some(leader) => (
-            format!("the leader {} lacks it", leader.id),
-            "lost",
-            vec![leader.id],
-        ),
-        None if is_majority(&running, seen) && running.iter().all(lacks_it) => {
-            let ids: Vec<NodeId> = running.iter().map(|node| node.id).collect();
-            (
-                format!("{} are a majority, and run without it", list(&ids)),
-                "not safe",
-                ids,
-            )
-        }
-        None => return None,
+    if running.len() < 2 {
+        return None;
+    }
+
+    let loss = format!(
+        "{} are a majority, and run without it",
+        list(running.iter().map(|node| node.id))
+    );
+    lacked_writes(&running, (&loss, "not safe"), seen, requests, journal)
+}
+
+/// Tells of the first confirmed write that none of these servers has, and marks the answer of each.
+fn lacked_writes(
+    servers: &[&NodeView],
+    (loss, mark): (&str, &str),
+    seen: &Snapshot,
+    requests: &[ClientBar],
+    journal: &Journal,
+) -> Option<Harm> {
+    let is_lacked = |write: &&ClientBar| {
+        let entries = servers.iter().flat_map(|node| node.log.iter());
+        !entries
+            .filter_map(|(_, entry)| entry.payload.command())
+            .any(|command| *command == write.words)
     };
+    let writes: Vec<&ClientBar> = confirmed(requests).filter(is_lacked).collect();
+    let words = &writes.first()?.words;
 
     let entry = confirmed_entries(journal).find(|entry| entry.to_string() == *words);
-    let harm = Harm::new(format!("{words} got “ok”, but {loss}.")).with_answer(write, mark);
-    Some(harm.about(entry, &lacking, seen))
+    let lacking: Vec<NodeId> = servers.iter().map(|node| node.id).collect();
+    let harm = Harm::new(format!("{words} got “ok”, but {loss}.")).about(entry, &lacking, seen);
+    Some(
+        writes
+            .iter()
+            .fold(harm, |harm, write| harm.with_answer(write, mark)),
+    )
 }
 
 /// Each write has a higher value than all earlier ones.

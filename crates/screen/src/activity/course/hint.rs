@@ -134,17 +134,23 @@ pub(super) fn win_after(setup: &Setup, made: &[Move], known: &[Move]) -> Vec<Mov
     win.map_or_else(|| known.to_vec(), |win| shortened(setup, shared(&win, made), win))
 }
 
-/// Removes needless moves after the first `kept` ones, because a hint could give no reason for them.
+/// Simplifies the moves after the first `kept` ones, because a hint could give no reason for a needless one.
 fn shortened(setup: &Setup, kept: usize, mut win: Vec<Move>) -> Vec<Move> {
-    for place in (kept..win.len()).rev() {
-        let mut shorter = win.clone();
-        shorter.remove(place);
-
-        let turns = setup.play(&shorter);
+    let wins = |moves: &Vec<Move>| {
+        let turns = setup.play(moves);
         let is_open =
             |(made, before): (&Move, &Turn)| before.harm.is_none() && setup.refusal(*made, before).is_none();
-        if shorter.iter().zip(&turns).all(is_open) && turns[shorter.len()].harm.is_some() {
-            win = shorter;
+        moves.iter().zip(&turns).all(is_open) && turns[moves.len()].harm.is_some()
+    };
+
+    for place in (kept..win.len()).rev() {
+        let with = |instead: &[Move]| [&win[..place], instead, &win[place + 1..]].concat();
+
+        // A cut ends the one before it. If only that matters, the move is to heal.
+        let Move { tool, id } = win[place];
+        let healing = (tool == Tool::CutOff).then(|| with(&[Move::new(Tool::Repair, id)]));
+        if let Some(simpler) = [with(&[])].into_iter().chain(healing).find(wins) {
+            win = simpler;
         }
     }
     win

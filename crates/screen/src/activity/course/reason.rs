@@ -172,7 +172,10 @@ impl<'a> Step<'a> {
             _ => None,
         });
 
-        let reason = at_once.or_else(|| self.absence(tool));
+        let is_down = self.before.node(id).is_some_and(|node| !node.is_up());
+        let of_restart =
+            is_down.then(|| format!("{id} is down now, but must not reach the others after its restart."));
+        let reason = of_restart.or(at_once).or_else(|| self.absence(tool));
         reason.unwrap_or_else(|| format!("{id} then gets no messages, and sends none."))
             + &rejoined.unwrap_or_default()
     }

@@ -189,6 +189,7 @@ fn each_solution_does_its_harm_and_fails_with_the_rule() {
     for (chapter, setup) in levels() {
         let start = chapter.start_after(1).unwrap().image;
         assert!(start.settings.rules.broken().count() <= 1, "{}", chapter.name);
+        assert!(setup.level.promise != Promise::KeepsWrites || start.nodes.len() == 3);
         assert!(Tool::OF_CORE.iter().all(|tool| setup.tools().contains(tool)));
         check_win(&chapter, &setup.solution);
     }
@@ -302,6 +303,27 @@ fn a_hint_keeps_moves_that_do_not_spoil_the_attack() {
             Hint::Undo(count) => Some(count),
         };
         assert_eq!(undone, expected, "{name}");
+    }
+}
+
+#[test]
+fn a_hint_cuts_off_a_crashed_server_only_before_its_restart() {
+    let (_, setup) = levels()
+        .into_iter()
+        .find(|(own, _)| own.name == "who-may-win")
+        .unwrap();
+    for made in ["p3 n1 c1", "p2 n1 c1", "p3 n1 c2", "p3 c1"] {
+        let made: Vec<Move> = made.split(' ').filter_map(Move::parse).collect();
+        let win = win_after(&setup, &made, &setup.solution);
+        for (place, (next, before)) in win.iter().zip(setup.play(&win)).enumerate() {
+            let is_down = !before.seen.node(next.id).unwrap().is_up();
+            let restarts = win[place..].contains(&Move::new(Tool::Restart, next.id));
+            assert!(
+                next.tool != Tool::CutOff || !is_down || restarts,
+                "{}",
+                keys(&win)
+            );
+        }
     }
 }
 

@@ -4,7 +4,7 @@ use super::super::attack::{Attack, State};
 use super::super::game::{MOVES_MAX, Move};
 use super::super::hint::{Advice, Hint};
 use super::super::report::{self, Sentence};
-use super::super::{Learning, gap};
+use super::super::{Learning, gap, harm};
 use crate::course::CourseStep;
 use crate::describe::deciding::{Deciding, Mark};
 use crate::state::course::{Button, Panel, Paragraph, ParagraphKind, Score, Tool};
@@ -86,7 +86,7 @@ fn score(learning: &Learning, attack: &Attack, selected: Option<NodeId>) -> Scor
     let refusals = tools.filter_map(|tool| Some((tool, attack.choose(tool, selected?).err()?)));
     Score {
         rule: learning.chapter().rule.clone(),
-        parts: vec![(attack.setup.level.promise.breach().to_owned(), is_won)],
+        parts: vec![(harm::goal(attack.setup.level.promise), is_won)],
         moves,
         best,
         won: is_won.then_some(won),
