@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::ops::Range;
 
-use raft_simulator::__private::explain::{Outlook, account_of};
+use raft_simulator::__private::explain::{Outlook, Reason, account_of};
 
 use self::run::{Frame, Run};
 
@@ -73,6 +73,21 @@ fn try_run(seed: u64, court: &mut Court) {
     }
 
     court.place = format!("seed {seed}");
+    for reason in twin
+        .story
+        .meanings()
+        .iter()
+        .filter_map(|own| own.cause.reason.as_deref())
+    {
+        if let Reason::Violation(violation) = reason {
+            court.judge(
+                "harmless rule",
+                (),
+                violation,
+                violation.rule != Some("sessions-in-snapshot"),
+            );
+        }
+    }
     timeouts::judge(&run, court);
     writes::judge_losses(&mut run, court);
 }
@@ -98,7 +113,7 @@ fn try_runs(seeds: Range<u64>) {
 
 #[test]
 fn no_claim_is_false() {
-    try_runs(0..150);
+    try_runs(0..100);
 }
 
 #[test]

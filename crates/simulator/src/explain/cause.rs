@@ -88,6 +88,8 @@ pub enum Reason {
     Timeout(Timeout),
     /// A server refuses a request, with these words.
     Refusal(String),
+    /// A leader steps down for a term that only this removed server has asked for.
+    Outsider(NodeId),
     /// A guarantee is violated.
     Violation(Violation),
 }

@@ -177,6 +177,14 @@ impl Elections {
         self.latest.get(&candidate)
     }
 
+    pub(super) fn candidates_of(&self, term: Term) -> Vec<NodeId> {
+        let of_term = self
+            .latest
+            .values()
+            .filter(|own| own.term == term && !own.is_pre_vote);
+        of_term.map(|own| own.candidate).collect()
+    }
+
     pub(super) fn wins(&self) -> impl DoubleEndedIterator<Item = &Election> {
         self.wins.iter()
     }

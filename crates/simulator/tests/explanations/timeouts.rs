@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use raft_consensus::types::{Envelope, Message, NodeId, Term};
 use raft_consensus::{Event, IgnoreReason, Rule, VoteRefusal};
-use raft_simulator::__private::explain::{Failure, FailureKind, Silence, Timeout, Way};
+use raft_simulator::__private::explain::{Failure, FailureKind, Reason, Silence, Timeout, Way};
 use raft_simulator::playground::{Command, Handling, Loss, Record, TraceEvent};
 
 use super::Court;
@@ -13,10 +13,26 @@ use super::writes::loses;
 
 pub fn judge(run: &Run, court: &mut Court) {
     for (line, meaning) in run.story.lines().iter().zip(run.story.meanings()) {
-        let (Some(timeout), Some(own)) = (meaning.cause.timeout(), line.node) else {
-            continue;
-        };
         let past = &run.trace[..run.place_of(line.ordinal)];
+        let (timeout, own) = match meaning.cause.reason.as_deref() {
+            Some(Reason::Timeout(timeout)) => (timeout, line.node.unwrap()),
+            Some(Reason::Outsider(id)) => {
+                court.judge("outsider", (), id, has_deposed(past, *id));
+                continue;
+            }
+            Some(Reason::Violation(violation)) => {
+                let is_off = |word| {
+                    has_command(
+                        past,
+                        |own| matches!(own, Command::Break(rule) if rule.to_string() == word),
+                    )
+                };
+                court.judge("rule", (), violation, violation.rule.is_none_or(is_off));
+                continue;
+            }
+            // It quotes the server's own answer.
+            Some(Reason::Refusal(_)) | None => continue,
+        };
         let subject = (own, line.at.to_string(), &meaning.cause.after);
 
         if let Some(silence) = timeout.silence {
@@ -83,6 +99,13 @@ fn was_removed(past: &[Record], id: NodeId) -> bool {
         past,
         |own| matches!(own, Event::ConfigurationAppended { after, .. } if !after.is_member(id)),
     )
+}
+
+/// True if a removed server has asked for the term of the last message.
+fn has_deposed(past: &[Record], id: NodeId) -> bool {
+    let term = Attempt::latest(past, id).term;
+    was_removed(past, id)
+        && matches!(&past[past.len() - 1].what, TraceEvent::Delivered { envelope, .. } if envelope.term == term)
 }
 
 /// Returns the lost messages. One that is held counts as dropped.

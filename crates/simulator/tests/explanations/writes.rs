@@ -100,6 +100,20 @@ pub fn judge(frame: &Frame<'_>, court: &mut Court) {
         .filter(|row| row.is_open_after(story.lines().len()));
     for row in open.filter(|row| matches!(row.latest(), Outcome::Request(_))) {
         let request = &row.latest().requests()[0];
+
+        // Once the row is closed, it has this reason.
+        if request.status() == Status::Waits
+            && story.meanings()[row.first].faults.as_ref() == frame.outlook.faults()
+            && let Some(wait) = Wait::at_line(request, &story.meanings()[row.first])
+        {
+            court.judge(
+                "past wait",
+                &wait.kind,
+                &request.ask,
+                is_true_wait(frame, request, &wait),
+            );
+        }
+
         let Some(entry) = request.entry.as_ref().map(|own| own.position) else {
             continue;
         };

@@ -300,6 +300,12 @@ impl Unrest {
         let (fault, end) = repair.map(|(fault, end)| (fault.origin, end)).unzip();
 
         // The election is long over. The server hears of it only now, because of that fault.
-        Cause::after([fault.flatten().filter(|_| is_won), origin, end])
+        let cause = Cause::after([fault.flatten().filter(|_| is_won), origin, end]);
+        match cx.memory.elections.candidates_of(term)[..] {
+            [only] if role == RoleName::Leader && cx.memory.is_removed(only) && !is_won => {
+                cause.because(Reason::Outsider(only))
+            }
+            _ => cause,
+        }
     }
 }

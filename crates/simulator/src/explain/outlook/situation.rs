@@ -3,6 +3,7 @@
 use super::Outlook;
 use super::candidacy::Chance;
 use super::wait::WaitKind;
+use crate::consensus::Rule;
 use crate::explain::cause::{Failure, FailureKind};
 use crate::explain::faults::reach::{Reach, is_majority};
 use crate::explain::story::chronicle::Chronicle;
@@ -113,7 +114,9 @@ impl<'a> Outlook<'a> {
     fn outsider(&self) -> Option<NodeId> {
         let snapshot = self.snapshot;
         let protections = snapshot.settings.protections;
-        if protections.check_quorum || protections.pre_vote || snapshot.is_observed {
+        let is_ignored =
+            protections.check_quorum || protections.pre_vote || !self.keeps(Rule::StepDownOnHigherTerm);
+        if is_ignored || snapshot.is_observed {
             return None;
         }
 

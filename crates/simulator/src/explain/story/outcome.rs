@@ -65,7 +65,7 @@ pub struct Election {
     pub winner: Option<Winner>,
     /// Why the latest attempt that is over had no winner.
     pub failure: Option<Failure>,
-    /// A candidate that was removed, and does not know it.
+    /// The removed server whose term has deposed the last leader.
     pub outsider: Option<NodeId>,
     /// The first time that a server has voted twice in a term, because a rule is off.
     pub second_vote: Option<Misstep>,

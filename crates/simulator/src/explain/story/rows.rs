@@ -78,6 +78,8 @@ pub struct Rows {
     /// The latest term of each candidate, and the servers that have voted for it in that term.
     votes: BTreeMap<NodeId, (Term, BTreeSet<NodeId>)>,
     won_term: Term,
+    /// The removed server that has deposed the last leader.
+    outsider: Option<NodeId>,
     /// When a vote request last deposed a leader. The election's row tells that, and stays open.
     deposed_at: Option<VirtualTime>,
 
@@ -258,8 +260,10 @@ impl Rows {
 
     /// Applies a fact to all that it concerns. Returns the row that it belongs to, which can be closed.
     fn row_for(&mut self, now: Now<'_>) -> Option<usize> {
-        if let Some(Reason::Violation(violation)) = now.meaning.cause.reason.as_deref() {
-            return Some(self.violation(now, violation));
+        match now.meaning.cause.reason.as_deref() {
+            Some(Reason::Violation(violation)) => return Some(self.violation(now, violation)),
+            Some(Reason::Outsider(id)) => self.outsider = Some(*id),
+            _ => {}
         }
 
         let node = now.line.node;

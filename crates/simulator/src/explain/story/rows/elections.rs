@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{Now, Rows};
-use crate::explain::cause::{Failure, FailureKind, Silence};
+use crate::explain::cause::{Failure, FailureKind};
 use crate::explain::meaning::{Lifeline, Standing};
 use crate::explain::story::outcome::{Election, Outcome, Winner};
 use crate::types::{NodeId, Term};
@@ -60,16 +60,7 @@ impl Rows {
         let timeout = now.meaning.cause.timeout();
         let failure = timeout.and_then(|timeout| timeout.failure);
         let failure = failure.filter(|failure| self.of_candidate.get(&failure.candidate) == Some(&row));
-        let is_outsider = timeout.is_some_and(|timeout| {
-            let removed = Failure {
-                candidate,
-                kind: FailureKind::Removed,
-            };
-            matches!(
-                timeout.silence,
-                Some(Silence::Removed | Silence::RemovedUnconfirmed)
-            ) || timeout.failure == Some(removed)
-        });
+        let outsider = self.outsider;
 
         self.of_candidate.insert(candidate, row);
         self.votes.insert(candidate, (term, BTreeSet::new()));
@@ -80,7 +71,7 @@ impl Rows {
             election.is_pending = true;
             election.candidates.insert(candidate, term);
             election.failure = election.failure.into_iter().chain(failure).max_by_key(reached);
-            election.outsider = election.outsider.or(is_outsider.then_some(candidate));
+            election.outsider = election.outsider.or(outsider);
         });
         row
     }
@@ -133,7 +124,9 @@ impl Rows {
         // have won.
         let first_unled = (self.won_term > Term::default()).then(|| self.won_term.number().saturating_add(1));
         self.won_term = self.won_term.max(term);
+        let outsider = self.outsider.take();
         self.change_election(row, |election| {
+            election.outsider = outsider;
             let first = first_unled.unwrap_or(election.first.number());
             election.winner = Some(Winner {
                 id,
