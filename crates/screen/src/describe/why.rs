@@ -11,7 +11,8 @@ use std::time::Duration;
 
 use self::chain::Chain;
 use crate::cluster::story::Story;
-use crate::explain::{Fact, Failure, FailureKind, Misstep, Outlook, Violation, Wait, WaitKind};
+use crate::consensus::Rule;
+use crate::explain::{Fact, Failure, FailureKind, FaultKind, Misstep, Outlook, Violation, Wait, WaitKind};
 use crate::story::{Election, EventKind, Outcome, Repair, Row, Status, text_of};
 
 /// A healthy cluster commits within this time.
@@ -67,13 +68,28 @@ impl Explanation {
             Outcome::Event(EventKind::NewServer(_), _) => of_new_server(&mut chain, deciding),
             outcome => match outcome.requests().last() {
                 Some(request) => {
-                    verdict = requests::explain(&mut chain, row, request, passed, (!is_later).then_some(now))
+                    let now = (!is_later).then_some(now);
+                    verdict = requests::explain(&mut chain, row, request, passed, now);
                 }
                 None => chain.follow(deciding),
             },
         }
 
-        let (steps, blamed) = chain.finish(deciding);
+        let (mut steps, blamed) = chain.finish(deciding);
+
+        // The line of a vote quotes the rule about logs, which a second vote does not break.
+        if let Outcome::Violation(Violation {
+            misstep: Some(Misstep::TwoVotes { .. }),
+            line: Some(id),
+            ..
+        }) = row.after(passed)
+            && let Some(step) = steps
+                .iter_mut()
+                .find(|step| Some(step.line) == story.chronicle().line_of(*id))
+        {
+            Rule::OneVotePerTerm.section().clone_into(&mut step.section);
+        }
+
         Self {
             row: place,
             titles: titles_of(row, passed),
@@ -118,22 +134,38 @@ pub(crate) fn reason(story: &Story, place: usize, passed: usize, now: &Outlook<'
         return row.reason(passed);
     };
 
-    // A closed row tells its own moment, and not the present.
-    let wait = if row.is_open_after(passed) {
-        now.wait(request)?
-    } else {
-        Wait::at_line(request, story.meaning(row.first))?
-    };
-
-    let is_stuck = match wait.kind {
+    let words = |wait: Wait| wait.kind.words(story.names());
+    let is_stuck = |wait: &Wait| match wait.kind {
         WaitKind::OnTheWay => false,
         WaitKind::HeldUp(..) | WaitKind::Unconfirmed(_) => now.snapshot.now.since(request.at) > USUAL_TIME,
         _ => true,
     };
-    is_stuck.then(|| wait.kind.words(story.names()))
+    let present = || now.wait(request).filter(is_stuck).map(words);
+    if row.is_open_after(passed) {
+        return present();
+    }
+
+    // A closed row tells its own moment. If its request still waits, an old reason would mislead.
+    let past = Wait::at_line(request, story.meaning(row.first)).map(words);
+    if subject::latest_word(story, place, passed) != place {
+        return past;
+    }
+    let present = present()?;
+    Some(if past.as_ref() == Some(&present) {
+        present
+    } else {
+        format!("now: {present}")
+    })
 }
 
 fn titles_of(row: &Row, passed: usize) -> Vec<String> {
+    // The copies in a closed row are those of its own moment, but the explanation is about the present.
+    if matches!(row.after(passed), Outcome::Request(own) if own.status() == Status::Waits)
+        && !row.is_open_after(passed)
+    {
+        return vec![format!("{}: pending", row.action())];
+    }
+
     // The long form of a failure begins with the name of a file.
     let is_failure = matches!(row.latest(), Outcome::Event(EventKind::Failure, _));
     let forms = row.sentences(passed).into_iter().skip(is_failure.into());
@@ -182,7 +214,18 @@ fn of_election(chain: &mut Chain<'_>, row: &Row, election: &Election, passed: us
     match failure.kind {
         FailureKind::Removed => of_outsider,
         _ if !is_told => Some(format!("There is no winner, because {}.", failure.words(names))),
-        FailureKind::Split => Some("Raft relies on random timeouts to break such a tie (§5.2).".to_owned()),
+        FailureKind::Split => {
+            let equal = story.meaning(campaign).faults.find(&FaultKind::EqualTimeouts);
+            chain.follow_all([equal.and_then(|fault| fault.origin)]);
+            let but = if equal.is_some() {
+                ", but here all are equal"
+            } else {
+                ""
+            };
+            Some(format!(
+                "Raft relies on random timeouts to break such a tie (§5.2){but}."
+            ))
+        }
         FailureKind::ShortTimeout(_) | FailureKind::SlowNetwork => {
             Some("A timeout must be much longer than a round trip (§5.6).".to_owned())
         }

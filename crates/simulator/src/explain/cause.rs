@@ -167,7 +167,7 @@ pub enum FailureKind {
     WasCutOff,
     /// Voters ignore higher terms, because that rule is off.
     IgnoredTerm,
-    /// It is refused, and is no longer a member.
+    /// Its log is too old, and as it is no member, it gets no more entries.
     Removed,
     /// Too many voters have a newer log.
     OldLog,

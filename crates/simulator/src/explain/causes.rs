@@ -23,8 +23,8 @@ use crate::playground::names::{Name, Names};
 use crate::playground::{Command, Record, Snapshot, Stop, TraceEvent};
 use crate::types::{ChangeRefusal, LogIndex, LogPosition, NodeId, ProposalId, ProposalRefusal, VirtualTime};
 
-/// Maximum number of remembered requests to change the members.
-const CHANGES_KEPT: usize = 16;
+/// Maximum number of remembered requests of one kind.
+const REQUESTS_KEPT: usize = 16;
 
 /// The line of a record.
 #[derive(Clone, Copy)]
@@ -70,6 +70,10 @@ impl<'a> Context<'a> {
             .chain(self.faults.blocking(follower, leader));
         if let Some(fault) = blocking.next() {
             return fault.origin;
+        }
+
+        if self.memory.node(follower).slow_until > self.at {
+            return self.faults.origin_of_slow_disk(follower);
         }
 
         let answered = self.memory.node(leader).answered.get(&follower).copied();
@@ -138,6 +142,8 @@ pub(super) struct Causes {
     missteps: Missteps,
     /// The line of the latest entry that has changed the members.
     members: Option<LineId>,
+    /// The latest forwarded requests for which a server has stopped to wait, each with the leader.
+    given_up: BTreeMap<ProposalId, NodeId>,
 }
 
 impl Causes {
@@ -196,7 +202,26 @@ impl Causes {
                 let of_election = self.unrest.note_event(cx, *node, event);
                 return of_election.unwrap_or_else(|| self.of_event(record, memory, *node, event));
             }
-            (TraceEvent::Answered { node, answer, .. }, _) => {
+            (
+                TraceEvent::Answered {
+                    node,
+                    proposal,
+                    answer,
+                },
+                _,
+            ) => {
+                if let Some(leader) = self.given_up.remove(proposal)
+                    && matches!(answer, ClientAnswer::Refused(_))
+                {
+                    let words = format!(
+                        "{} has forwarded it, but got no answer from {}",
+                        names.of(*node),
+                        names.of(leader)
+                    );
+                    let setback = memory.traffic.forwards.get(proposal).copied().flatten();
+                    return Cause::after([setback.and_then(|own| own.origin)])
+                        .because(Reason::Refusal(words));
+                }
                 return self.of_answer(cx, names.of(*node), answer);
             }
             (TraceEvent::Violated { property, .. }, Some(line)) => {
@@ -214,7 +239,7 @@ impl Causes {
         } = fact
         {
             self.commands.changes.insert(*id, LineId(record.ordinal));
-            if self.commands.changes.len() > CHANGES_KEPT {
+            if self.commands.changes.len() > REQUESTS_KEPT {
                 self.commands.changes.pop_first();
             }
         }
@@ -238,6 +263,13 @@ impl Causes {
                 self.unrest.note_removal(&removed, LineId(record.ordinal));
                 let obstacles = removed.iter().map(|id| cx.obstacle(own, *id));
                 Cause::after([request].into_iter().chain(obstacles))
+            }
+            Event::AnswerLost { id, leader } => {
+                self.given_up.insert(*id, *leader);
+                if self.given_up.len() > REQUESTS_KEPT {
+                    self.given_up.pop_first();
+                }
+                Cause::default()
             }
             Event::RemovedItself { .. } => Cause::after([self.members]),
             Event::TransferAborted { target } => {

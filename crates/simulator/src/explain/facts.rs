@@ -89,7 +89,7 @@ impl Facts<'_> {
             Command::Reconfigure { .. } | Command::ForceReconfigure { .. } => {
                 Ask::Members("The change of voters".to_owned())
             }
-            Command::Transfer(id) => Ask::Other(format!("The transfer to {}", name(id))),
+            Command::Transfer(id) => Ask::Transfer(format!("The transfer to {}", name(id))),
             Command::OpenSession { .. } => Ask::Other("The new session".to_owned()),
             Command::CloseSession { session, .. } => Ask::Other(format!("The end of {session}")),
             Command::ProposeIn { command, .. } => Ask::InSession(self.describe.typed(command)),

@@ -71,6 +71,8 @@ pub enum FaultKind {
     FastClock(NodeId),
     /// Election timeouts can be shorter than usual.
     ShortTimeouts,
+    /// All election timeouts are equal.
+    EqualTimeouts,
     /// Heartbeats are rarer than usual.
     RareHeartbeats,
     /// The rule is off.
@@ -184,6 +186,9 @@ impl Faults {
         }
         if settings.election_timeout.min() < usual.election_timeout.min() {
             self.begin(FaultKind::ShortTimeouts, None);
+        }
+        if settings.election_timeout.min() == settings.election_timeout.max() {
+            self.begin(FaultKind::EqualTimeouts, None);
         }
         if settings.heartbeat > usual.heartbeat {
             self.begin(FaultKind::RareHeartbeats, None);
@@ -402,7 +407,8 @@ impl Faults {
                 self.set(FaultKind::BrokenDisk(node), fault != DiskFault::Mended, line);
             }
             Command::Drift { node, ppm } => self.set(FaultKind::FastClock(node), ppm > 0, line),
-            Command::ElectionTimeout { min_ms, .. } => {
+            Command::ElectionTimeout { min_ms, max_ms } => {
+                self.set(FaultKind::EqualTimeouts, min_ms == max_ms, line);
                 let is_short = Duration::from_millis(min_ms) < usual.election_timeout.min();
                 self.set(FaultKind::ShortTimeouts, false, line);
                 self.set(FaultKind::ShortTimeouts, is_short, line);

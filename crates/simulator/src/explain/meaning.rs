@@ -138,7 +138,9 @@ pub enum Ask {
     Read(String),
     /// A change of the members, by its name: `The removal of S3`.
     Members(String),
-    /// A transfer of the leadership, or the beginning or the end of a session, by its name.
+    /// A transfer of the leadership, by its name. The leader answers when it begins that.
+    Transfer(String),
+    /// The beginning or the end of a session, by its name.
     Other(String),
 }
 

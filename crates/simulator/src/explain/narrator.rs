@@ -357,6 +357,11 @@ fn for_story(mut line: StoryLine, record: &Record, names: &Names) -> StoryLine {
         _ if line.mark == Some(Mark::Cut) => ("▒", "|"),
         // Its row adds the result to this sentence.
         TraceEvent::Commanded(Command::Join) => (". It joins", ""),
+        // The short form would end before it says what happens to the messages.
+        TraceEvent::Commanded(Command::Link { .. }) => {
+            line.short = words::fit(line.long.replace("of messages ", ""), words::SHORT_WIDTH);
+            return line;
+        }
         // The check counts one vote of each voter in a term. The leader has counted all that it got.
         TraceEvent::Violated { property, .. } if property == Property::ElectedByMajority.name() => {
             (" votes", " votes, not counting second votes")

@@ -228,6 +228,7 @@ impl Run {
     }
 }
 
+#[expect(clippy::too_many_lines, reason = "one arm for each command")]
 fn random_command(random: &mut Random, seen: &Snapshot) -> Command {
     let ids: Vec<NodeId> = seen.nodes.iter().map(|node| node.id).collect();
     let (any, other) = (random.one_of(&ids), random.one_of(&ids));

@@ -40,7 +40,13 @@ pub fn judge(run: &Run, court: &mut Court) {
                 "silence",
                 silence,
                 &subject,
-                is_true_silence(past, own, silence, timeout),
+                is_true_silence(
+                    past,
+                    own,
+                    silence,
+                    timeout,
+                    meaning.cause.after.first().and_then(|line| run.command(*line)),
+                ),
             );
         }
         if let Some(failure) = timeout.failure {
@@ -132,7 +138,13 @@ fn slow(records: &[Record]) -> impl Iterator<Item = &Envelope> {
     })
 }
 
-fn is_true_silence(past: &[Record], own: NodeId, silence: Silence, timeout: &Timeout) -> bool {
+fn is_true_silence(
+    past: &[Record],
+    own: NodeId,
+    silence: Silence,
+    timeout: &Timeout,
+    blamed: Option<&Command>,
+) -> bool {
     let is_heartbeat = |envelope: &Envelope| {
         envelope.to == own
             && matches!(
@@ -184,7 +196,9 @@ fn is_true_silence(past: &[Record], own: NodeId, silence: Silence, timeout: &Tim
                     )
                 })
         }
-        Silence::Cut(leader) => missed(leader, |loss| loss != Loss::ByHand) > 0,
+        Silence::Cut(leader) => lost(quiet).any(|(own, loss)| {
+            own.from == leader && is_heartbeat(own) && blamed.is_none_or(|blamed| loses(blamed, own, loss))
+        }),
         Silence::Lost(leader, count) => missed(leader, |loss| loss == Loss::Chance) >= count as usize,
         Silence::Intercepted(leader) => missed(leader, |loss| loss == Loss::ByHand) > 0,
         Silence::Late(leader) => slow(quiet).any(|own| own.from == leader && is_heartbeat(own)),
@@ -222,7 +236,7 @@ impl<'a> Attempt<'a> {
                     (term, voters, missing) = (*own, asked.clone(), asked.clone());
                 }
                 Event::VoteCounted { tally, .. } | Event::PreVoteCounted { tally, .. } => {
-                    missing = &missing - &tally.granted
+                    missing = &missing - &tally.granted;
                 }
                 _ => {}
             }

@@ -68,7 +68,7 @@ const fn ways(promise: Promise) -> &'static [Way] {
     match promise {
         Promise::KeepsWrites => &[
             ("A new leader lacks the write", lacked_by_leader),
-            ("all running servers do (at least two)", lacked_by_all),
+            ("all running servers (2 or 3) lack it", lacked_by_all),
         ],
         Promise::OneLeader => &[("Two servers win the same term", |seen, _, journal| {
             two_leaders(seen, journal)

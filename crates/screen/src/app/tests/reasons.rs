@@ -137,8 +137,50 @@ fn an_action_tells_all_that_it_does() {
             ":timeout 150..300",
             "No fault is on",
         ),
+        ("freeze 4; transfer 4; wait 1s", "to S4: started", "S4: ok"),
         ("heal all", "No fault is on", ":timeout"),
     ]);
+}
+
+#[test]
+fn a_chain_names_the_fault_that_has_acted() {
+    let chain = |lines| {
+        let mut keyboard = typed(lines);
+        let steps = &keyboard.press("Enter").app.frame().explanation.unwrap().steps;
+        steps
+            .iter()
+            .map(|step| step.text.as_str())
+            .collect::<Vec<_>>()
+            .join("\n")
+    };
+    for (lines, step) in [
+        ("isolate 5; x=1; isolate 1; isolate 2; wait 1s", "You cut S2 off"),
+        ("reroute on; cut 3>5; read 3 x; wait 2s", "got no answer from S5"),
+        (
+            "checkquorum on; crash 1; disk 2 900; disk 3 900; x=1; wait 200ms",
+            "a sync takes 900 ms",
+        ),
+        (
+            "timeout 200; latency 10; wait 100ms; crash 5; tie; wait 2s",
+            "You set election timeouts",
+        ),
+        (
+            "crash 1,2; reconfigure 1,2,5; wait 200ms; x=1; wait 300ms",
+            "You set the voters",
+        ),
+    ] {
+        assert!(chain(lines).contains(step), "> {lines}\n{}", chain(lines));
+    }
+}
+
+#[test]
+fn a_write_that_still_waits_has_its_present_reason() {
+    let mut keyboard = typed("crash 1,2,3; x=1; wait 500ms; disk 1 2000; restart 1; wait 500ms");
+    let screen = screen(&mut keyboard, 120, 36);
+    assert!(
+        screen.contains("now: a server must first wait") && !screen.contains("only S4"),
+        "{screen}"
+    );
 }
 
 #[test]

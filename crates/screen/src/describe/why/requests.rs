@@ -59,6 +59,10 @@ fn wait(chain: &mut Chain<'_>, request: &Request, passed: usize, now: Option<&Ou
         verdict = format!("It is pending, because {}.", kind.words(story.names()));
         chain.follow_all(causes.into_iter().map(Some));
         match kind {
+            // It decides which servers are a majority.
+            WaitKind::OutOfReach(..) => {
+                chain.follow_all([last_change(story, passed).map(|own| own.lines.sent)]);
+            }
             WaitKind::NoLeader => follow_fall(chain, request, passed),
             WaitKind::NotInLog(_) | WaitKind::EarlierTerm(_) | WaitKind::HeldUp(_, Holdup::LaterTerm) => {
                 let term = request.entry.as_ref().map(|entry| entry.position.term);

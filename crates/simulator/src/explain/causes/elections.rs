@@ -24,7 +24,7 @@ struct Server {
     leader: Option<NodeId>,
     /// The position of the record at which it has last heard a leader, or has started.
     heard: LineId,
-    /// For each leader and mishap, the number of messages to it since then, and the line of the first fault.
+    /// For each leader and mishap, the number of messages to it since then, and the line of the last fault.
     missed: BTreeMap<(NodeId, Mishap), (u32, Option<LineId>)>,
     /// The candidate that has its vote, or else the last one that has asked for it, with that term.
     candidate: Option<(NodeId, Term)>,
@@ -95,7 +95,8 @@ impl Unrest {
                 .server(envelope.to)
                 .missed
                 .entry((envelope.from, setback.mishap));
-            missed.or_insert((0, setback.origin)).0 += 1;
+            let (count, origin) = missed.or_default();
+            (*count, *origin) = (*count + 1, setback.origin);
         }
     }
 

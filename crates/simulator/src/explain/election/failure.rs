@@ -66,7 +66,7 @@ impl Election {
                 };
                 lines = reach.origins;
             }
-            FailureKind::OldLog | FailureKind::Ignored if memory.is_removed(candidate) => {
+            FailureKind::OldLog if memory.is_removed(candidate) => {
                 kind = FailureKind::Removed;
             }
             FailureKind::Split if memory.elections.win_of(self.term).is_some() => kind = FailureKind::Taken,

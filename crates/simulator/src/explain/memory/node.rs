@@ -294,7 +294,7 @@ impl NodeMemory {
     pub(super) fn note(&mut self, own: NodeId, event: &Event) {
         match event {
             Event::VoteGranted { candidate, .. } => {
-                (self.vote, self.vote_saved_at) = (Some(*candidate), None)
+                (self.vote, self.vote_saved_at) = (Some(*candidate), None);
             }
             Event::ElectionStarted { term, asked, .. } => {
                 (self.term, self.vote, self.vote_saved_at) = (*term, Some(own), None);

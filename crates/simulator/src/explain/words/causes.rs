@@ -66,7 +66,7 @@ impl Failure {
     pub fn words(self, names: &Names) -> String {
         let candidate = names.of(self.candidate);
         match self.kind {
-            FailureKind::Removed => format!("{candidate} was removed, so it gets too few votes"),
+            FailureKind::Removed => format!("{candidate} was removed, and its log is not up-to-date"),
             FailureKind::TooFew {
                 reached: 1,
                 voters: 2..,
@@ -139,9 +139,7 @@ impl WaitKind {
             Self::HeldUp(_, Holdup::IgnoredTerm) => IGNORED_TERM.to_owned(),
             Self::HeldUp(_, Holdup::Blocked) => "the servers that it needs can't answer".to_owned(),
             Self::HeldUp(_, Holdup::SlowNetwork) => "the network is slow".to_owned(),
-            Self::HeldUp(_, Holdup::SlowDisk) => {
-                "a server answers only after its slow disk has saved".to_owned()
-            }
+            Self::HeldUp(_, Holdup::SlowDisk) => "a server must first wait for its slow disk".to_owned(),
             Self::HeldUp(_, Holdup::Held) => "a message is held".to_owned(),
             Self::HeldUp(_, Holdup::Lost) => "messages were lost, and must be sent again".to_owned(),
             Self::HeldUp(_, Holdup::Behind) => "followers must get earlier entries first".to_owned(),

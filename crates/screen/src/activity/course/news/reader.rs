@@ -52,7 +52,7 @@ impl Reader<'_> {
                     .now
                     .seen
                     .node(server)
-                    .and_then(|node| Some((server, Named::at(node, index)?)))
+                    .and_then(|node| Some((server, Named::at(node, index)?)));
             }
             Effect::Stored(leader, entries) => self.note_copy(leader, server, &entries),
             Effect::Deleted {

@@ -97,21 +97,21 @@ pub(super) fn why_not_committed(node: &NodeView, outlook: &Outlook<'_>, names: &
 }
 
 fn of_stage(stage: Stage) -> Predicate {
-    let state = |state| predicate("is", "are", state);
+    let being = |words| predicate("is", "are", words);
     match stage {
         Stage::Disk(left) => predicate("will", "will", &format!("have it on disk in {}", short(left))),
         Stage::Answer(left) => predicate("will", "will", &format!("confirm it in {}", short(left))),
         Stage::Request(left) => predicate("gets", "get", &format!("it in {}", short(left))),
         Stage::Held => predicate("depends", "depend", "on a message that is held"),
         Stage::Lost => predicate("needs", "need", "another try after a lost message"),
-        Stage::Unsent => state("waiting for the leader's next message"),
+        Stage::Unsent => being("waiting for the leader's next message"),
         Stage::IgnoresTerm => predicate("ignores", "ignore", "this term"),
-        Stage::LaterTerm => state("in a later term"),
-        Stage::Unheard => state("not heard"),
-        Stage::Frozen => state("frozen"),
-        Stage::Unreached => state("cut off"),
-        Stage::Down => state("down"),
-        Stage::Unknown => state("missing"),
+        Stage::LaterTerm => being("in a later term"),
+        Stage::Unheard => being("not heard"),
+        Stage::Frozen => being("frozen"),
+        Stage::Unreached => being("cut off"),
+        Stage::Down => being("down"),
+        Stage::Unknown => being("missing"),
     }
 }
 
@@ -159,12 +159,12 @@ fn chances(candidate: &NodeView, outlook: &Outlook<'_>, names: &Names) -> String
         .partition(|(_, own)| *own == counted);
     let votes: BTreeSet<NodeId> = votes.into_iter().map(|(id, _)| id).collect();
 
-    let (term, voters) = (candidacy.term, list_of(names, &votes));
+    let (term, givers) = (candidacy.term, list_of(names, &votes));
     let count = Count::within(&outlook.members(candidate), &votes).full("vote", "votes");
     let votes = match (votes.is_empty(), is_running) {
         (true, _) => format!("{verdict}: no votes yet in term {term}"),
-        (false, true) => format!("{verdict}: in term {term}, it has the votes of {voters} ({count})"),
-        (false, false) => format!("{verdict}: in term {term}, {voters} would vote for it ({count})"),
+        (false, true) => format!("{verdict}: in term {term}, it has the votes of {givers} ({count})"),
+        (false, false) => format!("{verdict}: in term {term}, {givers} would vote for it ({count})"),
     };
     [vec![votes], clauses(others, of_prospect, names)]
         .concat()
@@ -178,8 +178,8 @@ fn of_prospect(prospect: Prospect) -> Predicate {
         Prospect::Travelling => predicate("has", "have", "voted for it, and the response is on its way"),
         Prospect::Loyal => predicate("ignores", "ignore", "candidates for now (thesis §4.2.3)"),
         Prospect::Willing => predicate("can", "can", "still vote for it"),
-        Prospect::Late => predicate("can't", "can't", "get a vote to it before it times out"),
-        Prospect::Missed => predicate("has", "have", "no vote on its way"),
+        Prospect::Late => predicate("can't", "can't", "save and deliver a vote before the timeout"),
+        Prospect::Missed => predicate("was", "were", "asked, but no vote is on its way"),
         Prospect::NewerLog => predicate("has a newer log", "have newer logs", "(§5.4.1)"),
         Prospect::Taken => predicate("is", "are", "in a later term, or voted for another server"),
         Prospect::IgnoresTerm => predicate("ignores", "ignore", "higher terms, because that rule is off"),

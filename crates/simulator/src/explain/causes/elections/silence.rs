@@ -1,6 +1,7 @@
 //! Finds why a server has not heard from its leader, from what has become of the heartbeats.
 
 use super::{Context, Server, Unrest};
+use crate::consensus::RoleName;
 use crate::explain::cause::{LineId, Silence};
 use crate::explain::faults::{Fault, FaultKind};
 use crate::explain::memory::traffic::Mishap;
@@ -31,11 +32,13 @@ impl Unrest {
             return Some((Silence::WasLeader, line));
         }
 
-        // The server can have missed the election of the newest leader.
-        let mut leaders = [server.leader, newest]
-            .into_iter()
-            .flatten()
-            .filter(|id| *id != own);
+        // A follower can have missed the election of the newest leader. A candidate has given its own one up.
+        let followed = if node.role() == RoleName::Follower {
+            server.leader
+        } else {
+            None
+        };
+        let mut leaders = [followed, newest].into_iter().flatten().filter(|id| *id != own);
         let found = leaders.find_map(|leader| self.silence_of(cx, own, server, leader));
         found.or_else(|| {
             cx.commands

@@ -26,7 +26,7 @@ impl Rows {
 
         // The line of a change of the members names the server that it is about.
         let receiver = match ask {
-            Ask::Members(_) | Ask::Other(_) => None,
+            Ask::Members(_) | Ask::Transfer(_) | Ask::Other(_) => None,
             _ => now.line.node.or(leader),
         };
         let request = Request {

@@ -40,7 +40,14 @@ impl Status {
 fn name(request: &Request) -> Piece {
     match (&request.ask, &request.entry) {
         (Ask::Write(_), Some(own)) => entry(own, request.status() == Status::Committed),
-        (Ask::Write(name) | Ask::InSession(name) | Ask::Members(name) | Ask::Other(name), _) => plain(name),
+        (
+            Ask::Write(name)
+            | Ask::InSession(name)
+            | Ask::Members(name)
+            | Ask::Transfer(name)
+            | Ask::Other(name),
+            _,
+        ) => plain(name),
         (Ask::Retry(name), _) if request.is_repeated => plain(format!("An earlier retry of {name}")),
         (Ask::Retry(name), _) => plain(format!("The retry of {name}")),
         (Ask::Read(key), _) => plain(format!("The read of {key}")),
@@ -142,7 +149,7 @@ pub(super) fn heads(request: &Request, row: &Row) -> Vec<Sentence> {
             vec![plain(format!("{reads}{key}{at}"))],
             vec![plain(format!("Read {key}{at}"))],
         ],
-        Ask::InSession(_) | Ask::Retry(_) | Ask::Members(_) | Ask::Other(_) => {
+        Ask::InSession(_) | Ask::Retry(_) | Ask::Members(_) | Ask::Transfer(_) | Ask::Other(_) => {
             let [long, short] = forms(&row.head, &row.names).map(plain);
             vec![vec![long], vec![short], vec![name(request)]]
         }
@@ -150,7 +157,10 @@ pub(super) fn heads(request: &Request, row: &Row) -> Vec<Sentence> {
 }
 
 pub(super) fn of_request(request: &Request, row: &Row) -> Vec<Sentence> {
-    let result = found(request).unwrap_or_else(|| request.status().word());
+    let result = match (&request.ask, request.status()) {
+        (Ask::Transfer(_), Status::Done) => piece("started", Tone::Good),
+        (_, status) => found(request).unwrap_or_else(|| status.word()),
+    };
     combined(&heads(request, row), ": ", &result, &details(request, row))
 }
 
