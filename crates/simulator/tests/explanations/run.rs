@@ -161,7 +161,10 @@ impl Run {
 
     /// True if the twin's extra loss has hit a message.
     pub fn is_harmed(&self) -> bool {
-        let is_lossy = |record: &&Record| matches!(&record.what, TraceEvent::Commanded(Command::Link { settings, .. }) if settings.loss_ppm > 1);
+        let is_lossy = |record: &&Record| match &record.what {
+            TraceEvent::Commanded(Command::Link { settings, .. }) => settings.loss_ppm > 1,
+            _ => false,
+        };
         let mut before = self.trace.iter().take_while(|record| !is_lossy(record));
         before.any(|record| {
             matches!(
@@ -439,8 +442,15 @@ pub fn is_slow_link(link: &LinkSettings) -> bool {
 
 /// True if a record begins a sync that a command has made slow, and that ends after a time.
 pub fn is_slow_sync(record: &Record, command: &Command, after: VirtualTime) -> bool {
-    matches!((&record.what, command), (TraceEvent::WriteBegun { node, due, .. }, Command::Disk { node: disk, settings })
-        if *due > after && due.since(record.at) > ms(3) && disk.is_none_or(|id| id == *node) && settings.latency.max() > ms(3))
+    match (&record.what, command) {
+        (TraceEvent::WriteBegun { node, due, .. }, Command::Disk { node: disk, settings }) => {
+            *due > after
+                && due.since(record.at) > ms(3)
+                && disk.is_none_or(|id| id == *node)
+                && settings.latency.max() > ms(3)
+        }
+        _ => false,
+    }
 }
 
 pub fn is_quorum(members: &Configuration, counts: impl Fn(NodeId) -> bool) -> bool {

@@ -111,7 +111,10 @@ fn was_removed(past: &[Record], id: NodeId) -> bool {
 fn has_deposed(past: &[Record], id: NodeId) -> bool {
     let term = Attempt::latest(past, id).term;
     was_removed(past, id)
-        && matches!(&past[past.len() - 1].what, TraceEvent::Delivered { envelope, .. } if envelope.term == term)
+        && match &past[past.len() - 1].what {
+            TraceEvent::Delivered { envelope, .. } => envelope.term == term,
+            _ => false,
+        }
 }
 
 /// Returns the lost messages. One that is held counts as dropped.
@@ -222,7 +225,10 @@ struct Attempt<'a> {
 
 impl<'a> Attempt<'a> {
     fn latest(past: &'a [Record], candidate: NodeId) -> Self {
-        let begins = |own: &Record| matches!(&own.what, TraceEvent::Node { node, event } if *node == candidate && is_start(event));
+        let begins = |own: &Record| match &own.what {
+            TraceEvent::Node { node, event } => *node == candidate && is_start(event),
+            _ => false,
+        };
         let records = &past[past.iter().rposition(begins).unwrap()..];
         let (mut term, mut voters, mut missing) = (Term::default(), BTreeSet::new(), BTreeSet::new());
         for event in events_of(records, candidate) {
@@ -279,10 +285,18 @@ impl<'a> Attempt<'a> {
 /// True if a server has entered a term as a candidate, or has voted for another one than this.
 fn has_voted_otherwise(past: &[Record], voter: NodeId, attempt: &Attempt<'_>) -> bool {
     past.windows(3).any(|three| match &three[0].what {
-        TraceEvent::Node { node, event: Event::ElectionStarted { term, .. } } => *node == voter && *term == attempt.term,
+        TraceEvent::Node {
+            node,
+            event: Event::ElectionStarted { term, .. },
+        } => *node == voter && *term == attempt.term,
         TraceEvent::Delivered { envelope, .. } => {
             (envelope.to, envelope.term) == (voter, attempt.term)
-                && events_of(three, voter).any(|own| matches!(own, Event::VoteGranted { candidate, .. } if *candidate == envelope.from && *candidate != attempt.candidate))
+                && events_of(three, voter).any(|own| match own {
+                    Event::VoteGranted { candidate, .. } => {
+                        *candidate == envelope.from && *candidate != attempt.candidate
+                    }
+                    _ => false,
+                })
         }
         _ => false,
     })
@@ -317,10 +331,14 @@ fn is_true_failure(
         FailureKind::WasCutOff => losses.next().is_some(),
         FailureKind::IgnoredTerm => {
             blamed == Some(&Command::Break(Rule::StepDownOnHigherTerm))
-                && has_event(
-                    records,
-                    |own| matches!(own, Event::Ignored { from, reason: IgnoreReason::RuleBroken, .. } if *from == Some(candidate)),
-                )
+                && has_event(records, |own| match own {
+                    Event::Ignored {
+                        from,
+                        reason: IgnoreReason::RuleBroken,
+                        ..
+                    } => *from == Some(candidate),
+                    _ => false,
+                })
         }
         FailureKind::Removed => was_removed(past, candidate),
         // A lost request can have been bound for a refusal.

@@ -50,13 +50,20 @@ fn losses<'a>(
     leader: &'a NodeView,
     id: NodeId,
 ) -> impl Iterator<Item = (&'a Envelope, Loss)> {
-    frame.run.trace.iter().filter_map(move |record| match &record.what {
-        TraceEvent::Lost { envelope, reason, .. } if is_between(envelope, leader, id) => {
-            let is_made_up = matches!(&envelope.message, Message::AppendEntries(own) if has_confirmed(leader, id, own.last_index()));
-            (!is_made_up).then_some((envelope, *reason))
-        }
-        _ => None,
-    })
+    frame
+        .run
+        .trace
+        .iter()
+        .filter_map(move |record| match &record.what {
+            TraceEvent::Lost { envelope, reason, .. } if is_between(envelope, leader, id) => {
+                let is_made_up = match &envelope.message {
+                    Message::AppendEntries(own) => has_confirmed(leader, id, own.last_index()),
+                    _ => false,
+                };
+                (!is_made_up).then_some((envelope, *reason))
+            }
+            _ => None,
+        })
 }
 
 pub fn judge(frame: &Frame<'_>, court: &mut Court) {
@@ -170,7 +177,10 @@ fn is_true_stage(frame: &Frame<'_>, leader: &NodeView, id: NodeId, stage: Stage)
         .messages
         .iter()
         .filter(|own| is_between(&own.envelope, leader, id));
-    let brings_it = |own: &MessageView| matches!(&own.envelope.message, Message::AppendEntries(own) if own.entries.entry(index).is_some());
+    let brings_it = |own: &MessageView| match &own.envelope.message {
+        Message::AppendEntries(own) => own.entries.entry(index).is_some(),
+        _ => false,
+    };
     let arrives = |own: &MessageView, left| !is_held(own) && own.due.since(now) == left;
 
     match stage {
@@ -233,7 +243,10 @@ fn is_true_wait(frame: &Frame<'_>, request: &Request, wait: &Wait) -> bool {
             matches!(request.ask, Ask::Read(_)) && leaders.iter().any(|own| own.id == id)
         }
         WaitKind::NotForwarded(_) => {
-            let has_arrived = |own: &Record| matches!(&own.what, TraceEvent::Delivered { envelope, .. } if is_forward(envelope));
+            let has_arrived = |own: &Record| match &own.what {
+                TraceEvent::Delivered { envelope, .. } => is_forward(envelope),
+                _ => false,
+            };
             forward.is_none() && !frame.run.trace.iter().any(has_arrived)
         }
         WaitKind::HeldUp(_, holdup) if entry.is_none() => {
@@ -346,7 +359,10 @@ pub fn judge_losses(run: &mut Run, court: &mut Court) {
 
     for request in gone {
         let Ask::Write(text) = &request.ask else { continue };
-        let applies = |own: &Record| matches!(&own.what, TraceEvent::Applied { payload, .. } if payload.command().is_some_and(|own| own == text));
+        let applies = |own: &Record| match &own.what {
+            TraceEvent::Applied { payload, .. } => payload.command().is_some_and(|own| own == text),
+            _ => false,
+        };
         court.judge("fate", request.status(), text, !run.trace.iter().any(applies));
     }
 }

@@ -347,20 +347,27 @@ fn election(election: &Election, Turn { journal, seen, .. }: &Turn) -> Sentence 
         .filter_map(|(id, ballot)| Some((*id, ballot.absence()?)));
     let mut reasons = wording::absences(&absent.collect::<Vec<_>>());
     for (&voter, ballot) in &election.ballots {
-        reasons.push(match ballot.reply {
-None | Some(Reply::Granted | Reply::Refused(VoteRefusal::StaleTerm { .. } | VoteRefusal::Quiet(_))) => continue,
-Some(Reply::Ignored) => format!("{voter} ignores that higher term"),
-Some(Reply::Refused(VoteRefusal::AlreadyVoted { vote })) if vote == voter => format!("{voter} has voted for itself"),
-Some(Reply::Refused(VoteRefusal::AlreadyVoted { vote })) => format!("{voter} has voted for {vote}"),
-Some(Reply::Refused(VoteRefusal::LogBehind { own, .. })) => {
-// A snapshot can have replaced the voter's last entry.
-let last = seen.node(voter).and_then(|node| Named::at(node, own.index));
-let Some(entry) = last.filter(|entry| entry.position == own) else {
-reasons.push(format!("{voter}'s log is more up-to-date"));
-continue;
-};
+        let refusal = match ballot.reply {
+            None | Some(Reply::Granted) => continue,
+            Some(Reply::Ignored) => None,
+            Some(Reply::Refused(refusal)) => Some(refusal),
+        };
+        reasons.push(match refusal {
+            Some(VoteRefusal::StaleTerm { .. } | VoteRefusal::Quiet(_)) => continue,
+            None => format!("{voter} ignores that higher term"),
+            Some(VoteRefusal::AlreadyVoted { vote }) if vote == voter => {
+                format!("{voter} has voted for itself")
+            }
+            Some(VoteRefusal::AlreadyVoted { vote }) => format!("{voter} has voted for {vote}"),
+            Some(VoteRefusal::LogBehind { own, .. }) => {
+                // A snapshot can have replaced the voter's last entry.
+                let last = seen.node(voter).and_then(|node| Named::at(node, own.index));
+                let Some(entry) = last.filter(|entry| entry.position == own) else {
+                    reasons.push(format!("{voter}'s log is more up-to-date"));
+                    continue;
+                };
 
-let index = entry.position.index;
+                let index = entry.position.index;
                 marks.push(Mark { server: voter, index });
                 match journal.overtaking(voter, candidate) {
                     Some((number, first)) if number < journal.moves() => {

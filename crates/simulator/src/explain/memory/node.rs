@@ -199,7 +199,7 @@ impl NodeMemory {
         }
     }
 
-    /// Returns when it last heard a leader. For a leader, that is the time since which a majority has answered.
+    /// Returns when it last heard a leader, or as the leader a majority.
     pub(crate) fn contact(&self, own: NodeId) -> Option<VirtualTime> {
         if self.role() != RoleName::Leader {
             return self.heard;

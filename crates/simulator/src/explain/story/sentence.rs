@@ -124,23 +124,7 @@ impl Row {
                 Some(misstep) if !violation.is_side_effect => misstep.words(names),
                 Some(_) | None => violation.detail.clone(),
             }),
-            Outcome::Actions(commands) => {
-                // The user who names all groups knows which servers are together.
-                let is_isolation = matches!(&commands[..], [Command::Partition(groups)] if groups.len() == 2 && groups.iter().any(|own| own.len() == 1));
-                if !is_isolation || self.is_scripted {
-                    return None;
-                }
-
-                let typed = |group: &Vec<NodeId>| {
-                    group
-                        .iter()
-                        .map(|id| id.number().to_string())
-                        .collect::<Vec<_>>()
-                        .join(",")
-                };
-                let groups: Vec<String> = self.reconnection()?.groups.iter().map(typed).collect();
-                Some(format!(":partition {} keeps both cuts", groups.join("|")))
-            }
+            Outcome::Actions(commands) => self.way_to_keep_cuts(commands),
             Outcome::Event(EventKind::NewServer(id), _) => {
                 let mut others = self.lifelines.iter().filter(|own| own.id != *id);
                 others
@@ -149,6 +133,24 @@ impl Row {
             }
             outcome => outcome.requests().last()?.refusal.clone(),
         }
+    }
+
+    /// A user who isolates a second server expects the first one to stay cut off.
+    fn way_to_keep_cuts(&self, commands: &[Command]) -> Option<String> {
+        let [Command::Partition(groups)] = commands else {
+            return None;
+        };
+        let is_isolation = groups.len() == 2 && groups.iter().any(|own| own.len() == 1);
+        if !is_isolation || self.is_scripted {
+            return None;
+        }
+
+        let typed = |group: &Vec<NodeId>| {
+            let numbers: Vec<String> = group.iter().map(|id| id.number().to_string()).collect();
+            numbers.join(",")
+        };
+        let groups: Vec<String> = self.reconnection()?.groups.iter().map(typed).collect();
+        Some(format!(":partition {} keeps the earlier cut", groups.join("|")))
     }
 
     /// Describes the command that has begun it.

@@ -80,7 +80,10 @@ impl Reader<'_> {
             }),
             Effect::Election(election) => {
                 // It is told after the events that have decided it.
-                self.news.retain(|news| !matches!(news, News::Election(own) if (own.candidate, own.term) == (server, election.term)));
+                self.news.retain(|news| match news {
+                    News::Election(own) => (own.candidate, own.term) != (server, election.term),
+                    _ => true,
+                });
                 self.news.push(News::Election(election));
             }
             Effect::SteppedDown(from, term) => self.news.push(News::GaveWay {

@@ -81,7 +81,8 @@ pub(super) fn why_not_committed(node: &NodeView, outlook: &Outlook<'_>, names: &
             let (fact, _) = copies_and_knowledge(node, index, snapshot, names);
             let term = node.log.term_at(index).unwrap_or(node.term);
             format!(
-                "it has {fact}, but it is from term {term}, so {name} may not commit it yet. It waits for {own}"
+                "it has {fact}, but it is from term {term}, so {name} may not commit it yet. \
+                 It waits for {own}"
             )
         }
         Commit::Awaits(_) if snapshot.is_committed(node, index) => {
