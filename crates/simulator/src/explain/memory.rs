@@ -340,10 +340,13 @@ impl Memory {
         }
         self.elections = elections;
 
-        if let TraceEvent::Delivered { envelope, .. } = &record.what
-            && let Message::Forward(forward) = &envelope.message
-        {
-            Arc::make_mut(&mut self.traffic).note_forward(forward.id, None);
+        if let TraceEvent::Delivered { envelope, .. } = &record.what {
+            let id = match &envelope.message {
+                Message::Forward(request) => request.id,
+                Message::ForwardResponse(answer) => answer.id,
+                _ => return,
+            };
+            Arc::make_mut(&mut self.traffic).note_forward(id, None);
         }
     }
 

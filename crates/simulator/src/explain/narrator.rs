@@ -355,6 +355,11 @@ fn for_story(mut line: StoryLine, record: &Record, names: &Names) -> StoryLine {
     let (old, new) = match &record.what {
         // The groups of a partition are separated as the user types them.
         _ if line.mark == Some(Mark::Cut) => ("▒", "|"),
+        // That leader can have stopped since.
+        TraceEvent::Node {
+            event: Event::Stayed { .. },
+            ..
+        } => ("it hears a leader", "it just heard a leader"),
         // Its row adds the result to this sentence.
         TraceEvent::Commanded(Command::Join) => (". It joins", ""),
         // The short form would end before it says what happens to the messages.

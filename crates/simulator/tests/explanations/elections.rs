@@ -48,6 +48,11 @@ pub fn judge(frame: &Frame<'_>, court: &mut Court) {
         };
         if let Some(bar) = claim.bar {
             let is_true = match bar {
+                Bar::Waits => events_of(&play(0), node.id).any(|own| matches!(own, Event::Stayed { .. })),
+                Bar::Unsaved => {
+                    let records = play(0);
+                    !wins(&records) && holds(frame, (node, claim.term), node.id, Prospect::Late, &records)
+                }
                 Bar::NotRunning => !node.is_up(),
                 Bar::NoVoter => !wins(&play(0)) && !node.log.configuration().is_voter(node.id),
             };

@@ -118,7 +118,7 @@ fn has_deposed(past: &[Record], id: NodeId) -> bool {
 }
 
 /// Returns the lost messages. One that is held counts as dropped.
-fn lost(records: &[Record]) -> impl Iterator<Item = (&Envelope, Loss)> {
+pub fn lost(records: &[Record]) -> impl Iterator<Item = (&Envelope, Loss)> {
     records.iter().filter_map(|own| match &own.what {
         TraceEvent::Lost { envelope, reason, .. } => Some((envelope, *reason)),
         TraceEvent::Handled {

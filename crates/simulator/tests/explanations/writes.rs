@@ -12,6 +12,7 @@ use raft_simulator::playground::{
 use super::Court;
 use super::run::{Frame, Run, events_of, is_quorum, is_slow_link, is_slow_sync, ms, sets_link};
 use super::situation::is_true_reach;
+use super::timeouts::lost;
 
 /// True if a leader commits an entry before its term or its configuration ends.
 pub fn commits(records: &[Record], leader: &NodeView, index: LogIndex) -> bool {
@@ -247,7 +248,9 @@ fn is_true_wait(frame: &Frame<'_>, request: &Request, wait: &Wait) -> bool {
                 TraceEvent::Delivered { envelope, .. } => is_forward(envelope),
                 _ => false,
             };
-            forward.is_none() && !frame.run.trace.iter().any(has_arrived)
+            let is_answer = |own: &Envelope| matches!(&own.message, Message::ForwardResponse(own) if own.id == request.id);
+            let is_answer_lost = lost(&frame.run.trace).any(|(own, _)| is_answer(own));
+            forward.is_none() && (is_answer_lost || !frame.run.trace.iter().any(has_arrived))
         }
         WaitKind::HeldUp(_, holdup) if entry.is_none() => {
             holdup == Holdup::SlowNetwork && forward.is_some_and(|own| own.due.since(own.sent) > ms(15))

@@ -57,6 +57,11 @@ fn a_failed_election_names_what_became_of_its_votes() {
             "the network is too slow",
             "slow disk",
         ),
+        (
+            "disk 4 900",
+            "before its disk has saved its own vote",
+            "S1 S2 S3 S4 S5 would be heard",
+        ),
         ("loss 30%; tie; wait 600ms", "split the vote", "too many messages"),
         (
             "break step-down-on-higher-term; crash 5; wait 5s",
@@ -74,6 +79,21 @@ fn a_failed_election_names_what_became_of_its_votes() {
 #[test]
 fn a_waiting_write_names_what_became_of_its_messages() {
     assert_says(&[
+        (
+            "crash 1,2; disk 3 900; latency 4>5 200; x=1; wait 150ms",
+            "its slow disk",
+            "network is slow",
+        ),
+        (
+            "crash 1; disk 3 900; latency 4>5 200; x=1; wait 150ms",
+            "network is slow",
+            "its slow disk",
+        ),
+        (
+            "reroute on; cut 5>3; read 3 x; wait 100ms",
+            "or the answer has not arrived",
+            "It is pending.",
+        ),
         (
             "loss 1%; disk 900; write x=1; wait 500ms",
             "slow disk",

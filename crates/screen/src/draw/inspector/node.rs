@@ -13,9 +13,9 @@ use crate::describe::prediction::{self, ReadOutlook, Round};
 use crate::draw::label::NameColumn;
 use crate::draw::text::fill;
 use crate::draw::theme::Theme;
-use crate::explain::{FaultKind, Names, Outlook, list_of};
+use crate::explain::{FaultKind, Names, Outlook, is_delayed, list_of};
 use crate::lesson::Step;
-use crate::playground::{Condition, NodeView, Place, RoleView, Snapshot, Unknown};
+use crate::playground::{Condition, LinkSettings, NodeView, Place, RoleView, Snapshot, Unknown};
 use crate::state::view::Scene;
 use crate::types::{LogIndex, NodeId};
 
@@ -387,11 +387,18 @@ fn what_it_hears(node: &NodeView, outlook: &Outlook<'_>, names: &Names) -> Answe
         faults.any(|own| !matches!(own.kind, FaultKind::Down(_) | FaultKind::Frozen(_)))
     };
     let loses = |other| snapshot.link(node.id, other).loss_ppm + snapshot.link(other, node.id).loss_ppm > 0;
+    let is_slow = |other| {
+        let both = [snapshot.link(node.id, other), snapshot.link(other, node.id)];
+        both.iter()
+            .any(|link| is_delayed(link.latency, LinkSettings::default().latency))
+    };
     let deaf: Vec<NodeId> = others().filter(|&other| is_dead(other, node.id)).collect();
     let mute: Vec<NodeId> = others().filter(|&other| is_dead(node.id, other)).collect();
     let answer = if deaf.is_empty() && mute.is_empty() {
         if others().any(loses) {
             "yes, but messages can be lost"
+        } else if others().any(is_slow) {
+            "yes, but messages are slow"
         } else {
             "yes, all of them"
         }

@@ -111,7 +111,7 @@ pub(crate) struct Traffic {
     pub(crate) gaps: BTreeMap<(NodeId, NodeId), Gap>,
     /// The line of the latest command that has held a message.
     pub(crate) holds: BTreeMap<(NodeId, NodeId), LineId>,
-    /// The latest forwarded requests, each with its mishap. `None` once a try has arrived.
+    /// The latest forwarded requests, each with its or its answer's mishap. `None` after an arrival.
     pub(crate) forwards: BTreeMap<ProposalId, Option<Setback>>,
 }
 
@@ -139,8 +139,14 @@ impl Traffic {
             return;
         }
 
-        if let Message::Forward(forward) = &envelope.message {
-            self.note_forward(forward.id, Some(setback));
+        match &envelope.message {
+            Message::Forward(forward) => self.note_forward(forward.id, Some(setback)),
+            Message::ForwardResponse(answer) => {
+                self.forwards
+                    .entry(answer.id)
+                    .and_modify(|own| *own = Some(setback));
+            }
+            _ => {}
         }
         if setback.mishap == Mishap::Held {
             return self.holds.extend(setback.origin.map(|line| (link, line)));

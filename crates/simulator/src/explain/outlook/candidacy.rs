@@ -28,13 +28,17 @@ pub struct Candidacy {
     pub chance: Chance,
 }
 
-/// The reason why a server starts no election.
+/// The reason why a server asks for no votes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bar {
     /// It is down or frozen.
     NotRunning,
     /// It is no voter in its configuration (§6).
     NoVoter,
+    /// With CheckQuorum, it waits for a while after a heartbeat or a restart.
+    Waits,
+    /// Its timer expires before its own vote is on disk.
+    Unsaved,
 }
 
 /// The answer to whether something can happen, from best to worst.
@@ -103,7 +107,11 @@ impl<'a> Outlook<'a> {
             |chance: &Chance| is_majority(&members, |id| votes.get(&id).is_some_and(|own| own.1 <= *chance));
         let of_votes = votes.values().map(|(_, chance)| *chance).filter(is_enough).min();
 
-        let bar = self.bar(candidate);
+        let bar = self.bar(candidate).or(match votes.get(&candidate.id) {
+            Some((Prospect::Loyal, _)) => Some(Bar::Waits),
+            Some((Prospect::Late, _)) => Some(Bar::Unsaved),
+            _ => None,
+        });
         let chance = match of_votes {
             Some(chance) if bar.is_none() => chance.max(race.start()),
             _ => Chance::No,

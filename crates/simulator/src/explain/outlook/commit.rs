@@ -303,6 +303,22 @@ impl<'a> Awaited<'a> {
         }
     }
 
+    /// Returns the least time that it still needs from its stage on.
+    pub(super) fn rest(&self, stage: Stage) -> Duration {
+        let (leader, voter) = (self.leader.id, self.voter.id);
+        let back = if voter == leader {
+            Duration::ZERO
+        } else {
+            self.outlook.snapshot.link(voter, leader).latency.min()
+        };
+        match stage {
+            Stage::Answer(left) => left,
+            Stage::Disk(left) => left + back,
+            Stage::Request(left) => left + self.outlook.faults().sync_time(voter).min() + back,
+            _ => Duration::MAX,
+        }
+    }
+
     /// Returns what holds it up at its stage, with the line of the fault.
     pub(super) fn holdup(&self, stage: Stage) -> Option<(Holdup, Option<LineId>)> {
         let faults = self.outlook.faults();

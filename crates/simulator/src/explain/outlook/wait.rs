@@ -1,5 +1,6 @@
 //! Why a request still waits. That is no event, so it has no line with a cause.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use super::Outlook;
@@ -38,7 +39,7 @@ pub enum WaitKind {
     Unconfirmed(NodeId),
     /// This server waits for answers, which are held up.
     HeldUp(NodeId, Holdup),
-    /// This server has forwarded it, and that message was lost or is held.
+    /// This server has forwarded it, and that message or its answer was lost or is held.
     NotForwarded(NodeId),
     /// All that it needs is under way.
     OnTheWay,
@@ -172,21 +173,25 @@ impl<'a> Outlook<'a> {
         for awaited in self.awaited(leader, index) {
             let (id, stage) = (awaited.voter.id, awaited.stage());
             stages.insert(id, stage);
-            holdups.extend(awaited.holdup(stage).map(|holdup| (id, holdup)));
+            if let Some((kind, origin)) = awaited.holdup(stage) {
+                // A leader does not wait for its slowest voters, so those are left out first.
+                let rank = match kind {
+                    Holdup::SlowNetwork | Holdup::SlowDisk => {
+                        (Holdup::SlowNetwork, Reverse(awaited.rest(stage)))
+                    }
+                    _ => (kind, Reverse::default()),
+                };
+                holdups.insert(id, (rank, kind, origin));
+            }
         }
 
         let (members, reach) = (self.members(leader), self.reach(leader));
-        let kinds = holdups.iter().map(|(id, (kind, _))| (*id, *kind)).collect();
-        let kind = decisive(&members, &kinds);
-        if !reach.is_enough && (kind == Some(Holdup::Blocked) || !self.sees_all()) {
+        let holdup = decisive(&members, &holdups);
+        if !reach.is_enough && (matches!(holdup, Some((_, Holdup::Blocked, _))) || !self.sees_all()) {
             return Some(Wait::out_of_reach(leader.id, reach));
         }
-        if let Some(kind) = kind {
-            let origins = holdups
-                .values()
-                .filter(|(own, _)| *own == kind)
-                .filter_map(|(_, origin)| *origin);
-            return Some(Wait::new(WaitKind::HeldUp(leader.id, kind), origins.max()));
+        if let Some((_, kind, origin)) = holdup {
+            return Some(Wait::new(WaitKind::HeldUp(leader.id, kind), origin));
         }
 
         let moves = |stage: &Stage| matches!(stage, Stage::Request(_) | Stage::Disk(_) | Stage::Answer(_));

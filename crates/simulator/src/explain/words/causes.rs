@@ -88,7 +88,7 @@ impl Failure {
             FailureKind::SlowNetwork => "the network is too slow, so votes come too late".to_owned(),
             FailureKind::Intercepted => "a request or a vote was dropped or held".to_owned(),
             FailureKind::OldLog => format!("the log of {candidate} is not up-to-date"),
-            FailureKind::Ignored => format!("the voters still hear a leader, and ignore {candidate}"),
+            FailureKind::Ignored => format!("the voters have just heard a leader, and ignore {candidate}"),
             FailureKind::ShortTimeout(timeout) => {
                 format!("a timeout of {} ms is shorter than a round trip", millis(timeout))
             }
@@ -144,7 +144,7 @@ impl WaitKind {
             Self::HeldUp(_, Holdup::Lost) => "messages were lost, and must be sent again".to_owned(),
             Self::HeldUp(_, Holdup::Behind) => "followers must get earlier entries first".to_owned(),
             Self::NotForwarded(server) => format!(
-                "{} has forwarded it, but that message has not arrived",
+                "{} has forwarded it, but that or the answer has not arrived",
                 name(server)
             ),
             Self::OnTheWay => "its messages are still on their way".to_owned(),

@@ -141,6 +141,12 @@ fn chances(candidate: &NodeView, outlook: &Outlook<'_>, names: &Names) -> String
     let verdict = match (candidacy.bar, candidacy.chance) {
         (Some(Bar::NotRunning), _) => return "no: it is not running".to_owned(),
         (Some(Bar::NoVoter), _) => return "no: it is not a voter in its configuration (§6)".to_owned(),
+        (Some(Bar::Waits), _) => {
+            return "no: it waits after a heartbeat or a restart (thesis §4.2.3)".to_owned();
+        }
+        (Some(Bar::Unsaved), _) => {
+            return "no: it times out before its disk has saved its own vote".to_owned();
+        }
         (None, Chance::Yes) => "yes",
         (None, Chance::Depends(Doubt::Loss)) => "yes, unless messages are lost",
         (None, Chance::Depends(Doubt::Timing)) => "timing decides",
@@ -179,7 +185,7 @@ fn of_prospect(prospect: Prospect) -> Predicate {
         Prospect::Travelling => predicate("has", "have", "voted for it, and the response is on its way"),
         Prospect::Loyal => predicate("ignores", "ignore", "candidates for now (thesis §4.2.3)"),
         Prospect::Willing => predicate("can", "can", "still vote for it"),
-        Prospect::Late => predicate("can't", "can't", "save and deliver a vote before the timeout"),
+        Prospect::Late => predicate("would", "would", "be heard only after its timeout"),
         Prospect::Missed => predicate("was", "were", "asked, but no vote is on its way"),
         Prospect::NewerLog => predicate("has a newer log", "have newer logs", "(§5.4.1)"),
         Prospect::Taken => predicate("is", "are", "in a later term, or voted for another server"),
