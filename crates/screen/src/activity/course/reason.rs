@@ -330,6 +330,11 @@ impl<'a> Step<'a> {
     fn victory(&self, election: &Election) -> String {
         let (id, seen) = (self.id, &self.turn.seen);
         let supporters = list(election.supporters());
+        let votes = if election.supporters().len() == 1 {
+            "vote"
+        } else {
+            "votes"
+        };
         let rival = self
             .turn
             .journal
@@ -354,11 +359,11 @@ impl<'a> Step<'a> {
                     .all(|(_, own)| own.term <= election.term)
                     && self.turn.is_paused =>
             {
-                format!(" with the vote of {supporters}, and time stops before its no-op arrives.")
+                format!(" with the {votes} of {supporters}, and time stops before its no-op arrives.")
             }
             (Promise::OneLeader, ..) => ", and its messages bring other servers into that term.".to_owned(),
             (Promise::KeepsWrites | Promise::CompleteLeader, _, Some(entry), _) => {
-                format!(" with the vote of {supporters}, although it lacks {entry}.")
+                format!(" with the {votes} of {supporters}, although it lacks {entry}.")
             }
             (Promise::SameEntries, ..) => {
                 ". It assumes that all logs are like its own, and sends only its no-op.".to_owned()
