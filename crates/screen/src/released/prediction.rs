@@ -200,6 +200,18 @@ mod tests {
     }
 
     #[test]
+    fn an_incomplete_log_still_shows_crashes_and_cuts() {
+        let mut snapshot = minority_leader();
+        snapshot.nodes[3].unknown.log = true;
+        snapshot.nodes[4].condition = Condition::Down;
+
+        let CommitOutlook::Waits { missing, .. } = commit(&snapshot.nodes[2], &snapshot) else {
+            panic!("S3 leads and has an entry to commit");
+        };
+        assert!(missing.contains(&(id(1), Missing::CutOff)) && missing.contains(&(id(5), Missing::Down)));
+    }
+
+    #[test]
     fn a_stale_leader_could_not_win() {
         let snapshot = minority_leader();
         let outlook = election(snapshot.node(id(1)).unwrap(), &snapshot);

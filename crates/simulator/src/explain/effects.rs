@@ -1,4 +1,4 @@
-//! What each event does to logs, disks, messages and votes, without any words.
+//! The effects of events on logs, disks, messages and votes, without any words.
 //!
 //! The search for a hint plays thousands of turns. It needs the narrator's memory, but not its sentences.
 

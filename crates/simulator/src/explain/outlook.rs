@@ -1,4 +1,4 @@
-//! What is possible now: can a server win, commit or read, and what does a request wait for?
+//! The possibilities of a moment: can a server win, commit or read, and what does a request wait for?
 //!
 //! Nothing here runs the algorithm. The tests do, and compare each answer with a copy of the world.
 

@@ -50,7 +50,7 @@ pub trait Playable: Rewind + Sized {
     /// Reads a server's disk. Returns `None` if the server doesn't exist.
     fn disk_records(&mut self, node: NodeId) -> Option<DiskRecords>;
 
-    /// Returns the violated property that has stopped time, if any.
+    /// Returns the violated property that has stopped time, or `None`.
     fn violation(&self) -> Option<Banner>;
 
     /// Reports the progress of the following calls to `work`, or stops doing so. Returns the

@@ -16,7 +16,7 @@ use crate::types::{AppendEntriesResponse, Envelope, LogIndex, Message, NodeId};
 /// The state of the first entry after a server's commit index.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Commit {
-    /// There is none.
+    /// The server knows that its whole log is committed.
     Complete,
     /// The server is down.
     Down,
@@ -269,7 +269,15 @@ impl<'a> Awaited<'a> {
             ..
         } = *self;
         if !outlook.sees_all() {
-            return Stage::Unknown;
+            // A foreign log can lack entries, and still tell of crashes and cuts.
+            return match voter.condition {
+                _ if outlook.snapshot.is_observed => Stage::Unknown,
+                Condition::Down => Stage::Down,
+                Condition::Frozen => Stage::Frozen,
+                Condition::Up if outlook.faults().is_cut(leader.id, voter.id) => Stage::Unreached,
+                Condition::Up if outlook.faults().is_cut(voter.id, leader.id) => Stage::Unheard,
+                Condition::Up => Stage::Unknown,
+            };
         }
 
         let (request, answer) = (self.request(), self.answer());

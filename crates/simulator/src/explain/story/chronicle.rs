@@ -50,7 +50,7 @@ impl Chronicle {
         }
     }
 
-    /// Returns the shortened beginning, if there is one.
+    /// Returns the shortened beginning. `None` while the Story is complete.
     pub const fn summary(&self) -> Option<&Arc<Self>> {
         self.summary.as_ref()
     }

@@ -39,7 +39,10 @@ fn clauses<S: Copy + Ord>(
 }
 
 pub(super) fn why_not_committed(node: &NodeView, outlook: &Outlook<'_>, names: &Names) -> Answer {
-    let (snapshot, name, index) = (outlook.snapshot, names.of(node.id), node.commit.next());
+    let snapshot = outlook.snapshot;
+    let name = names.of(node.id);
+    let index = node.commit.next();
+
     let whether = |answer| (format!("Is entry {index} committed?"), answer);
     let copies = |index| {
         let (fact, knowledge) = copies_and_knowledge(node, index, snapshot, names);

@@ -9,7 +9,7 @@ use crate::explain::story::row::Row;
 const OUTCOMES: usize = 4;
 
 impl Row {
-    /// Makes it stand for itself and the next row, and say only their number.
+    /// Merges the next row into this one. The result only counts the rows that it replaces.
     fn absorb(&mut self, next: Self) {
         let count = |row: &Self| match row.latest() {
             Outcome::Omitted(count) => *count,
