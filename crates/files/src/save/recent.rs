@@ -1,4 +1,4 @@
-//! The list of files that the user opened or saved last. It is next to the automatic save.
+//! The list of files that the user has opened or saved. It is next to the automatic save.
 //!
 //! The list is optional. If it can't be read or written, the program shows no recent files.
 
@@ -8,24 +8,29 @@ use super::place::put_unsynced;
 use super::shelf::Shelf;
 use super::text::read_text;
 
-/// Maximum number of files in the list.
+/// Number of files that count as recent. The others are still found by their names.
 const MOST: usize = 10;
-/// Maximum size of the list, in bytes.
-const BYTES_MAX: u64 = 64 << 10;
+/// Maximum size of the list, in bytes. That is enough for tens of thousands of paths.
+const BYTES_MAX: u64 = 4 << 20;
 const FILE: &str = "recent";
 
 impl Shelf {
-    /// Returns the existing files in the list, the latest first.
+    /// Returns the latest existing files in the list, the latest first.
     pub fn recent(&self) -> Vec<PathBuf> {
+        self.known()
+            .into_iter()
+            .filter(|path| path.is_file())
+            .take(MOST)
+            .collect()
+    }
+
+    /// Returns the whole list, the latest first. A missing file stays in it, because its drive can return.
+    pub(super) fn known(&self) -> Vec<PathBuf> {
         let text = self
             .recent_file()
             .and_then(|file| read_text(&file, BYTES_MAX).ok());
-        let text = text.unwrap_or_default();
-        let paths = text.lines().map(PathBuf::from);
-        paths
-            .filter(|path| path.is_absolute() && path.is_file())
-            .take(MOST)
-            .collect()
+        let paths = text.iter().flat_map(|text| text.lines()).map(PathBuf::from);
+        paths.filter(|path| path.is_absolute()).collect()
     }
 
     /// Adds a file at the beginning of the list.
@@ -39,12 +44,16 @@ impl Shelf {
         if !is_line(&path) {
             return;
         }
-        let mut paths = self.recent();
-        paths.retain(|other| *other != path);
-        paths.insert(0, path);
-        paths.truncate(MOST);
-        let lines: Vec<String> = paths.iter().map(|path| format!("{}\n", path.display())).collect();
-        let _ = put_unsynced(&file, &lines.concat());
+
+        let mut text = format!("{}\n", path.display());
+        for other in self.known().iter().filter(|other| **other != path) {
+            let line = format!("{}\n", other.display());
+            if (text.len() + line.len()) as u64 > BYTES_MAX {
+                break;
+            }
+            text.push_str(&line);
+        }
+        let _ = put_unsynced(&file, &text);
     }
 
     fn recent_file(&self) -> Option<PathBuf> {
@@ -55,6 +64,41 @@ impl Shelf {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn each_save_is_found_by_its_name_from_another_folder() {
+        let [home, elsewhere] = [(); 2].map(|()| tempfile::tempdir().unwrap());
+        let [here, there] = [&home, &elsewhere]
+            .map(|folder| Shelf::new(folder.path(), Some(home.path().join("state/last.ron"))));
+        let longest = "語".repeat(64);
+        let names = ["übung", "выборы 2", "परीक्षा", &longest].map(str::to_owned);
+        let names: Vec<String> = names
+            .into_iter()
+            .chain((0..30).map(|number| format!("run{number}")))
+            .collect();
+
+        let save = here.load("one-node").unwrap();
+        for name in &names {
+            let path = here.write(&here.target(name).unwrap(), &save, crate::save::Overwrite::Ask);
+            here.remember(&path.unwrap());
+        }
+
+        let listed = there.list();
+        for name in &names {
+            assert_eq!(there.file_of(name), here.target(name).ok(), "{name}");
+            assert!(
+                listed
+                    .iter()
+                    .any(|own| own.name.ends_with(&format!("{name}.ron"))),
+                "{name}"
+            );
+        }
+        assert_eq!(there.file_of("u\u{308}bung"), there.file_of("übung"));
+        assert_eq!(here.target("u\u{308}bung").ok(), here.file_of("übung"));
+        for name in ["a\u{202e}b", "a:b", "a\nb", &"ü".repeat(65)] {
+            assert!(here.target(name).is_err(), "{name:?}");
+        }
+    }
 
     #[test]
     fn the_latest_file_is_first_and_listed_once() {
@@ -77,7 +121,7 @@ mod tests {
         std::fs::remove_file(&files[11]).unwrap();
         assert_eq!(shelf.recent()[1], files[10], "deleted files are not listed");
         shelf.remember(&folder.path().join("a\nb.ron"));
-        assert_eq!(shelf.recent().len(), MOST - 1);
+        assert_eq!(shelf.known().len(), files.len());
         let nowhere = Shelf::new(folder.path(), None);
         nowhere.remember(&files[0]);
         assert_eq!(nowhere.recent(), Vec::<PathBuf>::new());

@@ -3,11 +3,14 @@
 
 pub(crate) mod named;
 
+use std::ffi::OsStr;
 use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
 use raft_simulator::__private::Played;
+use unicode_normalization::UnicodeNormalization;
+use unicode_normalization::char::is_combining_mark;
 
 use super::migration::last_task;
 use super::place::{RealFolder, put};
@@ -36,7 +39,9 @@ pub const SCENES: Included = Included {
         "partial-connectivity", "single-server-bug", "slow-network", "split-vote", "stale-read",
         "three-groups"
     ], 4 => [
-        "behind-compaction", "duplicate-command", "figure-7", "lost-entry", "stale-read"
+        "behind-compaction", "duplicate-command", "figure-7", "lost-entry", "stale-read", "election"
+    ], 5 => [
+        "duplicate-command", "stale-read"
     ]),
 };
 /// Name of the automatic save.
@@ -54,7 +59,7 @@ pub const UNFINISHED: &str = "unfinished-";
 /// Folder for new saves, if it exists.
 const FOLDER: &str = "saves";
 const EXTENSION: &str = "ron";
-/// Maximum length of a save's name.
+/// Maximum length of a save's name, in characters.
 const NAME_MAX: usize = 64;
 /// Maximum number of files that are listed per folder.
 const LISTED_MAX: usize = 200;
@@ -206,16 +211,25 @@ impl Shelf {
         }
         if is_path(name) {
             // The screen shows the name of a file with its ending.
-            let is_called_so = |path: &PathBuf| path.file_name() == Some(name.as_ref());
+            let is_called_so = |path: &PathBuf| {
+                is_same_name(path.file_name().and_then(OsStr::to_str), name) && path.is_file()
+            };
             let here = Some(self.folder.join(name)).filter(|path| path.exists());
-            let found = here.or_else(|| self.recent().into_iter().find(is_called_so));
+            let found = here.or_else(|| self.known().into_iter().find(is_called_so));
             return found.filter(|path| path.is_file());
         }
         let here = self.candidates(name).into_iter().find(|path| path.is_file());
         if here.is_some() || shipped_text(name).is_some() {
             return here;
         }
-        self.recent().into_iter().find(|path| name_of(path) == Some(name))
+
+        let folders = [self.folder.join(FOLDER), self.folder.clone()];
+        let near = folders
+            .iter()
+            .flat_map(|folder| ron_files_in(folder))
+            .map(|(_, path)| path);
+        near.chain(self.known())
+            .find(|path| is_same_name(name_of(path), name) && path.is_file())
     }
 
     /// Returns the file to which a save with this name is written. A path is used as it is.
@@ -242,7 +256,10 @@ impl Shelf {
         }
         let saves = self.folder.join(FOLDER);
         let folder = if saves.is_dir() { &saves } else { &self.folder };
-        Ok(folder.join(format!("{name}.{EXTENSION}")))
+        let existing = ron_files_in(folder)
+            .into_iter()
+            .find(|(own, _)| is_same_name(Some(own), name));
+        Ok(existing.map_or_else(|| folder.join(format!("{name}.{EXTENSION}")), |(_, path)| path))
     }
 
     /// Lists all saves: the automatic one, recent files, the ones that are part of the program, and
@@ -275,11 +292,16 @@ impl Shelf {
                 |(_, file): &(String, PathBuf)| std::path::absolute(file).is_ok_and(|file| file == *path);
             files.iter().any(same) || last.as_ref() == Some(path)
         };
-        let recent = self.recent().into_iter().filter(|path| !is_here(path));
-        listed.extend(recent.filter_map(|path| {
-            let name = path.to_str()?.to_owned();
-            list_file(&name, &path, Origin::Recent(path.clone()), &mut room)
-        }));
+        // Older files come last, so that they don't push the scenes out of view.
+        let latest = self.recent();
+        let elsewhere = self
+            .known()
+            .into_iter()
+            .filter(|path| path.is_file() && !is_here(path));
+        let (recent, older): (Vec<_>, Vec<_>) =
+            elsewhere.take(LISTED_MAX).partition(|path| latest.contains(path));
+        listed.extend(recent.iter().filter_map(|path| list_elsewhere(path, &mut room)));
+
         for (name, text) in scenes::TEXTS.iter().filter(|_| !self.played.is_own()) {
             match files.iter().position(|(file, _)| file == name) {
                 Some(place) => {
@@ -304,6 +326,8 @@ impl Shelf {
                 listed.extend(list_file(&name, &path, Origin::File(path.clone()), &mut room));
             }
         }
+
+        listed.extend(older.iter().filter_map(|path| list_elsewhere(path, &mut room)));
         listed
     }
 
@@ -481,6 +505,11 @@ impl Shelf {
     }
 }
 
+/// Some systems write `ü` as one character, and others as two.
+fn is_same_name(found: Option<&str>, name: &str) -> bool {
+    found.is_some_and(|found| found.nfc().eq(name.nfc()))
+}
+
 /// Returns the name under which a file was saved.
 fn name_of(path: &Path) -> Option<&str> {
     path.file_stem()?.to_str()
@@ -627,6 +656,11 @@ fn list_file(name: &str, path: &Path, origin: Origin, room: &mut u64) -> Option<
     })
 }
 
+/// Returns the list entry of a file in another folder. Its name is its path.
+fn list_elsewhere(path: &Path, room: &mut u64) -> Option<Listed> {
+    list_file(path.to_str()?, path, Origin::Recent(path.to_owned()), room)
+}
+
 /// Returns the saves in a folder, ordered by name. Files with a name that `load` does not accept
 /// are left out.
 fn files_in(folder: &Path) -> Vec<(String, PathBuf)> {
@@ -673,9 +707,9 @@ fn is_path(name: &str) -> bool {
 }
 
 fn is_slug(name: &str) -> bool {
-    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_. ".contains(&byte);
+    let is_plain = |sign: char| sign.is_alphanumeric() || is_combining_mark(sign) || "-_. ".contains(sign);
     let has_plain_ends = !name.starts_with(['.', ' ']) && !name.ends_with(' ');
-    !name.is_empty() && name.len() <= NAME_MAX && has_plain_ends && name.bytes().all(is_plain)
+    !name.is_empty() && name.nfc().count() <= NAME_MAX && has_plain_ends && name.chars().all(is_plain)
 }
 
 fn bad_name(name: &str) -> SaveError {
