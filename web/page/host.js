@@ -236,7 +236,7 @@ function begin() {
     const isResumed = !isEmbedded && arrive() !== null;
     opening = new Opening();
     opening.continues = hash.length < 2 && !isResumed;
-    addEventListener("hashchange", () => opening && (opening.continues = false), { once: true });
+    addEventListener("hashchange", () => opening?.outdate(), { once: true });
 
     // The playground would confuse a student who expects the course.
     const [opens = ""] = readLink(hash).opens;
@@ -251,7 +251,7 @@ function begin() {
             return;
         }
         host.show("cluster");
-        active.element.inert = !opening.continues;
+        active.element.inert = !opening.takesInput;
         document.documentElement.dataset.opening = "";
         active.draw(opening);
         if (!reducedMotion.matches) {
@@ -479,7 +479,7 @@ export async function start() {
     begin();
     const early = (event) => {
         const isOfPage = event.key.length === 1 && !event.ctrlKey && !event.altKey && !event.metaKey;
-        if (isOfPage && opening.continues && !event.defaultPrevented && !event.target.closest("button")) {
+        if (isOfPage && opening.takesInput && !event.defaultPrevented && !event.target.closest("button")) {
             host.defers(() => document.body.dispatchEvent(new KeyboardEvent("keydown", event)));
         }
     };

@@ -2,7 +2,24 @@
 
 import startUnpacker, { Unpacker } from "unpack";
 
-const DAMAGED = "The program is damaged";
+/** The file is not the program, for example because a network has sent its login page. */
+export class Damaged extends Error {
+    message = "The program is damaged";
+}
+
+/** The pieces of the program's file, as they have arrived. @type {Uint8Array<ArrayBuffer>[]} */
+export const received = [];
+
+/** The milliseconds without a byte after which a download has stalled. */
+const PATIENCE = 8000;
+let watchdog = 0;
+
+/** Opens the offline copy, if there is another one, unless more of the program arrives soon. */
+function expectMore() {
+    clearTimeout(watchdog);
+    watchdog = setTimeout(() => dispatchEvent(new Event("raft-play-stalled")), PATIENCE);
+}
+
 /** The size of the number at the start of the file. */
 const LENGTH_BYTES = 4;
 
@@ -18,6 +35,9 @@ export function showProgress(sentence) {
 export async function compiled() {
     // index.html has begun the download before this script arrived.
     const { download } = /** @type {{ download?: Promise<Response> }} */ (window);
+    if (download) {
+        expectMore();
+    }
     const file = download ? counted(await download) : new Blob([await embedded()]).stream();
     const reader = file.getReader();
 
@@ -32,7 +52,7 @@ export async function compiled() {
 
     const lab = unpacker.finish();
     if (!lab) {
-        throw new Error(DAMAGED);
+        throw new Damaged();
     }
     return lab;
 }
@@ -48,7 +68,7 @@ async function readDecoder(reader) {
     while (start.length < end) {
         const piece = await reader.read();
         if (piece.done) {
-            throw new Error(DAMAGED);
+            throw new Damaged();
         }
 
         start = new Uint8Array(await new Blob([start, piece.value]).arrayBuffer());
@@ -85,12 +105,15 @@ function counted({ ok, status, headers, body }) {
     return body.pipeThrough(
         new TransformStream({
             transform(chunk, next) {
+                expectMore();
+                received.push(chunk);
                 loaded += chunk.length;
                 if (length) {
                     bar.value = loaded / length;
                 }
                 next.enqueue(chunk);
             },
+            flush: () => clearTimeout(watchdog),
         }),
     );
 }

@@ -19,6 +19,15 @@ function changed(value, change) {
     return value;
 }
 
+/** True if the course can go on at a later step. web/src/store.rs writes this item. */
+function hasProgress() {
+    try {
+        return localStorage.getItem("raft-play/course") !== null;
+    } catch {
+        return false;
+    }
+}
+
 export class Opening {
     /** @type {{ seed: number, frame: number, first: Stage, changes: Change[], course: Stage }} */
     #recording = JSON.parse(document.getElementById("opening")?.textContent ?? "");
@@ -28,12 +37,26 @@ export class Opening {
     #began;
     /** True if the program goes on with this very cluster. */
     continues = false;
+    /** True if the program begins with the step of the course that is shown. */
+    #isCourse = false;
     seed = this.#recording.seed;
     /** The virtual time that is shown, in milliseconds. */
     now = this.#stage.now;
 
+    /** True if an input means the same to the program, and so can wait for it. */
+    get takesInput() {
+        return this.continues || this.#isCourse;
+    }
+
+    /** The address has changed, so the program opens something else. */
+    outdate() {
+        this.continues = false;
+        this.#isCourse = false;
+    }
+
     /** Shows the first step of the course instead of the election. */
     showCourse() {
+        this.#isCourse = !hasProgress();
         this.#recording.changes = [];
         this.#stage = this.#recording.course;
         this.now = this.#stage.now;

@@ -5,6 +5,9 @@ const PATIENCE = 2500;
 
 const SCOPE = new URL(".", location.href).href;
 
+/** True if the newest page has just failed to start. The visit after the next one tries it again. */
+let hasFailed = false;
+
 /**
  * Returns the newest page, or the kept one if the network fails or is silent.
  * @param {Request} request
@@ -13,6 +16,11 @@ async function page(request) {
     const kept = await caches.match(SCOPE, { cacheName: "raft-play" });
     if (!kept) {
         return fetch(request);
+    }
+
+    if (hasFailed) {
+        hasFailed = false;
+        return kept;
     }
 
     // A network can also fall silent in the middle of an answer.
@@ -33,6 +41,15 @@ async function page(request) {
 const part = async (request) => (await caches.match(request.url, { cacheName: "raft-play" })) ?? fetch(request);
 
 addEventListener("install", () => /** @type {{ skipWaiting(): void }} */ (/** @type {unknown} */ (self)).skipWaiting());
+
+// A page that can't start sends the parts that tell its version. It loads again if it gets an answer.
+addEventListener("message", async ({ data, source }) => {
+    const kept = await (await caches.match(SCOPE, { cacheName: "raft-play" }))?.text();
+    if (kept && !/** @type {string[]} */ (data).every((part) => kept.includes(part))) {
+        hasFailed = true;
+        source?.postMessage("reload");
+    }
+});
 
 addEventListener("fetch", (event) => {
     const fetching = /** @type {Event & { request: Request, respondWith(answer: Promise<Response>): void }} */ (event);

@@ -99,11 +99,28 @@ test("the course shows its first step while the program loads", async () => {
     const { page, ready } = await slowly("#learn");
     const problem = page.locator("#cluster", { hasText: "several servers keep the same data" });
     await problem.waitFor();
+    assert.ok(await page.locator(".toast").isHidden());
     const before = await page.locator(".board").boundingBox();
 
     await ready();
     assert.ok(await problem.isVisible());
     assert.deepEqual(await page.locator(".board").boundingBox(), before);
+    await page.context().close();
+});
+
+test("a click in the course waits for the program, unless the course goes on elsewhere", async () => {
+    const { page, ready } = await slowly("#learn");
+    const step = page.getByRole("region", { name: "Step" });
+    await page.locator("#cluster button.main:visible").first().click();
+    const before = await step.textContent();
+    await ready();
+    await page.waitForFunction((before) => document.querySelector(".stage .course").textContent !== before, before);
+
+    const again = await page.context().newPage();
+    await again.route("**/*.wasm", () => {});
+    await again.goto(`${site}#learn`);
+    const button = again.locator("#cluster[inert] button.main:visible").first();
+    assert.ok((await button.evaluate((own) => getComputedStyle(own).opacity)) < 0.5);
     await page.context().close();
 });
 
@@ -169,6 +186,55 @@ test("a new version replaces the kept one, but not before it is whole", async ()
         network.edit = null;
     }
     await person.page.context().close();
+});
+
+test("if a new version can't start, the kept one opens", async () => {
+    const person = await withCopy();
+    const withProgram = (name) => (html) => html.replace(/lab-\w+\.wasm/, name);
+    const failures = [
+        [withProgram("lab-missing.wasm"), null],
+        [withProgram("preview.png"), null],
+        [withProgram("lab-next.wasm"), /next/],
+        [(html) => html.replace("export class Surface", "export klass Surface"), null],
+    ];
+
+    try {
+        for (const [edit, silent] of failures) {
+            Object.assign(network, { edit: (html) => edit(html).replace("<title>", "<title>new "), silent });
+            await person.page.goto("about:blank");
+            await person.page.goto(`${site}#learn`, { waitUntil: "commit" });
+            await person.page.waitForSelector("html[data-ready]");
+            assert.doesNotMatch(await person.page.title(), /^new/);
+        }
+    } finally {
+        Object.assign(network, { edit: null, silent: null });
+    }
+    await person.page.context().close();
+});
+
+test("the copy is the program that has started, and replaces a damaged one", async () => {
+    const person = await withCopy();
+    const { page } = person;
+    const sizeOfCopy = () => page.evaluate(async () => (await (await caches.match(document.documentElement.dataset.program))?.blob())?.size);
+    const size = await sizeOfCopy();
+    await page.evaluate(async () => (await caches.open("raft-play")).put(document.documentElement.dataset.program, new Response("Log in")));
+    await page.reload();
+    await page.getByText("The program is damaged").waitFor();
+    assert.equal(await sizeOfCopy(), undefined);
+
+    // Only the first download is answered.
+    let downloads = 0;
+    network.silent = { test: (name) => name.endsWith(".wasm") && (downloads += 1) > 1 };
+    try {
+        await page.reload();
+        while (downloads < 2 && !(await sizeOfCopy())) {
+            await page.waitForTimeout(100);
+        }
+        assert.equal(await sizeOfCopy(), size);
+    } finally {
+        network.silent = null;
+    }
+    await page.context().close();
 });
 
 test("on a disk, the page leads to the single file", async () => {

@@ -18,6 +18,9 @@ export function record(Lab) {
     // The program limits the work of a frame by this clock. The recording must not depend on the machine.
     performance.now = () => 0;
 
+    // The recording is that of a first visit, in a browser that stores the progress in the course.
+    Object.defineProperty(globalThis, "localStorage", { value: { getItem: () => null, key: () => null, setItem() {} } });
+
     const screen = { columns: 100, rows: 30, theme: "light" };
     const course = JSON.parse(new Lab(JSON.stringify({ ...screen, open: "learn=" })).view());
 
@@ -32,6 +35,11 @@ export function record(Lab) {
     while (frames.length < FRAMES) {
         lab.tick(frames.length * FRAME);
         frames.push(view());
+    }
+
+    const complaint = [course, ...frames].find(({ toast }) => toast)?.toast;
+    if (complaint) {
+        throw new Error(`Each visitor would see this message: ${complaint}`);
     }
 
     const changes = frames.slice(1).map((after, place) => change(frames[place], after));
