@@ -112,7 +112,7 @@ fn going_back_and_branching() {
 #[test]
 fn a_message_in_the_hand() {
     let mut person = paused_with_leader(3, 1);
-    person.types("n").sees("You propose x=1");
+    person.types("n").sees("You write x=1");
     person.types("m").sees("Messages on their way").sees("x drop");
     person.types("f").sees("You hold").sees("r release");
     person.types("r").sees("You release").sees("f hold");
@@ -128,7 +128,7 @@ fn a_message_in_the_hand() {
 #[test]
 fn why_of_a_message() {
     let mut person = paused_with_leader(3, 1);
-    person.types("n").sees("You propose x=1");
+    person.types("n").sees("You write x=1");
     person.types("m").sees("Messages on their way").sees("Enter why");
     person.types("\r").sees("Why?").sees("sent ");
     person
@@ -215,14 +215,14 @@ fn comparing_branches() {
 #[test]
 fn a_share_code() {
     let mut person = paused_with_leader(3, 7);
-    person.types("n").sees("You propose x=1");
+    person.types("n").sees("You write x=1");
     let time = person.clock();
     person.types("y").sees("Copied");
     let code = person.copied();
     person.types("q");
     person.leaves(0);
     let mut person = person.starts_again(&["--share", &code, "--paused"]);
-    person.sees("PAUSED").sees("You propose x=1");
+    person.sees("PAUSED").sees("You write x=1");
     assert_eq!(person.clock(), time);
     person.types("q");
     person.leaves(0);
@@ -248,7 +248,7 @@ fn a_share_code_without_end() {
 #[test]
 fn what_stands_on_a_disk() {
     let mut person = paused_with_leader(3, 42);
-    person.types("0n").sees("You propose x=1");
+    person.types("0n").sees("You write x=1");
     person
         .types(":tab disk\r")
         .sees("wal-0000000001.log")
@@ -273,7 +273,7 @@ fn what_stands_on_a_disk() {
 #[test]
 fn why_of_what_is_pointed_at() {
     let mut person = paused_with_leader(3, 42);
-    person.types("0n").sees("You propose x=1");
+    person.types("0n").sees("You write x=1");
     person.types("e").sees("edit: + - term");
     person.types("\r").sees("entry 2 of").sees("Why?");
     person.types("\x1b").sees_not("Why?").sees("edit: + - term");
@@ -361,7 +361,7 @@ fn a_guided_scene() {
     person.types("\x1b[6~").sees("Now slow down S1's clock");
     person.types("\x1b[6~").sees("S1 still trusts its").sees("6/6");
     person.types("\x1b[5~").sees("Now slow down");
-    person.types("\x1b[5~").sees("Is a read by lease safe?");
+    person.types("\x1b[5~").sees("With a lease, S2 answers");
     person.types("q");
     person.leaves(0);
 }
@@ -422,13 +422,13 @@ fn saving_and_loading() {
 #[test]
 fn sleeping_and_waking() {
     let mut person = Person::starts(&["--nodes", "3", "--seed", "1", "--paused"]);
-    person.sees("? more");
+    person.sees("? help");
     let before = person.screen();
     person.types("\x1a").sees("suspended. Type fg");
     person.waits_until_it_sleeps();
     assert!(person.has_terminal_back());
     person.signals("CONT");
-    person.sees("? more");
+    person.sees("? help");
     assert_eq!(person.screen(), before);
     assert!(!person.has_terminal_back());
 
@@ -577,11 +577,11 @@ fn growing_and_shrinking() {
 #[test]
 fn painting_again() {
     let mut person = Person::starts(&["--nodes", "3", "--seed", "1", "--paused"]);
-    person.sees("? more");
+    person.sees("? help");
     let before = person.screen();
     person.has_the_screen_cleared();
     assert!(!person.screen().contains("PAUSED"));
-    person.types("\x0c").sees("PAUSED").sees("? more");
+    person.types("\x0c").sees("PAUSED").sees("? help");
     assert_eq!(person.screen(), before);
     person.types("q");
     person.leaves(0);

@@ -56,6 +56,8 @@ impl Reader {
         self.person.types(match key {
             "Space" => " ",
             "Enter" => "\r",
+            "↑" => "\x1b[A",
+            "↓" => "\x1b[B",
             "Esc" => "\x1b",
             typed => typed,
         })
@@ -79,6 +81,8 @@ fn every_step_of_the_tour_does_what_the_readme_says_and_has_its_note() {
 
     reader.step("Ask why").sees("3/5").sees("to see why");
     reader.press("Enter").sees("Why?").sees_any(&["§", "Figure"]);
+    reader.press("↑").sees("appends x=1");
+    reader.press("↓").sees("commits");
     reader.press("Esc").sees_not("Why?");
 
     reader

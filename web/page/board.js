@@ -137,6 +137,7 @@ export class Board {
                 cursor: stage.open?.entry,
                 deciding: picture.deciding,
                 isBoard: picture.isBoard,
+                isFigure: picture.isFigure,
                 unwritten: picture.unwritten,
                 typed: picture.typed,
             };

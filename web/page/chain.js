@@ -1,23 +1,38 @@
-// The steps from a command to an outcome. Each one leads to its moment.
+// The steps from a command to an outcome, beneath its row of the Story. The picture shows the chosen one.
 
-/** @import { Chain } from "./stage.js" */
+/** @import { Chain, Stage } from "./stage.js" */
+/** @typedef {NonNullable<Stage["why"]>} Why */
 
 import { make } from "dom";
 
 /**
- * An ancestor of the elements handles clicks on `data-visit` buttons.
- * @param {Chain} chain
- * @param {number | null} chosen The ID of the step whose rule is shown.
+ * Returns the rule of an event, with its source.
+ * @param {Pick<Why, "rule" | "section">} why
  */
-export function chainOf({ steps, verdict }, chosen) {
-    const items = steps.map(({ id, at, text, section, isAction }) => {
-        const look = { class: isAction && "action", "data-visit": id, "aria-current": id === chosen && "step" };
-        const parts = [make("time", {}, `${(at / 1000).toFixed(3)} s`), make("span", {}, text), make("small", {}, section)];
-        return make("li", {}, make("button", look, parts));
-    });
-    const chain = make("div", { class: "chain" }, make("ol", {}, items), ...(verdict ? [make("strong", {}, verdict)] : []));
+export function ruleOf({ rule, section }) {
+    const source = section.replace("thesis", "Ongaro's thesis").replace(/^(?=§|Figure)/, "Raft paper, ");
+    return source ? `${rule} (${source})` : rule;
+}
 
-    // A phone has no room for all steps.
-    requestAnimationFrame(() => chain.querySelector("[aria-current]")?.scrollIntoView({ block: "nearest" }));
-    return chain;
+/**
+ * An ancestor of the elements handles clicks on their buttons.
+ * @param {Chain} chain
+ * @param {Why} why The chosen step.
+ */
+export function chainOf({ steps, verdict }, why) {
+    const remarks = [...why.values, why.otherwise].filter(Boolean).map((text) => make("small", {}, text));
+    const items = steps.map(({ id, at, text, isAction }) => {
+        const isChosen = id === why.id;
+        const look = { class: isAction && "action", "data-visit": id, "aria-current": isChosen && "step" };
+        const button = make("button", look, make("time", {}, `${(at / 1000).toFixed(3)} s`), make("span", {}, text));
+        return make("li", {}, button, make("p", { hidden: !isChosen }, isChosen ? [ruleOf(why), remarks] : []));
+    });
+
+    const ways = [
+        make("button", { "data-key": "↑", class: "link", "aria-label": "Previous step" }, "↑"),
+        make("button", { "data-key": "↓", class: "link", "aria-label": "Next step" }, "↓"),
+        make("button", { "data-key": "Esc", class: "link" }, "Back"),
+        make("button", { "data-key": "Enter", class: "link" }, "Stay at this moment"),
+    ];
+    return [make("ol", {}, items), make("strong", {}, verdict ?? ""), make("div", { class: "ways" }, ways)];
 }

@@ -1,6 +1,6 @@
 // What is known of a server or a message, under the names of the paper, and what can be done to it.
 
-import { chainOf } from "chain";
+import { ruleOf } from "chain";
 import { make, perform, show } from "dom";
 import { serverName } from "names";
 import { wordsOfPage } from "notes";
@@ -99,7 +99,6 @@ export class Details {
     #draw(title, facts, actions, asks = []) {
         show(this.#title, title, () => [title]);
         show(this.#facts, facts, () => [
-            ...(facts.chain ? [chainOf(facts.chain, facts.chosen)] : []),
             make(
                 "dl",
                 {},
@@ -176,17 +175,14 @@ export class Details {
     }
 
     /** `entry` is the explained entry, if the user may ask about it. */
-    why({ id, thing, sentence, rule, section, values, otherwise }, entry, chain) {
-        const source = section.replace("thesis", "Ongaro's thesis").replace(/^(?=§|Figure)/, "Raft paper, ");
+    why({ thing, sentence, rule, section, values, otherwise }, entry) {
         this.#draw(
-            thing || chain ? `Why? ${thing || chain.title}` : "Why?",
+            thing ? `Why? ${thing}` : "Why?",
             {
-                chain,
-                chosen: id,
                 fields: [],
                 questions: [
-                    [chain ? "" : sentence.replace(` (${section})`, ""), ""],
-                    ["", source ? `${rule} (${source})` : rule],
+                    [sentence.replace(` (${section})`, ""), ""],
+                    ["", ruleOf({ rule, section })],
                     ...values.map((value) => ["", value]),
                     ["", otherwise],
                 ].filter((line) => line.join("")),

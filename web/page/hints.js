@@ -46,16 +46,16 @@ export const firstStepOf = (stage) => hintOf(stage).at(0);
  */
 export function drawHint(element, stage) {
     const { runs, now, end, story, here, open, outcomes } = stage;
-    const event = runs || open ? undefined : story[here ?? -1];
+    const event = runs || open || !outcomes.isAtEvent ? undefined : story[here ?? -1];
     const [step, key] = hintOf(stage);
-    const usual = outcomes.rows.length ? "Click a row to go there, and to see why." : "Nothing has happened yet.";
-    const isPast = now < end;
+    const usual = outcomes.rows.length ? "Click a row to see why." : "Nothing has happened yet.";
+    const offersWhy = key === WHY || (!runs && !open && here !== null);
+    const isPast = now < end && !open?.why;
 
     element.classList.toggle("is-step", Boolean(step && !event));
-    show(element, [event, step ?? usual, isPast, outcomes.filter], () => [
+    show(element, [event, step ?? usual, isPast, offersWhy, outcomes.filter], () => [
         make("span", {}, event ? `${(event.at / 1000).toFixed(3)} s: ${wordsOfPage(event.headline)}` : (step ?? usual)),
-        ...(event ? [make("button", { "data-page": "event", class: "link" }, "Why?")] : []),
-        ...(!event && key === WHY ? [make("button", { "data-page": "why", class: "link" }, "Why?")] : []),
+        ...(offersWhy ? [make("button", { "data-page": "why", class: "link" }, "Why?")] : []),
         ...(outcomes.filter ? [make("button", { "data-do": ":filter off", class: "link" }, `Only “${outcomes.filter}”. Show all`)] : []),
         ...(isPast ? [make("button", { "data-page": "now", class: "link" }, "Back to now")] : []),
     ]);

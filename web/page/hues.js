@@ -4,7 +4,7 @@
 /** @typedef {{ full: string, on: string, text: string, pale: string }} Hue */
 /** @typedef {(term: number) => Hue} Hues */
 
-const COUNT = 6;
+const COUNT = 8;
 
 /** @param {number} number */
 const hue = (number) => ({
@@ -16,7 +16,7 @@ const hue = (number) => ({
 const HUES = Array.from({ length: COUNT + 1 }, (_, number) => hue(number));
 
 /**
- * Returns the colour of each term. Colours repeat, but up to six terms in the picture all differ.
+ * Returns the colour of each term. Colours repeat, but up to eight terms in the picture all differ.
  * @param {Pick<Stage, "servers">} moment
  * @param {boolean} hasTerms false until the course has introduced terms
  * @returns {Hues}

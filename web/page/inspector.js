@@ -51,7 +51,7 @@ export class Inspector {
             entry: (id, index) => this.#host.act((lab) => this.#chooseEntry(lab, id, index)),
             link: (one, other) => this.#cut(one, other),
             message: (id) => this.#catch(id),
-            ground: () => this.isOpen && this.close(),
+            ground: () => (this.isOpen || this.#stage().open?.why) && this.close(),
             mayDrag: () => !this.#stage().course && this.#stage().servers.length > 1,
             drop: (id, groups) => this.#regroup(id, groups),
         };
@@ -76,13 +76,6 @@ export class Inspector {
                 lab.command("follow");
             }
         });
-    }
-
-    /** Explains the event at which time stands. */
-    explainEvent() {
-        const { story, here } = this.#stage();
-        const event = story[here ?? -1];
-        this.#host.act((lab) => (event ? lab.why(event.id) : lab.command("why")));
     }
 
     /** @param {number} id */
@@ -205,14 +198,15 @@ export class Inspector {
             this.#caught = null;
         }
 
-        const place = course || open?.partition || open?.linkFrom || isEditing(stage) ? -1 : servers.findIndex(({ id }) => id === picture.inspected);
-        const isWhy = open?.why && why;
+        const place = course || open?.why || open?.partition || open?.linkFrom || isEditing(stage) ? -1 : servers.findIndex(({ id }) => id === picture.inspected);
+        // A chain has its place in the Story.
+        const isWhy = open?.why && !stage.outcomes.chain && why;
         this.#element.hidden = !(isWhy || open?.link || open?.messages || this.#caught || place >= 0);
         this.#element.classList.toggle("server", !(isWhy || open?.link || open?.messages || this.#caught));
 
         if (isWhy) {
             const isEntry = stage.mayAsk && why.thing && why.thing === this.#explained?.thing;
-            this.#details.why(why, isEntry && this.#explained?.entry, stage.outcomes.chain);
+            this.#details.why(why, isEntry && this.#explained?.entry);
         } else if (open?.link) {
             this.#details.link(open.link);
         } else if (open?.messages) {

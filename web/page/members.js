@@ -1,6 +1,6 @@
 // The voters and learners, as the servers know them. Each server uses the latest set in its log (§6).
 
-/** @import { Members, Stage } from "./stage.js" */
+/** @import { Members, Pending, Stage } from "./stage.js" */
 
 import { make, show } from "dom";
 import { serverName } from "names";
@@ -12,20 +12,40 @@ const names = (ids) => ids.map(serverName).join(" ");
  * @param {string} name
  * @param {number[]} ids
  * @param {boolean} votes
+ * @param {string} count
  */
-const setOf = (name, ids, votes) =>
+const setOf = (name, ids, votes, count = "") =>
     make(
         "span",
         { class: "chip" },
         `${name} `,
         make("b", {}, names(ids)),
         votes ? `, majority ${Math.floor(ids.length / 2) + 1}` : "",
+        make("b", {}, count),
     );
 
-/** @param {Members} members */
-function setsOf({ voters, outgoing, learners }) {
+/**
+ * Counts the copies of the entry that a leader waits for, among the old or the new voters.
+ * @param {Pending | undefined} pending
+ * @param {"outgoing" | "voters"} side
+ */
+function countOf(pending, side) {
+    const share = pending?.onDisk[side];
+    if (!pending || !share) {
+        return "";
+    }
+
+    const { has, needs } = share;
+    return `: ${has} ${has === 1 ? "has" : "have"} entry ${pending.entry.index}${has >= needs ? " ✓" : ""}`;
+}
+
+/**
+ * @param {Members} members
+ * @param {Pending | undefined} pending
+ */
+function setsOf({ voters, outgoing, learners }, pending) {
     const all = outgoing
-        ? [setOf("old voters", outgoing, true), " and ", setOf("new voters", voters, true)]
+        ? [setOf("old voters", outgoing, true, countOf(pending, "outgoing")), " and ", setOf("new voters", voters, true, countOf(pending, "voters"))]
         : [setOf("voters", voters, true)];
     return learners.length ? [...all, " ", setOf("learners", learners, false)] : all;
 }
@@ -45,12 +65,15 @@ export function drawMembers(element, stage) {
             groups.set(name, { members, users: [...(groups.get(name)?.users ?? []), id] });
         }
     }
-    const all = [...groups.values()];
+    const counting = stage.note?.hidesMajority ? [] : servers.toSorted((one, other) => other.currentTerm - one.currentTerm);
+    /** @param {number[]} users */
+    const pendingOf = (users) => counting.find(({ id, pending }) => pending && users.includes(id))?.pending ?? undefined;
+    const all = [...groups.values()].map((group) => ({ ...group, pending: pendingOf(group.users) }));
     const isPlain = all.every(({ members }) => !members.outgoing && names(members.voters) === names(servers.map(({ id }) => id)));
     element.hidden = isPlain || (course !== null && stage.activity !== "story");
     show(element, element.hidden || all, () =>
-        (element.hidden ? [] : all).map(({ members, users }) =>
-            make("p", {}, all.length > 1 ? `For ${names(users)}: ` : "", setsOf(members)),
+        (element.hidden ? [] : all).map(({ members, users, pending }) =>
+            make("p", {}, all.length > 1 ? `For ${names(users)}: ` : "", setsOf(members, pending)),
         ),
     );
 }

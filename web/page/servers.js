@@ -84,7 +84,7 @@ export function drawLegend({ layers: { labels }, room, small, unit }, { picture,
         return;
     }
 
-    const text = "only you can see the (notes)";
+    const text = "in parentheses: what only you know";
     const letters = { size: small, fill: "var(--dim)" };
     const width = widthOf(text, letters);
     const y = area.y + area.height - 0.8 * unit;
@@ -155,7 +155,7 @@ function drawBody(frame, { now, longestTimeout }, figure, { id, currentTerm, tim
 
 /** @type {(frame: Frame, figure: Figure, server: Server, seat: Seat) => void} */
 function drawRole({ layers: { labels }, hues, room, unit, small, homes }, figure, { id, currentTerm }, seat) {
-    if (figure.role.standing === "follower" || figure.standing === "down") {
+    if ((figure.role.standing === "follower" && !figure.role.isChanging) || figure.standing === "down") {
         return;
     }
 

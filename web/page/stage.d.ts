@@ -23,7 +23,13 @@ export type Fault = { words: string[]; isHidden: boolean } & (
     | { site: "server"; at: number }
 );
 
+export interface Pending {
+    entry: Entry;
+    onDisk: Record<"voters" | "outgoing", { has: number; needs: number } | null>;
+}
+
 export interface Server {
+    pending: Pending | null;
     id: number;
     role: Role;
     currentTerm: number;
@@ -43,7 +49,7 @@ export interface Server {
 export interface Figure {
     id: number;
     standing: string;
-    role: { standing: string; words: string[] };
+    role: { standing: string; words: string[]; isChanging: boolean };
     roleVerdict: Verdict | null;
     verdicts: Verdict[];
     hasTerm: boolean;
@@ -71,6 +77,8 @@ export interface Picture {
     deciding: Deciding | null;
     showsClient: boolean;
     isBoard: boolean;
+    isFigure: boolean;
+    entries: Record<string, string>;
     unwritten: number;
     typed: number;
     isUntouched: boolean;
@@ -160,6 +168,7 @@ export interface Task {
 }
 
 export interface Note {
+    hidesMajority: boolean;
     text: string;
     number: number;
     waits: boolean;
@@ -200,7 +209,7 @@ export interface Stage {
     offersName: boolean;
     verdict: { headline: string; reason: string; isBad: boolean } | null;
     picture: Picture;
-    outcomes: { rows: Row[]; filter: string | null; wins: [at: number, term: number][]; compared: Row[][] | null; chain: Chain | null };
+    outcomes: { rows: Row[]; filter: string | null; wins: [at: number, term: number][]; compared: Row[][] | null; chain: Chain | null; isAtEvent: boolean };
     verbs: Verb[];
     now: number;
     end: number;

@@ -5,6 +5,15 @@
 import { make, show } from "dom";
 import { serverName } from "names";
 
+/**
+ * Returns `0.5` for `500/1000`. A fraction such as `1/40` stays.
+ * @param {string} speed
+ */
+function speedOf(speed) {
+    const [numerator, denominator] = speed.split("/").map(Number);
+    return numerator > 1 && denominator ? `${numerator / denominator}` : speed;
+}
+
 /** @param {Fault} fault */
 function nameOf(fault) {
     const site = fault.site === "link" ? `${serverName(fault.at[0])}→${serverName(fault.at[1])} ` : fault.site === "server" ? `${serverName(fault.at)} ` : "";
@@ -41,7 +50,7 @@ export function drawPlaces(element, { activity, title, course }) {
  */
 export function drawSettings(element, { picture, extensions, speed, course }) {
     const faults = picture.faults.map(nameOf);
-    const others = course ? [] : [...extensions, ...(speed === "auto" ? [] : [`speed ${speed}`])];
+    const others = course ? [] : [...extensions, ...(speed === "auto" ? [] : [`speed ${speedOf(speed)}`])];
     element.hidden = faults.length + others.length === 0;
     show(element, [faults, others], () => [
         ...faults.map((name) => make("span", { class: "chip bad" }, name)),

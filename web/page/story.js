@@ -1,8 +1,9 @@
 // The Story: one row for each outcome, with a lifeline for each server.
 
 /** @import { Hues } from "./hues.js" */
-/** @import { Row, Stage } from "./stage.js" */
+/** @import { Chain, Row, Stage } from "./stage.js" */
 
+import { chainOf } from "chain";
 import { make, set, show } from "dom";
 import { sentenceOf } from "sentence";
 import { shape } from "sheet";
@@ -91,6 +92,8 @@ function lifelinesOf({ lifelines, signs }, before, ids, hues) {
 export class Story {
     #head;
     #list;
+    /** @type {HTMLElement} */
+    #chain = make("div", { class: "chain" });
     /** @type {Map<string, { item: HTMLElement, button: HTMLElement, lines: SVGElement, words: HTMLElement, drawn: string }>} */
     #rows = new Map();
     /** The row that was last brought into view. */
@@ -107,10 +110,15 @@ export class Story {
     }
 
     /**
-     * @param {{ outcomes: { rows: Row[] }, servers: Stage["servers"] }} stage
+     * @param {{ outcomes: { rows: Row[], chain?: Chain | null }, servers: Stage["servers"], why?: Stage["why"] }} stage
      * @param {Hues} hues
      */
-    draw({ outcomes: { rows }, servers }, hues) {
+    draw({ outcomes: { rows: told, chain }, servers, why }, hues) {
+        // The open row keeps the words that the user has asked about, also at an earlier step.
+        /** @type {Row[]} */
+        const rows = told.map((row) =>
+            chain && row.isExplained ? { ...row, sentence: [{ text: chain.title, tone: "plain" }], reason: null, isFuture: false } : row,
+        );
         const ids = servers.length > LINES_MAX ? [] : servers.map(({ id }) => id);
         const spacing = spacingOf(ids.length);
         show(this.#head, ids, () => ids.map((id) => make("i", { style: `width:${spacing}em` }, make("small", {}, `${id}`))));
@@ -131,6 +139,27 @@ export class Story {
             const { item } = this.#rows.get(keyOf(current ?? rows.at(-1))) ?? {};
             // The details that open with this frame make the list lower.
             requestAnimationFrame(() => item?.scrollIntoView({ block: "nearest" }));
+        }
+
+        this.#drawChain(this.#rows.get(keyOf(current))?.item, chain, why);
+    }
+
+    /** @type {(item?: HTMLElement, chain?: Chain | null, why?: Stage["why"]) => void} */
+    #drawChain(item, chain, why) {
+        if (!item || !chain || !why) {
+            this.#chain.remove();
+            return;
+        }
+
+        const isMoved = this.#chain.parentElement !== item;
+        if (isMoved) {
+            item.append(this.#chain);
+        }
+
+        // A phone has no room for all steps. The chosen one comes into view with its rule, or else alone.
+        if (show(this.#chain, [chain, why], () => chainOf(chain, why)) || isMoved) {
+            const parts = this.#chain.querySelectorAll("li:has([aria-current]), [aria-current]");
+            requestAnimationFrame(() => parts.forEach((part) => part.scrollIntoView({ block: "nearest" })));
         }
     }
 

@@ -197,7 +197,7 @@ export class Surface {
         } else if (words || go) {
             this.#do(words ?? go ?? "");
         } else if (visit) {
-            this.#host.act((lab) => lab.visit(Number(visit)));
+            this.#host.act((lab) => lab.why(Number(visit)));
         } else if (at) {
             this.#host.act((lab) => lab.seek(Number(at) / 1000));
         } else if (page) {
@@ -272,8 +272,6 @@ export class Surface {
             this.#more.open(page === "rules" ? "rules" : "all");
         } else if (page === "why") {
             this.#host.act((lab) => lab.command("why"));
-        } else if (page === "event") {
-            this.#inspector.explainEvent();
         } else if (page === "now") {
             this.#do("End Space");
         } else if (page === "text") {
@@ -376,7 +374,6 @@ export class Surface {
     #ownKey(key) {
         /** @type {Record<string, (() => void) | false | undefined>} */
         const keys = {
-            p: () => this.#use("p"),
             "|": () => this.#do("p"),
             b: () => this.#turn("rules"),
             z: () => this.#turn("wide"),
@@ -402,6 +399,9 @@ export class Surface {
         useNames(stage.picture.names);
         if (typeof stage.open === "string") {
             stage.open = { [stage.open]: true };
+        }
+        for (const entry of stage.servers.flatMap(({ log }) => log)) {
+            entry.value = stage.picture.entries[`${entry.index}-${entry.term}`] ?? entry.value;
         }
         this.#stage = stage;
 
@@ -432,6 +432,7 @@ export class Surface {
         this.element.classList.toggle("level", Boolean(course?.level));
         this.element.classList.toggle("editing", isEditing(stage));
         this.element.classList.toggle("untouched", stage.picture.isUntouched && !course);
+        this.element.classList.toggle("explaining", stage.outcomes.chain !== null);
         this.element.classList.toggle("presenting", Boolean(note?.isLarge));
         drawPlaces(this.#find(".places"), stage);
         drawSafety(this.#find(".safety"), stage);
@@ -491,7 +492,10 @@ export class Surface {
         this.#find(".scene").hidden = Boolean(course) || (title === null && !ownNote);
         this.#find(".scene h2").hidden = title === null;
         say(this.#find(".scene h2"), title ?? "");
-        drawNote(this.#find(".note"), ownNote, stage);
+        // A note remembers when it has begun, so it must not see the moment of an explained step.
+        if (!stage.open?.why) {
+            drawNote(this.#find(".note"), ownNote, stage);
+        }
         this.#task.draw(course ? { ...stage, task: null } : stage);
         this.#course.draw(stage, hues);
 

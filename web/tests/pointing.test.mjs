@@ -128,7 +128,7 @@ test("the verbs have the words of the terminal, and say why they can do nothing"
     await page.getByRole("button", { name: "Timer" }).click({ force: true });
     await page.locator("#says").getByText("S5 leads, so it has no election timer").waitFor();
     // The button cuts a server off at once, whereas the key opens the editor. The key also fires a leader's timer.
-    const bar = verbs.join("  ").toLowerCase().replace("cut off", "partition").replace("timer", "fire timer");
+    const bar = verbs.join("  ").toLowerCase().replace("cut off", "partition");
     await (await person.press("v")).sees(bar);
 
     await person.follows("#learn=disk&view=cluster");
@@ -254,7 +254,7 @@ test("Enter traces a new leader back to the crash, and each step leads to its mo
     const person = await withLeader();
     const { page } = await person.runs("crash 5", 500);
     await page.keyboard.press("Enter");
-    await page.getByRole("heading", { name: "Why? S4 wins term 2" }).waitFor();
+    await page.locator(".rows li:has(.chain) > button", { hasText: "S4 wins term 2" }).waitFor();
 
     const steps = page.locator(".chain button");
     const texts = await steps.locator("span").allTextContents();

@@ -19,8 +19,9 @@ export function flaws() {
             // The box of a line is higher than its letters.
             const middle = (rect.top + rect.bottom) / 2;
             const box = { left: rect.left, right: rect.right, top: middle - size / 2, bottom: middle + size / 2 };
-            if (element.closest("svg") && (box.left < 0 || box.right > innerWidth)) {
-                found.push(`“${data}” is outside the window`);
+            const sheet = element.closest("svg")?.getBoundingClientRect();
+            if (sheet && (box.left < Math.max(0, sheet.left - 1) || box.right > Math.min(innerWidth, sheet.right + 1))) {
+                found.push(`“${data}” is clipped`);
             }
             for (let parent = element; parent; parent = parent.parentElement) {
                 if (parent instanceof HTMLElement && getComputedStyle(parent).overflowY !== "visible") {

@@ -19,3 +19,11 @@ pub use crate::app::travel::visit;
 pub use crate::cluster::details::{drain_told, label};
 pub use crate::export::handout::Handout;
 pub use crate::store::begin::{DataFolder, blank_desk, cluster_at};
+#[cfg(feature = "terminal")]
+use crate::{cluster::observed::ObservedWorld, recording::Observation};
+
+/// Like [`ObservedWorld::recorded`], with the notation that `run` prints.
+#[cfg(feature = "terminal")]
+pub fn printed_recording(recorded: Vec<Observation>) -> ObservedWorld {
+    ObservedWorld::of(recorded, true)
+}

@@ -59,6 +59,7 @@ use crate::input::keymap;
 use crate::input::keymap::KeyHint;
 use crate::input::palette::Scope;
 use crate::lesson::Step as Note;
+use crate::playground::{BranchId, Moment};
 use crate::state::action::{Exit, Size};
 use crate::state::explanation::Arrival;
 use crate::state::first_steps::FirstSteps;
@@ -112,6 +113,8 @@ pub struct App<W: Playable> {
     arrival: Option<Arrival>,
     /// The chain of causes that goes with the latest [`Overlay::Why`], whose line is the chosen step.
     explanation: Option<Explanation>,
+    /// The session's position when the user last chose a step. The explanation ends if that changes.
+    asked_at: Option<(BranchId, Moment, Moment)>,
     /// True if a page lays out the slides itself, so that their text is never divided into screenfuls.
     is_laid_out_by_host: bool,
 }
@@ -219,6 +222,7 @@ impl<W: Playable> App<W> {
             covered: None,
             arrival: None,
             explanation: None,
+            asked_at: None,
             is_laid_out_by_host: false,
         };
         app.cx().begin_keeping(None);
@@ -255,7 +259,11 @@ impl<W: Playable> App<W> {
     fn follow_servers(&mut self) {
         self.view.last_leader = self.view.followed_leader(self.session.snapshot());
         self.view.stopped_last = self.stopped_last();
-        self.view.requests = self.session.requests(request::SHOWN);
+        self.follow_explanation();
+        self.view.requests = match self.session.glimpse() {
+            Some(glimpse) => glimpse.requests.clone(),
+            None => self.session.requests(request::SHOWN),
+        };
         self.view.welcomes &= self.has_first_steps() && self.session.commands().is_empty();
         self.activity.look(self.session.snapshot());
         self.drop_outdated_toast();
@@ -276,7 +284,7 @@ impl<W: Playable> App<W> {
             explanation: self.open_explanation(),
             is_unsaved: self.unsaved().is_some(),
             offers_name: self.offers_name(),
-            ..Frame::of(&self.session, &self.view)
+            ..Frame::shown(&self.session, &self.view)
         }
     }
 

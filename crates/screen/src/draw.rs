@@ -210,10 +210,10 @@ fn draw_main(frame: &Frame<'_>, theme: &Theme, layout: &Layout, bar: &[KeyHint],
         has_client = cluster::draw(scene, &faults, shows_counts, theme, area, buffer);
     }
     if let Some(area) = layout.story {
-        match frame.explanation {
-            Some(explanation) => story::draw_overview(scene, explanation.row, theme, area, buffer),
-            None => story::draw(scene, theme, area, buffer),
-        }
+        story::draw(scene, theme, area, buffer);
+    }
+    if let Some(place) = layout.why {
+        why::draw(frame, place, theme, buffer);
     }
     if let Some(area) = layout.logs {
         if scene.view.shows_fields {
@@ -281,14 +281,19 @@ pub(crate) fn visible_writes(frame: &Frame<'_>, area: Rect) -> Option<(u64, u64)
 /// Returns the line of the step at a position of the open chain of causes.
 pub(crate) fn step_at(frame: &Frame<'_>, area: Rect, place: Position) -> Option<usize> {
     let layout = Layout::of_frame(area, frame)?;
-    why::chain::step_at(&frame.scene, frame.explanation?, &layout, area, place)
+    why::step_at(&frame.scene, frame.explanation?, layout.why?, place)
 }
 
 /// Returns the row of the Story at a position, unless a window is open.
 pub(crate) fn row_at(frame: &Frame<'_>, area: Rect, place: Position) -> Option<usize> {
     let scene = &frame.scene;
+    let layout = Layout::of_frame(area, frame)?;
+    if let (Some(why::Place::Chain(pane)), Some(explanation)) = (layout.why, frame.explanation) {
+        return story::opened::row_at(scene, explanation, pane, place);
+    }
+
     let is_free = scene.view.overlay.is_none() && scene.view.course.is_none();
-    let pane = Layout::of_frame(area, frame)?.story.filter(|_| is_free)?;
+    let pane = layout.story.filter(|_| is_free)?;
     story::row_at(scene, pane, place)
 }
 

@@ -6,6 +6,7 @@
 
 mod adapter;
 mod app;
+mod count;
 pub(crate) mod desk;
 pub(crate) mod library;
 #[cfg(feature = "terminal")]

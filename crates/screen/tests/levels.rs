@@ -374,7 +374,7 @@ fn a_win_marks_and_names_the_entries_of_its_harm() {
         ("reads", "x=2"),
         ("retries", "#1 x+b"),
         ("snapshots", "x=17"),
-        ("membership", "{1-3}>{3-5}"),
+        ("membership", "old + new"),
     ] {
         learner.command(&format!("learn {level}")).press("s").watch();
         let harm = learner.panel().paragraphs.pop().unwrap();

@@ -157,16 +157,16 @@ fn the_buttons_of_a_clicker_turn_a_lecture_and_never_leave_it() {
 }
 
 #[test]
-fn a_joint_configuration_has_a_short_form_and_only_the_copies_of_voters_count() {
+fn a_joint_configuration_has_words_and_only_the_copies_of_voters_count() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
     learner
         .command("open naive-swap")
         .command("voters 3,4,5 force")
-        .sees(&["S3's copies (needs 2 and 2) 3/3>3/3"])
+        .sees(&["old: S1 S2 S3, needs 2 has 0", "new: S3 S4 S5, needs 2 has 0"])
         .run(40)
         .command("propose 3 x=1")
-        .sees(&["2 joint", "2 {3-5}"]);
+        .sees(&["2 old + new", "2 new voters"]);
 }
 
 #[test]

@@ -11,6 +11,7 @@ pub use crate::playground::names::{Name, Names, is_name};
 pub use crate::playground::played::{NoCommand, OtherMachine, Played};
 pub use crate::playground::recording::{Fault, with_network};
 pub use crate::playground::spacetime::diagram_of;
+pub use crate::playground::timeline::send_past;
 pub use crate::playground::world::{
     Change, Contents, Examined, Finding, Side, begin_world, earlier_and_latest_violations, finding_in,
     last_change_in, narrator_for, own_disks, played_in, request_ids, restore_world,
@@ -31,14 +32,15 @@ pub mod explain {
     };
     pub use crate::explain::memory::traffic::Mishap;
     pub use crate::explain::narrator::{
-        account_of, credit_to_script, plain_meaning, tell_command_with_meaning, tell_with_meanings,
-        with_names, without_log_file,
+        account_of, credit_to_script, keep_notation, plain_meaning, tell_command_with_meaning,
+        tell_with_meanings, with_names, without_log_file,
     };
     pub use crate::explain::outlook::candidacy::{Bar, Candidacy, Chance, Doubt, Prospect};
     pub use crate::explain::outlook::commit::{Commit, Holdup, Stage, acknowledged};
     pub use crate::explain::outlook::situation::{Leaderless, Situation};
     pub use crate::explain::outlook::wait::{Wait, WaitKind};
     pub use crate::explain::outlook::{Absence, Account, Outlook};
+    pub use crate::explain::words::content::{change_of_members, content_of};
     pub use crate::explain::words::list_of;
     pub use crate::explain::words::naming::by_position;
     pub use crate::playground::names::frozen::{

@@ -39,7 +39,7 @@ pub(crate) mod recording;
 mod settings;
 mod snapshot;
 pub(crate) mod spacetime;
-mod timeline;
+pub(crate) mod timeline;
 mod trace;
 pub(crate) mod world;
 mod written;

@@ -13,7 +13,6 @@ use crate::error::CliError;
 use crate::playground::{Rewind as _, Weight};
 use crate::recording;
 use crate::words::shell_word;
-use raft_play_screen::cluster::observed::ObservedWorld;
 use raft_play_screen::cluster::session::Playable as _;
 
 pub(super) fn run(
@@ -33,7 +32,7 @@ pub(super) fn run(
         path: path.to_owned(),
         problem,
     };
-    let mut world = ObservedWorld::recorded(recording::read(path).map_err(wrong)?);
+    let mut world = raft_play_screen::__private::printed_recording(recording::read(path).map_err(wrong)?);
     let columns = terminal_columns();
     let mut story = added.story.then(StoryPrinter::new);
     while world.step() || world.is_halted() {

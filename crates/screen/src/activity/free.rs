@@ -92,9 +92,11 @@ impl Free {
             // The next hint waits until the user has closed the explanation.
             return first_steps.note_explanation();
         }
-        first_steps.follow(cx.session.snapshot(), cx.view.last_leader, &mut cx.view.notes);
-        if first_steps.is_over(cx.session.snapshot(), cx.session.commands().len()) {
+
+        if first_steps.is_over(cx.session.snapshot(), cx.view.last_leader, cx.session.commands()) {
             (self.first_steps, cx.view.notes) = (None, Notes::default());
+        } else {
+            first_steps.follow(cx.session.snapshot(), cx.view.last_leader, &mut cx.view.notes);
         }
     }
 }

@@ -358,7 +358,10 @@ impl<W: Playable> App<W> {
             answer.refused = None;
         }
         if matches!(action, Action::Export(_)) {
-            self.view.overlay.clone_from(&self.covered);
+            match self.covered.clone() {
+                Some(Overlay::Why(line)) => self.show_step(line),
+                covered => self.view.overlay = covered,
+            }
         }
         let line = match &palette {
             Some(Overlay::Palette(palette)) => {

@@ -62,10 +62,6 @@ impl<W: Playable> App<W> {
         }
         let position = Position::new(place.column, place.row);
         if let Some(line) = draw::step_at(&self.frame(), self.area(), position) {
-            // The second click goes there.
-            if self.view.explained() == Some(line) {
-                return self.go_to_explained();
-            }
             return self.why_line(line);
         }
         if let Some(row) = draw::row_at(&self.frame(), self.area(), position) {

@@ -1,8 +1,9 @@
-//! The window that answers "Why?": for a row of the Story, a single event, or a thing in the picture.
+//! Answers "Why?" for a row of the Story, a single event, or a thing in the picture.
 
 use super::App;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
+use crate::describe::request;
 use crate::describe::why::{Explanation, subject};
 use crate::playground::Weight;
 use crate::state::explanation::{self, Arrival, AskedIn, Because, Explainable};
@@ -14,7 +15,7 @@ impl<W: Playable> App<W> {
         self.session.journey().passed(self.session.story().len())
     }
 
-    /// Returns the chain of causes, if the open window shows one.
+    /// Returns the chain of causes, if one is open.
     pub(super) fn open_explanation(&self) -> Option<&Explanation> {
         let Some(Overlay::Why(line)) = self.view.overlay else {
             return None;
@@ -49,22 +50,46 @@ impl<W: Playable> App<W> {
     }
 
     pub(super) fn why_row(&mut self, row: usize) {
+        self.session.end_glimpse();
         let explanation = Explanation::of(self.session.story(), row, self.passed(), &self.scene().outlook());
-        self.view.overlay = Some(Overlay::Why(explanation.last_line()));
+        self.show_step(explanation.last_line());
         self.explanation = Some(explanation);
+    }
+
+    /// Explains a line, and lets the picture show its moment.
+    pub(super) fn show_step(&mut self, line: usize) {
+        self.view.overlay = Some(Overlay::Why(line));
+        self.asked_at = Some(self.session.extent());
+        if !self.session.begin_glimpse(line, request::SHOWN) {
+            self.complain("This moment is no longer stored, so the picture stays as it is");
+        }
+        self.follow_servers();
+    }
+
+    /// Ends the picture of a step with its explanation, and the explanation if the run has moved on.
+    pub(super) fn follow_explanation(&mut self) {
+        let has_moved = self.asked_at != Some(self.session.extent());
+        match self.view.overlay {
+            Some(Overlay::Why(_)) if !has_moved => return,
+            Some(Overlay::Why(_)) => self.view.overlay = None,
+            Some(_) | None => {}
+        }
+        self.session.end_glimpse();
     }
 
     fn why_event(&mut self, line: usize) {
         self.explanation = None;
-        self.view.overlay = Some(Overlay::Why(line));
+        self.show_step(line);
     }
 
     /// Explains a line. If it is a step of the open chain, or of a row that it decides, it is chosen there.
     pub(super) fn why_line(&mut self, line: usize) {
-        let story = self.session.story();
-        if line >= story.len() {
+        if line >= self.session.story().len() {
             return;
         }
+
+        self.session.end_glimpse();
+        let story = self.session.story();
 
         let has_it = |own: &Explanation| own.place_of(line).is_some();
         if !self.open_explanation().is_some_and(has_it) {
@@ -76,7 +101,7 @@ impl<W: Playable> App<W> {
                 .map(|row| Explanation::of(story, row, passed, &now))
                 .find(has_it);
         }
-        self.view.overlay = Some(Overlay::Why(line));
+        self.show_step(line);
     }
 
     /// Opens the explanation of a thing. `asked_in` is the view to return to.
@@ -105,7 +130,7 @@ impl<W: Playable> App<W> {
         if let Some(explanation) = self.open_explanation() {
             let mut place = explanation.place_of(line).unwrap_or(0);
             prompt::choose(&mut place, explanation.steps.len(), step);
-            self.view.overlay = Some(Overlay::Why(explanation.steps[place].line));
+            self.show_step(explanation.steps[place].line);
             return;
         }
 
@@ -133,7 +158,7 @@ impl<W: Playable> App<W> {
         }
     }
 
-    /// Closes the window, and goes to the moment of the chosen step.
+    /// Closes the explanation, and goes to the moment of the chosen step.
     pub(super) fn go_to_explained(&mut self) {
         let Some(Overlay::Why(line)) = self.view.overlay else {
             self.leave_overlay();

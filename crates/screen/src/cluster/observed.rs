@@ -60,6 +60,11 @@ pub struct ObservedWorld {
 impl ObservedWorld {
     /// Shows a recording.
     pub fn recorded(recorded: Vec<Observation>) -> Self {
+        Self::of(recorded, false)
+    }
+
+    /// `is_printed` keeps the notation that `run` has released.
+    pub(crate) fn of(recorded: Vec<Observation>, is_printed: bool) -> Self {
         let known_until = recorded.last().map(|last| last.at).unwrap_or_default();
         let mut world = Self {
             recorded,
@@ -69,6 +74,7 @@ impl ObservedWorld {
             lines: Vec::new(),
             work: None,
         };
+        world.view.is_printed = is_printed;
         world.begin();
         world
     }

@@ -2,6 +2,7 @@
 
 mod commands;
 mod compare;
+mod glimpse;
 mod goal;
 mod mirror;
 mod past;
@@ -23,6 +24,7 @@ use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use self::glimpse::Glimpse;
 use self::run::{Search, WorkLimit};
 use self::travel::Travels;
 use super::clock::Clock;
@@ -77,6 +79,7 @@ pub struct Session<W: Playable> {
     own_disks: Disks,
     machine: MachineFacts,
     journey: Journey,
+    glimpse: Option<Box<Glimpse>>,
     /// All known lines of the current branch, including the future.
     story: Story,
     timeline: Timeline<W::Checkpoint>,
@@ -155,6 +158,7 @@ impl<W: Playable> Session<W> {
             own_disks: own_disks_of(&mut world),
             travels: Travels::new(world.told().saturating_sub(story.len() as u64)),
             journey: PRESENT.clone(),
+            glimpse: None,
             world,
             story,
             timeline,

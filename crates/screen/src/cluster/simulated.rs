@@ -146,17 +146,21 @@ impl<M: Inspect + Default> NarratedWorld<M> {
         Ok(())
     }
 
-    /// Returns to a checkpoint in a new world, so that the data folder stays as it is.
-    fn leave_folder_for(&mut self, checkpoint: &Checkpoint) -> Result<(), String> {
+    /// Returns a world without files, whose state a checkpoint can replace.
+    fn blank_world(&self, host: HostKind) -> Result<World<M>, String> {
         let options = WorldOptions {
             nodes: 1,
             seed: 0,
             settings: Settings::default(),
-            host: self.world.host(),
+            host,
             data_dir: None,
         };
-        let mut there =
-            begin_world(self.played(), options, BTreeMap::new()).map_err(|error| error.to_string())?;
+        begin_world(self.played(), options, BTreeMap::new()).map_err(|error| error.to_string())
+    }
+
+    /// Returns to a checkpoint in a new world, so that the data folder stays as it is.
+    fn leave_folder_for(&mut self, checkpoint: &Checkpoint) -> Result<(), String> {
+        let mut there = self.blank_world(self.world.host())?;
         there.return_to(checkpoint).map_err(|error| error.to_string())?;
         self.folder = Folder::held_by(std::mem::replace(&mut self.world, there));
         Ok(())
@@ -456,6 +460,10 @@ impl<M: Inspect + Default> Playable for NarratedWorld<M> {
 
     fn __private_details(&mut self) -> Option<&mut dyn Details> {
         Some(self)
+    }
+
+    fn __private_spare(&self) -> Option<Self> {
+        self.blank_world(HostKind::Inline).ok().map(Self::from_the_start)
     }
 
     fn snapshot(&mut self) -> Snapshot {

@@ -7,9 +7,9 @@ use serde::Serialize;
 use super::{content, message, server};
 use crate::cluster::speed::is_routine;
 use crate::consensus::Rule;
-use crate::explain::{Names, Played};
+use crate::explain::{Names, Played, list_of};
 use crate::playground::{Condition, MessageView, NodeView, Place, RoleView, Snapshot};
-use crate::types::{AppendEntriesResponse, Configuration, Envelope, Message, NodeId, Payload};
+use crate::types::{AppendEntriesResponse, Envelope, Message, NodeId, Payload};
 
 /// The course always runs the key-value store.
 const PLAYED: &Played = Played::key_value();
@@ -93,13 +93,8 @@ impl Vocabulary {
             }
             // The level without majorities has one voter. For its learner, that entry changes nothing.
             Payload::Configuration(_) if !self.has("voter") => "no-op".to_owned(),
-            Payload::Configuration(configuration) => {
-                let voters = Configuration {
-                    learners: BTreeSet::new(),
-                    ..Configuration::clone(configuration)
-                };
-                content::members(&voters, Names::usual())
-            }
+            Payload::Configuration(own) if own.is_joint() => "old + new".to_owned(),
+            Payload::Configuration(own) => list_of(Names::usual(), &own.voters),
             _ => payload.brief(PLAYED.describe),
         }
     }
@@ -141,14 +136,14 @@ impl Vocabulary {
                     |node: &&NodeView| node.log.iter().all(|(_, entry)| entry.payload == Payload::Noop);
                 match snapshot.node(envelope.from).filter(has_no_write) {
                     Some(sender) => format!("snapshot {}", self.values(sender)),
-                    None => message::carried(message, PLAYED, Names::usual()),
+                    None => message::carried(message, |_, entry| self.entry(&entry.payload)),
                 }
             }
             Message::AppendEntriesResponse(response) => self.answer(response, envelope, snapshot),
             _ => match message.result() {
                 Some(true) => "yes".to_owned(),
                 Some(false) => "no".to_owned(),
-                None => message::carried(message, PLAYED, Names::usual()),
+                None => message::carried(message, |_, entry| self.entry(&entry.payload)),
             },
         }
     }

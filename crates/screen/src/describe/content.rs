@@ -1,12 +1,12 @@
 //! Values and configurations, in a few characters.
 
-use std::collections::BTreeSet;
-
 use super::values::EMPTY_MAP;
-use crate::explain::{Names, Played, by_position, configuration_with_names};
-use crate::machine::plain;
+use crate::cluster::story::Story;
+use crate::consensus::Log;
+use crate::explain::{Names, Played, by_position, change_of_members, content_of};
+use crate::machine::{KeyValueCommand, plain};
 use crate::playground::NodeView;
-use crate::types::{Configuration, Entry, LogIndex, LogPosition, NodeId, Payload};
+use crate::types::{Entry, LogIndex, LogPosition, Payload};
 
 /// Maximum number of values of a server in the picture.
 const VALUES: usize = 2;
@@ -44,81 +44,52 @@ pub(crate) fn state_or_progress(node: &NodeView) -> Vec<String> {
     forms
 }
 
-/// Formats the content of an entry: `x=1`, `no-op`, `{1-3}`.
+/// Formats the content of an entry whose log is unknown: `x=1`, `no-op`, `voters S1 S2 S3`.
 pub(crate) fn entry(entry: &Entry, played: &Played, names: &Names) -> String {
-    match &entry.payload {
-        Payload::Configuration(configuration) => members(configuration, names),
-        payload => payload.brief(|command| played.abbreviated((played.describe)(command))),
+    content_of(&entry.payload, names, |command| {
+        played.abbreviated((played.describe)(command))
+    })
+}
+
+/// Formats the content of an entry of a log. That tells what a change of the members does: `add S6`.
+pub(crate) fn in_log(log: &Log, index: LogIndex, own: &Entry, story: &Story) -> String {
+    match &own.payload {
+        Payload::Configuration(after) if log.entry(index) == Some(own) => {
+            change_of_members(Some(log.configuration_at(index.previous())), after, story.names())
+        }
+        _ => entry(own, story.played(), story.names()),
     }
 }
 
 /// Names an entry by its content, or else by its position: `x=1`, `entry 3 (term 4)`.
-pub(crate) fn named(index: LogIndex, own: &Entry, played: &Played, names: &Names) -> String {
+pub(crate) fn named(log: &Log, index: LogIndex, own: &Entry, story: &Story) -> String {
     let position = LogPosition::new(index, own.term);
     match own.payload {
         Payload::Noop => by_position(position, position),
-        _ => entry(own, played, names),
+        _ => in_log(log, index, own, story),
     }
 }
 
-/// Formats a configuration: `{1-5}+6`, or `{1-3}>{3-5}` during joint consensus.
-pub(crate) fn members(configuration: &Configuration, names: &Names) -> String {
-    // Among servers from S0 on, the numbers would point at the wrong ones.
-    if !names.is_empty() {
-        return configuration_with_names(configuration, names);
+/// Explains the short form of a command of the key-value store. `x=1` needs no explanation.
+pub(crate) fn legend(payload: &Payload) -> Option<String> {
+    if let Payload::SessionCommand(own) = payload {
+        return Some(format!(
+            "{}: command {} of session {}",
+            own.serial,
+            own.serial.number(),
+            own.session.number()
+        ));
     }
 
-    let outgoing = configuration.outgoing.as_ref();
-    let outgoing = outgoing.map_or_else(String::new, |old| format!("{{{}}}>", runs(old)));
-    let learners = if configuration.learners.is_empty() {
-        String::new()
-    } else {
-        format!("+{}", runs(&configuration.learners))
-    };
-    format!("{outgoing}{{{}}}{learners}", runs(&configuration.voters))
-}
-
-/// Formats server numbers: `1-3 5`. Three or more consecutive numbers are written as a range.
-pub(super) fn runs(nodes: &BTreeSet<NodeId>) -> String {
-    let mut runs: Vec<(u64, u64)> = Vec::new();
-    for number in nodes.iter().map(|id| id.number()) {
-        match runs.last_mut() {
-            Some((_, last)) if *last + 1 == number => *last = number,
-            Some(_) | None => runs.push((number, number)),
+    let command = KeyValueCommand::parse(payload.command()?).ok()?;
+    let meaning = match &command {
+        KeyValueCommand::Set(..) => return None,
+        KeyValueCommand::Get(key) => format!("reads {key}"),
+        KeyValueCommand::Delete(key) => format!("deletes {key}"),
+        KeyValueCommand::Append(key, value) => format!("appends {value} to {key}"),
+        KeyValueCommand::CompareAndSet { key, expected, new } => {
+            format!("sets {key} to {new} only if it is {expected}")
         }
-    }
-    let texts: Vec<String> = runs
-        .into_iter()
-        .map(|(first, last)| match last - first {
-            0 => first.to_string(),
-            1 => format!("{first} {last}"),
-            _ => format!("{first}-{last}"),
-        })
-        .collect();
-    texts.join(" ")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::testing::fixture::ids;
-
-    #[test]
-    fn a_configuration_is_members() {
-        let of = |outgoing: Option<&[u64]>, voters: &[u64], learners: &[u64]| {
-            let ids = |numbers: &[u64]| ids(numbers.iter().copied());
-            let configuration = Configuration {
-                outgoing: outgoing.map(ids),
-                learners: ids(learners),
-                ..Configuration::of_voters(ids(voters))
-            };
-            members(&configuration, Names::usual())
-        };
-        assert_eq!(of(None, &[1, 2, 3, 4, 5], &[]), "{1-5}");
-        assert_eq!(of(None, &[1, 2], &[6]), "{1 2}+6");
-        assert_eq!(
-            of(Some(&[1, 2, 3]), &[1, 4, 5, 6, 9], &[7, 8]),
-            "{1-3}>{1 4-6 9}+7 8"
-        );
-    }
+    };
+    Some(plain(&format!("{} {meaning}", command.brief())))
 }

@@ -71,8 +71,8 @@ impl Deciding {
         Some(Self::of(decision, node, snapshot, story))
     }
 
-    /// Describes a decision of `node`. The snapshot is the moment after it. The story supplies the words
-    /// for servers and commands.
+    /// Describes a decision of `node`. The snapshot is the moment after it, or that before a deletion. The
+    /// story supplies the words for servers and commands.
     fn of(decision: &Decision, node: &NodeView, snapshot: &Snapshot, story: &Story) -> Self {
         let mut finger = Finger {
             node,
@@ -87,7 +87,11 @@ impl Deciding {
             Decision::Check(check, Checked::Refused) => finger.refusal(check),
             Decision::Check(check, Checked::Deleted(ref range, term)) => {
                 let first = LogPosition::new(*range.start(), term);
-                finger.acceptance(check, "deletes", range, Some(by_position(first, first)));
+                if node.log.term_at(first.index) == Some(term) {
+                    finger.conflict(check.leader, first);
+                } else {
+                    finger.acceptance(check, "deletes", range, Some(by_position(first, first)));
+                }
             }
             Decision::Check(check, Checked::Appended(ref range)) => {
                 finger.acceptance(check, "appends", range, finger.name(*range.start()));
@@ -169,10 +173,10 @@ impl<'a> Finger<'a> {
     fn name(&self, index: LogIndex) -> Option<String> {
         let entry = self.node.log.entry(index)?;
         Some(match entry.payload {
-            Payload::Noop => content::named(index, entry, self.story.played(), self.story.names()),
+            Payload::Noop => content::named(&self.node.log, index, entry, self.story),
             _ => format!(
                 "entry {index} ({})",
-                content::entry(entry, self.story.played(), self.story.names())
+                content::in_log(&self.node.log, index, entry, self.story)
             ),
         })
     }
@@ -262,6 +266,20 @@ impl<'a> Finger<'a> {
         let whole = names.map(|name| format!("{accepts} It {verb} {name}."));
         let short = format!("{server} accepts after entry {index}, and {verb} {entries}.");
         self.shown.sentences = whole.chain([short]).collect();
+    }
+
+    /// Marks an entry that its server is about to delete, and the leader's entry in that place.
+    fn conflict(&mut self, leader: NodeId, own: LogPosition) {
+        self.mark(self.node.id, own.index);
+
+        let theirs = self
+            .snapshot
+            .node(leader)
+            .and_then(|leader| leader.log.term_at(own.index));
+        if let Some(theirs) = theirs.filter(|theirs| *theirs != own.term) {
+            self.mark(leader, own.index);
+            self.compare("term", format!("{} ≠ {theirs}", own.term), true);
+        }
     }
 
     fn late_request(&mut self, check: Check, kept: &RangeInclusive<LogIndex>) {
@@ -433,7 +451,7 @@ impl<'a> Finger<'a> {
             Some(configuration) => Count::within(configuration, holders),
             None => Count::of(holders, self.node, self.snapshot),
         };
-        let shares = count.shares();
+        let shares = count.of_all();
         let (verb, reason, terms) = match (is_committed, entry.term == term) {
             (true, true) => (
                 "commits",

@@ -12,6 +12,8 @@ use crate::types::{Message, NodeId};
 
 /// The most requests for votes that a reader can follow at once: those of two candidates among five servers.
 const FEW_REQUESTS: usize = 8;
+/// The most candidates whose request has a label in a crowded election. The cards show the others.
+const LABELLED_CANDIDATES: usize = 3;
 
 /// How many servers of a group ask for votes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -59,6 +61,11 @@ pub(crate) fn campaigns(node: &NodeView) -> bool {
         )
 }
 
+/// True if more servers campaign than the picture has labels for.
+pub(crate) fn has_many_candidates(snapshot: &Snapshot) -> bool {
+    snapshot.nodes.iter().filter(|node| campaigns(node)).count() > LABELLED_CANDIDATES
+}
+
 /// Returns the votes that running servers have given to other servers, also those still on their way.
 pub(crate) fn votes(snapshot: &Snapshot) -> Vec<Vote> {
     let mut votes = Vec::new();
@@ -82,6 +89,7 @@ pub(crate) fn votes(snapshot: &Snapshot) -> Vec<Vote> {
 pub(crate) struct Tally {
     pub(crate) count: Count,
     voters: Vec<NodeId>,
+    saves_own_vote: bool,
 }
 
 impl Tally {
@@ -94,6 +102,7 @@ impl Tally {
         let counts = |id: &NodeId| snapshot.place_in(*id, node) == Place::Voter;
         Some(Self {
             count: Count::of(granted, node, snapshot),
+            saves_own_vote: granted.is_empty() && counts(&node.id) && !snapshot.is_observed,
             voters: granted.iter().copied().filter(counts).collect(),
         })
     }
@@ -119,14 +128,20 @@ impl Tally {
 
     /// Describes the votes in several lengths, longest first. The count gives way before the voters do.
     pub(crate) fn forms(&self, names: &Names) -> Vec<String> {
-        let (shares, short) = (self.count.shares(), self.count.short());
+        let (shares, short) = (self.count.of_all(), self.count.brief());
         let long = if self.count.is_joint() {
             shares.clone()
         } else {
             format!("{shares} votes")
         };
         let Some(voters) = self.names(names) else {
-            return vec![long, self.count.counted("vote", "votes"), short];
+            // It has voted for itself, but counts that vote only when its disk has it.
+            if self.saves_own_vote {
+                return ["saves its own vote", "saving vote", "saving"]
+                    .map(str::to_owned)
+                    .to_vec();
+            }
+            return vec![long, self.count.with_noun("vote", "votes"), short];
         };
 
         let mut forms = vec![
@@ -183,8 +198,8 @@ pub(crate) fn link_of(message: &MessageView) -> (NodeId, NodeId) {
 }
 
 /// Returns the messages that get no label. A link of an election has one: for the chosen message, or else
-/// for the one that says most. In a crowded election, only the votes and one request of each candidate have
-/// one.
+/// for the one that says most. In a crowded election, only the votes and one request of a few candidates
+/// have one.
 pub(crate) fn yielding(
     messages: &[&MessageView],
     chosen: Option<MessageId>,
@@ -218,7 +233,10 @@ pub(crate) fn yielding(
         let is_spare = match part {
             _ if contest != Contest::Crowded || is_marked(message) => false,
             Part::Vote | Part::Other => false,
-            Part::Request => labelled_candidates.contains(&message.envelope.from),
+            Part::Request => {
+                labelled_candidates.len() >= LABELLED_CANDIDATES
+                    || labelled_candidates.contains(&message.envelope.from)
+            }
             Part::Refusal => true,
         };
         if is_spare || labelled_links.contains(&link_of(message)) {

@@ -9,6 +9,8 @@ pub(crate) struct Face {
     pub(crate) standing: Standing,
     /// The word for it in several lengths, longest first.
     pub(crate) words: Vec<&'static str>,
+    /// True if those words say that it is not simply a voter. They matter more than its values.
+    pub(crate) is_changing: bool,
     /// The term. `None` if the course has not introduced terms.
     pub(crate) term: Option<String>,
     /// The activity of the server, or else its values, in several lengths.
@@ -19,6 +21,7 @@ pub(crate) struct Face {
 impl Face {
     pub(crate) fn of(node: &NodeView, snapshot: &Snapshot, details: Vec<String>) -> Self {
         let standing = Standing::own(node, snapshot);
+        let membership = server::membership(node, snapshot);
         let term = if node.unknown.term {
             "?".to_owned()
         } else {
@@ -26,7 +29,8 @@ impl Face {
         };
         Self {
             standing,
-            words: standing.words().to_vec(),
+            words: membership.unwrap_or(standing.words()).to_vec(),
+            is_changing: membership.is_some(),
             term: Some(term),
             details,
             time_left: server::time_left(node, snapshot),
@@ -64,6 +68,7 @@ impl Face {
                 standing => standing,
             },
             words: vec![word],
+            is_changing: false,
             term: whole.term.filter(|_| knows.has("term")),
             details: whole.details,
             time_left: whole.time_left.filter(|_| knows.has("timer")),

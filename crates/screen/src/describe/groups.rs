@@ -94,8 +94,8 @@ pub(crate) fn groups(
         Some(Group {
             servers,
             is_majority: tells_majority.then_some(running.is_enough()),
-            share: count.shares(),
-            short: count.short(),
+            share: count.of_all(),
+            short: count.brief(),
             verdict: tells_majority.then_some(verdict),
             needs_restarts: count.is_enough() && !running.is_enough(),
         })

@@ -2,14 +2,13 @@
 
 use std::time::Duration;
 
-use super::content;
-use crate::explain::{Names, Played};
+use crate::explain::Names;
 use crate::language;
 use crate::playground::{MessageId, MessageView, Snapshot, Whereabouts};
 #[expect(deprecated, reason = "released paths stay")]
 pub use crate::released::words::{label, state};
 use crate::types::{
-    AppendEntriesResponse, ClientRequest, Forward, ForwardResponse, Gossip, InstallSnapshotResponse,
+    AppendEntriesResponse, ClientRequest, Entry, Forward, ForwardResponse, Gossip, InstallSnapshotResponse,
     LogIndex, Message, ProposalOutcome, RequestPreVoteResponse, RequestVoteResponse, VirtualTime,
 };
 
@@ -55,7 +54,7 @@ pub fn kind(message: &Message) -> &'static str {
 }
 
 /// Returns what a message carries, in a word: `x=2`, `vote?`, `✓`, `✗`.
-pub(crate) fn carried(message: &Message, played: &Played, names: &Names) -> String {
+pub(crate) fn carried(message: &Message, name: impl Fn(LogIndex, &Entry) -> String) -> String {
     let word = match (message, message.result()) {
         (_, Some(true)) => "✓",
         (_, Some(false)) => "✗",
@@ -63,10 +62,7 @@ pub(crate) fn carried(message: &Message, played: &Played, names: &Names) -> Stri
         (Message::RequestPreVote(_), _) => "pre-vote?",
         (Message::TimeoutNow(_), _) => "take over",
         (Message::AppendEntries(request), _) => {
-            let mut texts = request
-                .entries
-                .iter()
-                .map(|(_, entry)| content::entry(entry, played, names));
+            let mut texts = request.entries.iter().map(|(index, entry)| name(index, entry));
             let first = texts.next().filter(|text| text.chars().count() <= LETTERS);
             return match (request.entries.len(), first) {
                 (0, _) => kind(message).to_owned(),

@@ -6,9 +6,11 @@ mod reads;
 use std::collections::BTreeSet;
 
 pub use count::Count;
+pub(crate) use count::Share;
 pub use reads::{ReadOutlook, Round, reads};
 
-use crate::explain::{self, Names, Outlook, Played};
+use crate::cluster::story::Story;
+use crate::explain::{self, Outlook};
 use crate::playground::{NodeView, Snapshot};
 #[expect(deprecated, reason = "released names stay")]
 pub use crate::released::prediction::{CommitOutlook, ElectionOutlook, Missing, commit, election};
@@ -34,10 +36,12 @@ pub struct Counted {
 
 impl Counted {
     /// Names the entry. An earlier term is left out, because the text goes on to object to it.
-    pub(crate) fn name(&self, entry: &Entry, played: &Played, names: &Names) -> String {
+    pub(crate) fn name(&self, leader: &NodeView, entry: &Entry, story: &Story) -> String {
         match entry.payload {
             Payload::Noop if self.is_of_earlier_term => format!("entry {}", self.index),
-            _ => super::content::named(self.index, entry, played, names),
+            // Its name is a verb, which can't begin a sentence about copies.
+            Payload::Configuration(_) => format!("entry {}", self.index),
+            _ => super::content::named(&leader.log, self.index, entry, story),
         }
     }
 }

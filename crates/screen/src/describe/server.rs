@@ -86,6 +86,32 @@ impl Standing {
     }
 }
 
+/// Returns the words for the role of a server that joins or leaves, as far as its own log tells, longest first.
+pub(crate) fn membership(node: &NodeView, snapshot: &Snapshot) -> Option<[&'static str; 2]> {
+    let members = snapshot.configuration_of(node)?;
+    let is_new = members.voters.contains(&node.id);
+    let is_old = members.outgoing.as_ref().is_none_or(|old| old.contains(&node.id));
+    let was_member = || {
+        node.log
+            .configurations()
+            .iter()
+            .any(|(_, own)| own.is_member(node.id))
+    };
+
+    Some(match Standing::own(node, snapshot) {
+        Standing::Leader if !is_new => ["leader, leaving", "leaving"],
+        Standing::Leader if !is_old => ["leader, joining", "joining"],
+        Standing::Follower if !is_new => ["follower, leaving", "leaving"],
+        Standing::Follower if !is_old => ["follower, joining", "joining"],
+        Standing::Learner => Standing::Learner.words(),
+        Standing::Outsider if was_member() => ["removed"; 2],
+        // A new server has an empty log, which names no members.
+        Standing::Outsider if node.log.configuration().voters.is_empty() => ["joining"; 2],
+        Standing::Outsider => Standing::Outsider.words(),
+        _ => return None,
+    })
+}
+
 /// Returns true if another server leads a later term, or did so before it stopped.
 pub(crate) fn is_stale(leader: &NodeView, snapshot: &Snapshot) -> bool {
     let current = snapshot.current_leader();
@@ -116,7 +142,11 @@ pub(crate) fn activity(node: &NodeView, snapshot: &Snapshot, names: &Names) -> V
         }
         (_, RoleView::Follower { .. }) => node.incoming.map_or_else(Vec::new, |(incoming, received)| {
             let pieces = pieces(received, incoming.bytes, snapshot);
-            vec![format!("snapshot {pieces}"), pieces]
+            vec![
+                format!("snapshot: piece {pieces}"),
+                format!("piece {pieces}"),
+                pieces,
+            ]
         }),
     }
 }
@@ -136,7 +166,10 @@ pub(crate) fn deciding_vote(node: &NodeView, snapshot: &Snapshot) -> Option<Node
     let is_in_race = snapshot.node(vote).is_some_and(competes);
     let is_rival = |other: &NodeView| {
         // The next election of such a server would be for this very term.
-        let would_ask = other.is_up() && !is_active(other) && other.term.next() == node.term;
+        let would_ask = other.is_up()
+            && !is_active(other)
+            && snapshot.place_in(other.id, other) == Place::Voter
+            && other.term.next() == node.term;
         other.id != vote && (would_ask || (is_in_race && competes(other)))
     };
     (is_open || snapshot.nodes.iter().any(is_rival)).then_some(vote)
@@ -155,10 +188,10 @@ pub(crate) fn is_saving_vote(node: &NodeView, snapshot: &Snapshot) -> bool {
     node.is_up() && is_saving(node, snapshot) && deciding_vote(node, snapshot).is_some()
 }
 
-/// Formats the progress of a snapshot transfer in chunks: `3/8`.
+/// Formats the progress of a snapshot transfer in chunks: `3 of 8`.
 pub(crate) fn pieces(received: u64, total: u64, snapshot: &Snapshot) -> String {
     let piece = snapshot.settings.limits.chunk_bytes.max(1);
-    format!("{}/{}", received.div_ceil(piece), total.div_ceil(piece))
+    format!("{} of {}", received.div_ceil(piece), total.div_ceil(piece))
 }
 
 /// Returns the time until a server campaigns, in thousandths of the longest timeout. So the timers of
@@ -187,7 +220,10 @@ pub(crate) fn progress(
     let name = story.names().of(leader.id);
     let Some(counted) = counted(leader, snapshot) else {
         let left = lease_end.filter(|end| *end > snapshot.now)?.since(snapshot.now);
-        return Some(vec![format!("{name}'s lease: {} ms left", left.as_millis())]);
+        let text = format!("{name}'s lease: {} ms left", left.as_millis());
+        // Its server would say another number.
+        let real = (leader.clock.drift_ppm != 0).then(|| format!("{text}, in real time"));
+        return Some(real.into_iter().chain([text]).collect());
     };
 
     let entry = leader.log.entry(counted.index)?;
@@ -197,10 +233,10 @@ pub(crate) fn progress(
         _ if is_asked || known.is_joint() => String::new(),
         true if knowledge.is_empty() => format!(", but it is from term {}", entry.term),
         true => format!(", and it is from term {}", entry.term),
-        false => format!(", and {}", known.needed()),
+        false => format!(", and {}", known.goal()),
     };
 
-    let entry = counted.name(entry, story.played(), story.names());
+    let entry = counted.name(leader, entry, story);
     let short = format!("{entry} has {fact}{knowledge}");
     let shortest = format!("{entry}: {fact}{}", knowledge.replace(" but", ""));
     Some(vec![format!("{short}{rest}"), short, shortest])
@@ -216,14 +252,14 @@ pub(crate) fn copies_and_knowledge(
     let name = names.of(leader.id);
     let (real, known) = (copies(leader, index, snapshot), known(leader, index, snapshot));
     let fact = match real.has() {
-        _ if real.is_joint() => format!("copies at {}", real.shares()),
+        _ if real.is_joint() => format!("copies at {} voters", real.of_all()),
         // "0 copies" would contradict the entry in the leader's log.
         0 => "no copy on disk".to_owned(),
-        _ => real.counted("copy", "copies"),
+        _ => real.with_noun("copy", "copies"),
     };
     let knowledge = match known.has() {
         _ if known == real => String::new(),
-        _ if known.is_joint() => format!(", but {name} knows of {}", known.short()),
+        _ if known.is_joint() => format!(", but {name} knows of {}", known.brief()),
         0 => format!(", but {name} knows of none"),
         // A disk can lose what it has acknowledged, and a broken rule acknowledges too early.
         more if more > real.has() => format!(", but {name} counts {more}"),

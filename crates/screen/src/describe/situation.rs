@@ -1,11 +1,12 @@
 //! The situation of the cluster, in one sentence.
 
 use super::content;
-use super::prediction::Count;
+use super::prediction::{Count, Share};
 use super::server::Standing;
 use crate::cluster::story::Story;
+use crate::consensus::ReplicationState;
 use crate::explain::{Leaderless, Names, Outlook, Reach, Situation, Way, list_of};
-use crate::playground::{NodeView, Snapshot};
+use crate::playground::{NodeView, RoleView, Snapshot};
 use crate::story::{Piece, Sentence, Status, Tone, piece, plain};
 use crate::types::{LogPosition, NodeId};
 
@@ -141,6 +142,40 @@ fn candidates(snapshot: &Snapshot, names: &Names) -> String {
     }
 }
 
+/// Describes a leader that changes the voters, or sends a snapshot. `count` are the voters within its reach.
+fn occupation(leader: &NodeView, reach: &Reach, count: Count, names: &Names) -> Option<String> {
+    let name = names.of(leader.id);
+    if let Some(old) = count.outgoing {
+        let lacking = [(old, "old"), (count.voters, "new")]
+            .into_iter()
+            .find(|(share, _)| !share.is_enough());
+        return Some(match lacking {
+            Some((Share { has, of, .. }, which)) if !reach.is_enough => format!(
+                "{name} changes the voters, but {} only {has} of the {of} {which} ones.",
+                reach.way.verb()
+            ),
+            // With a rule off, one majority is enough.
+            Some(_) => format!("{name} changes the voters."),
+            None => {
+                format!("{name} changes the voters. A majority of the old and of the new ones must agree.")
+            }
+        });
+    }
+
+    let RoleView::Leader { peers, .. } = &leader.role else {
+        return None;
+    };
+    let (follower, _) = peers.iter().find(|(id, peer)| {
+        matches!(peer.flow, ReplicationState::Snapshot(_)) && reach.reached.contains(id)
+    })?;
+    let follower = names.of(*follower);
+    reach.is_enough.then(|| {
+        format!(
+            "{name} sends {follower} its snapshot, because it has discarded entries that {follower} needs."
+        )
+    })
+}
+
 fn with_leader(
     leader: &NodeView,
     reach: &Reach,
@@ -150,9 +185,11 @@ fn with_leader(
 ) -> Sentence {
     let leads = format!("{} leads term {}", story.names().of(leader.id), leader.term);
     let count = Count::within(&outlook.members(leader), &reach.reached);
-    let (verb, shares) = (reach.way.verb(), count.shares());
+    let (verb, shares) = (reach.way.verb(), count.of_all());
 
-    let text = if !reach.is_enough {
+    let text = if let Some(text) = occupation(leader, reach, count, story.names()) {
+        text
+    } else if !reach.is_enough {
         let reason = format!("{leads}, but {verb} only {shares}");
         match waiting(leader, story, status_of) {
             _ if leader.commit < leader.log.last_index() && !outlook.is_stalled(leader) => {

@@ -5,14 +5,17 @@
 
 mod chain;
 mod requests;
+mod stale;
 pub(crate) mod subject;
 
 use std::time::Duration;
 
 use self::chain::Chain;
+use crate::check::Property;
 use crate::cluster::story::Story;
 use crate::consensus::Rule;
 use crate::explain::{Fact, Failure, FailureKind, FaultKind, Misstep, Outlook, Violation, Wait, WaitKind};
+use crate::playground::Made;
 use crate::story::{Election, EventKind, Outcome, Repair, Row, Status, text_of};
 
 /// A healthy cluster commits within this time.
@@ -23,6 +26,8 @@ const USUAL_TIME: Duration = Duration::from_millis(40);
 pub(crate) struct Explanation {
     /// The index of the row.
     pub(crate) row: usize,
+    /// The number of lines after which the row is explained.
+    pub(crate) passed: usize,
     /// The words of the row, longest first.
     pub(crate) titles: Vec<String>,
     /// True if the row is a command without an outcome, such as a crash. It has no cause to ask for.
@@ -64,7 +69,7 @@ impl Explanation {
         match row.after(passed) {
             Outcome::Election(election) => verdict = of_election(&mut chain, row, election, passed),
             Outcome::Violation(violation) => of_violation(&mut chain, violation, deciding),
-            Outcome::Repair(repair) => of_repair(&mut chain, row, repair, deciding),
+            Outcome::Repair(repair) => of_repair(&mut chain, row, repair, passed),
             Outcome::Event(EventKind::NewServer(_), _) => of_new_server(&mut chain, deciding),
             outcome => match outcome.requests().last() {
                 Some(request) => {
@@ -92,6 +97,7 @@ impl Explanation {
 
         Self {
             row: place,
+            passed,
             titles: titles_of(row, passed),
             is_command: matches!(row.latest(), Outcome::Actions(_)),
             steps,
@@ -248,9 +254,13 @@ fn of_violation(chain: &mut Chain<'_>, violation: &Violation, deciding: usize) {
         (None, _) => {}
     }
     chain.follow_all(story.meaning(deciding).cause.after.iter().copied().map(Some));
+    if violation.property == Some(Property::ReadsSeeAcknowledged) {
+        stale::explain(chain, deciding);
+    }
 }
 
-fn of_repair(chain: &mut Chain<'_>, row: &Row, repair: &Repair, deciding: usize) {
+fn of_repair(chain: &mut Chain<'_>, row: &Row, repair: &Repair, passed: usize) {
+    let deciding = row.deciding_line(passed);
     let story = chain.story;
     chain.follow_all(story.meaning(row.first).cause.after.iter().copied().map(Some));
 
@@ -261,6 +271,26 @@ fn of_repair(chain: &mut Chain<'_>, row: &Row, repair: &Repair, deciding: usize)
     }
     chain.follow(row.first);
     chain.follow(deciding);
+    of_snapshot(chain, row, repair, passed);
+}
+
+/// Adds the steps of a repair by a snapshot: the leader discards entries, sends it, and the follower installs it.
+fn of_snapshot(chain: &mut Chain<'_>, row: &Row, repair: &Repair, passed: usize) {
+    let story = chain.story;
+    let mut lines = row.lines.iter().copied().filter(|line| *line < passed);
+    let sending = Made::Sending {
+        follower: repair.follower,
+    };
+    let Some(sent) = lines.find(|line| story[*line].made == Some(sending)) else {
+        return;
+    };
+
+    let taken = (0..sent)
+        .rfind(|line| story[*line].node == story[sent].node && story.meaning(*line).fact == Fact::Snapshot);
+    let installed = lines.find(|line| matches!(story.meaning(*line).fact, Fact::Installed { .. }));
+    for line in [taken, Some(sent), installed].into_iter().flatten() {
+        chain.add(line);
+    }
 }
 
 fn of_new_server(chain: &mut Chain<'_>, deciding: usize) {

@@ -21,7 +21,7 @@ use crate::describe::faults::{Fault, Site};
 use crate::describe::groups::Group;
 use crate::draw::theme::{Theme, glyph};
 use crate::playground::Snapshot;
-use crate::state::view::{Pane, Scene};
+use crate::state::view::{Overlay, Pane, Scene};
 
 /// Height from which the pane keeps its frame around islands.
 const ROOMY_FROM: u16 = 16;
@@ -93,12 +93,19 @@ pub(super) fn draw(
 /// Explains the signs that stay on the screen for a while. A message explains itself.
 fn legend(scene: &Scene<'_>) -> String {
     let snapshot = scene.snapshot;
-    if lines::few_working_links(scene).is_some() {
+    if matches!(scene.view.overlay, Some(Overlay::Why(_))) {
+        let is_ahead = scene.journey.cursor >= Some(scene.journey.passed(scene.story.len()));
+        if is_ahead {
+            "just before this step".to_owned()
+        } else {
+            format!("at {} s", snapshot.now)
+        }
+    } else if lines::few_working_links(scene).is_some() {
         "only these links work".to_owned()
     } else if !scene.cut_links().is_empty() {
         format!("{} cut link", glyph::DOWN)
     } else if has_verdict(scene) {
-        "only you can see the (notes)".to_owned()
+        "in parentheses: what only you know".to_owned()
     } else if is_tied(snapshot) {
         "line: a vote".to_owned()
     } else if snapshot.is_observed {

@@ -89,7 +89,7 @@ fn fields_of(node: &NodeView, names: &Names, hides_commits: bool) -> Group {
     let others = match &node.role {
         RoleView::Leader { peers, .. } => {
             let peers: Vec<String> = peers.keys().map(|id| brief.of(*id).to_string()).collect();
-            format!(" · [] is about {}", peers.join(" "))
+            format!(" · the lists are for {}", peers.join(" "))
         }
         RoleView::PreCandidate { .. } | RoleView::Candidate { .. } | RoleView::Follower { .. } => {
             String::new()

@@ -142,7 +142,7 @@ fn shorten(parts: &mut [Part], room: u16) {
 }
 
 fn safe(scene: &Scene<'_>, has_failed: bool, theme: &Theme) -> Piece {
-    match scene.view.violation {
+    match scene.violation() {
         None if has_failed => (format!("{} test failed", glyph::DOWN), theme.bad),
         None if !scene.snapshot.broken.is_empty() => (
             match scene.snapshot.broken.len() {
@@ -164,7 +164,9 @@ fn time(scene: &Scene<'_>, theme: &Theme) -> Vec<Part> {
     let is_past = scene.journey.past.is_some();
     let pace = match scene.view.pace {
         _ if scene.snapshot.settings.manual => (" MANUAL ".to_owned(), theme.chosen),
-        Pace::Paused if is_past => (" PAST ".to_owned(), theme.chosen),
+        pace if is_past && (pace == Pace::Paused || scene.view.is_held()) => {
+            (" PAST ".to_owned(), theme.chosen)
+        }
         Pace::Paused => (" PAUSED ".to_owned(), theme.chosen),
         Pace::Running if scene.view.is_held() => (" PAUSED ".to_owned(), theme.chosen),
         Pace::Running if is_past => (" REPLAY ".to_owned(), theme.good),
@@ -187,15 +189,15 @@ fn time(scene: &Scene<'_>, theme: &Theme) -> Vec<Part> {
 fn speed(scene: &Scene<'_>) -> Option<String> {
     match scene.view.speed {
         Speed::Auto => scene.view.welcomes.then(|| "slow motion".to_owned()),
-        Speed::Max => Some("max".to_owned()),
+        Speed::Max => Some("speed max".to_owned()),
         Speed::Times {
-            numerator,
-            denominator: 1,
-        } => Some(format!("{numerator}×")),
+            numerator: 1,
+            denominator: denominator @ 2..,
+        } => Some(format!("speed 1/{denominator}")),
         Speed::Times {
             numerator,
             denominator,
-        } => Some(format!("{numerator}/{denominator}×")),
+        } => Some(format!("speed {}", f64::from(numerator) / f64::from(denominator))),
     }
 }
 
@@ -269,12 +271,18 @@ fn settings(scene: &Scene<'_>, theme: &Theme) -> Vec<Part> {
         ]
     });
     let on = snapshot.settings.protections;
-    let extensions = [["PreVote", "CheckQuorum", "leases"], ["PV", "CQ", "lease"]].map(|names| {
-        let names = names.into_iter().zip([on.pre_vote, on.check_quorum, on.lease]);
-        names
+    // Leases normally come with CheckQuorum, so the short form can leave that out.
+    let extensions = [on.check_quorum, on.check_quorum && !on.lease].map(|names_quorum| {
+        let all = [
+            ("PreVote", on.pre_vote),
+            ("CheckQuorum", names_quorum),
+            ("leases", on.lease),
+        ];
+        let names: Vec<&str> = all
+            .into_iter()
             .filter_map(|(name, is_on)| is_on.then_some(name))
-            .collect::<Vec<_>>()
-            .join(" + ")
+            .collect();
+        names.join(" + ")
     });
     let plain =
         is_plain_figure_2(snapshot.settings.rules).then(|| ["plain Figure 2", "Figure 2"].map(str::to_owned));

@@ -9,20 +9,29 @@ use crate::input::keymap;
 use crate::input::keymap::KeyHint;
 use crate::state::view::Scene;
 
-/// Returns the hints that fit, each with its column. The last hint is always included.
+/// Returns the hints that fit, each with its column. The last hint and the permanent ones are always included.
 fn placed(bar: &[KeyHint], columns: u16) -> Vec<(&KeyHint, u16)> {
-    let Some((last, others)) = bar.split_last() else {
-        return Vec::new();
-    };
-    let (mut hints, mut column) = (Vec::new(), 1);
-    for hint in others {
-        let end = column + columns_of(hint) + 2;
-        if end + columns_of(last) <= columns {
-            hints.push((hint, column));
-            column = end;
+    let stays = |hint: &KeyHint| bar.last() == Some(hint) || keymap::is_permanent(hint);
+    let reserved: u16 = bar
+        .iter()
+        .filter(|hint| stays(hint))
+        .map(|hint| columns_of(hint) + 2)
+        .sum();
+    let mut spare = columns.saturating_add(1).saturating_sub(reserved);
+
+    let mut hints = Vec::new();
+    let mut column = 1;
+    for hint in bar {
+        let needed = columns_of(hint) + 2;
+        if !stays(hint) {
+            let Some(left) = spare.checked_sub(needed) else {
+                continue;
+            };
+            spare = left;
         }
+        hints.push((hint, column));
+        column += needed;
     }
-    hints.push((last, column));
     hints
 }
 

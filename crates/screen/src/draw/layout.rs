@@ -7,14 +7,17 @@
 //! logs. Their size depends on the screen, and not on the notes or the time, so that they stay still. An
 //! empty story leaves its room to the cluster, until the user begins.
 
+mod explained;
+
 use raft_simulator::__private::Side;
 use ratatui::layout::{Rect, Size};
 
 use super::logs::table;
 use super::slide::Plan;
-use super::{cluster, notes, state};
+use super::{cluster, notes, state, why};
 use crate::lessons::Backdrop;
 use crate::state::frame::Frame;
+use crate::state::overlay::Mode;
 use crate::state::slide::ShownSlide;
 use crate::state::view::{Overlay, Pane, Scene, Tab, View};
 
@@ -75,6 +78,8 @@ pub struct Layout {
     pub cluster: Option<Rect>,
     /// The story.
     pub story: Option<Rect>,
+    /// The open explanation. It takes the place of the story.
+    pub(crate) why: Option<why::Place>,
     /// The logs.
     pub logs: Option<Rect>,
     /// The state of a user's state machine.
@@ -113,12 +118,16 @@ pub(crate) fn backdrop_of(slide: &ShownSlide, view: &View) -> Backdrop {
 impl Layout {
     /// Returns the layout for a scene without a slide, or `None` if the screen is too small.
     pub fn of(area: Rect, scene: &Scene<'_>) -> Option<Self> {
-        Self::without_slide(area, scene, None)
+        Self::without_slide(area, &Frame::plain(*scene))
     }
 
-    /// `sides` are the two states that show a mistake of a user's state machine.
-    fn without_slide(area: Rect, scene: &Scene<'_>, sides: Option<&[Side; 2]>) -> Option<Self> {
+    fn without_slide(area: Rect, frame: &Frame<'_>) -> Option<Self> {
+        let scene = &frame.scene;
         let (mut layout, mut rest) = Self::empty(area, scene)?;
+        if scene.view.mode() == Mode::Why {
+            return Some(layout.explaining(frame, area, rest));
+        }
+
         let notes = &scene.view.notes;
         let has_notes = !notes.hidden && !notes.steps.is_empty() && area.height >= NOTES_FROM;
         let has_banner = scene.view.violation.is_some();
@@ -145,7 +154,7 @@ impl Layout {
         }
 
         if scene.story.played().is_own() {
-            layout.place_state(scene, sides, area, &mut rest);
+            layout.place_state(scene, frame.sides(), area, &mut rest);
         }
         if !rest.is_empty() {
             layout.place_panes(scene, area, rest);
@@ -162,7 +171,7 @@ impl Layout {
     pub(super) fn planned(area: Rect, frame: &Frame<'_>, plan: Option<&Plan>) -> Option<Self> {
         let scene = &frame.scene;
         let Some((slide, plan)) = frame.slide.zip(plan) else {
-            return Self::without_slide(area, scene, frame.sides());
+            return Self::without_slide(area, frame);
         };
 
         let (mut layout, _) = Self::empty(area, scene)?;
@@ -174,6 +183,10 @@ impl Layout {
 
         // On a low screen, the cards need the row of the timeline more than they need to stay still.
         rest.height += u16::from(layout.is_bare && !plan.is_roomy);
+        if scene.view.mode() == Mode::Why {
+            return Some(layout.explaining(frame, area, rest));
+        }
+
         if scene.view.violation.is_some() {
             let rows = if area.height < BOTH_FROM {
                 1
@@ -210,6 +223,7 @@ impl Layout {
             caption: None,
             cluster: None,
             story: None,
+            why: None,
             logs: None,
             state: None,
             inspector: None,

@@ -6,6 +6,7 @@
 
 mod cell;
 mod columns;
+mod counts;
 mod fold;
 mod heading;
 mod marks;
@@ -24,10 +25,9 @@ use self::table::{Lane, Table};
 use super::layout::take_bottom;
 use super::text::{Pen, longest, width};
 use super::{Hit, pane};
+use crate::describe::content;
 use crate::describe::deciding::Deciding;
-use crate::describe::prediction::copies;
 use crate::draw::theme::{Theme, glyph};
-use crate::playground::Condition;
 use crate::state::servers::Servers;
 use crate::state::view::{Pane, Scene};
 use crate::types::LogIndex;
@@ -73,7 +73,14 @@ fn hint(scene: &Scene<'_>, table: &Table<'_>, theme: &Theme, room: u16) -> Strin
     } else {
         format!("{} commit index", glyph::COMMIT)
     };
-    let is_folded = table.columns.iter().any(|column| column.span.is_folded());
+    let folds_entries = |column: &Column| {
+        column.span.is_folded()
+            && table
+                .lanes
+                .iter()
+                .any(|lane| lane.node.log.entry(LogIndex::new(column.span.last)).is_some())
+    };
+    let is_folded = table.columns.iter().any(folds_entries);
     let has_both = |column: &Column| column.measures.number > 0 && column.measures.value > 0;
     let parts = [
         (shown < all).then(|| format!("{shown} of {all} servers: ← →")),
@@ -89,15 +96,33 @@ fn hint(scene: &Scene<'_>, table: &Table<'_>, theme: &Theme, room: u16) -> Strin
         has(glyph::CHECK).then(|| format!("{} marked as committed", glyph::CHECK)),
         (is_course && table.columns.iter().any(|column| column.measures.number > 0))
             .then(|| "t1: term 1".to_owned()),
-        (!is_course && cells.iter().any(|cell| cell.is_committed)).then_some(commits),
+        (!is_course && cells.iter().any(|cell| cell.is_committed && !cell.is_figure)).then_some(commits),
+        shorthand(scene, table),
         has(glyph::PENDING).then(|| format!("{} not on disk yet", glyph::PENDING)),
-        (!is_course && is_folded).then(|| "[ shows all entries".to_owned()),
+        (!is_course && is_folded).then(|| "×2: two entries (press [)".to_owned()),
         (!is_course && table.columns.iter().any(has_both))
             .then(|| format!("term{}command", cell::divider(scene, theme))),
     ];
     let parts: Vec<String> = parts.into_iter().flatten().collect();
     let mut hints = (0..=parts.len()).rev().map(|count| parts[..count].join(" · "));
     hints.find(|hint| width(hint) <= room).unwrap_or_default()
+}
+
+/// Explains the newest visible command whose short form is not obvious.
+fn shorthand(scene: &Scene<'_>, table: &Table<'_>) -> Option<String> {
+    if table.is_course || scene.story.played().is_own() {
+        return None;
+    }
+
+    let log = &scene.snapshot.reference()?.log;
+    let shown = table
+        .columns
+        .iter()
+        .rev()
+        .filter(|column| !column.span.is_folded() && column.measures.value > 0);
+    shown
+        .filter_map(|column| log.entry(LogIndex::new(column.span.last)))
+        .find_map(|entry| content::legend(&entry.payload))
 }
 
 /// Explains the letters of the groups, if there is no room for lines between them.
@@ -136,7 +161,7 @@ pub(super) fn draw(scene: &Scene<'_>, table: &Table<'_>, theme: &Theme, buffer: 
         );
     }
     match (table.copies, &table.deciding) {
-        (Some(row), None) => draw_copies(scene, table, theme, row, buffer),
+        (Some(row), None) => counts::draw(scene, table, theme, row, buffer),
         (
             Some(row),
             Some(Deciding {
@@ -208,8 +233,9 @@ fn draw_snapshot(
     let (sign, index, term) = (glyph::SNAPSHOT, base.index, base.term);
     let forms = [
         format!(" {sign} snapshot up to {index}, term {term}"),
-        format!(" {sign} up to {index}, term {term}"),
-        format!(" {sign} {index} t{term}"),
+        format!(" {sign} snapshot up to {index}"),
+        format!(" {sign} snapshot"),
+        "snapshot".to_owned(),
         format!("{sign}{index}"),
         sign.to_string(),
     ];
@@ -287,51 +313,6 @@ fn draw_cell(
             Pen::new(buffer, gap, row).put(glyph::COMMIT, theme.strong);
         }
     }
-}
-
-fn draw_copies(scene: &Scene<'_>, table: &Table<'_>, theme: &Theme, row: Rect, buffer: &mut Buffer) {
-    let snapshot = scene.snapshot;
-    let selected = scene.view.selected(snapshot).and_then(|id| snapshot.node(id));
-    let Some(node) = selected.filter(|node| node.condition != Condition::Down) else {
-        return;
-    };
-    let is_asked = scene.view.notes.ask();
-    let has_open_entry = node.log.last_index() > node.commit;
-    // During a question, the row must not give away whether an entry is open.
-    if !(has_open_entry || is_asked || scene.inspected().is_some()) {
-        return;
-    }
-
-    let mut majority = None;
-    for column in &table.columns {
-        let index = LogIndex::new(column.span.last);
-        if node.log.entry(index).is_none() {
-            continue;
-        }
-        let count = copies(node, index, snapshot);
-        let style = match count.is_enough() {
-            _ if is_asked => theme.base,
-            true => theme.good,
-            false => theme.warn,
-        };
-        let number = if count.is_joint() {
-            count.short()
-        } else {
-            count.has().to_string()
-        };
-        centre(&number, style, area_of(column, row), buffer);
-        majority = Some(count);
-    }
-    let Some(count) = majority else { return };
-
-    // The count is about the selected server's entries, which can differ from the leader's.
-    let name = format!("{}'s copies", table.heading.name_of(node.id, scene));
-    let with_majority = (!is_asked).then(|| format!("{name} ({})", count.needed()));
-    let names: Vec<String> = with_majority.into_iter().chain([name]).collect();
-    Pen::new(buffer, row, 0).skip(1).write(
-        &longest(&names, table.heading.width().saturating_sub(2)),
-        theme.faint,
-    );
 }
 
 /// Returns the newest indices that are visible without a gap.

@@ -3,7 +3,7 @@
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 
-use super::{Hit, compare, help, links, messages, open, palette, prompt, rules, sliders, task, toast, why};
+use super::{Hit, compare, help, links, messages, open, palette, prompt, rules, sliders, task, toast};
 use crate::cluster::compare::Compared;
 use crate::draw::layout::Layout;
 use crate::draw::theme::Theme;
@@ -29,11 +29,6 @@ pub fn draw(
     };
     match scene.view.overlay.as_ref()? {
         Overlay::Help(page) => help::draw(theme, (keys, frame.search), *page, screen, buffer),
-        Overlay::Why(line) => match frame.explanation {
-            Some(explanation) => why::chain::draw(scene, theme, explanation, layout, buffer),
-            None => why::draw(scene, theme, *line, layout, buffer),
-        },
-        Overlay::Because(because) => why::draw_of(scene, theme, (because, frame.arrival), layout, buffer),
         Overlay::Palette(palette) if lists_rules(palette) => {
             return rules::draw(palette, theme, screen, buffer);
         }
@@ -63,8 +58,8 @@ pub fn draw(
             compare::draw(scene, comparison, compared, theme, screen, buffer);
         }
         Overlay::Link { from, one_way } => prompt::link(names.of(*from), *one_way, theme, bottom, buffer),
-        // The logs pane draws the cursor, and the key bar shows its keys.
-        Overlay::Point(_) => {}
+        // These are parts of the panes.
+        Overlay::Point(_) | Overlay::Why(_) | Overlay::Because(_) => {}
     }
     None
 }

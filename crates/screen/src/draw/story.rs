@@ -2,6 +2,7 @@
 //! unfolds into its events.
 
 mod lifelines;
+pub(super) mod opened;
 mod window;
 
 use std::ops::Range;
@@ -12,7 +13,7 @@ use ratatui::style::{Modifier, Style};
 
 pub(super) use self::lifelines::Lifelines;
 pub(super) use self::window::Item;
-use self::window::{chosen_row, cursor, has_cursor, overview, visible};
+use self::window::{chosen_row, cursor, has_cursor, visible};
 use super::layout::take_top;
 use super::text::{Pen, fit, width, wrap};
 use super::{Hit, pane};
@@ -91,35 +92,6 @@ pub(super) fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Bu
             lifelines.as_ref(),
             theme,
             &mut Pen::new(buffer, list, y),
-        );
-    }
-}
-
-/// Draws the outcomes that a user would ask about, while one of them is explained.
-pub(super) fn draw_overview(
-    scene: &Scene<'_>,
-    explained: usize,
-    theme: &Theme,
-    area: Rect,
-    buffer: &mut Buffer,
-) {
-    let inner = pane::draw(
-        "Story: outcomes and causes",
-        &theme.spelled("← → browse"),
-        theme,
-        area,
-        buffer,
-    );
-    let columns = inner.width.saturating_sub(REASON_INDENT + 1);
-    for (y, item) in (0..).zip(overview(scene, explained, inner.height, columns)) {
-        let is_here = item == Item::Row(explained);
-        draw_line(
-            scene,
-            &item,
-            is_here,
-            None,
-            theme,
-            &mut Pen::new(buffer, inner, y),
         );
     }
 }

@@ -282,14 +282,14 @@ fn while_the_configuration_is_joint_both_majorities_are_counted() {
     let node = snapshot.nodes.iter_mut().find(|node| node.id == leader).unwrap();
     node.log.push(Entry::configuration(node.term, joint));
     node.durable = node.log.last_index();
-    let has = |old, new| format!("{old}/3 of old, {new}/3 of new");
+    let has = |old, new| format!("{old} of 3 old and {new} of 3 new");
     let (old, new) = (
         usize::from(leader.number() <= 3),
         usize::from(leader.number() >= 3),
     );
     let shown = text(&snapshot, &fixture::view(), (200, 50));
     assert!(shown.contains(&has(old, new)), "{shown}");
-    assert!(shown.contains("{1-3}>{3-5}"), "{shown}");
+    assert!(shown.contains("old + new"), "{shown}");
 }
 
 #[test]

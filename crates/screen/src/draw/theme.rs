@@ -184,8 +184,8 @@ impl Theme {
             chosen: bold(foreground(16)).bg(Color::Indexed(222)),
             is_ascii: false,
             motion: Motion::Smooth,
-            palette: Palette::Colours(&[75, 218, 135, 51, 200, 195, 33, 180], 16),
-            pale: Some((&[24, 96, 54, 23, 89, 60, 19, 95], 231)),
+            palette: Palette::Colours(&[39, 218, 141, 50, 207, 230, 153, 138], 16),
+            pale: Some((&[24, 96, 54, 23, 89, 58, 60, 95], 231)),
             moved: Vec::new(),
             names: Names::default(),
         }
@@ -207,8 +207,8 @@ impl Theme {
             chosen: bold(foreground(231)).bg(Color::Indexed(25)),
             is_ascii: false,
             motion: Motion::Smooth,
-            palette: Palette::Colours(&[26, 54, 133, 21, 52, 163, 99, 17], 231),
-            pale: Some((&[153, 183, 225, 195, 224, 219, 189, 152], 16)),
+            palette: Palette::Colours(&[27, 162, 129, 24, 52, 97, 17, 54], 231),
+            pale: Some((&[117, 212, 171, 122, 216, 225, 105, 139], 16)),
             moved: Vec::new(),
             names: Names::default(),
         }
@@ -229,8 +229,8 @@ impl Theme {
             chosen: bold(foreground(16)).bg(Color::Indexed(226)),
             is_ascii: false,
             motion: Motion::Smooth,
-            palette: Palette::Colours(&[75, 218, 141, 51, 207, 195, 37, 180], 16),
-            pale: Some((&[24, 96, 54, 23, 89, 60, 17, 95], 231)),
+            palette: Palette::Colours(&[39, 218, 140, 50, 207, 230, 153, 144], 16),
+            pale: Some((&[24, 96, 54, 23, 89, 58, 60, 95], 231)),
             moved: Vec::new(),
             names: Names::default(),
         }
@@ -312,8 +312,16 @@ impl Theme {
     /// committed.
     pub(crate) fn term_tinted(&self, term: Term) -> Style {
         match self.palette {
-            // The 256 colours have pale tints, but no dark ones.
             Palette::Colours(_, BLACK) => self.term(term).bg(Color::Indexed(235)),
+            Palette::Colours(..) => self.term(term).bg(Color::Indexed(255)),
+            Palette::Plain => Style::new(),
+        }
+    }
+
+    /// Returns the style for an entry as the paper prints it: black on a light colour.
+    pub(crate) fn term_in_figure(&self, term: Term) -> Style {
+        match self.palette {
+            Palette::Colours(_, BLACK) => self.term_block(term),
             Palette::Colours(..) | Palette::Plain => self.term_pale(term),
         }
     }

@@ -1,140 +1,194 @@
-//! Explanations of events: the rule, the values that decided, and the section of the paper.
+//! The answer to "Why?". It has its own place in the layout, because the picture is a part of the answer.
 
-pub(super) mod chain;
+pub(super) mod sheet;
 
 use ratatui::buffer::Buffer;
-use ratatui::layout::Rect;
-use ratatui::style::Style;
+use ratatui::layout::{Position, Rect};
 
-use super::pane;
-use super::text::{Pen, wrap};
-use crate::draw::layout::Layout;
-use crate::draw::theme::{Theme, glyph};
-use crate::playground::StoryLine;
-use crate::state::explanation::{Arrival, Because, Cause};
+use self::sheet::{Line, Voice, paragraph};
+use super::text::{Pen, width};
+use super::{pane, story};
+use crate::describe::why::{ChainStep, Explanation};
+use crate::draw::theme::Theme;
+use crate::state::frame::Frame;
 use crate::state::view::Scene;
 
-/// Maximum width. Longer lines are hard to read.
-const WIDTH: u16 = 92;
+/// Maximum width of a text. Longer lines are hard to read.
+const WIDTH: u16 = 100;
+/// The word before the numbers of the steps.
+const STEP: &str = " step ";
+/// The width of each number. A chain has fewer than ten steps.
+const NUMBER: u16 = 3;
 
-pub fn draw(scene: &Scene<'_>, theme: &Theme, line: usize, layout: &Layout, buffer: &mut Buffer) {
-    let Some(line) = scene.story.get(line) else {
-        return;
-    };
-    let lines = lines(line, theme, columns(layout, *buffer.area()));
-    draw_lines(&lines, theme, layout, buffer);
+/// The place of the open explanation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Place {
+    /// The whole chain stands beneath its row, in this pane of the Story.
+    Chain(Rect),
+    /// One step of a chain takes the place of the headline. Its rule is in the Story's pane, or else below it.
+    Step { headline: Rect, pane: Option<Rect> },
+    /// A single event or a thing has this pane.
+    Single(Rect),
 }
 
-/// Draws the explanation of a thing: the line of the story that caused its state, or why there is
-/// none.
-pub(super) fn draw_of(
+/// Returns the width of the text in a pane of this width.
+pub(super) fn columns(pane: u16) -> u16 {
+    pane.saturating_sub(3).min(WIDTH)
+}
+
+/// Returns the height of a pane for a single event or a thing.
+pub(super) fn rows_of_single(frame: &Frame<'_>, pane: u16) -> u16 {
+    u16::try_from(sheet::of_single(frame, columns(pane)).len() + 2).unwrap_or(u16::MAX)
+}
+
+/// Returns the height that the longest step needs as a headline, so that the picture stays still.
+pub(super) fn rows_of_step(
     scene: &Scene<'_>,
-    theme: &Theme,
-    (because, arrival): (&Because, Option<&Arrival>),
-    layout: &Layout,
-    buffer: &mut Buffer,
-) {
-    let screen = *buffer.area();
-    let styled = |text: &str, style: Style| {
-        let wrapped = wrap(text, columns(layout, screen));
-        wrapped.into_iter().map(move |line| (line, style))
-    };
-    let mut rows: Vec<_> = styled(&because.thing, theme.accent).collect();
-    match &because.cause {
-        // The steps take the place of the values.
-        Cause::Line(line) if arrival.is_some() => rows.extend(
-            scene
-                .story
-                .get(*line)
-                .iter()
-                .flat_map(|line| styled(&line.long, theme.strong)),
-        ),
-        Cause::Line(line) => {
-            let line = scene.story.get(*line);
-            rows.extend(line.map_or_else(Vec::new, |line| lines(line, theme, columns(layout, screen))));
-        }
-        Cause::Untold(sentence) => rows.extend(sentence.lines().flat_map(|line| styled(line, theme.base))),
-    }
-    for (line, decides) in arrival
-        .iter()
-        .flat_map(|arrival| arrival.lines(scene.story.names()))
-    {
-        rows.extend(styled(&line, if decides { theme.strong } else { theme.base }));
-    }
-    draw_lines(&rows, theme, layout, buffer);
+    explanation: &Explanation,
+    has_pane: bool,
+    columns: u16,
+) -> u16 {
+    let heights = (0..explanation.steps.len())
+        .map(|place| headline(scene, explanation, place, has_pane, columns).len());
+    u16::try_from(heights.max().unwrap_or(1)).unwrap_or(u16::MAX)
 }
 
-/// Returns the pane of the cluster, if a window fits in its place. Then the Story and the logs, which mark
-/// what is explained, stay whole.
-fn beside_story(layout: &Layout) -> Option<Rect> {
-    const NARROWEST: u16 = 60;
+fn headline(
+    scene: &Scene<'_>,
+    explanation: &Explanation,
+    place: usize,
+    has_pane: bool,
+    columns: u16,
+) -> Vec<Line> {
+    let step = &explanation.steps[place];
+    let margin = format!(" {} of {}  ", place + 1, explanation.steps.len());
+    let mut lines = paragraph(&margin, &sheet::sentence(step), Voice::Main, columns - 1);
 
-    let is_beside = |cluster: &Rect| layout.story.is_some_and(|story| story.x >= cluster.right());
-    layout
-        .cluster
-        .filter(|cluster| cluster.width >= NARROWEST && is_beside(cluster))
-}
-
-/// Returns the width of the text.
-fn columns(layout: &Layout, screen: Rect) -> u16 {
-    let room = beside_story(layout).map_or(screen.width.saturating_sub(2), |cluster| cluster.width);
-    WIDTH.min(room).saturating_sub(4)
-}
-
-/// Returns the area of a window with this number of rows, including its frame.
-fn area_of(rows: u16, layout: &Layout, screen: Rect) -> Rect {
-    let height = rows.min(screen.height.saturating_sub(2));
-    if let Some(cluster) = beside_story(layout).filter(|cluster| height <= cluster.height) {
-        return cluster;
-    }
-
-    // The logs mark what is explained, so they stay free if possible.
-    let top = match layout.logs.filter(|logs| logs.y > height) {
-        Some(logs) => logs.y - height,
-        None => layout.header.bottom(),
-    };
-    pane::centered(screen, columns(layout, screen) + 4, height, top)
-}
-
-/// Draws an empty window, and returns the area inside.
-fn draw_window(title: &str, theme: &Theme, area: Rect, layout: &Layout, buffer: &mut Buffer) -> Rect {
-    if beside_story(layout) != Some(area) {
-        pane::blank(theme, pane::whole_rows(area, buffer), buffer);
-    }
-    pane::draw_box(title, "Esc closes", theme, area, buffer)
-}
-
-fn draw_lines(lines: &[(String, Style)], theme: &Theme, layout: &Layout, buffer: &mut Buffer) {
-    let rows = u16::try_from(lines.len()).unwrap_or(u16::MAX).saturating_add(2);
-    let area = area_of(rows, layout, *buffer.area());
-    let inner = draw_window("Why?", theme, area, layout, buffer);
-    for (row, (text, style)) in (0..inner.height).zip(lines) {
-        Pen::new(buffer, inner, row).prose(text, *style, theme);
-    }
-}
-
-fn lines(line: &StoryLine, theme: &Theme, columns: u16) -> Vec<(String, Style)> {
-    let event = wrap(&format!("{} s  {}", line.at, line.long), columns);
-    let event = event.into_iter().map(|text| (text, theme.strong));
-    event.chain(details(line, theme, columns)).collect()
-}
-
-/// Returns the rule of an event, its values, and what would have changed it.
-fn details(line: &StoryLine, theme: &Theme, columns: u16) -> Vec<(String, Style)> {
-    let why = &line.why;
-    let mut lines = Vec::new();
-    let mut add = |text: &str, style: Style| {
-        lines.extend(wrap(text, columns).into_iter().map(|line| (line, style)));
-    };
-    if !why.rule.is_empty() || !why.section.is_empty() {
-        let gap = if why.section.is_empty() { "" } else { "  " };
-        add(&format!("{}{gap}{}", why.rule, why.section), theme.accent);
-    }
-    for value in &why.values {
-        add(&format!("{} {value}", glyph::DOT), theme.base);
-    }
-    if !why.otherwise.is_empty() {
-        add(&why.otherwise, theme.faint);
+    if !has_pane {
+        let indent = " ".repeat(margin.len());
+        lines.extend(sheet::fitting(
+            remarks(scene, explanation, step, &indent, columns - 1),
+            0,
+        ));
     }
     lines
+}
+
+/// Returns the paragraphs that go with a step, the most important first.
+fn remarks(
+    scene: &Scene<'_>,
+    explanation: &Explanation,
+    step: &ChainStep,
+    indent: &str,
+    columns: u16,
+) -> Vec<Vec<Line>> {
+    let mut paragraphs = sheet::details(&scene.story[step.line], indent, columns);
+    if step.line == explanation.last_line() {
+        paragraphs.insert(0, sheet::verdict(explanation, indent, columns));
+    }
+    paragraphs
+}
+
+pub(super) fn draw(frame: &Frame<'_>, place: Place, theme: &Theme, buffer: &mut Buffer) {
+    let scene = &frame.scene;
+    match (place, frame.explanation) {
+        (Place::Chain(area), Some(explanation)) => {
+            story::opened::draw(scene, explanation, theme, area, buffer);
+        }
+        (Place::Step { headline: area, pane }, Some(explanation)) => {
+            let chosen = scene
+                .view
+                .explained()
+                .and_then(|line| explanation.place_of(line))
+                .unwrap_or(0);
+            draw_lines(
+                &headline(scene, explanation, chosen, pane.is_some(), area.width),
+                theme,
+                area,
+                buffer,
+            );
+            if let Some(pane) = pane {
+                draw_remarks(scene, explanation, chosen, theme, pane, buffer);
+            }
+        }
+        (Place::Single(area), _) => {
+            let inner = pane::draw("Why?", "Esc closes", theme, area, buffer);
+            draw_lines(
+                &sheet::of_single(frame, columns(area.width)),
+                theme,
+                inner,
+                buffer,
+            );
+        }
+        (_, None) => {}
+    }
+}
+
+fn draw_lines(lines: &[Line], theme: &Theme, area: Rect, buffer: &mut Buffer) {
+    for (row, line) in (0..area.height).zip(lines) {
+        line.draw(theme, &mut Pen::new(buffer, area, row));
+    }
+}
+
+/// Returns the words of an open row, on one line if a form of them fits.
+pub(super) fn title(explanation: &Explanation, columns: u16) -> Vec<Line> {
+    let question = if explanation.is_command { "" } else { ". Why?" };
+    let forms = explanation
+        .titles
+        .iter()
+        .map(|title| format!("{}{question}", title.trim_end_matches('.')));
+    forms
+        .map(|form| paragraph(" ", &form, Voice::Main, columns))
+        .min_by_key(Vec::len)
+        .unwrap_or_default()
+}
+
+/// Draws the open row with the rule of one step. The numbers of all steps are on the lower edge.
+fn draw_remarks(
+    scene: &Scene<'_>,
+    explanation: &Explanation,
+    chosen: usize,
+    theme: &Theme,
+    area: Rect,
+    buffer: &mut Buffer,
+) {
+    let inner = pane::draw("Story", "Esc: back", theme, area, buffer);
+    let mut lines = title(explanation, inner.width);
+    let remarks = remarks(scene, explanation, &explanation.steps[chosen], " ", inner.width);
+    lines.extend(sheet::fitting(
+        remarks,
+        usize::from(inner.height).saturating_sub(lines.len()),
+    ));
+    draw_lines(&lines, theme, inner, buffer);
+
+    let mut pen = Pen::new(buffer, numbers(area), 0);
+    pen.write(STEP, theme.faint);
+    for place in 0..explanation.steps.len() {
+        pen.write(
+            &format!(" {} ", place + 1),
+            if place == chosen { theme.chosen } else { theme.base },
+        );
+    }
+}
+
+fn numbers(pane: Rect) -> Rect {
+    pane::edge(pane, pane.bottom().saturating_sub(1))
+}
+
+/// Returns the line of the step at a position.
+pub(super) fn step_at(
+    scene: &Scene<'_>,
+    explanation: &Explanation,
+    place: Place,
+    at: Position,
+) -> Option<usize> {
+    match place {
+        Place::Chain(area) => story::opened::step_at(scene, explanation, area, at),
+        Place::Step { pane, .. } => {
+            let row = pane.map(numbers).filter(|row| row.contains(at))?;
+            let number = (at.x - row.x).checked_sub(width(STEP))? / NUMBER;
+            Some(explanation.steps.get(usize::from(number))?.line)
+        }
+        Place::Single(_) => None,
+    }
 }

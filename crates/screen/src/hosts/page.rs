@@ -8,6 +8,7 @@ mod client;
 mod course;
 mod dialog;
 mod message;
+mod notation;
 mod outcomes;
 mod picture;
 mod sentence;
@@ -269,18 +270,19 @@ impl<W: Playable> App<W> {
         let frame = self.frame();
         let scene = frame.scene;
         let slide = frame.slide.map(|slide| Slide::of(slide, &frame));
-        let mut picture = Picture::of(&scene, frame.faults());
+        let stage = self.stage(first);
+        let mut picture = Picture::of(&scene, frame.faults(), stage.first);
         if slide.as_ref().is_some_and(|slide| slide.hides_counts) {
             picture.hide_counts(&scene);
         }
 
         Facts {
-            stage: self.stage(first),
+            stage,
             groups: scene.groups(),
             doing: self.doing(),
             picture,
             outcomes: Outcomes::of(&frame),
-            verbs: verbs::of(&scene, self.may_undo()),
+            verbs: verbs::of(&self.scene(), self.may_undo()),
             slide,
         }
     }
@@ -289,7 +291,7 @@ impl<W: Playable> App<W> {
     /// entries are included.
     pub fn stage(&self, first: Option<u64>) -> Stage {
         let frame = self.frame();
-        let mut stage = Stage::of(&frame.scene, self.lost(), self.runs(), first);
+        let mut stage = Stage::of(&frame.scene, frame.lost, self.runs(), first);
         if let Some((why, arrival)) = stage.why.as_mut().zip(frame.arrival) {
             let lines = arrival.lines(frame.scene.story.names());
             why.values = lines.into_iter().map(|(line, _)| line).collect();
@@ -387,9 +389,7 @@ impl Stage {
                 )
             }),
             violation: scene
-                .view
-                .violation
-                .as_ref()
+                .violation()
                 .map(|banner| (banner.property.clone(), scene.detail_of(banner))),
             requests: scene.view.shown_requests().iter().map(Request::of).collect(),
             members: snapshot.configuration().map(Members::of),

@@ -264,6 +264,8 @@ struct Candidate {
     hint: KeyHint,
     rank: u8,
     applies: bool,
+    is_permanent: bool,
+    ends_fault: bool,
 }
 
 fn bar_hints(scene: &Scene<'_>) -> Vec<Candidate> {
@@ -288,8 +290,14 @@ fn bar_hints(scene: &Scene<'_>) -> Vec<Candidate> {
         let applying = row.bars.iter().find(|bar| (bar.applies)(scene));
         let bar = applying.or(fixed(row).and(row.bars.last()))?;
         let keys = Some(bar_keys(user, row, bar.keys)).filter(|keys| !keys.is_empty())?;
+        let hint = hint(row, &keys, bar.what);
         Some(Candidate {
-            hint: hint(row, &keys, bar.what),
+            is_permanent: is_permanent(&hint),
+            ends_fault: row
+                .bindings
+                .iter()
+                .any(|own| ["restart", "heal"].contains(&own.words)),
+            hint,
             rank: bar.rank,
             applies: applying.is_some(),
         })
@@ -305,16 +313,30 @@ fn hint(row: &Row, keys: &str, what: &str) -> KeyHint {
     }
 }
 
-/// Removes hints until the rest fits. The least important hints are removed first, and among equals
-/// the last.
+/// True for the keys that the key bar never leaves out, because they lead to all the others or end the program.
+pub(crate) fn is_permanent(hint: &KeyHint) -> bool {
+    hint.group == KeyGroup::Rest
+        && ["quit", "palette", "help"]
+            .into_iter()
+            .filter_map(key_for)
+            .any(|key| key == hint.keys)
+}
+
+/// Removes hints until the rest fits. The least important hints are removed first. Among equals, one that
+/// can do nothing goes first, and one that ends a fault goes last.
 fn fit(mut hints: Vec<Candidate>, width: usize) -> Vec<KeyHint> {
     // A space before the first hint and within each, and two between them.
     let columns = |hint: &Candidate| hint.hint.keys.width() + hint.hint.what.width() + 3;
     while hints.iter().map(columns).sum::<usize>() > width + 1 {
-        let least = hints
-            .iter()
-            .enumerate()
-            .max_by_key(|(place, hint)| (hint.rank, *place));
+        let least = hints.iter().enumerate().max_by_key(|(place, hint)| {
+            (
+                !hint.is_permanent,
+                hint.rank,
+                !hint.applies,
+                !hint.ends_fault,
+                *place,
+            )
+        });
         let Some((place, _)) = least else { break };
         hints.remove(place);
     }

@@ -251,7 +251,11 @@ fn of_entry(
         )
     })?;
     let line = last_line(passed, id, END, |made| holds(made, index));
-    let untold = format!("{name} had this entry before the Story begins.");
+    let untold = if index > node.durable {
+        format!("{name} has just got this entry, and is writing it to its disk.")
+    } else {
+        format!("{name} had this entry before the Story begins.")
+    };
     Ok((
         format!("entry {index} of {name}, of term {term}"),
         or_untold(line, untold),

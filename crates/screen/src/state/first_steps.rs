@@ -4,7 +4,7 @@
 use super::view::Notes;
 use crate::describe::situation::servers;
 use crate::lesson::Step;
-use crate::playground::{NodeView, Snapshot};
+use crate::playground::{Command, NodeView, Snapshot, TimedCommand};
 use crate::types::NodeId;
 
 /// The purpose of Raft, in a sentence.
@@ -20,6 +20,8 @@ const ASK_WHY: usize = 2;
 #[derive(Clone, Debug, Default)]
 pub struct FirstSteps {
     reached: usize,
+    /// The number of commands that were compared with the hints.
+    commands: usize,
     /// The leader that the user has stopped.
     stopped: Option<NodeId>,
     has_asked_why: bool,
@@ -67,12 +69,26 @@ impl FirstSteps {
         self.has_asked_why |= self.reached == ASK_WHY;
     }
 
-    /// True if the user has healed a partition, has broken a rule, or has given more than [`COMMANDS_MAX`]
-    /// commands.
-    pub(crate) fn is_over(&self, snapshot: &Snapshot, commands: usize) -> bool {
+    /// True if the user has completed the tour, or has done something else. Must be called before
+    /// [`follow`](Self::follow), which turns to the next hint.
+    pub(crate) fn is_over(
+        &mut self,
+        snapshot: &Snapshot,
+        leader: Option<NodeId>,
+        commands: &[TimedCommand],
+    ) -> bool {
+        let new = &commands[self.commands.min(commands.len())..];
+        self.commands = commands.len();
+
+        let belongs_to_tour = |timed: &TimedCommand| match timed.command {
+            Command::Propose { .. } | Command::Restart(_) => true,
+            Command::Crash(id) => self.reached >= ASK_WHY && self.stopped.is_none() && Some(id) == leader,
+            Command::Partition(_) => self.reached > ASK_WHY && !self.has_parted,
+            _ => false,
+        };
         let has_healed = self.has_parted && snapshot.partition.is_empty();
         let has_broken_rule = snapshot.settings.rules.broken().next().is_some();
-        has_healed || has_broken_rule || commands > COMMANDS_MAX
+        has_healed || has_broken_rule || commands.len() > COMMANDS_MAX || !new.iter().all(belongs_to_tour)
     }
 }
 

@@ -8,6 +8,7 @@ use super::view::{Scene, Tab, View};
 use crate::cluster::compare::Compared;
 use crate::cluster::machine::MachineFacts;
 use crate::cluster::session::{Playable, Session};
+use crate::cluster::simulated::LostMessage;
 use crate::describe::faults::{Disks, Fault, faults};
 use crate::describe::why::Explanation;
 
@@ -20,6 +21,8 @@ pub(crate) struct Frame<'a> {
     pub(crate) disks: &'a Disks,
     /// The last changes of a user's state, and the mistake of the state machine.
     pub(crate) machine: &'a MachineFacts,
+    /// The messages that were lost recently.
+    pub(crate) lost: &'a [LostMessage],
     /// Both branches of the last comparison. `None` if the frame has only a scene.
     pub(crate) compared: Option<&'a [Compared; 2]>,
     /// True if the run is that of a failed test of the Go lab.
@@ -52,10 +55,24 @@ impl<'a> Frame<'a> {
         Self {
             disks: session.own_disks(),
             machine: session.machine_facts(),
+            lost: session.lost(),
             compared: Some(session.compared()),
             has_failed: session.has_failed,
             ..Self::plain(scene)
         }
+    }
+
+    /// Like [`of`](Self::of), at the moment of an explained step if the session shows one.
+    pub(crate) fn shown<W: Playable>(session: &'a Session<W>, view: &'a View) -> Self {
+        let mut frame = Self::of(session, view);
+        if let Some(glimpse) = session.glimpse() {
+            frame.scene.snapshot = &glimpse.snapshot;
+            frame.scene.journey = &glimpse.journey;
+            frame.lost = &glimpse.lost;
+            frame.disks = &glimpse.disks;
+            frame.machine = &glimpse.machine;
+        }
+        frame
     }
 
     /// Returns a frame that has only a scene.
@@ -67,6 +84,7 @@ impl<'a> Frame<'a> {
             scene,
             disks: &NONE,
             machine: &NO_FACTS,
+            lost: &[],
             compared: None,
             has_failed: false,
             slide: None,
@@ -80,9 +98,7 @@ impl<'a> Frame<'a> {
 
     /// Returns the two states that show a mistake of the state machine, while its banner is there.
     pub(crate) fn sides(&self) -> Option<&'a [Side; 2]> {
-        self.machine
-            .sides()
-            .filter(|_| self.scene.view.violation.is_some())
+        self.machine.sides().filter(|_| self.scene.violation().is_some())
     }
 
     /// Returns the faults of links, disks and clocks that are on.

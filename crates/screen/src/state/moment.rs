@@ -1,8 +1,10 @@
 //! The event at which time stands, and what the picture says about it.
 
 use super::view::{Overlay, Pace, Scene};
+use crate::cluster::session::Banner;
 use crate::describe::deciding::Deciding;
 use crate::describe::why::subject;
+use crate::explain::Reason;
 use crate::story::{Sentence, of_event, plain};
 
 impl Scene<'_> {
@@ -61,7 +63,8 @@ impl Scene<'_> {
             return None;
         }
 
-        let stands = self.view.pace == Pace::Paused || self.snapshot.settings.manual;
+        let is_explained = matches!(self.view.overlay, Some(Overlay::Why(_)));
+        let stands = is_explained || self.view.pace == Pace::Paused || self.snapshot.settings.manual;
         let here = self
             .journey
             .here(self.story.len())
@@ -73,6 +76,18 @@ impl Scene<'_> {
         // The user has not asked for this event. So only a decision displaces the situation, and never a note.
         let is_decision = self.story.meaning(here).decision.is_some();
         (self.story[here].at == self.snapshot.now && is_decision && !self.shows_notes()).then_some(here)
+    }
+
+    /// Returns the violation that has stopped time, unless the picture shows a step before it.
+    pub(crate) fn violation(&self) -> Option<&Banner> {
+        let is_explained = matches!(self.view.overlay, Some(Overlay::Why(_)));
+        if is_explained && self.snapshot.broken.is_empty() {
+            return None;
+        }
+        self.view
+            .violation
+            .as_ref()
+            .filter(|banner| !is_explained || banner.at <= self.snapshot.now)
     }
 
     /// Returns the marks, if time stands at a decision. The course chooses its own.
@@ -105,6 +120,9 @@ impl Scene<'_> {
         };
 
         let mut forms = of_event(&self.story[line], self.story.meaning(line));
+        if let Some(Reason::Violation(violation)) = self.story.meaning(line).cause.reason.as_deref() {
+            forms.insert(1, vec![plain(format!("Violated: {}", violation.title))]);
+        }
         for form in &mut forms {
             form.push(plain("."));
         }

@@ -102,6 +102,12 @@ impl<'a> Scene<'a> {
         self.typed() > 0
     }
 
+    /// True if the author has typed only terms, as in Figure 7. Then each entry has the colour of its term, as
+    /// in the paper, and a check marks the committed ones.
+    pub(crate) fn is_figure(&self) -> bool {
+        self.is_about_logs() && self.story.start.is_some_and(|start| start.has_only_terms)
+    }
+
     /// True until time first runs or the user first acts. Going back in time does not make it true again,
     /// because the Story keeps its future.
     pub(crate) fn is_untouched(&self) -> bool {
@@ -456,7 +462,10 @@ impl<'a> Scene<'a> {
                 Message::AppendEntries(request) if self.is_board() && is_one_bare_entry(&request.entries) => {
                     "1 entry".to_owned()
                 }
-                other => message::carried(other, self.story.played(), self.story.names()),
+                other => message::carried(other, |index, entry| match self.snapshot.node(envelope.from) {
+                    Some(sender) => content::in_log(&sender.log, index, entry, self.story),
+                    None => content::entry(entry, self.story.played(), self.story.names()),
+                }),
             },
         }
     }

@@ -10,7 +10,6 @@ use super::words::{label, last_label};
 use crate::consensus::{ChangeCause, Event, RoleName};
 use crate::machine::readable;
 use crate::node::ClientAnswer;
-use crate::playground::names::frozen::configuration_with_names;
 use crate::playground::{Command, Handling, Loss, Stop, TraceEvent};
 use crate::types::{
     AppendEntriesResponse, Entry, Envelope, LogIndex, LogPosition, Message, MessageKind, NodeId, ProposalId,
@@ -78,7 +77,7 @@ impl Facts<'_> {
         let name = |id: &NodeId| self.describe.names.of(*id);
         match command {
             Command::Propose { command, .. } => Ask::Write(self.describe.typed(command)),
-            Command::Read { query, .. } => Ask::Read(label(&readable(query.as_bytes()))),
+            Command::Read { query, way, .. } => Ask::Read(label(&readable(query.as_bytes())), *way),
             Command::Via { command, .. } => self.ask(command),
             Command::Join | Command::JoinVia(_) => Ask::Members("The addition of a server".to_owned()),
             Command::Promote(id) | Command::ForcePromote(id) => {
@@ -91,7 +90,9 @@ impl Facts<'_> {
             }
             Command::Transfer(id) => Ask::Transfer(format!("The transfer to {}", name(id))),
             Command::OpenSession { .. } => Ask::Other("The new session".to_owned()),
-            Command::CloseSession { session, .. } => Ask::Other(format!("The end of {session}")),
+            Command::CloseSession { session, .. } => {
+                Ask::Other(format!("The end of session {}", session.number()))
+            }
             Command::ProposeIn { command, .. } => Ask::InSession(self.describe.typed(command)),
             Command::Retry { .. } => {
                 let name = self.memory.last_proposed().map(|last| self.describe.entry(last));
@@ -189,13 +190,16 @@ impl Facts<'_> {
             }
             Event::ReadAppended { index } => noop(*index, Purpose::Read),
             Event::ConfigurationAppended {
-                index, after, cause, ..
+                index,
+                before,
+                after,
+                cause,
             } => {
                 let purpose = match cause {
                     ChangeCause::Proposal(id) => Purpose::Members(Some(*id)),
                     ChangeCause::LeaveJoint | ChangeCause::CaughtUp(_) => Purpose::Members(None),
                 };
-                let name = configuration_with_names(after, self.describe.names);
+                let name = self.describe.change(Some(before), after);
                 Fact::Appended {
                     entry: named(*index, Some(name)),
                     purpose,
@@ -309,7 +313,7 @@ pub(super) fn answer(memory: &Memory, describe: Describe<'_>, own: NodeId, answe
             answer,
         ))),
         ClientAnswer::Read { answer, .. } => Answer::Done(last_label(&describe.played.answer(answer))),
-        ClientAnswer::SessionOpened(session) => Answer::Done(session.to_string()),
+        ClientAnswer::SessionOpened(session) => Answer::Done(format!("number {}", session.number())),
         ClientAnswer::Joined(node) => Answer::Done(describe.names.of(*node).to_string()),
         ClientAnswer::SessionClosed(_) | ClientAnswer::TransferStarted => Answer::Done(String::new()),
         ClientAnswer::Refused(_)

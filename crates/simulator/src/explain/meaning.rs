@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::decision::Decision;
+use crate::consensus::ReadWay;
 use crate::explain::cause::Cause;
 use crate::explain::faults::Faults;
 use crate::playground::Command;
@@ -135,7 +136,7 @@ pub enum Ask {
     /// The latest command once more.
     Retry(String),
     /// A question for the state machine.
-    Read(String),
+    Read(String, ReadWay),
     /// A change of the members, by its name: `The removal of S3`.
     Members(String),
     /// A transfer of the leadership, by its name. The leader answers when it begins that.

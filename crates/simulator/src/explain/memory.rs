@@ -20,12 +20,15 @@ use crate::consensus::{Event, IgnoredInput, RoleName, Rule, RuleSet};
 use crate::node::RouteEvent;
 use crate::playground::{Command, Loss, NodeView, Record, Settings, Snapshot, Stop, TraceEvent};
 use crate::types::{
-    AppendEntriesResponse, Configuration, Entries, Entry, Envelope, LogIndex, Message, MessageKind, NodeId,
-    Payload, ProposalId, SessionCommand, Term, VirtualTime,
+    AppendEntriesResponse, Configuration, Entries, Entry, Envelope, LogIndex, LogPosition, Message,
+    MessageKind, NodeId, Payload, ProposalId, SessionCommand, Term, VirtualTime,
 };
 
 /// Maximum number of remembered proposals.
 const PROPOSALS_KEPT: usize = 1024;
+
+/// Maximum number of remembered changes of the members.
+const CHANGES_KEPT: usize = 256;
 
 /// Everything that the narrator remembers.
 #[derive(Clone, Debug, Default)]
@@ -51,6 +54,8 @@ pub(crate) struct Memory {
     forwarded: BTreeMap<(ProposalId, NodeId), Payload>,
     /// The last proposal of a client.
     last_proposed: Option<Payload>,
+    /// The configuration before each of the latest changes of the members.
+    replaced: BTreeMap<LogPosition, Arc<Configuration>>,
 }
 
 impl Memory {
@@ -64,6 +69,7 @@ impl Memory {
             gossip: snapshot.settings.gossip,
             auto_promote: snapshot.settings.auto_promote,
             rules: snapshot.settings.rules,
+            replaced: snapshot.nodes.iter().flat_map(changes_in).collect(),
             ..Self::default()
         }
     }
@@ -133,6 +139,11 @@ impl Memory {
             | Payload::CloseSession(_)
             | Payload::SessionCommand(_) => Some(payload),
         }
+    }
+
+    /// Returns the configuration before the change at this position.
+    pub(super) fn replaced_by(&self, change: LogPosition) -> Option<&Configuration> {
+        self.replaced.get(&change).map(|before| &**before)
     }
 
     /// Returns true if the entry is a time stamp.
@@ -539,6 +550,14 @@ impl Memory {
     }
 
     fn note_event(&mut self, id: NodeId, event: &Event) {
+        if let Event::ConfigurationAppended { index, before, .. } = event {
+            self.replaced
+                .insert(LogPosition::new(*index, self.node(id).term), Arc::clone(before));
+            if self.replaced.len() > CHANGES_KEPT {
+                self.replaced.pop_first();
+            }
+        }
+
         match event {
             Event::Proposed { index, proposal } => {
                 let request = proposal.and_then(|proposal| self.take_request(id, proposal));
@@ -591,6 +610,12 @@ impl Memory {
         let place = self.place_of_proposal(id)?;
         self.proposals.remove(place).map(|(_, payload)| payload)
     }
+}
+
+/// Returns each change of the members in a log, with the configuration before it.
+fn changes_in(node: &NodeView) -> impl Iterator<Item = (LogPosition, Arc<Configuration>)> {
+    let pairs = node.log.configurations().windows(2);
+    pairs.filter_map(|pair| Some((node.log.position_at(pair[1].0)?, Arc::clone(&pair[0].1))))
 }
 
 pub(super) fn is_of_leader(envelope: &Envelope) -> bool {

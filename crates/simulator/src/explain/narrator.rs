@@ -28,15 +28,19 @@ use super::outlook::Account;
 use super::story::Weight;
 use super::story::chronicle::Told;
 use super::story::{Mark, StoryLine};
+use super::words::content::{change_of_members, content_of};
 use super::words::telling::Telling;
 use super::words::{self, act, client, election, event, fault, gossip, hand, replication, snapshots, tutor};
 use crate::check::Property;
 use crate::consensus::Event;
 use crate::machine::{Inspect, readable};
+use crate::playground::names::frozen::configuration_with_names;
 use crate::playground::names::{Name, Names};
 use crate::playground::played::Played;
 use crate::playground::{Command, Record, Settings, Snapshot, Stop, Switch, Timer, TraceEvent};
-use crate::types::{Entries, Envelope, NodeId, Payload, ProposalId, Term};
+use crate::types::{
+    Configuration, Entries, Envelope, LogPosition, NodeId, Payload, ProposalId, SessionId, Term,
+};
 
 /// How servers, entries and answers are put into words.
 #[derive(Clone, Copy, Debug)]
@@ -45,9 +49,13 @@ pub(crate) struct Describe<'a> {
     pub(super) played: &'static Played,
     /// Describes a command in a few characters.
     pub(super) command: fn(&[u8]) -> String,
+    /// It knows what each change of the members has replaced.
+    memory: &'a Memory,
     /// True if an entry without a command is named by its index and term. The released output of `run`
     /// calls it a no-op.
     pub(super) names_terms: bool,
+    /// True if members, sessions and reads are told in words. That output has a notation for them.
+    pub(super) has_words: bool,
 }
 
 impl<'a> Describe<'a> {
@@ -58,7 +66,35 @@ impl<'a> Describe<'a> {
 
     /// Describes the content of an entry, as a part of a sentence.
     pub(super) fn entry(self, payload: &Payload) -> String {
-        self.label(&payload.brief(|command| self.played.abbreviated((self.command)(command))))
+        let command = |command: &[u8]| self.played.abbreviated((self.command)(command));
+        if self.has_words {
+            self.label(&content_of(payload, self.names, command))
+        } else {
+            self.label(&payload.brief(command))
+        }
+    }
+
+    /// Names a change of the members.
+    pub(super) fn change(self, before: Option<&Configuration>, after: &Configuration) -> String {
+        if self.has_words {
+            change_of_members(before, after, self.names)
+        } else {
+            configuration_with_names(after, self.names)
+        }
+    }
+
+    /// Like [`change`](Self::change), for an entry of a log.
+    pub(super) fn change_at(self, position: LogPosition, after: &Configuration) -> String {
+        self.change(self.memory.replaced_by(position), after)
+    }
+
+    /// Returns the ID of a session, as it stands after that word. `s4` would look like a server.
+    pub(super) fn session(self, id: SessionId) -> String {
+        if self.has_words {
+            id.number().to_string()
+        } else {
+            id.to_string()
+        }
     }
 
     /// Makes a command or an answer short enough for a part of a sentence.
@@ -84,6 +120,8 @@ pub struct Narrator {
     /// The meanings of all lines share them.
     names: Arc<Names>,
     memory: Memory,
+    /// See [`keep_notation`].
+    keeps_notation: bool,
     /// Only the Story needs them, so [`tell`](Self::tell) does not keep them up to date.
     causes: Causes,
     /// Those of the last line. Lines share them until a server changes.
@@ -101,6 +139,7 @@ impl Narrator {
             played: Played::key_value(),
             names: Arc::default(),
             memory: Memory::default(),
+            keeps_notation: false,
             causes: Causes::default(),
             lifelines: Arc::default(),
         }
@@ -171,13 +210,16 @@ impl Narrator {
             names: &self.names,
             played: self.played,
             command: self.describe,
+            memory: &self.memory,
             names_terms: false,
+            has_words: false,
         }
     }
 
     fn story_words(&self) -> Describe<'_> {
         Describe {
             names_terms: true,
+            has_words: !self.keeps_notation,
             ..self.released_words()
         }
     }
@@ -282,6 +324,11 @@ pub fn account_of(narrator: &Narrator) -> Option<Account> {
 pub fn with_names(narrator: Narrator, names: Names) -> Narrator {
     let names = Arc::new(names);
     Narrator { names, ..narrator }
+}
+
+/// Makes the Story write members and sessions as `{1 2}` and `s4#1`, as `run` prints them for a recording.
+pub const fn keep_notation(narrator: &mut Narrator) {
+    narrator.keeps_notation = true;
 }
 
 /// Converts records into lines with their meanings, and leaves out routine ones.

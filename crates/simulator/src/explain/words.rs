@@ -3,6 +3,7 @@
 pub(super) mod act;
 mod causes;
 pub(super) mod client;
+pub(crate) mod content;
 pub(super) mod election;
 pub(super) mod event;
 pub(super) mod fault;

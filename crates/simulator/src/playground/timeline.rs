@@ -386,9 +386,7 @@ impl<C> Timeline<C> {
     /// stopped.
     pub fn go_past<W: Rewind<Checkpoint = C>>(&mut self, world: &mut W, told: u64) -> bool {
         let here = self.here(world);
-        // Records before the first checkpoint belong to the beginning.
-        let kept = self.branch().checkpoint_before(|kept| kept.told <= told);
-        let Some(kept) = kept.or_else(|| self.branch().kept.first().cloned()) else {
+        let Some(kept) = self.checkpoint_for(told) else {
             return false;
         };
         run_inline(world, |world| {
@@ -437,6 +435,12 @@ impl<C> Timeline<C> {
         })
     }
 
+    /// Records before the first checkpoint belong to the beginning.
+    fn checkpoint_for(&self, told: u64) -> Option<KeptCheckpoint<C>> {
+        let kept = self.branch().checkpoint_before(|kept| kept.told <= told);
+        kept.or_else(|| self.branch().kept.first().cloned())
+    }
+
     fn return_to<W: Rewind<Checkpoint = C>>(&mut self, world: &mut W, kept: &KeptCheckpoint<C>) -> bool {
         let has_returned = world.return_to(&kept.checkpoint);
         if has_returned {
@@ -457,6 +461,33 @@ impl<C> Timeline<C> {
         }
         reach(world, goal.at, goal.after)
     }
+}
+
+/// Like [`Timeline::go_past`], for a world in any state. The timeline stays at its own moment. With
+/// `stops_short`, the world stops just before the event or the command that makes the record.
+pub fn send_past<W: Rewind>(
+    timeline: &mut Timeline<W::Checkpoint>,
+    other: &mut W,
+    told: u64,
+    stops_short: bool,
+) -> bool {
+    let Some(kept) = timeline.checkpoint_for(told) else {
+        return false;
+    };
+
+    let done = timeline.done;
+    let mut has_arrived = timeline.return_to(other, &kept) && timeline.go_past(other, told);
+    if has_arrived && stops_short {
+        let mut before = timeline.here(other);
+        match timeline.commands().last() {
+            Some(last) if (last.at, last.after) == (before.at, before.after) => before.commands -= 1,
+            Some(_) | None => before.after = before.after.saturating_sub(1),
+        }
+        has_arrived = timeline.go_to(other, before);
+    }
+
+    timeline.done = done;
+    has_arrived
 }
 
 fn moment<W: Rewind>(world: &W, commands: usize) -> Moment {

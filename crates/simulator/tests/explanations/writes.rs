@@ -241,7 +241,7 @@ fn is_true_wait(frame: &Frame<'_>, request: &Request, wait: &Wait) -> bool {
         }
         WaitKind::EarlierTerm(id) => has_it(frame.node(id)) && entry.unwrap().term < frame.node(id).term,
         WaitKind::Unconfirmed(id) => {
-            matches!(request.ask, Ask::Read(_)) && leaders.iter().any(|own| own.id == id)
+            matches!(request.ask, Ask::Read(..)) && leaders.iter().any(|own| own.id == id)
         }
         WaitKind::NotForwarded(_) => {
             let has_arrived = |own: &Record| match &own.what {

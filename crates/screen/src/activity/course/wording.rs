@@ -27,6 +27,7 @@ impl Named {
         let has_effect =
             entry.payload.command().is_some() || matches!(entry.payload, Payload::Configuration(_));
         let name = match entry.payload {
+            Payload::Configuration(_) => format!("“{shown}”"),
             _ if has_effect => shown,
             Payload::ClusterTime(_) => format!("the “{shown}” entry of term {}", entry.term),
             _ => format!("the {shown} of term {}", entry.term),

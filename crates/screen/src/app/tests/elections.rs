@@ -142,3 +142,11 @@ fn a_card_of_one_line_names_its_candidate() {
     assert_eq!(votes.len(), 6);
     assert!(votes.iter().all(|vote| screen.contains(vote)), "{screen}");
 }
+
+#[test]
+fn a_tie_of_nine_servers_has_three_labels() {
+    let mut keyboard = tie(9, &[], &[1, 2, 3, 4, 5, 6, 7, 8, 9]);
+    does(&mut keyboard, &["wait 8ms", "zoom cluster"]);
+    let asking = screen(&mut keyboard, 200, 50);
+    assert_eq!(asking.matches("vote?").count(), 3, "{asking}");
+}

@@ -190,7 +190,8 @@ fn copies(leader: &NodeView, index: LogIndex, snapshot: &Snapshot) -> Vec<usize>
 
 /// Returns the numbers of copies in a text: `3 copies`, `2/3>1/2` or `2/3 of old, 1/2 of new`.
 fn numbers(text: &str) -> Vec<usize> {
-    let words = text.split([' ', '>']);
+    let text = text.replace(" of ", "/");
+    let words = text.split(' ');
     let numbers = words.filter_map(|word| word.replace("no", "0").split('/').next()?.parse().ok());
     numbers.collect()
 }
@@ -232,9 +233,16 @@ fn the_remark_and_the_row_below_the_logs_have_one_count_of_voters() {
                 }
 
                 let expected = copies(leader, last, snapshot);
-                let (_, row) = screen.split_once("'s copies").expect(&screen);
-                let cell = row.split('│').next().unwrap().split_whitespace().last().unwrap();
-                assert_eq!(numbers(cell), expected, "{screen}");
+                let labels: &[&str] = if expected.len() == 2 {
+                    &["│ old: ", "│ new: "]
+                } else {
+                    &["'s copies"]
+                };
+                let cells = labels.iter().map(|label| {
+                    let (_, row) = screen.split_once(label).expect(&screen);
+                    numbers(row.split('│').next().unwrap()).pop().unwrap()
+                });
+                assert_eq!(cells.collect::<Vec<_>>(), expected, "{screen}");
 
                 let mut panes = screen.lines().filter_map(|line| line.split('│').nth(1));
                 let remark = panes
@@ -261,7 +269,7 @@ fn a_joint_configuration_is_committed_by_old_and_new_voters() {
     });
     let pointer = commits.unwrap().pointer.unwrap().text;
     assert!(
-        pointer.contains("/5 of old, ") && pointer.contains("/3 of new confirmed"),
+        pointer.contains(" of 5 old and ") && pointer.contains(" of 3 new confirmed"),
         "{pointer}"
     );
 }

@@ -36,7 +36,7 @@ fn the_beginning_of_a_long_run_is_still_explained() {
 
     type_lines(&mut keyboard, &["go 1"]);
     assert!(screen(&mut keyboard, 80, 24).contains("routine events are left out"));
-    let explained = screen(keyboard.press("Enter"), 120, 36);
+    let explained = screen(keyboard.press("Enter"), 200, 50);
     assert!(explained.contains("S5 has stopped"), "{explained}");
 
     keyboard.press("Esc End");

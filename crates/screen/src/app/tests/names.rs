@@ -157,14 +157,14 @@ fn a_configuration_has_the_names() {
 
     let picture = screen(&mut keyboard, 200, 50);
     assert!(
-        picture.contains("{S1 S2}") && !picture.contains("{2 3}"),
+        picture.contains("│remove S0") && !picture.contains("{2 3}"),
         "{picture}"
     );
 
     let story = keyboard.app.scene().story;
     let lines: String = story.iter().map(|line| &*line.long).collect();
     assert!(
-        lines.contains("answers its client: {S1 S2}") && !lines.contains("{2 3}"),
+        lines.contains("commits entry 3 (remove S0)") && !lines.contains("{2 3}"),
         "{lines}"
     );
 }

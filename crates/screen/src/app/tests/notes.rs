@@ -132,7 +132,7 @@ fn time_stands_where_a_note_turns_by_itself() {
 
 #[test]
 fn first_steps_end_when_the_user_has_gone_past_them() {
-    for keys in ["p Enter h", "n n n n n n n n n"] {
+    for keys in ["p Enter", "2 c", "n t", "n w", "n n n n n n n n n"] {
         let mut keyboard = Keyboard::with_leader(5, 1);
         let (before, last) = keys.rsplit_once(' ').unwrap();
         assert!(keyboard.press(before).app.has_first_steps(), "{keys}");

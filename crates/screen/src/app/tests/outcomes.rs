@@ -260,7 +260,7 @@ impl Reader {
         let requests = self.rows.iter().flat_map(Outcome::requests);
         let latest: BTreeMap<_, _> = requests.map(|request| (request.id, request)).collect();
 
-        let is_waiting = |own: &&&Request| matches!(own.ask, Ask::Read(_)) && own.status() == Status::Waits;
+        let is_waiting = |own: &&&Request| matches!(own.ask, Ask::Read(..)) && own.status() == Status::Waits;
         let bars = self.world.requests(usize::MAX);
         let waiting = bars
             .iter()

@@ -194,7 +194,7 @@ fn a_violation_is_one_row_that_names_the_second_vote() {
             "You make all servers time out",
             "S3 wins term 2, but a server voted twice",
             "S4 wins term 2",
-            "▸Violated: Election Safety",
+            "Violated: Election Safety",
             "S3 voted for both itself and S4 in",
             "term 2"
         ]

@@ -110,7 +110,7 @@ fn a_step_leads_to_its_moment() {
 }
 
 #[test]
-fn a_click_explains_a_row_and_two_more_go_to_a_step() {
+fn a_click_explains_a_row_and_another_shows_a_step() {
     let mut keyboard = after(&["crash 5", "x=1"]);
     let click = |keyboard: &mut Keyboard, words: &str| {
         let screen = screen(keyboard, 120, 36);
@@ -129,12 +129,11 @@ fn a_click_explains_a_row_and_two_more_go_to_a_step() {
     click(&mut keyboard, "wins term 2");
     assert!(chain(&keyboard).contains("* You crash S5"));
     click(&mut keyboard, "times out");
-    click(&mut keyboard, "times out");
-    assert!(headline(&keyboard).ends_with("asks for votes."));
+    assert!(text_of(&keyboard.app.frame().scene.situation()).ends_with("asks for votes."));
 }
 
 #[test]
-fn the_window_turns_to_the_other_outcomes_that_went_wrong() {
+fn the_explanation_turns_to_the_other_outcomes_that_went_wrong() {
     let mut keyboard = after(&["x=1", "isolate 5", "propose 5 x=2", "heal", "x=3", "x=4"]);
     keyboard.press("Enter");
 
@@ -145,7 +144,7 @@ fn the_window_turns_to_the_other_outcomes_that_went_wrong() {
 }
 
 #[test]
-fn the_story_beside_the_window_names_the_cause_of_each_notable_outcome() {
+fn a_chain_opens_beneath_its_row() {
     let lines = [
         "x=1",
         "isolate 5",
@@ -156,7 +155,7 @@ fn the_story_beside_the_window_names_the_cause_of_each_notable_outcome() {
         "x=3",
     ];
     let mut keyboard = after(&lines);
-    insta::assert_snapshot!("overview_120x36", screen(keyboard.press("Enter"), 120, 36));
+    insta::assert_snapshot!("opened_120x36", screen(keyboard.press("Enter"), 120, 36));
 }
 
 #[test]

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use crate::check::{Ballot, Base, Checker, Fact, Found, Kept, Property};
 use crate::cluster::session::Banner;
 use crate::consensus::{Event, Log, ReplicationState, RoleName};
-use crate::explain::{plain_meaning, tell_command_with_meaning, tell_with_meanings};
+use crate::explain::{keep_notation, plain_meaning, tell_command_with_meaning, tell_with_meanings};
 use crate::machine::{Inspect, KeyValue, SessionTable};
 use crate::node::Routes;
 use crate::playground::{
@@ -47,6 +47,7 @@ const WITHOUT_ORDER: [Property; 8] = [
 
 /// The state at one moment of a recording.
 #[derive(Clone)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub struct ObservedView {
     pub(super) now: VirtualTime,
     /// Number of observations up to now.
@@ -58,6 +59,8 @@ pub struct ObservedView {
     pub(super) nodes: BTreeMap<NodeId, NodeView>,
     pub(super) incarnations: BTreeMap<NodeId, Incarnation>,
     pub(super) narrator: Narrator,
+    /// True if its lines are printed, and so must keep their released notation.
+    pub(super) is_printed: bool,
     /// Created with the first known state.
     pub(super) checker: Option<Checker>,
     /// True if the order of events on different servers is certain.
@@ -87,6 +90,7 @@ impl ObservedView {
             nodes: BTreeMap::new(),
             incarnations: BTreeMap::new(),
             narrator: Narrator::new(KeyValue::describe),
+            is_printed: false,
             checker: None,
             has_order: true,
             broken: BTreeSet::new(),
@@ -194,6 +198,9 @@ impl ObservedView {
 
     fn tell(&mut self, what: TraceEvent) -> Vec<Told> {
         let (at, ordinal) = (self.now, self.place as u64);
+        if self.is_printed {
+            keep_notation(&mut self.narrator);
+        }
         tell_with_meanings(&mut self.narrator, &[Record { at, ordinal, what }], &[])
     }
 

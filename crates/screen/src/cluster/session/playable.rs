@@ -27,6 +27,12 @@ pub trait Playable: Rewind + Sized {
         None
     }
 
+    /// Returns a cluster without files, which can return to the checkpoints of this one. This is no API.
+    #[doc(hidden)]
+    fn __private_spare(&self) -> Option<Self> {
+        None
+    }
+
     /// Returns the current state of the cluster.
     fn snapshot(&mut self) -> Snapshot;
 

@@ -119,6 +119,11 @@ impl<W: Playable> Session<W> {
 
     /// Updates everything that is derived from the state of the cluster.
     pub(super) fn look(&mut self) {
+        // A live cluster is looked at in each frame, although the session has not moved.
+        if self.snapshot_at != (self.timeline.branch().id(), self.timeline.here(&self.world)) {
+            self.glimpse = None;
+        }
+
         self.note_end();
         if self.is_mirrored() {
             self.world.resume_files();

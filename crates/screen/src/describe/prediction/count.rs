@@ -11,16 +11,16 @@ use crate::types::{Configuration, NodeId, majority_of};
 /// The number of voters in a set of servers, and the number needed for a majority.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct Count {
-    voters: Share,
-    outgoing: Option<Share>,
+    pub(crate) voters: Share,
+    pub(crate) outgoing: Option<Share>,
 }
 
 /// The count for one set of voters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-struct Share {
-    has: usize,
-    needs: usize,
-    of: usize,
+pub(crate) struct Share {
+    pub(crate) has: usize,
+    pub(crate) needs: usize,
+    pub(crate) of: usize,
 }
 
 impl Share {
@@ -32,7 +32,7 @@ impl Share {
         }
     }
 
-    fn is_enough(self) -> bool {
+    pub(crate) fn is_enough(self) -> bool {
         self.has >= self.needs
     }
 }
@@ -92,64 +92,45 @@ impl Count {
         self.outgoing.is_some()
     }
 
-    /// Formats the count as `2/5`, or as `2/3>1/2` during joint consensus: old voters, then new
-    /// voters.
-    pub fn short(&self) -> String {
-        let share = |share: Share| format!("{}/{}", share.has, share.of);
-        match self.outgoing {
-            None => share(self.voters),
-            Some(old) => format!("{}>{}", share(old), share(self.voters)),
-        }
-    }
-
-    /// Formats the count as `2 votes`, or as `2/3 of old, 1/2 of new` during joint consensus.
-    pub fn counted(&self, one: &str, many: &str) -> String {
-        if self.is_joint() {
-            return self.shares();
-        }
-        let what = if self.voters.has == 1 { one } else { many };
-        format!("{} {what}", self.voters.has)
-    }
-
-    /// Formats the count as `2 votes, needs 3`, or as `2/3 of old, 1/2 of new` during joint
-    /// consensus.
-    pub fn full(&self, one: &str, many: &str) -> String {
-        let counted = self.counted(one, many);
-        if self.is_joint() {
-            return counted;
-        }
-        format!("{counted}, {}", self.needed())
-    }
-
-    /// Formats the count as `2 of 5`, or as `2/3 of old, 1/2 of new` during joint consensus.
-    pub fn shares(&self) -> String {
+    /// Formats the count as `2 of 5`, or as `4 of 5 old and 1 of 3 new` during joint consensus.
+    pub(crate) fn of_all(&self) -> String {
         let Share { has, of, .. } = self.voters;
         match self.outgoing {
             None => format!("{has} of {of}"),
-            Some(old) => format!("{}/{} of old, {has}/{of} of new", old.has, old.of),
+            Some(old) => format!("{} of {} old and {has} of {of} new", old.has, old.of),
         }
     }
 
-    /// Formats the required majority as `needs 3`, or as `needs 2 and 2` during joint consensus.
-    pub fn needed(&self) -> String {
+    /// Formats the count as `2/5`, or as `4 old, 1 new`.
+    pub(crate) fn brief(&self) -> String {
+        let Share { has, of, .. } = self.voters;
+        match self.outgoing {
+            None => format!("{has}/{of}"),
+            Some(old) => format!("{} old, {has} new", old.has),
+        }
+    }
+
+    /// Formats the count as `2 votes`, or as `votes from 4 old and 1 new voters`.
+    pub(crate) fn with_noun(&self, one: &str, many: &str) -> String {
+        match (self.outgoing, self.voters.has) {
+            (Some(old), new) => format!("{many} from {} old and {new} new voters", old.has),
+            (None, 1) => format!("1 {one}"),
+            (None, has) => format!("{has} {many}"),
+        }
+    }
+
+    /// Formats the majority as `needs 3`, or as `needs 3 old and 2 new`.
+    pub(crate) fn goal(&self) -> String {
         let needs = self.voters.needs;
         match self.outgoing {
             None => format!("needs {needs}"),
-            Some(old) => format!("needs {} and {needs}", old.needs),
-        }
-    }
-
-    /// Formats the majority as `majority: 3`. During joint consensus, explains the two counts
-    /// instead.
-    pub fn majority(&self) -> String {
-        match self.outgoing {
-            None => format!("majority: {}", self.voters.needs),
-            Some(_) => "of the old > of the new voters".to_owned(),
+            Some(old) => format!("needs {} old and {needs} new", old.needs),
         }
     }
 }
 
 #[cfg(test)]
+#[expect(deprecated, reason = "the released forms must stay as they are")]
 mod tests {
     use super::*;
     use crate::consensus::Log;

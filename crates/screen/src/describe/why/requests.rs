@@ -61,6 +61,9 @@ fn wait(chain: &mut Chain<'_>, request: &Request, passed: usize, now: Option<&Ou
         match kind {
             // It decides which servers are a majority.
             WaitKind::OutOfReach(..) => {
+                if request.members.as_ref().is_some_and(|members| members.is_joint()) {
+                    verdict.push_str(" It needs a majority of the old voters and of the new ones.");
+                }
                 chain.follow_all([last_change(story, passed).map(|own| own.lines.sent)]);
             }
             WaitKind::NoLeader => follow_fall(chain, request, passed),

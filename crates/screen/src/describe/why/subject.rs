@@ -46,7 +46,7 @@ pub(super) fn latest_word(story: &Story, place: usize, passed: usize) -> usize {
 
 fn is_routine(outcome: &Outcome) -> bool {
     match outcome {
-        Outcome::Repair(repair) => repair.deleted.named.is_empty(),
+        Outcome::Repair(repair) => repair.is_done && !repair.has_snapshot && repair.deleted.named.is_empty(),
         Outcome::Snapshots(_) | Outcome::Workload(_) | Outcome::Event(EventKind::NewServer(_), _) => true,
         _ => false,
     }

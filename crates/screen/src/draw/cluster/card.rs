@@ -180,9 +180,13 @@ fn draw_inside(
     let margin = u16::from(inner.height + 2 >= MARGIN_FROM);
     let inner = inner.inner(Margin::new(margin, margin));
     let mut pen = Pen::new(buffer, inner, 0);
-    pen.skip(1).put(label::symbol(face.standing), role).skip(1);
+    // On the smallest card, a word such as `leaving` needs the space before the symbol.
+    let is_tight = face.is_changing && face.words.iter().all(|word| width(word) + 3 > inner.width);
+    pen.skip((!is_tight).into())
+        .put(label::symbol(face.standing), role)
+        .skip(1);
     if inner.height > 1 {
-        pen.write(&longest(&face.words, inner.width - 3), role);
+        pen.write(&longest(&face.words, pen.left()), role);
         pen = Pen::new(buffer, inner, 1);
         pen.skip(1);
     }
@@ -203,7 +207,7 @@ fn draw_inside(
     }
 
     let word = face.words.iter().find(|word| width(word) <= pen.left());
-    let word_matters = details.is_empty() || face.standing == Standing::Frozen;
+    let word_matters = details.is_empty() || face.is_changing || face.standing == Standing::Frozen;
     match word.filter(|_| word_matters && inner.height == 1) {
         Some(word) => pen.write(word, role),
         None => pen.write(&details, plain),

@@ -312,8 +312,8 @@ fn other_reads(node: &NodeView, snapshot: &Snapshot, names: &Names) -> String {
         }
         Round::Unconfirmed(count) => format!(
             "ReadIndex and the log give no answer: {} voters would confirm it, and it {}. {lease}",
-            count.shares(),
-            count.needed()
+            count.of_all(),
+            count.goal()
         ),
     }
 }

@@ -25,6 +25,8 @@ pub(super) struct Cell {
     short: Option<String>,
     pub(super) sign: Option<char>,
     pub(super) is_committed: bool,
+    /// True if it is filled in any case, see [`Scene::is_figure`].
+    pub(super) is_figure: bool,
 }
 
 impl Cell {
@@ -59,8 +61,11 @@ impl Cell {
                 short: Some(short.to_string()),
                 sign: None,
                 is_committed: false,
+                is_figure: false,
             });
         };
+        // Without colours, the mark of the commit index says the same as the checks.
+        let is_figure = scene.is_figure() && Theme::of(scene.view).has_colours();
         let term = Some(entry.term).filter(|term| node.log.term_at(first) == Some(*term));
         let model = scene
             .snapshot
@@ -75,11 +80,16 @@ impl Cell {
             ),
             Some(knows) => (knows.entry(&entry.payload), None),
             None if scene.is_board() && entry.payload == Payload::Noop => (String::new(), None),
-            None => (
-                content::entry(entry, scene.story.played(), scene.story.names()),
-                None,
-            ),
+            None => (content::in_log(&node.log, last, entry, scene.story), None),
         };
+        let short = short.or_else(|| match &entry.payload {
+            Payload::Noop => Some(glyph::DOT.to_string()),
+            Payload::Configuration(own) if own.is_joint() => Some("old+new".to_owned()),
+            Payload::Configuration(_) => Some("members".to_owned()),
+            Payload::OpenSession { .. } => Some("session".to_owned()),
+            _ => None,
+        });
+
         Some(Self {
             term,
             number: match (term, knows) {
@@ -88,18 +98,15 @@ impl Cell {
                 _ => String::new(),
             },
             value,
-            short: short.or_else(|| match &entry.payload {
-                Payload::Noop => Some(glyph::DOT.to_string()),
-                // Its beginning would look like the old configuration.
-                Payload::Configuration(own) if own.outgoing.is_some() => Some("joint".to_owned()),
-                _ => None,
-            }),
+            short,
             sign: match knows {
                 Some(_) => is_committed.then_some(glyph::CHECK),
                 None if model.is_some_and(|model| model != entry.term) => Some(glyph::CONFLICT),
-                None => (last > node.durable).then_some(glyph::PENDING),
+                None if last > node.durable => Some(glyph::PENDING),
+                None => (is_figure && is_committed).then_some(glyph::CHECK),
             },
             is_committed,
+            is_figure,
         })
     }
 
@@ -107,6 +114,7 @@ impl Cell {
         let term = self.term.unwrap_or_default();
         match self.term {
             _ if node.condition == Condition::Down => theme.term(term),
+            Some(term) if self.is_figure => theme.term_in_figure(term),
             Some(term) if self.is_committed => theme.committed(term),
             None if self.is_committed => theme.committed_terms(),
             Some(_) | None => theme.term_tinted(term),
@@ -154,7 +162,9 @@ impl Cell {
 
         // The sign stands after a gap, or else at the edge. Its colour sets it apart, except on a fill.
         let ink = match sign {
-            _ if self.is_committed || style == theme.chosen || !theme.has_colours() => style,
+            _ if self.is_committed || self.is_figure || style == theme.chosen || !theme.has_colours() => {
+                style
+            }
             glyph::CONFLICT => style.patch(theme.bad),
             _ => style.patch(theme.strong),
         };

@@ -14,6 +14,8 @@ use crate::types::LogIndex;
 
 /// The most columns that are added to the margins of a cell.
 const PADDING_MAX: u16 = 6;
+/// The width that a snapshot needs for its last index and term in words.
+const SNAPSHOT: u16 = 30;
 /// The number of latest entries that are searched for a command.
 const SEARCHED_MAX: usize = 600;
 
@@ -98,6 +100,20 @@ fn last_command(scene: &Scene<'_>) -> Option<LogIndex> {
     })
 }
 
+/// True if a log has changes of the members or sessions. A few letters of their names would say nothing.
+pub(super) fn has_words(scene: &Scene<'_>) -> bool {
+    let mut nodes = scene.snapshot.nodes.iter();
+    nodes.any(|node| node.log.configurations().len() > 1) || has_sessions(scene)
+}
+
+fn has_sessions(scene: &Scene<'_>) -> bool {
+    scene
+        .snapshot
+        .nodes
+        .iter()
+        .any(|node| node.sessions.iter().next().is_some())
+}
+
 impl Columns<'_, '_> {
     /// Shows all entries if they fit. Otherwise it folds, and makes cells narrower before it hides a
     /// landmark.
@@ -110,7 +126,9 @@ impl Columns<'_, '_> {
             .and_then(|line| scene.story.get(line)?.why.index);
         let deciding = scene.deciding().unwrap_or_default();
         let is_own = scene.story.played().is_own();
-        let last_command = is_own.then(|| last_command(scene)).flatten();
+        let last_command = (is_own || (!is_course && has_sessions(scene)))
+            .then(|| last_command(scene))
+            .flatten();
         let pointed = asked.into_iter().chain(deciding.indices()).chain(last_command);
         let landmarks =
             Landmarks::of(&scene.snapshot.nodes, |node| scene.commit(node), pointed).after(scene.unwritten());
@@ -134,6 +152,7 @@ impl Columns<'_, '_> {
                 _ if is_course => &[Value(16), Bare],
                 // The first letters of a user's commands are often equal, so a fold is better.
                 _ if is_own => &[Value(16), Value(12)],
+                _ if has_words(scene) => &[Value(16), Value(10)],
                 // An audience can't unfold anything, and a fold can hide a whole term.
                 _ if scene.view.presents => &[Value(16), Value(8), Value(5), Value(3), Term],
                 ..=6 => &[Value(16), Value(8), Value(5), Value(3)],
@@ -143,7 +162,11 @@ impl Columns<'_, '_> {
                 return self.place(&spans, *detail);
             }
         }
-        let narrow = if is_course { Bare } else { Value(5) };
+        let narrow = if is_course {
+            Bare
+        } else {
+            Value(if has_words(scene) { 7 } else { 5 })
+        };
         let detail = [Value(12), Value(8), narrow, Term]
             .into_iter()
             .find(|detail| landmarks.fit(fits(*detail)))
@@ -242,7 +265,9 @@ impl Columns<'_, '_> {
     /// Gives the room that is left to the values that are cut short, newest first.
     fn widened(&self, spans: &[Span], detail: Detail) -> Vec<Measures> {
         let mut all: Vec<Measures> = spans.iter().map(|span| self.measures(*span, detail)).collect();
-        if matches!(detail, Detail::Value(..15)) || (detail == Detail::Term && self.scene.view.presents) {
+        if matches!(detail, Detail::Value(..15))
+            || (detail == Detail::Term && (self.scene.view.presents || has_words(self.scene)))
+        {
             let mut left = u32::from(self.room).saturating_sub(self.width(spans, detail));
             for (span, measures) in spans.iter().zip(&mut all).rev() {
                 let wide = self.measures(*span, Detail::Value(15));
@@ -287,6 +312,20 @@ impl Columns<'_, '_> {
         }
     }
 
+    /// Gives room to the words of a snapshot, if all servers have one in the first column.
+    fn widen_snapshot(&self, spans: &[Span], all: &mut [Measures]) {
+        let Some(first) = spans.first() else { return };
+        let mut nodes = self.scene.snapshot.nodes.iter();
+        let is_snapshot =
+            nodes.all(|node| node.snapshot.is_some() && node.log.base().index.number() >= first.last);
+        if is_snapshot && self.scene.view.course.is_none() {
+            let left = self
+                .room
+                .saturating_sub(all.iter().map(|own| own.width + 1).sum());
+            all[0].width += left.min(SNAPSHOT.saturating_sub(all[0].width));
+        }
+    }
+
     fn place(&self, spans: &[Span], detail: Detail) -> Vec<Column> {
         let mut next = self.heading.width();
         let column = |(&span, measures): (&Span, Measures)| {
@@ -300,6 +339,7 @@ impl Columns<'_, '_> {
             }
         };
         let mut measures = self.widened(spans, detail);
+        self.widen_snapshot(spans, &mut measures);
         self.pad(&mut measures, spans.last().map_or(0, |span| span.last));
         spans.iter().zip(measures).map(column).collect()
     }

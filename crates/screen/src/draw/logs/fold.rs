@@ -60,20 +60,22 @@ impl Landmarks {
             .flat_map(|(place, one)| nodes[..place].iter().map(move |other| (one, other)));
         let differences = pairs.filter_map(|(one, other)| first_difference(&one.log, &other.log));
         let commits = nodes.iter().filter_map(commit).map(LogIndex::number);
+        // Within a fold, the entries after a snapshot would look like a part of it.
+        let bases = || nodes.iter().map(|node| node.log.base().index.number());
+        let compacted = bases().min().unwrap_or(0);
+        let snapshots = bases().filter(|base| *base > 0).map(|base| base + 1);
+
         let mut seen = BTreeSet::from([0]);
         let all = pointed
             .map(LogIndex::number)
             .chain(differences)
             .chain([last])
             .chain(ends())
-            .chain(commits);
+            .chain(commits)
+            .chain(snapshots);
         Self {
             last,
-            compacted: nodes
-                .iter()
-                .map(|node| node.log.base().index.number())
-                .min()
-                .unwrap_or(0),
+            compacted,
             unwritten: 0,
             needed: all
                 .filter(|index| *index <= last && seen.insert(*index))

@@ -5,7 +5,7 @@ use ratatui::layout::Rect;
 
 use super::table::Lane;
 use crate::consensus::ReplicationState;
-use crate::describe::server::Standing;
+use crate::describe::server::{Standing, membership};
 use crate::draw::label::{self, NameColumn};
 use crate::draw::layout::take_left;
 use crate::draw::text::{Pen, longest, width};
@@ -114,7 +114,9 @@ impl Heading {
             role: match lane {
                 // The picture of the course shows the roles.
                 _ if is_course => 0,
-                WORDS_FROM.. => 15,
+                WORDS_FROM.. => 15.max(
+                    2 + widest(&|node| membership(node, scene.snapshot).unwrap_or_default()[0].to_owned()),
+                ),
                 WIDE_FROM.. => 11,
                 _ => 1,
             },
@@ -213,7 +215,10 @@ impl Heading {
         let role = label::style(standing, node.term, theme);
         let mut pen = Pen::new(buffer, take_left(&mut rest, self.role), 0);
         pen.put(label::symbol(standing), role).put(' ', role);
-        let word = longest(&standing.words(), pen.left());
+        let word = longest(
+            &membership(node, scene.snapshot).unwrap_or(standing.words()),
+            pen.left(),
+        );
         // The symbol is enough for what the server takes itself to be.
         match scene
             .verdict_on_role(node)

@@ -30,7 +30,7 @@ pub(in crate::draw) struct Table<'a> {
     pub(super) titles: Vec<Rect>,
     /// The row above each group but the first. Without room for them, letters name the groups.
     pub(super) separators: Vec<Rect>,
-    /// The row that counts the copies.
+    /// The rows that count the copies.
     pub(super) copies: Option<Rect>,
     /// The number of rows from one lane to the next. From 2, the cells fill all but one of them.
     pub(super) pitch: u16,
@@ -43,7 +43,7 @@ pub(in crate::draw) struct Table<'a> {
 /// Returns the height that the table needs in this number of blocks.
 pub(in crate::draw) fn rows(scene: &Scene<'_>, blocks: u16) -> u16 {
     let servers = count(scene.snapshot.nodes.len());
-    let others = count(scene.groups().len().saturating_sub(1)) + u16::from(has_last_row(scene));
+    let others = count(scene.groups().len().saturating_sub(1)) + last_rows(scene);
     1 + servers.div_ceil(blocks) + if blocks == 1 { others } else { 0 }
 }
 
@@ -61,7 +61,7 @@ fn rows_in_groups(scene: &Scene<'_>, pitch: u16, separators: u16) -> u16 {
 pub(in crate::draw) fn rows_of_one_group(scene: &Scene<'_>, pitch: u16) -> u16 {
     let gaps = count(scene.snapshot.nodes.len().saturating_sub(1));
     let lanes = gaps.saturating_mul(pitch).saturating_add(1 + 2 * reach(pitch));
-    lanes.saturating_add(1 + u16::from(has_last_row(scene)))
+    lanes.saturating_add(1 + last_rows(scene))
 }
 
 /// Returns the number of rows that a cell reaches into, above its text and below it.
@@ -69,27 +69,36 @@ pub(super) const fn reach(pitch: u16) -> u16 {
     (pitch - 1) / 2
 }
 
-/// Chooses the columns. The words of the heading give way if that keeps typed entries from being folded.
+/// Chooses the columns. The words of the heading give way if that keeps typed entries from being folded,
+/// or changes of the members from losing their names.
 fn with_columns(scene: &Scene<'_>, heading: Heading, lane: u16, pitch: u16) -> (Heading, Vec<Column>) {
-    let folds_typed = |columns: &[Column]| {
-        let mut spans = columns.iter().map(|column| column.span);
-        spans.any(|span| span.is_folded() && span.first <= scene.typed())
+    let has_words = columns::has_words(scene) && !scene.is_board();
+    let hides = |column: &Column| {
+        if column.span.is_folded() {
+            column.span.first <= scene.typed()
+        } else {
+            has_words && column.measures.value == 0
+        }
     };
 
     let columns = columns::choose(scene, &heading, lane, pitch);
-    if folds_typed(&columns) {
+    if columns.iter().any(hides) {
         let brief = heading.brief();
         let more = columns::choose(scene, &brief, lane, pitch);
-        if !folds_typed(&more) {
+        if !more.iter().any(hides) {
             return (brief, more);
         }
     }
     (heading, columns)
 }
 
-/// The course counts no copies, so it needs that row only for the pointer of a decision.
-fn has_last_row(scene: &Scene<'_>) -> bool {
-    scene.view.course.is_none() || scene.deciding().is_some_and(|own| own.pointer.is_some())
+/// Returns the number of rows below the logs. The course counts no copies, so it needs one only for the
+/// pointer of a decision.
+fn last_rows(scene: &Scene<'_>) -> u16 {
+    if super::counts::both_voters(scene).is_some() {
+        return 2;
+    }
+    u16::from(scene.view.course.is_none() || scene.deciding().is_some_and(|own| own.pointer.is_some()))
 }
 
 fn count(length: usize) -> u16 {
@@ -142,7 +151,7 @@ impl<'a> Table<'a> {
                 y += 1 + 2 * reach;
             }
         }
-        let has_copies = blocks == 1 && y < area.bottom() && has_last_row(scene);
+        let height = last_rows(scene).min(area.bottom().saturating_sub(y));
         let lane = row(0, area.y);
         let heading = Heading::of(scene, lane.width, between > 0 && !has_separators);
         let (heading, columns) = with_columns(scene, heading, lane.width, pitch);
@@ -151,7 +160,7 @@ impl<'a> Table<'a> {
             groups,
             titles: (0..blocks).map(|block| row(block, area.y)).collect(),
             separators,
-            copies: has_copies.then(|| row(0, y)),
+            copies: (blocks == 1 && height > 0).then(|| Rect { height, ..row(0, y) }),
             pitch,
             columns,
             heading,

@@ -1,14 +1,13 @@
 //! The visible part of the Story. Finding it takes as long for an hour as for a second.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeSet, VecDeque};
 
-use crate::cluster::story::Step;
 use crate::describe::why::{self, Explanation, subject};
-use crate::draw::text::{fit, wrap_rows};
+use crate::draw::text::wrap_rows;
 use crate::playground::Weight;
 use crate::state::view::{Pace, Scene};
 
-/// Number of events that a row unfolds while time is paused at the present.
+/// Number of events that a row unfolds while the user steps at the present.
 const LATEST_EVENTS: usize = 2;
 /// Maximum number of lines for the reason beneath a row.
 const REASON_LINES: u16 = 2;
@@ -48,9 +47,9 @@ fn is_browsing(scene: &Scene<'_>) -> bool {
     scene.view.explained().is_some() || scene.journey.past.is_some() || scene.journey.cursor.is_some()
 }
 
-/// True if the cursor is shown. While time runs, it would jump from row to row.
+/// True if the cursor is shown, and unfolds its row. A pause alone does not ask for that.
 pub(super) fn has_cursor(scene: &Scene<'_>) -> bool {
-    is_browsing(scene) || scene.view.pace != Pace::Running
+    is_browsing(scene) || scene.view.pace == Pace::ToNextLine || scene.snapshot.settings.manual
 }
 
 /// Returns the visible items, from top to bottom. The reason beneath a row has up to `columns` columns.
@@ -87,38 +86,6 @@ pub(super) fn visible(scene: &Scene<'_>, height: u16, columns: u16) -> Vec<Item>
         add_reasons(scene, &mut items, main, (room, columns));
     }
     with_gaps(scene, items, room)
-}
-
-/// Returns the explained row and the notable ones around it, each with its cause.
-pub(super) fn overview(scene: &Scene<'_>, explained: usize, height: u16, columns: u16) -> Vec<Item> {
-    let (story, room) = (scene.story, usize::from(height));
-    let passed = scene.journey.passed(story.len());
-    let with_cause = |row: usize| {
-        let cause = Explanation::of(story, row, passed, &scene.outlook()).brief(story);
-        let cause = cause.map(|text| Item::Reason(row, fit(&text, columns).into_owned()));
-        [Item::Row(row)].into_iter().chain(cause).collect::<Vec<_>>()
-    };
-
-    // The next one is visible before the user turns to it. Then come the earlier ones, and then the later.
-    let mut later = subject::neighbours(story, explained, Step::Forward, passed);
-    let earlier = subject::neighbours(story, explained, Step::Back, passed);
-    let rows = [explained]
-        .into_iter()
-        .chain(later.next())
-        .chain(earlier)
-        .chain(later);
-
-    let mut shown = BTreeMap::new();
-    let mut used = 0;
-    for row in rows {
-        let items = with_cause(row);
-        used += items.len();
-        if used > room {
-            break;
-        }
-        shown.insert(row, items);
-    }
-    shown.into_values().flatten().collect()
 }
 
 /// Returns the lines that say why a row is stuck or has gone wrong. The row with the cursor names its cause.
@@ -202,31 +169,26 @@ fn present(scene: &Scene<'_>, room: usize) -> Vec<Item> {
     let rows = scene.story.rows();
     let count = rows.all().len();
 
-    // The row of the latest event shows what goes on.
-    let latest = scene.story.len() - 1;
-    let current = scene.story.row_at(latest);
-    let left = room - items(scene, current, room).len();
-    let mut chosen = rows.most_important(0..count, left + 1);
-    if !chosen.contains(&current) {
-        chosen = rows.most_important(0..count, left);
-        chosen.push(current);
-        chosen.sort_unstable();
+    // The newest row never gives way, and neither does the one that the user steps through.
+    let mut chosen = BTreeSet::from([count - 1]);
+    if has_cursor(scene) {
+        chosen.insert(scene.story.row_at(scene.story.len() - 1));
     }
 
-    // It and its events take the places of essential rows only if the user has stepped to that event.
-    let is_stepping = has_cursor(scene) && scene.story[latest].at == scene.snapshot.now;
-    let plain = rows.most_important(0..count, room);
-    if !is_stepping
-        && plain
-            .iter()
-            .any(|row| rows.is_essential(*row) && !chosen.contains(row))
-    {
-        return plain.into_iter().map(Item::Row).collect();
-    }
-    chosen
+    let used: usize = chosen.iter().map(|row| items(scene, *row, room).len()).sum();
+    let wanted = chosen.len() + room.saturating_sub(used);
+    let with_others = |most| &chosen | &rows.most_important(0..count, most).into_iter().collect();
+    let chosen = (0..=wanted)
+        .rev()
+        .map(with_others)
+        .find(|all| all.len() <= wanted);
+
+    let mut shown: Vec<Item> = chosen
         .into_iter()
+        .flatten()
         .flat_map(|row| items(scene, row, room))
-        .collect()
+        .collect();
+    shown.split_off(shown.len().saturating_sub(room))
 }
 
 /// Returns a row, and some of its events if it has the cursor. They are at most `room` items.

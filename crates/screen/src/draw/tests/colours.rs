@@ -113,7 +113,7 @@ fn assert_terms_differ(name: &str, terms: &[String]) {
         for other in &terms[..place] {
             let distance = distance(term, other, &EYES[0]);
             assert!(
-                distance >= 0.08,
+                distance >= 0.13,
                 "{name}: {term} is only {distance:.3} from {other}"
             );
         }
@@ -174,6 +174,24 @@ fn colour_blind_people_tell_successive_terms_apart() {
 }
 
 #[test]
+fn the_entries_of_a_figure_differ_by_term_and_an_open_entry_has_no_fill() {
+    for name in THEMES {
+        let theme = Theme::named(name);
+        let ground = |style: Style| picture::colour(style.bg.unwrap(), "");
+        let fill = |term| ground(theme.term_in_figure(Term::new(term)));
+        for term in 1..=8 {
+            assert!(
+                (1..term).all(|other| distance(&fill(term), &fill(other), &EYES[0]) >= 0.13),
+                "{name:?}: term {term}"
+            );
+
+            let open = ground(theme.term_tinted(Term::new(term)));
+            assert_eq!(open[1..], open[1..3].repeat(3), "{name:?}: it must be grey");
+        }
+    }
+}
+
+#[test]
 fn the_colours_of_the_page_keep_their_distance() {
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../web/page/style.css");
     let sheet = std::fs::read_to_string(path).unwrap();
@@ -184,7 +202,7 @@ fn the_colours_of_the_page_keep_their_distance() {
         let colour =
             |variable: &str| rules.rsplit_once(&format!("--{variable}: ")).unwrap().1[..7].to_owned();
         let terms =
-            |form: &str| -> Vec<String> { (1..=6).map(|term| colour(&format!("{form}-{term}"))).collect() };
+            |form: &str| -> Vec<String> { (1..=8).map(|term| colour(&format!("{form}-{term}"))).collect() };
 
         for form in ["term", "edge"] {
             assert_no_term_has_a_status(name, &terms(form), &["good", "bad"].map(colour), 0.12);

@@ -193,9 +193,11 @@ impl Screen {
                     continue;
                 }
                 (true, _) => (
-                    // A large card has a margin.
-                    Some(self.at(x, y + 1))
-                        .filter(|role| *role != ' ')
+                    // A large card has a margin, and a small one can lack the space before its role.
+                    [x - 1, x]
+                        .map(|x| self.at(x, y + 1))
+                        .into_iter()
+                        .find(|role| *role != ' ')
                         .unwrap_or(self.at(x + 1, y + 2)),
                     rest.split(['╮', '┓', '+', '#']).next().unwrap(),
                 ),

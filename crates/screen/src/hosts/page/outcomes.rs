@@ -35,6 +35,8 @@ pub(super) struct Outcomes {
     compared: Option<[Vec<Row>; 2]>,
     /// The open explanation of a row.
     chain: Option<Chain>,
+    /// True if "Why?" explains the event at which time stands, and not a row.
+    is_at_event: bool,
 }
 
 /// The steps from a command to an outcome.
@@ -114,7 +116,7 @@ impl Outcomes {
             let lines = story.shown(begun.saturating_sub(BEFORE)..begun + AFTER);
             lines.map(|line| Row::of_event(scene, line, passed)).collect()
         } else {
-            let rows = shown(scene, passed).into_iter();
+            let rows = shown(frame, passed).into_iter();
             let chosen = frame.explanation.map(|own| own.row).or(story.chosen_row());
             let row = |place| {
                 let row = Row::of_outcome(story, place, passed, scene.view.explained());
@@ -132,6 +134,7 @@ impl Outcomes {
             rows,
             filter: story.filter().map(|filter| filter.text().to_owned()),
             wins: wins(story),
+            is_at_event: scene.subject().is_none(),
             chain: frame.explanation.map(|explanation| Chain::of(explanation, story)),
             compared: frame.compared.and_then(|compared| compared_rows(scene, compared)),
         }
@@ -165,11 +168,15 @@ impl Outcomes {
 }
 
 /// Returns the rows around the shown moment. At the present, the less important ones give way.
-fn shown(scene: &Scene<'_>, passed: usize) -> Vec<usize> {
+fn shown(frame: &Frame<'_>, passed: usize) -> Vec<usize> {
+    let scene = &frame.scene;
     let rows = scene.story.rows();
     let count = rows.all().len();
     if passed < scene.story.len() || scene.view.explained().is_some() {
-        let begun = scene.story.chronicle().begun(passed);
+        // An open row stays, however long ago its chosen step is.
+        let begun = frame
+            .explanation
+            .map_or_else(|| scene.story.chronicle().begun(passed), |own| own.row + 1);
         return (begun.saturating_sub(BEFORE)..count.min(begun + AFTER)).collect();
     }
 

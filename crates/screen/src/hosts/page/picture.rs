@@ -15,7 +15,7 @@ use crate::describe::{content, request, situation};
 use crate::playground::{BarEnd, ClientBar, MessageId, NodeView, RoleView};
 use crate::state::view::Scene;
 use crate::story::{Sentence, Status, Tone, piece, plain};
-use crate::types::{LogIndex, NodeId, Term};
+use crate::types::{LogIndex, NodeId, Payload, Term};
 
 #[expect(clippy::struct_excessive_bools, reason = "independent facts for the page")]
 #[derive(Serialize)]
@@ -46,6 +46,10 @@ pub(super) struct Picture {
     shows_client: bool,
     /// True if an entry without a command shows only its term.
     is_board: bool,
+    /// True if all entries are filled as in the paper, and a check marks the committed ones.
+    is_figure: bool,
+    /// The words for the visible entries about members and sessions, by `index-term`.
+    entries: BTreeMap<String, String>,
     /// The number of entries before the first column that the user has typed.
     unwritten: u64,
     /// The last index that an author has typed, or 0.
@@ -83,7 +87,10 @@ struct Figure {
 }
 
 #[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
 struct Role {
+    /// True if the server is not simply a voter.
+    is_changing: bool,
     standing: Standing,
     words: Vec<&'static str>,
 }
@@ -140,7 +147,7 @@ impl Picture {
         }
     }
 
-    pub(super) fn of(scene: &Scene<'_>, faults: Vec<Fault>) -> Self {
+    pub(super) fn of(scene: &Scene<'_>, faults: Vec<Fault>, first: u64) -> Self {
         let snapshot = scene.snapshot;
         let knows = scene.view.vocabulary();
         let is_quiz = knows.is_some_and(|knows| knows.has_only_terms);
@@ -187,6 +194,8 @@ impl Picture {
             deciding: scene.deciding(),
             shows_client: knows.is_some() || !scene.view.requests.is_empty(),
             is_board: scene.is_board(),
+            is_figure: scene.is_figure(),
+            entries: entries(scene, first),
             unwritten: scene.unwritten(),
             typed: scene.typed(),
             is_untouched: scene.is_untouched(),
@@ -201,11 +210,33 @@ impl Picture {
     }
 }
 
+/// The stage has the released notation for these entries, except in the course.
+fn entries(scene: &Scene<'_>, first: u64) -> BTreeMap<String, String> {
+    let mut words = BTreeMap::new();
+    if scene.view.course.is_some() {
+        return words;
+    }
+
+    for log in scene.snapshot.nodes.iter().map(|node| &node.log) {
+        for index in (first..=super::last_column(first)).map(LogIndex::new) {
+            if let Some(entry) = log.entry(index)
+                && !matches!(entry.payload, Payload::Noop | Payload::Command(_))
+            {
+                words.insert(
+                    format!("{index}-{}", entry.term),
+                    content::in_log(log, index, entry, scene.story),
+                );
+            }
+        }
+    }
+    words
+}
+
 fn headline(scene: &Scene<'_>) -> Sentence {
     let snapshot = scene.snapshot;
     let harm = match &scene.view.course {
         Some(panel) => panel.harm().map(str::to_owned),
-        None => scene.view.violation.as_ref().map(|banner| match scene.harm() {
+        None => scene.violation().map(|banner| match scene.harm() {
             Some(harm) => format!("{harm}."),
             None => format!("Violated: {}.", banner.property),
         }),
@@ -256,6 +287,7 @@ impl Figure {
             standing,
             words,
             role: Role {
+                is_changing: face.is_changing,
                 standing: face.standing,
                 words: face.words,
             },
@@ -280,14 +312,14 @@ fn count(node: &NodeView, scene: &Scene<'_>) -> Option<Counting> {
         None => !view.notes.ask(),
     };
     let forms = |count: Count, subjects: [String; 2], objection: Option<String>| {
-        let needed = (!count.is_joint()).then(|| count.needed());
+        let needed = (!count.is_joint()).then(|| count.goal());
         let end = objection.or(needed).filter(|_| tells_majority);
         let end = end.map(|end| format!(", {end}")).unwrap_or_default();
 
         let [long, short] = subjects;
         let mut texts = vec![format!("{long}{end}"), format!("{short}{end}"), short];
         // A bare `1/3` tells a beginner nothing.
-        texts.extend(view.course.is_none().then(|| count.short()));
+        texts.extend(view.course.is_none().then(|| count.brief()));
 
         let tally = (!count.is_joint() && view.course.is_none()).then(|| Tally {
             has: count.has(),
@@ -303,6 +335,16 @@ fn count(node: &NodeView, scene: &Scene<'_>) -> Option<Counting> {
 
     match &node.role {
         _ if !node.is_up() => None,
+        // Among many candidates, the ones with another server's vote must stand out.
+        RoleView::Candidate { granted, .. } | RoleView::PreCandidate { granted, .. }
+            if granted.len() <= 1 && view.course.is_none() && election::has_many_candidates(snapshot) =>
+        {
+            Some(Counting {
+                remark: Vec::new(),
+                tally: None,
+                verdict: None,
+            })
+        }
         RoleView::Candidate { granted, .. } if view.course.is_none() && granted.is_empty() => {
             Some(Counting {
                 remark: vec!["saves its own vote".to_owned(), "saving…".to_owned()],
@@ -312,7 +354,7 @@ fn count(node: &NodeView, scene: &Scene<'_>) -> Option<Counting> {
         }
         RoleView::Candidate { .. } | RoleView::PreCandidate { .. } if view.course.is_none() => {
             let tally = election::Tally::of(node, snapshot)?;
-            let votes = tally.count.counted("vote", "votes");
+            let votes = tally.count.with_noun("vote", "votes");
             let subjects = match tally.names(scene.story.names()) {
                 Some(names) => [format!("{votes}: {names}"), format!("✓ {names}")],
                 None => [votes.clone(), votes],
@@ -330,7 +372,7 @@ fn count(node: &NodeView, scene: &Scene<'_>) -> Option<Counting> {
                 .filter(|own| matters && !is_early && own.index.number() > scene.unwritten())?;
             let entry = node.log.entry(counted.index)?;
             let name = knows.map_or_else(
-                || counted.name(entry, scene.story.played(), scene.story.names()),
+                || counted.name(node, entry, scene.story),
                 |knows| knows.entry(&entry.payload),
             );
 
@@ -344,9 +386,9 @@ fn count(node: &NodeView, scene: &Scene<'_>) -> Option<Counting> {
             let copies = match counted.known.has() {
                 0 if knows.is_some() => "no saved copy".to_owned(),
                 0 => "no copy is confirmed yet".to_owned(),
-                _ if knows.is_some() => counted.known.counted("copy", "copies"),
+                _ if knows.is_some() => counted.known.with_noun("copy", "copies"),
                 // More disks can have the entry than the leader has heard of.
-                _ => format!("knows of {}", counted.known.counted("copy", "copies")),
+                _ => format!("knows of {}", counted.known.with_noun("copy", "copies")),
             };
             let long = if counted.known.is_joint() {
                 format!("{name}: {copies}")
@@ -359,7 +401,7 @@ fn count(node: &NodeView, scene: &Scene<'_>) -> Option<Counting> {
             let real = prediction::copies(node, counted.index, snapshot);
             let differs = knows.is_none() && real != counted.known;
             Some(Counting {
-                verdict: differs.then(|| Verdict::of_copies(&name, &real.counted("copy", "copies"))),
+                verdict: differs.then(|| Verdict::of_copies(&name, &real.with_noun("copy", "copies"))),
                 ..forms(counted.known, [long, copies], objection)
             })
         }

@@ -235,7 +235,7 @@ fn cell(node: &NodeView, index: LogIndex, snapshot: &Snapshot, names: &Names) ->
 pub(super) fn value(payload: &Payload, names: &Names) -> String {
     let whole = match payload {
         Payload::Noop => return "no-op".to_owned(),
-        Payload::Configuration(configuration) => content::members(configuration, names),
+        Payload::Configuration(configuration) => super::notation::members(configuration, names),
         _ => payload.brief(KeyValue::describe),
     };
     match whole.char_indices().nth(LETTERS) {

@@ -89,12 +89,12 @@ fn disks_that_hold_an_entry_are_told_apart_from_acknowledged_copies() {
     let pending = leader.unwrap().pending.as_ref().unwrap();
     assert_eq!(pending.entry.value, "x=2");
     assert!(pending.is_of_earlier_term);
-    assert_eq!(pending.on_disk.short(), "3/5");
+    assert_eq!(pending.on_disk.brief(), "3/5");
     assert!(
         stage
             .copies
             .iter()
-            .any(|(index, disks)| *index == 3 && disks.short() == "1/5")
+            .any(|(index, disks)| *index == 3 && disks.brief() == "1/5")
     );
     let note = stage.note.unwrap();
     assert!(note.asks && note.text.contains("Predict"));

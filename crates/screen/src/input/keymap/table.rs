@@ -233,7 +233,7 @@ fn node() -> Vec<Row> {
             on(Verb::FireTimer),
             "fire-timer",
         )
-        .bar(4, "g", "fire timer", may_time_out),
+        .bar(4, "g", "timer", may_time_out),
     ]
 }
 
@@ -458,7 +458,7 @@ fn rest() -> Vec<Row> {
             "quit",
         )
         .real("q", "quit")
-        .bar(4, "q", "quit", always),
+        .bar(0, "q", "quit", always),
         key(
             ":",
             "type a command",
@@ -466,8 +466,8 @@ fn rest() -> Vec<Row> {
             Action::Ask(Question::Palette("")),
             "palette",
         )
-        .bar(6, ":", "commands", always),
-        key("?", "list the keys", &[Key::Char('?')], Action::Help, "help").bar(0, "?", "more", always),
+        .bar(0, ":", "type", always),
+        key("?", "list the keys", &[Key::Char('?')], Action::Help, "help").bar(0, "?", "help", always),
     ]
 }
 

@@ -132,7 +132,7 @@ fn the_bar_keeps_its_keys_and_dims_those_that_can_do_nothing() {
     let mut keyboard = Keyboard::new(5, 1);
     let first = words(&bar(&keyboard.app.scene(), 120));
     let expected =
-        "Space run, n write, c crash, r restart, g fire timer, p partition, h heal, u undo, s save, o open";
+        "Space run, n write, c crash, r restart, g timer, p partition, h heal, u undo, s save, o open";
     assert!(first.join(", ").starts_with(expected), "{first:?}");
     assert_eq!(idle_keys(&keyboard.app.scene()), ["n", "r", "h"]);
     keyboard = Keyboard::with_leader(5, 1);
@@ -153,15 +153,15 @@ fn the_bar_keeps_its_keys_and_dims_those_that_can_do_nothing() {
 fn the_bar_fits_and_keeps_what_matters_most() {
     let keyboard = Keyboard::with_leader(5, 1);
     for (width, wanted) in [
-        (40, "n write"),
-        (80, "h heal"),
-        (80, "s save"),
-        (100, "o open"),
-        (120, "q quit"),
+        (50, "n write"),
+        (80, "p partition"),
+        (100, "h heal"),
+        (100, "s save"),
+        (120, "o open"),
     ] {
         let words = words(&bar(&keyboard.app.scene(), width));
         assert!(words.join("  ").width() < usize::from(width), "{width}");
-        for wanted in ["Space run", wanted, "? more"] {
+        for wanted in ["Space run", wanted, "q quit", ": type", "? help"] {
             assert!(words.contains(&wanted.to_owned()), "{width}: {words:?}");
         }
     }

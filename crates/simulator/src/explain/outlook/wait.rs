@@ -105,7 +105,7 @@ impl<'a> Outlook<'a> {
         }
         if !matches!(
             (&request.ask, &server.role),
-            (Ask::Read(_), RoleView::Leader { .. })
+            (Ask::Read(..), RoleView::Leader { .. })
         ) {
             return None;
         }

@@ -29,7 +29,7 @@ pub(crate) fn commanded(memory: &Memory, describe: Describe<'_>, command: &Comma
     let telling = match command {
         Command::Propose { to, command } => propose(memory, describe, name_if(to), command),
         Command::OpenSession { to, timeout_ms } => session::you_open(name_if(to), *timeout_ms),
-        Command::CloseSession { to, session } => session::you_close(name_if(to), *session),
+        Command::CloseSession { to, session } => session::you_close(describe, name_if(to), *session),
         Command::ProposeIn {
             to,
             session,
@@ -217,7 +217,8 @@ fn clients_ask(names: &Names, load: Option<Load>) -> Telling {
         1 => "once".to_owned(),
         times => format!("{times} times"),
     };
-    act(format!("you start a workload: {times} per second{place}"))
+    act("you start a workload".to_owned())
+        .long(format!("you start a workload: {times} per second{place}"))
         .because(ASKING, "§8")
         .value(format!("keys: {keys}"))
         .value(format!(

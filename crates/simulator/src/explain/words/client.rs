@@ -11,7 +11,6 @@ use crate::explain::narrator::Describe;
 use crate::machine::Execution;
 use crate::node::ClientAnswer;
 use crate::playground::names::Name;
-use crate::playground::names::frozen::configuration_with_names;
 use crate::types::{LogPosition, Payload};
 
 pub(crate) fn applied(
@@ -24,25 +23,23 @@ pub(crate) fn applied(
 ) -> Telling {
     let index = position.index;
     match (execution, payload) {
-        (Execution::Opened(opened), _) => return session::opened(own, index, *opened),
-        (Execution::Closed(closed), _) => return session::closed(own, index, *closed),
-        (Execution::Expired(expired), _) => return session::expired(memory, own, index, expired),
+        (Execution::Opened(opened), _) => return session::opened(describe, own, index, *opened),
+        (Execution::Closed(closed), _) => return session::closed(describe, own, index, *closed),
+        (Execution::Expired(expired), _) => return session::expired(describe, memory, own, index, expired),
         (Execution::Refused(_), Payload::CloseSession(closed)) => {
-            return session::was_closed(own, index, *closed);
+            return session::was_closed(describe, own, index, *closed);
         }
         (Execution::Repeated(answer), Payload::SessionCommand(guarded)) => {
             return session::repeated(describe, own, index, guarded, answer);
         }
         (Execution::Refused(reason), Payload::SessionCommand(guarded)) => {
-            return session::not_executed(own, index, guarded, *reason);
+            return session::not_executed(describe, own, index, guarded, *reason);
         }
         (Execution::Executed(_) | Execution::Nothing | Execution::Repeated(_) | Execution::Refused(_), _) => {
         }
     }
     let what = match payload {
-        Payload::Configuration(configuration) => {
-            label(&configuration_with_names(configuration, describe.names))
-        }
+        Payload::Configuration(configuration) => label(&describe.change_at(position, configuration)),
         _ => describe.entry(payload),
     };
     let telling = Telling::routine(own, format!("{own} applies entry {index} ({what})"))
@@ -140,8 +137,8 @@ pub(crate) fn answered(
         | ClientAnswer::ChangeRefused(_)
         | ClientAnswer::TransferStarted
         | ClientAnswer::TransferRefused(_) => None,
-        ClientAnswer::SessionOpened(opened) => Some(session::told_opened(own, *opened)),
-        ClientAnswer::SessionClosed(closed) => Some(session::told_closed(own, *closed)),
+        ClientAnswer::SessionOpened(opened) => Some(session::told_opened(describe, own, *opened)),
+        ClientAnswer::SessionClosed(closed) => Some(session::told_closed(describe, own, *closed)),
         ClientAnswer::SessionRefused { index, reason } => Some(session::told_refused(own, *index, *reason)),
         ClientAnswer::Read { applied, answer } => Some(reading::answered(describe, own, *applied, answer)),
         ClientAnswer::Joined(node) => Some(

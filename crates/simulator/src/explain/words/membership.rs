@@ -5,11 +5,13 @@ use std::time::Duration;
 use super::telling::Telling;
 use super::{duration, nodes};
 use crate::consensus::{CatchUpVerdict, ChangeCause, ChangeRefusal, Rule};
+use crate::explain::narrator::Describe;
 use crate::playground::names::frozen::configuration_with_names;
 use crate::playground::names::{Name, Names};
 use crate::types::{Configuration, LogIndex};
 
 pub(crate) fn appended(
+    describe: Describe<'_>,
     own: Name<'_>,
     index: LogIndex,
     before: &Configuration,
@@ -34,9 +36,10 @@ pub(crate) fn appended(
 
     let needed = needed(own.names, after);
     let members = in_words(own.names, after);
-    let before = configuration_with_names(before, own.names);
-    let after = configuration_with_names(after, own.names);
-    Telling::turn(own, format!("{own} appends entry {index}: {after}"))
+    let change = describe.change(Some(before), after);
+    let before = listed(describe, before);
+    let after = listed(describe, after);
+    Telling::turn(own, format!("{own} appends entry {index}: {change}"))
         .long(format!(
             "{own} appends entry {index}, a new configuration with {members}{brief}"
         ))
@@ -47,6 +50,14 @@ pub(crate) fn appended(
         .value(format!("needed: {needed}"))
         .otherwise("If it is truncated before it is committed, the previous configuration is valid again.")
         .about(index)
+}
+
+fn listed(describe: Describe<'_>, configuration: &Configuration) -> String {
+    if describe.has_words {
+        in_words(describe.names, configuration)
+    } else {
+        configuration_with_names(configuration, describe.names)
+    }
 }
 
 /// Names the members with their roles: `voters S1 S2, and non-voting S3`.
@@ -82,7 +93,12 @@ pub(crate) fn needed(names: &Names, configuration: &Configuration) -> String {
     shares.join(" and ")
 }
 
-pub(crate) fn changed(own: Name<'_>, before: &Configuration, after: &Configuration) -> Telling {
+pub(crate) fn changed(
+    describe: Describe<'_>,
+    own: Name<'_>,
+    before: &Configuration,
+    after: &Configuration,
+) -> Telling {
     let place = if after.is_voter(own.id) {
         "a voter"
     } else if after.is_member(own.id) {
@@ -93,9 +109,13 @@ pub(crate) fn changed(own: Name<'_>, before: &Configuration, after: &Configurati
 
     let needed = needed(own.names, after);
     let members = in_words(own.names, after);
-    let before = configuration_with_names(before, own.names);
-    let after = configuration_with_names(after, own.names);
-    Telling::step(own, format!("{own} uses {after} now"))
+    let before = listed(describe, before);
+    let short = if describe.has_words {
+        format!("{own} changes its list of members")
+    } else {
+        format!("{own} uses {} now", listed(describe, after))
+    };
+    Telling::step(own, short)
         .long(format!("{own} now uses the configuration with {members}. It is {place}"))
         .rule(Rule::ConfigurationAtAppend)
         .value(format!("before: {before}"))

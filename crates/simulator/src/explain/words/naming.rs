@@ -11,9 +11,9 @@ use crate::types::{Entry, LogIndex, LogPosition, NodeId, Payload};
 pub(crate) const NAMED_MAX: usize = 3;
 
 /// Describes the content of an entry in a few characters.
-fn payload(describe: Describe<'_>, entry: &Entry) -> String {
+fn payload(describe: Describe<'_>, index: LogIndex, entry: &Entry) -> String {
     match &entry.payload {
-        Payload::Configuration(configuration) => configuration_with_names(configuration, describe.names),
+        Payload::Configuration(after) => describe.change_at(LogPosition::new(index, entry.term), after),
         _ => describe.entry(&entry.payload),
     }
 }
@@ -39,7 +39,7 @@ pub(crate) fn named_entry(describe: Describe<'_>, index: LogIndex, entry: &Entry
     let name = if is_empty {
         by_position(position, position)
     } else {
-        payload(describe, entry)
+        payload(describe, index, entry)
     };
     NamedEntry {
         position,
@@ -57,13 +57,12 @@ pub(crate) fn named<'e>(
     let first = first.min(last);
     let range = entries(first, last);
     let are_few = last.number() - first.number() < NAMED_MAX as u64;
-    let shown: Option<Vec<&Entry>> = if are_few {
-        (first.number()..=last.number())
-            .map(|index| entry(LogIndex::new(index)))
-            .collect()
+    let indices: Vec<LogIndex> = if are_few {
+        (first.number()..=last.number()).map(LogIndex::new).collect()
     } else {
-        [first, last].into_iter().map(entry).collect()
+        vec![first, last]
     };
+    let shown: Option<Vec<&Entry>> = indices.iter().copied().map(entry).collect();
     let Some(shown) = shown else {
         return range;
     };
@@ -80,7 +79,8 @@ pub(crate) fn named<'e>(
     // Beside commands, an entry without one is left out like those in the middle of a long range.
     let mut names: Vec<Option<String>> = shown
         .iter()
-        .map(|entry| (!is_empty(entry)).then(|| payload(describe, entry)))
+        .zip(indices)
+        .map(|(entry, index)| (!is_empty(entry)).then(|| payload(describe, index, entry)))
         .collect();
     if !are_few {
         names.insert(1, None);
@@ -113,7 +113,7 @@ pub(crate) fn briefly(
     match entry {
         _ if first < last => format!("{} entries", (last.number() - first.number()).saturating_add(1)),
         Some(entry) if is_named_by_term(describe, entry) => format!("entry {last} (t{})", entry.term),
-        Some(entry) => payload(describe, entry),
+        Some(entry) => payload(describe, last, entry),
         None => entries(last, last),
     }
 }
@@ -121,6 +121,7 @@ pub(crate) fn briefly(
 /// Words a server's answer for an entry. A server answers a change of members with their numbers.
 pub(crate) fn answer_for(describe: Describe<'_>, entry: Option<&Entry>, answer: &[u8]) -> String {
     match entry.map(|entry| &entry.payload) {
+        Some(Payload::Configuration(_)) if describe.has_words => "ok".to_owned(),
         Some(Payload::Configuration(configuration)) if !describe.names.is_empty() => {
             configuration_with_names(configuration, describe.names)
         }

@@ -23,12 +23,24 @@ pub(crate) fn appended(own: Name<'_>, index: LogIndex) -> Telling {
         .about(index)
 }
 
-pub(crate) fn waits(own: Name<'_>, round: Round, index: Option<LogIndex>) -> Telling {
+pub(crate) fn waits(describe: Describe<'_>, own: Name<'_>, round: Round, index: Option<LogIndex>) -> Telling {
+    let (asks, awaited) = if describe.has_words {
+        (
+            format!("{own} asks the others if it still leads, before it answers the read"),
+            "the next round".to_owned(),
+        )
+    } else {
+        (
+            format!(
+                "{own} asks if it still leads, to answer a read ({round}): it sends a round of heartbeats"
+            ),
+            round.to_string(),
+        )
+    };
+
     let telling = match index {
         Some(index) => Telling::step(own, format!("{own} checks that it still leads"))
-            .long(format!(
-                "{own} asks if it still leads, to answer a read ({round}): it sends a round of heartbeats"
-            ))
+            .long(asks)
             .rule(Rule::ReadIndexQuorum)
             .value(format!("the commit index when the read arrived: {index}")),
         None => Telling::step(own, format!("{own} delays a read: no commit yet"))
@@ -38,21 +50,36 @@ pub(crate) fn waits(own: Name<'_>, round: Round, index: Option<LogIndex>) -> Tel
             .rule(Rule::NoopBeforeReads),
     };
     telling
-        .value(format!("the read waits for {round} of heartbeats"))
+        .value(format!("the read waits for {awaited} of heartbeats"))
         .otherwise("Without this, a leader that was deposed without noticing would return old data.")
 }
 
-pub(crate) fn round_confirmed(own: Name<'_>, round: Round, by: &BTreeSet<NodeId>) -> Telling {
-    Telling::step(own, format!("{own} confirms that it still leads"))
-        .long(format!(
-            "{own} was still the leader when {round} began, which is when it sent heartbeats for a read: {} confirm it",
-            nodes(own.names, by)
-        ))
-        .rule(Rule::ReadIndexQuorum)
-        .value(format!("{round} answered by: {}", nodes(own.names, by)))
-        .otherwise(
-            "If a newer leader existed, one of these servers would have replied with a higher term.",
+pub(crate) fn round_confirmed(
+    describe: Describe<'_>,
+    own: Name<'_>,
+    round: Round,
+    by: &BTreeSet<NodeId>,
+) -> Telling {
+    let by = nodes(own.names, by);
+    let (long, asked) = if describe.has_words {
+        (
+            format!("{by} confirm that {own} was still the leader when the read arrived"),
+            "the heartbeats were".to_owned(),
         )
+    } else {
+        (
+            format!(
+                "{own} was still the leader when {round} began, which is when it sent heartbeats for a read: {by} confirm it"
+            ),
+            round.to_string(),
+        )
+    };
+
+    Telling::step(own, format!("{own} confirms that it still leads"))
+        .long(long)
+        .rule(Rule::ReadIndexQuorum)
+        .value(format!("{asked} answered by: {by}"))
+        .otherwise("If a newer leader existed, one of these servers would have replied with a higher term.")
 }
 
 pub(crate) fn confirmed(own: Name<'_>, index: LogIndex) -> Telling {

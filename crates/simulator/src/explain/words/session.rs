@@ -25,7 +25,8 @@ pub(crate) fn you_open(to: Option<Name<'_>>, timeout_ms: u64) -> Telling {
         .value("the session's ID will be the index of its entry".to_owned())
 }
 
-pub(crate) fn you_close(to: Option<Name<'_>>, session: SessionId) -> Telling {
+pub(crate) fn you_close(describe: Describe<'_>, to: Option<Name<'_>>, session: SessionId) -> Telling {
+    let session = describe.session(session);
     Telling::act(to, format!("you close session {session} {}", place(to)))
         .because(
             "A client closes its session at the end. Unused sessions expire",
@@ -45,7 +46,17 @@ pub(crate) fn you_propose_in(
 ) -> Telling {
     let what = describe.typed(command);
     let serial = serial.map_or_else(String::new, |serial| serial.to_string());
-    Telling::act(to, format!("you propose {session}{serial} {what} {}", place(to)))
+    let session = describe.session(session);
+    let telling = if describe.has_words {
+        Telling::act(to, format!("you send {what} in session {session}")).long(format!(
+            "you send {what} as command {serial} of session {session}, {}",
+            place(to)
+        ))
+    } else {
+        Telling::act(to, format!("you propose {session}{serial} {what} {}", place(to)))
+    };
+
+    telling
         .because(
             "Clients assign unique serial numbers to every command; the state machine tracks the latest of each client",
             "§8",
@@ -56,7 +67,8 @@ pub(crate) fn you_propose_in(
 
 pub(crate) fn you_retry(memory: &Memory, describe: Describe<'_>, to: Option<Name<'_>>) -> Telling {
     let last = memory.last_proposed();
-    let what = last.map_or_else(|| "it".to_owned(), |payload| describe.entry(payload));
+    let unknown = if describe.has_words { "the command" } else { "it" };
+    let what = last.map_or_else(|| unknown.to_owned(), |payload| describe.entry(payload));
     let telling = Telling::act(to, format!("you repeat {what} {}", place(to)))
         .because("A client without an answer repeats its command", "§8");
     match last {
@@ -88,7 +100,8 @@ pub(crate) fn stamped(own: Name<'_>, index: LogIndex, time: ClusterTime) -> Tell
         .about(index)
 }
 
-pub(crate) fn opened(own: Name<'_>, index: LogIndex, session: SessionId) -> Telling {
+pub(crate) fn opened(describe: Describe<'_>, own: Name<'_>, index: LogIndex, session: SessionId) -> Telling {
+    let session = describe.session(session);
     Telling::routine(
         own,
         format!("{own} applies entry {index}: session {session} is open"),
@@ -98,7 +111,8 @@ pub(crate) fn opened(own: Name<'_>, index: LogIndex, session: SessionId) -> Tell
     .about(index)
 }
 
-pub(crate) fn closed(own: Name<'_>, index: LogIndex, session: SessionId) -> Telling {
+pub(crate) fn closed(describe: Describe<'_>, own: Name<'_>, index: LogIndex, session: SessionId) -> Telling {
+    let session = describe.session(session);
     Telling::routine(
         own,
         format!("{own} applies entry {index}: session {session} is closed"),
@@ -111,8 +125,14 @@ pub(crate) fn closed(own: Name<'_>, index: LogIndex, session: SessionId) -> Tell
 
 /// Describes expired sessions. All servers expire a session at the same entry, so only the leader's
 /// line is not routine.
-pub(crate) fn expired(memory: &Memory, own: Name<'_>, index: LogIndex, sessions: &[SessionId]) -> Telling {
-    let names: Vec<String> = sessions.iter().map(SessionId::to_string).collect();
+pub(crate) fn expired(
+    describe: Describe<'_>,
+    memory: &Memory,
+    own: Name<'_>,
+    index: LogIndex,
+    sessions: &[SessionId],
+) -> Telling {
+    let names: Vec<String> = sessions.iter().map(|id| describe.session(*id)).collect();
     let (what, verb) = if sessions.len() == 1 {
         ("session", "has")
     } else {
@@ -136,7 +156,13 @@ pub(crate) fn expired(memory: &Memory, own: Name<'_>, index: LogIndex, sessions:
         .about(index)
 }
 
-pub(crate) fn was_closed(own: Name<'_>, index: LogIndex, session: SessionId) -> Telling {
+pub(crate) fn was_closed(
+    describe: Describe<'_>,
+    own: Name<'_>,
+    index: LogIndex,
+    session: SessionId,
+) -> Telling {
+    let session = describe.session(session);
     Telling::routine(
         own,
         format!("{own} applies entry {index}: session {session} was not open"),
@@ -153,7 +179,7 @@ pub(crate) fn repeated(
     guarded: &SessionCommand,
     answer: &[u8],
 ) -> Telling {
-    let name = name(guarded);
+    let name = name(describe, guarded);
     let what = describe.entry(&Payload::Command(guarded.command.clone()));
     Telling::step(own, format!("{own} already executed {name}"))
         .long(format!(
@@ -162,7 +188,8 @@ pub(crate) fn repeated(
         .rule(Rule::SessionSerialCheck)
         .value(format!(
             "the serial number: {} of session {}",
-            guarded.serial, guarded.session
+            guarded.serial,
+            describe.session(guarded.session)
         ))
         .value(format!("the stored answer: {}", describe.played.answer(answer)))
         .otherwise("Without the serial number, it would have been executed twice.")
@@ -170,12 +197,13 @@ pub(crate) fn repeated(
 }
 
 pub(crate) fn not_executed(
+    describe: Describe<'_>,
     own: Name<'_>,
     index: LogIndex,
     guarded: &SessionCommand,
     reason: SessionRefusal,
 ) -> Telling {
-    let name = name(guarded);
+    let name = name(describe, guarded);
     let why = match reason {
         SessionRefusal::NoSession => "its session is not open",
         SessionRefusal::Acknowledged => "its answer was already acknowledged",
@@ -191,11 +219,16 @@ pub(crate) fn not_executed(
         .about(index)
 }
 
-fn name(guarded: &SessionCommand) -> String {
-    format!("{}{}", guarded.session, guarded.serial)
+fn name(describe: Describe<'_>, guarded: &SessionCommand) -> String {
+    if describe.has_words {
+        format!("command {}", guarded.serial)
+    } else {
+        format!("{}{}", guarded.session, guarded.serial)
+    }
 }
 
-pub(crate) fn told_opened(own: Name<'_>, session: SessionId) -> Telling {
+pub(crate) fn told_opened(describe: Describe<'_>, own: Name<'_>, session: SessionId) -> Telling {
+    let session = describe.session(session);
     Telling::step(own, format!("{own} answers: session {session} is open"))
         .because(
             "A session's ID is the index of the entry that opened it",
@@ -204,7 +237,8 @@ pub(crate) fn told_opened(own: Name<'_>, session: SessionId) -> Telling {
         .otherwise("If this answer were lost, the session would expire without use.")
 }
 
-pub(crate) fn told_closed(own: Name<'_>, session: SessionId) -> Telling {
+pub(crate) fn told_closed(describe: Describe<'_>, own: Name<'_>, session: SessionId) -> Telling {
+    let session = describe.session(session);
     Telling::step(own, format!("{own} answers: session {session} is closed"))
         .because(
             "A client is answered when its request is applied",

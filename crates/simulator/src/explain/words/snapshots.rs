@@ -114,7 +114,7 @@ pub(crate) fn piece(
     last: LogPosition,
     (bytes, total): (u64, u64),
 ) -> Telling {
-    Telling::step(own, format!("{own} has {bytes} of {total} of a snapshot"))
+    Telling::step(own, format!("{own} gets a piece of the snapshot"))
         .long(format!(
             "{own} has received {} of {leader}'s snapshot, which ends at entry {}",
             share(bytes, total),
@@ -157,7 +157,7 @@ pub(crate) fn installed(
                 entries(first, through)
             ))
             .because(
-                "If the log lacks the snapshot's last entry, it is deleted, including its configuration",
+                "A log that lacks the snapshot's last entry is deleted, including its configuration",
                 "§7, Figure 13",
             )
             .value(format!(

@@ -46,7 +46,7 @@ pub(super) fn why_not_committed(node: &NodeView, outlook: &Outlook<'_>, names: &
     let whether = |answer| (format!("Is entry {index} committed?"), answer);
     let copies = |index| {
         let (fact, knowledge) = copies_and_knowledge(node, index, snapshot, names);
-        format!("{fact}{knowledge}, and {}", known(node, index, snapshot).needed())
+        format!("{fact}{knowledge}, and {}", known(node, index, snapshot).goal())
     };
 
     let answer = match outlook.commit(node) {
@@ -170,7 +170,8 @@ fn chances(candidate: &NodeView, outlook: &Outlook<'_>, names: &Names) -> String
     let votes: BTreeSet<NodeId> = votes.into_iter().map(|(id, _)| id).collect();
 
     let (term, givers) = (candidacy.term, list_of(names, &votes));
-    let count = Count::within(&outlook.members(candidate), &votes).full("vote", "votes");
+    let count = Count::within(&outlook.members(candidate), &votes);
+    let count = format!("{}, {}", count.with_noun("vote", "votes"), count.goal());
     let votes = match (votes.is_empty(), is_running) {
         (true, _) => format!("{verdict}: no votes yet in term {term}"),
         (false, true) => format!("{verdict}: in term {term}, it has the votes of {givers} ({count})"),

@@ -36,9 +36,9 @@ fn overlays() -> Vec<Row> {
             Action::Back,
             "",
         ),
-        walked(Mode::Why, "choose").means("select a step, and show its rule"),
-        over(Mode::Why, "Enter", "go there")
-            .means("go to the moment of the selected step")
+        walked(Mode::Why, "step").means("select a step, and show its moment and its rule"),
+        over(Mode::Why, "Enter", "stay there")
+            .means("close the explanation, and stay at the selected step")
             .key(&[ENTER], Action::Confirm, ""),
         over(Mode::Why, "←→", "other outcomes")
             .means("explain the previous or the next outcome")

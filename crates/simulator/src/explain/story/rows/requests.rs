@@ -204,7 +204,7 @@ impl Requests {
         let Some((request, _)) = self.all.get(&id) else {
             return;
         };
-        if matches!(request.ask, Ask::Read(_)) || request.fate == Fate::Committed {
+        if matches!(request.ask, Ask::Read(..)) || request.fate == Fate::Committed {
             return;
         }
 

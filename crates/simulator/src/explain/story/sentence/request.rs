@@ -1,6 +1,7 @@
 //! The words for a request, and for what has become of it.
 
 use super::{Piece, Sentence, Tone, counted, entry, forms, listed, piece, plain};
+use crate::consensus::ReadWay;
 use crate::explain::meaning::{Answer, Ask, Standing};
 use crate::explain::story::outcome::{Request, Status};
 use crate::explain::story::row::Row;
@@ -50,13 +51,13 @@ fn name(request: &Request) -> Piece {
         ) => plain(name),
         (Ask::Retry(name), _) if request.is_repeated => plain(format!("An earlier retry of {name}")),
         (Ask::Retry(name), _) => plain(format!("The retry of {name}")),
-        (Ask::Read(key), _) => plain(format!("The read of {key}")),
+        (Ask::Read(key, _), _) => plain(format!("The read of {key}")),
     }
 }
 
 /// Returns what a read has found.
 fn found(request: &Request) -> Option<Piece> {
-    let (Ask::Read(key), Some(Answer::Done(value))) = (&request.ask, &request.answer) else {
+    let (Ask::Read(key, _), Some(Answer::Done(value))) = (&request.ask, &request.answer) else {
         return None;
     };
     let value = if value.is_empty() { "empty" } else { value };
@@ -102,7 +103,7 @@ fn details(request: &Request, row: &Row) -> Vec<String> {
         }
         // The usual answer to a write adds nothing.
         (Status::Committed | Status::Done, Some(Answer::Done(value)))
-            if !matches!(&**value, "" | "ok") && !matches!(request.ask, Ask::Read(_) | Ask::Members(_)) =>
+            if !matches!(&**value, "" | "ok") && !matches!(request.ask, Ask::Read(..) | Ask::Members(_)) =>
         {
             vec![format!("{copies}. Answer: {value}"), format!(": {value}")]
         }
@@ -145,10 +146,17 @@ pub(super) fn heads(request: &Request, row: &Row) -> Vec<Sentence> {
             vec![plain(writes), name(request), plain(&at)],
             vec![name(request), plain(&at)],
         ],
-        Ask::Read(key) => vec![
-            vec![plain(format!("{reads}{key}{at}"))],
-            vec![plain(format!("Read {key}{at}"))],
-        ],
+        Ask::Read(key, way) => {
+            let way = match way {
+                ReadWay::Index => "",
+                ReadWay::Log => " by log",
+                ReadWay::Lease => " by lease",
+            };
+            vec![
+                vec![plain(format!("{reads}{key}{at}{way}"))],
+                vec![plain(format!("Read {key}{at}{way}"))],
+            ]
+        }
         Ask::InSession(_) | Ask::Retry(_) | Ask::Members(_) | Ask::Transfer(_) | Ask::Other(_) => {
             let [long, short] = forms(&row.head, &row.names).map(plain);
             vec![vec![long], vec![short], vec![name(request)]]
@@ -157,6 +165,18 @@ pub(super) fn heads(request: &Request, row: &Row) -> Vec<Sentence> {
 }
 
 pub(super) fn of_request(request: &Request, row: &Row) -> Vec<Sentence> {
+    // The user needs the number of a new session for the next command, so it is never left out.
+    if let (Ask::Other(_), Some(Answer::Done(number))) = (&request.ask, &request.answer)
+        && !number.is_empty()
+    {
+        return combined(
+            &heads(request, row),
+            ": ",
+            &piece(number, Tone::Good),
+            &[String::new()],
+        );
+    }
+
     let result = match (&request.ask, request.status()) {
         (Ask::Transfer(_), Status::Done) => piece("started", Tone::Good),
         (_, status) => found(request).unwrap_or_else(|| status.word()),

@@ -1,0 +1,436 @@
+//! Plays the guide's "Things to try" key by key, and finds each result on a screen of 80×24.
+
+use super::screen;
+use crate::save::shipped_names;
+use crate::testing::Keyboard;
+
+/// The topics of the guide with their steps: keys, a `:command`, a `>name`, a time to wait, or `=words` to find.
+const RECIPES: &[(&str, &[&str])] = &[
+    ("Election", &["1", "g", "=saving", "100ms", "=S1 wins term 2"]),
+    (
+        "Split vote",
+        &["t", "30ms", "=S1 S2 S3 S4 ask for votes in term 2"],
+    ),
+    (
+        "PreVote",
+        &[
+            "1",
+            "p",
+            "Enter",
+            "1s",
+            "h",
+            "100ms",
+            "=steps down",
+            "Home",
+            "1s",
+            ":prevote on",
+            "p",
+            "Enter",
+            "1s",
+            "h",
+            "1s",
+            "=S5 leads term 1, and can reach all",
+        ],
+    ),
+    (
+        "CheckQuorum",
+        &[":checkquorum on", "p", "Enter", "1s", "=S5 steps down"],
+    ),
+    (
+        "Leadership transfer",
+        &[":transfer 4", "200ms", "=S4 wins term 2"],
+    ),
+    (
+        "Replication",
+        &[
+            "n",
+            "200ms",
+            "e",
+            "Enter",
+            "=S5 appends entry 2 (x=1)",
+            "Esc Esc",
+            "i",
+            "=nextIndex",
+        ],
+    ),
+    (
+        "A slow disk",
+        &[
+            ":disk leader 400",
+            "n",
+            "100ms",
+            "=x=1 at S5: committed",
+            "=x=1 ~",
+            "=not on disk yet",
+        ],
+    ),
+    (
+        "Compaction",
+        &[
+            ":compact 8",
+            "n n n n n n n",
+            "200ms",
+            "=take snapshots",
+            "n",
+            "200ms",
+            ":snapshot 2",
+            "200ms",
+            "=snapshot up to",
+        ],
+    ),
+    (
+        "Sending a snapshot",
+        &[
+            ":compact 4",
+            "1 c n n n n n n n n n n",
+            "300ms",
+            "r",
+            "55ms",
+            "=S5 sends S1 its snapshot",
+            "300ms",
+            "=S1 catches up from a snapshot",
+            "=snapshot up to 11, term 1",
+        ],
+    ),
+    (
+        "Learners",
+        &[
+            ":join",
+            "300ms",
+            "=│○ learner│",
+            "=add S6",
+            ":promote 6",
+            "300ms",
+            "=promote S6",
+            "=S6 ● follower",
+        ],
+    ),
+    (
+        "One server at a time",
+        &[
+            ":remove 2",
+            "300ms",
+            "=│○ removed│",
+            "=│remove S2",
+            ":remove 5",
+            "=★ leaving",
+            "1s",
+            "=wins term 2",
+        ],
+    ),
+    (
+        "Joint consensus",
+        &[
+            ":reconfigure 1,4,5",
+            "20ms",
+            "=old + new",
+            "=│● leaving│",
+            "=old: S1 S2 S3 S4 S5, needs 3",
+            "=new: S1 S4 S5, needs 2",
+            "=has 3 ✓",
+            "300ms",
+            "=│new voters",
+            "=S3 ○ removed",
+        ],
+    ),
+    (
+        "Linearizable reads",
+        &[
+            "n",
+            "100ms",
+            ":read x by log",
+            "100ms",
+            "=by log: x is 1",
+            ":read x by index",
+            "100ms",
+            "=You read x at S5: x is 1",
+            ":lease on",
+            "200ms",
+            ":read x by lease",
+            "=by lease: x is 1",
+        ],
+    ),
+    (
+        "Requests at followers",
+        &[
+            "n",
+            "100ms",
+            ":reroute on",
+            ":read 3 x",
+            "100ms",
+            "=You read x at S3: x is 1",
+        ],
+    ),
+    (
+        "Sessions",
+        &[
+            "o",
+            ">duplicate-command",
+            "2 c",
+            "1s",
+            ":retry",
+            "200ms",
+            "=x=aa",
+            ":session",
+            "100ms",
+            "=number 5",
+            ":in 5 append x b",
+            "100ms",
+            ":retry",
+            "100ms",
+            "=x=aab ",
+            "=#1: command 1 of session 5",
+        ],
+    ),
+    (
+        "Many clients",
+        &[
+            "w",
+            "2s",
+            "=Requests of clients",
+            ":tab clients",
+            "=linearizable so far",
+        ],
+    ),
+    (
+        "Crashes",
+        &[
+            "1",
+            "c",
+            "=You crash S1",
+            "2",
+            "C",
+            "=S2 ✗ down",
+            "3",
+            "f",
+            "=S3 ‖ frozen",
+            "r",
+            "=S3 ● follower",
+        ],
+    ),
+    (
+        "Partitions",
+        &[
+            ":partition 1,2|3,4,5",
+            "=majority",
+            "=h heal",
+            "h",
+            ":cut 1>3",
+            "=cut link",
+        ],
+    ),
+    ("Disks", &[":tab disk", "=What is on the disk?"]),
+    (
+        "Single messages",
+        &[
+            "n",
+            "m",
+            "=Messages on their way",
+            "x Esc",
+            "=You drop",
+            "M",
+            "=MANUAL",
+        ],
+    ),
+    (
+        "A bad network",
+        &["L", "=election timeout", "Esc", ":loss 1>4 30%", "=loss 30 %"],
+    ),
+    (
+        "Broken rules",
+        &[
+            "b",
+            "=one-vote-per-term",
+            "Esc",
+            ":break one-vote-per-term",
+            "c t",
+            "1s",
+            "=Violated: Election Safety",
+        ],
+    ),
+    (
+        "Repairs",
+        &[
+            "p Enter",
+            "h",
+            "=You heal the network",
+            "1 c",
+            ":heal all",
+            "=S1 ● follower",
+        ],
+    ),
+];
+
+#[track_caller]
+fn assert_has_no_cipher(text: &str) {
+    let shape = text.replace(|sign: char| sign.is_ascii_digit(), "0");
+    for cipher in [
+        "{0", "/0>0", "s0#", " s0", "(round", "/0000", "+session", "@0.", "▣ 00 t", "(notes)",
+    ] {
+        assert!(!shape.contains(cipher), "{cipher} in\n{text}");
+    }
+}
+
+fn assert_story_has_no_cipher(keyboard: &Keyboard) {
+    for line in keyboard.app.scene().story.iter() {
+        for text in [&line.short, &line.long].into_iter().chain(&line.why.values) {
+            assert_has_no_cipher(text);
+        }
+    }
+}
+
+fn play(keyboard: &mut Keyboard, step: &str) {
+    let is_time = step.starts_with(|sign: char| sign.is_ascii_digit()) && step.ends_with('s');
+    match step.split_at_checked(1).unwrap_or_default() {
+        ("=", words) => {
+            let picture = screen(keyboard, 80, 24);
+            assert!(picture.contains(words), "no {words} in\n{picture}");
+        }
+        (":", _) => drop(keyboard.type_in(step).press("Enter")),
+        (">", text) => drop(keyboard.type_in(text).press("Enter")),
+        _ if is_time => drop(keyboard.type_in(&format!(":wait {step}")).press("Enter")),
+        _ => drop(keyboard.press(step)),
+    }
+
+    let picture = screen(keyboard, 80, 24);
+    assert_has_no_cipher(&picture);
+    if keyboard.app.view.overlay.is_none() {
+        assert!(picture.contains("q quit  : type  ? help"), "{picture}");
+    }
+}
+
+#[test]
+fn each_recipe_shows_its_result() {
+    for (topic, steps) in RECIPES {
+        println!("{topic}");
+        let mut keyboard = Keyboard::new(5, 42);
+        for step in ["1s"].iter().chain(*steps) {
+            play(&mut keyboard, step);
+        }
+        assert_story_has_no_cipher(&keyboard);
+    }
+}
+
+#[test]
+fn the_recipes_have_each_topic_key_and_command_of_the_guide() {
+    let guide = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/GUIDE.md")).unwrap();
+    let section = guide
+        .split("\n## ")
+        .find(|own| own.starts_with("Things to try"))
+        .unwrap();
+    let rows = section.lines().filter_map(|line| line.strip_prefix("| "));
+    let rows: Vec<&str> = rows.filter(|row| !row.starts_with("topic")).collect();
+    assert_eq!(rows.len(), RECIPES.len());
+
+    for (row, (topic, steps)) in rows.iter().zip(RECIPES) {
+        assert!(row.starts_with(topic), "{row}");
+        let quoted = row.split('`').skip(1).step_by(2);
+        for input in quoted.filter(|text| text.len() == 1 || text.starts_with(':')) {
+            assert!(steps.contains(&&*input.replace('\\', "")), "{topic}: {input}");
+        }
+    }
+}
+
+#[test]
+fn no_scene_shows_a_cipher_while_its_notes_are_followed() {
+    for name in shipped_names() {
+        let mut keyboard = Keyboard::opens(name);
+        for note in keyboard.app.view.notes.steps.clone() {
+            for input in note.shown(false).split('`').skip(1).step_by(2) {
+                play(&mut keyboard, input);
+            }
+            keyboard.app.view.overlay = None;
+            play(&mut keyboard, "400ms");
+            assert_story_has_no_cipher(&keyboard);
+        }
+    }
+}
+
+#[test]
+fn the_notes_of_the_stale_read_lead_to_one() {
+    let mut keyboard = Keyboard::opens("stale-read");
+    for note in &keyboard.app.view.notes.steps.clone() {
+        for input in note.shown(false).split('`').skip(1).step_by(2) {
+            play(&mut keyboard, input);
+        }
+        if note.text.to_lowercase().contains("run") {
+            play(&mut keyboard, "400ms");
+        }
+    }
+    play(&mut keyboard, "=Violated: Reads see acknowledged writes");
+}
+
+#[test]
+fn the_newest_row_is_visible_and_a_pause_unfolds_none() {
+    let mut keyboard = Keyboard::new(5, 42);
+    for step in [
+        "1s",
+        ":speed 0.5",
+        "=speed 0.5",
+        ":compact 4",
+        "n n n n n n n n n n n",
+        "300ms",
+        "=take snapshots",
+        "w",
+        "2s",
+    ] {
+        play(&mut keyboard, step);
+        assert!(!screen(&mut keyboard, 120, 36).contains(" learns"));
+    }
+}
+
+#[test]
+fn the_legend_explains_the_short_form_of_a_command() {
+    let mut keyboard = Keyboard::new(5, 42);
+    for step in [
+        "1s",
+        ":propose append x 1",
+        "100ms",
+        "=x+1 appends 1 to x",
+        ":propose cas x 7 2",
+        "100ms",
+        "=x:7>2 sets x to 2 only if it is 7",
+        ":propose delete x",
+        "100ms",
+        "=-x deletes x",
+    ] {
+        play(&mut keyboard, step);
+    }
+}
+
+#[test]
+fn an_entry_that_is_being_written_is_not_older_than_the_story() {
+    let mut keyboard = Keyboard::new(5, 42);
+    for step in [
+        "1s",
+        ":disk 1 400",
+        "n",
+        "50ms",
+        ":why 1 2",
+        "=S1 has just got this entry",
+    ] {
+        play(&mut keyboard, step);
+    }
+}
+
+#[test]
+fn shared_texts_mention_no_mark_that_only_the_terminal_draws() {
+    for folder in ["saves", "assets/course", "assets/lectures", "assets/tasks"] {
+        let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR"))
+            .join("../..")
+            .join(folder);
+        for file in folder
+            .read_dir()
+            .unwrap()
+            .map(|file| file.unwrap().path())
+            .filter(|file| file.is_file())
+        {
+            let text = std::fs::read_to_string(&file).unwrap();
+            assert!(
+                !text.contains(['✓', '┃', '≠', '▣', '▸', '◆', '●']),
+                "{}",
+                file.display()
+            );
+        }
+    }
+}

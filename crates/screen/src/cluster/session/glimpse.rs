@@ -1,0 +1,89 @@
+//! A look at another moment of the run, for the picture of an explanation.
+//!
+//! The session stays where it is. So saves, the data folder, tasks and notes never see that moment.
+
+use raft_simulator::__private::send_past;
+
+use super::{Playable, Session, machine_facts_of, own_disks_of};
+use crate::cluster::details::{Details, details};
+use crate::cluster::machine::MachineFacts;
+use crate::cluster::position::{Journey, Past};
+use crate::cluster::simulated::LostMessage;
+use crate::explain::Fact;
+use crate::language::Disks;
+use crate::playground::{ClientBar, Snapshot};
+
+/// The cluster at a line of the story.
+pub(crate) struct Glimpse {
+    pub(crate) snapshot: Snapshot,
+    /// Its cursor is that line.
+    pub(crate) journey: Journey,
+    pub(crate) disks: Disks,
+    pub(crate) machine: MachineFacts,
+    pub(crate) requests: Vec<ClientBar>,
+    pub(crate) lost: Vec<LostMessage>,
+}
+
+impl<W: Playable> Session<W> {
+    /// Returns the moment that the picture shows instead of the session's own.
+    pub(crate) fn glimpse(&self) -> Option<&Glimpse> {
+        self.glimpse.as_deref()
+    }
+
+    /// Shows the moment of a line, with this number of requests. Returns false if it is no longer stored.
+    pub(crate) fn begin_glimpse(&mut self, line: usize, requests: usize) -> bool {
+        self.end_glimpse();
+
+        // A return restores each state machine from a snapshot, which a user's faulty one may not survive.
+        // So the cluster itself goes only if it has no spare, as with the observations of real servers.
+        let mut spare = self.world.__private_spare();
+        let way_back = if spare.is_none() {
+            self.world.checkpoint()
+        } else {
+            None
+        };
+        if spare.is_none() && way_back.is_none() {
+            return false;
+        }
+
+        let world = spare.as_mut().unwrap_or(&mut self.world);
+        let untold = self.travels.untold;
+        let told = untold + self.story.chronicle().number_of(line);
+        // The words of a deletion are about entries that are gone afterwards.
+        let is_deletion = matches!(self.story.meaning(line).fact, Fact::Deleted(_));
+        if send_past(&mut self.timeline, world, told, is_deletion) {
+            let snapshot = world.snapshot();
+            let past = Past {
+                passed: self.story.chronicle().passed(world.told().saturating_sub(untold)),
+                end: self.journey.past.map_or(self.snapshot.now, |past| past.end),
+            };
+            let is_past = past.passed < self.story.len() || snapshot.now < past.end;
+
+            self.story.account = details(world).and_then(Details::account);
+            self.glimpse = Some(Box::new(Glimpse {
+                journey: Journey {
+                    cursor: Some(line),
+                    past: is_past.then_some(past),
+                    ..self.journey.clone()
+                },
+                disks: own_disks_of(world),
+                machine: machine_facts_of(world, &snapshot),
+                requests: world.requests(requests),
+                lost: world.lost().to_vec(),
+                snapshot,
+            }));
+        }
+
+        if let Some(checkpoint) = way_back {
+            self.world.return_to(&checkpoint);
+        }
+        self.glimpse.is_some()
+    }
+
+    /// Shows the session's own moment again.
+    pub(crate) fn end_glimpse(&mut self) {
+        if self.glimpse.take().is_some() {
+            self.story.account = details(&mut self.world).and_then(Details::account);
+        }
+    }
+}

@@ -1,0 +1,63 @@
+//! The steps to a read that has missed an acknowledged write.
+
+use super::chain::Chain;
+use super::subject::wins_before;
+use crate::consensus::ReadWay;
+use crate::explain::{Answer, Ask, Fact};
+use crate::playground::Command;
+use crate::story::Request;
+
+/// Adds the steps before the violation in `deciding`. Returns `None` if its read has no row of its own.
+pub(super) fn explain(chain: &mut Chain<'_>, deciding: usize) -> Option<()> {
+    let story = chain.story;
+    let answered = |request: &Request| {
+        let line = story.chronicle().line_of(request.lines.answered?)?;
+        matches!(request.answer, Some(Answer::Done(_))).then_some(line)
+    };
+    let requests = || story.chronicle().requests(deciding + 1);
+
+    let reads = requests().filter(|request| matches!(request.ask, Ask::Read(..)));
+    let (answer, read) = reads
+        .filter_map(|read| Some((answered(read)?, read)))
+        .filter(|(line, _)| story[*line].at == story[deciding].at)
+        .max_by_key(|(line, _)| *line)?;
+    let sent = chain.line(Some(read.lines.sent))?;
+    let server = story[answer].node?;
+    chain.add(sent);
+
+    // This line tells why the server has thought that it still leads.
+    let is_its_check = |line: &usize| {
+        story[*line].node == Some(server) && story.meaning(*line).fact == Fact::OfRequest(None)
+    };
+    chain.add((sent..answer).rfind(is_its_check).unwrap_or(answer));
+
+    let own = story
+        .meaning(answer)
+        .lifelines
+        .iter()
+        .find(|own| own.id == server)?;
+    let (_, win) = wins_before(story, sent)
+        .take_while(|(winner, _)| winner.term > own.term)
+        .last()?;
+    chain.follow_briefly(win);
+
+    // The server has never heard of a later term, so it lacks all entries of one.
+    let missed = requests().filter(|write| {
+        write
+            .entry
+            .as_ref()
+            .is_some_and(|entry| entry.position.term > own.term)
+    });
+    if let Some(line) = missed.filter_map(answered).filter(|line| *line < sent).max() {
+        chain.add(line);
+    }
+
+    let drift = (0..sent).rev().find_map(|line| match story.meaning(line).fact {
+        Fact::Action(Command::Drift { node, ppm }) if node == server => Some((line, ppm)),
+        _ => None,
+    });
+    if let (Some((line, ..0)), Ask::Read(_, ReadWay::Lease)) = (drift, &read.ask) {
+        chain.add(line);
+    }
+    Some(())
+}

@@ -1,0 +1,125 @@
+//! The rows that count the copies of the selected server's entries. Joint consensus has two, because it needs
+//! two majorities (§6).
+
+use std::collections::BTreeSet;
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+
+use super::table::Table;
+use super::{area_of, centre};
+use crate::describe::prediction::{Count, Share, copies};
+use crate::draw::text::{Pen, longest};
+use crate::draw::theme::{Theme, glyph};
+use crate::explain::list_of;
+use crate::playground::{Condition, NodeView};
+use crate::state::view::Scene;
+use crate::types::{LogIndex, NodeId};
+
+/// Returns the server whose entries are counted.
+fn owner<'a>(scene: &Scene<'a>) -> Option<&'a NodeView> {
+    let selected = scene.snapshot.node(scene.view.selected(scene.snapshot)?)?;
+    (selected.condition != Condition::Down).then_some(selected)
+}
+
+/// Returns the old and the new voters, if both count the last entry of the selected server.
+pub(super) fn both_voters<'a>(scene: &Scene<'a>) -> Option<[&'a BTreeSet<NodeId>; 2]> {
+    let node = owner(scene)?;
+    if scene.view.course.is_some() || !node.log.configuration().is_joint() {
+        return None;
+    }
+
+    let (_, counter) = scene.outlook().copies(node, node.log.last_index());
+    let members = counter.log.configuration();
+    Some([members.outgoing.as_ref()?, &members.voters])
+}
+
+pub(super) fn draw(scene: &Scene<'_>, table: &Table<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+    let Some(node) = owner(scene) else { return };
+    let is_asked = scene.view.notes.ask();
+    // During a question, the row must not give away whether an entry is open.
+    if !(node.log.last_index() > node.commit || is_asked || scene.inspected().is_some()) {
+        return;
+    }
+
+    let indices = table
+        .columns
+        .iter()
+        .map(|column| (column, LogIndex::new(column.span.last)));
+    let counts: Vec<_> = indices
+        .filter(|(_, index)| node.log.entry(*index).is_some())
+        .map(|(column, index)| (column, index, copies(node, index, scene.snapshot)))
+        .collect();
+    let Some(&(_, _, last)) = counts.last() else {
+        return;
+    };
+
+    let style = |is_enough| match is_enough {
+        _ if is_asked => theme.base,
+        true => theme.good,
+        false => theme.warn,
+    };
+    let room = table.heading.width().saturating_sub(2);
+
+    let Some(both) = both_voters(scene).filter(|_| area.height > 1 && !is_asked) else {
+        // The count is about the selected server's entries, which can differ from the leader's.
+        let name = format!("{}'s copies", table.heading.name_of(node.id, scene));
+        let names = [format!("{name} ({})", last.goal()), name];
+        Pen::new(buffer, area, 0)
+            .skip(1)
+            .write(&longest(&names[is_asked.into()..], room), theme.faint);
+
+        for (column, index, count) in counts {
+            let all = || scene.outlook().copies(node, index).0.len();
+            let number = if count.is_joint() { all() } else { count.has() };
+            centre(
+                &number.to_string(),
+                style(count.is_enough()),
+                area_of(column, area),
+                buffer,
+            );
+        }
+        return;
+    };
+
+    let shares = |count: Count| [count.outgoing.unwrap_or(count.voters), count.voters];
+    for (side, (which, row)) in ["old", "new"].into_iter().zip(area.rows()).enumerate() {
+        let Share { needs, of, .. } = shares(last)[side];
+        let labels = [
+            format!(
+                "{which}: {}, needs {needs}",
+                list_of(scene.story.names(), both[side])
+            ),
+            format!("{which} voters: needs {needs} of {of}"),
+            format!("{which}: needs {needs}"),
+        ];
+
+        // A committed entry may have had other voters, so its column is free for the label.
+        let mut open = counts
+            .iter()
+            .filter(|(_, index, _)| *index > node.commit)
+            .peekable();
+        let room = open
+            .peek()
+            .map_or(room, |(column, ..)| column.offset.saturating_sub(2));
+        Pen::new(buffer, row, 0)
+            .skip(1)
+            .write(&longest(&labels, room), theme.base);
+
+        for (column, _, count) in open {
+            let share = shares(*count)[side];
+            let check = if share.is_enough() { glyph::CHECK } else { ' ' };
+            let forms = [
+                format!("has {} {check}", share.has),
+                format!("{}{check}", share.has),
+            ];
+            let cell = area_of(column, row);
+            centre(
+                &longest(&forms, cell.width),
+                style(share.is_enough()),
+                cell,
+                buffer,
+            );
+        }
+    }
+}

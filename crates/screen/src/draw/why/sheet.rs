@@ -1,0 +1,215 @@
+//! The lines of an explanation: its steps, and the rule and the values of the chosen one.
+
+use ratatui::style::{Modifier, Style};
+
+use crate::describe::why::{ChainStep, Explanation};
+use crate::draw::text::{Pen, width, wrap};
+use crate::draw::theme::{Theme, glyph};
+use crate::playground::{Mark, StoryLine, Weight};
+use crate::state::explanation::{Because, Cause};
+use crate::state::frame::Frame;
+use crate::state::view::{Overlay, Scene};
+
+/// The purpose of a text, which decides its style.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Voice {
+    Main,
+    Plain,
+    /// A command of the user, or the thing that the user has asked about.
+    User,
+    Rule,
+    Aside,
+}
+
+impl Voice {
+    fn style(self, theme: &Theme) -> Style {
+        match self {
+            Self::Main => theme.strong,
+            Self::Plain => theme.base,
+            Self::User => theme.accent.remove_modifier(Modifier::BOLD),
+            Self::Rule => theme.base.add_modifier(Modifier::ITALIC),
+            Self::Aside => theme.faint,
+        }
+    }
+}
+
+/// A line on the screen.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(in crate::draw) struct Line {
+    /// The line of the Story that a click chooses.
+    pub(in crate::draw) step: Option<usize>,
+    /// The time before a step, or as many spaces.
+    margin: String,
+    text: String,
+    voice: Voice,
+}
+
+impl Line {
+    pub(in crate::draw) fn draw(&self, theme: &Theme, pen: &mut Pen<'_>) {
+        let margin = if self.voice == Voice::Main {
+            theme.accent
+        } else {
+            theme.faint
+        };
+        pen.write(&self.margin, margin);
+
+        match self.voice {
+            Voice::Aside => pen.write(&self.text, theme.faint),
+            voice => pen.prose(&self.text, voice.style(theme), theme),
+        };
+    }
+}
+
+/// Wraps a text. `margin` stands before its first line, and the others are indented as far.
+pub(super) fn paragraph(margin: &str, text: &str, voice: Voice, columns: u16) -> Vec<Line> {
+    if text.is_empty() {
+        return Vec::new();
+    }
+
+    let indent = " ".repeat(width(margin).into());
+    let margins = [margin].into_iter().chain(std::iter::repeat(&*indent));
+    let texts = wrap(text, columns.saturating_sub(width(margin)));
+    let line = |(text, margin): (String, &str)| Line {
+        step: None,
+        margin: margin.to_owned(),
+        text,
+        voice,
+    };
+    texts.into_iter().zip(margins).map(line).collect()
+}
+
+/// Returns the paragraphs about an event: its rule, its values, and what would have changed it.
+pub(super) fn details(line: &StoryLine, indent: &str, columns: u16) -> Vec<Vec<Line>> {
+    let why = &line.why;
+    let rule = format!("{} {}", why.rule, why.section);
+    let bullet = format!("{indent}{} ", glyph::DOT);
+
+    let mut paragraphs = vec![paragraph(indent, rule.trim(), Voice::Rule, columns)];
+    // The sentence of a violation has all its values.
+    let values = if line.mark == Some(Mark::Violation) {
+        &[][..]
+    } else {
+        &why.values
+    };
+    paragraphs.extend(
+        values
+            .iter()
+            .map(|value| paragraph(&bullet, value, Voice::Aside, columns)),
+    );
+    paragraphs.push(paragraph(indent, &why.otherwise, Voice::Aside, columns));
+    paragraphs
+}
+
+/// Joins the first paragraph and as many of the next ones as fit whole.
+pub(super) fn fitting(paragraphs: Vec<Vec<Line>>, rows: usize) -> Vec<Line> {
+    let mut lines = Vec::new();
+    for paragraph in paragraphs {
+        if !lines.is_empty() && lines.len() + paragraph.len() > rows {
+            break;
+        }
+        lines.extend(paragraph);
+    }
+    lines
+}
+
+pub(super) fn sentence(step: &ChainStep) -> String {
+    format!("{}.", step.text.trim_end_matches('.'))
+}
+
+pub(super) fn verdict(explanation: &Explanation, indent: &str, columns: u16) -> Vec<Line> {
+    paragraph(
+        indent,
+        explanation.verdict.as_deref().unwrap_or_default(),
+        Voice::Main,
+        columns,
+    )
+}
+
+/// Returns up to `rows` lines of a chain. The chosen step is among them, with its rule beneath it.
+pub(in crate::draw) fn of_chain(
+    scene: &Scene<'_>,
+    explanation: &Explanation,
+    columns: u16,
+    rows: usize,
+) -> Vec<Line> {
+    let digits = scene.story[explanation.last_line()].at.to_string().len();
+    let mut lines = Vec::new();
+    let mut chosen = 0..0;
+    let mut below = Vec::new();
+
+    for step in &explanation.steps {
+        let told = &scene.story[step.line];
+        let is_chosen = scene.view.explained() == Some(step.line);
+        let (sign, voice) = match told.weight {
+            _ if is_chosen => (glyph::HERE, Voice::Main),
+            Weight::Act => (' ', Voice::User),
+            _ => (' ', Voice::Plain),
+        };
+
+        let margin = format!(" {sign}{:>digits$} s ", told.at.to_string());
+        let own = paragraph(&margin, &sentence(step), voice, columns);
+        if is_chosen {
+            chosen = lines.len()..lines.len() + own.len();
+            below = details(told, &" ".repeat(width(&margin).into()), columns);
+        }
+        lines.extend(own.into_iter().map(|line| Line {
+            step: Some(step.line),
+            ..line
+        }));
+    }
+    lines.extend(verdict(explanation, "  ", columns));
+
+    let below = fitting(below, rows.saturating_sub(lines.len()));
+    let is_last = scene.view.explained() == Some(explanation.last_line());
+    let needed = below.len() + if is_last { lines.len() } else { chosen.end + 1 };
+    lines.splice(chosen.end..chosen.end, below);
+
+    let hidden = needed.saturating_sub(rows).min(chosen.start);
+    lines.into_iter().skip(hidden).take(rows).collect()
+}
+
+/// Returns the lines about a single event, or about a thing in the picture.
+pub(in crate::draw) fn of_single(frame: &Frame<'_>, columns: u16) -> Vec<Line> {
+    match &frame.scene.view.overlay {
+        Some(Overlay::Why(line)) => of_event(&frame.scene, *line, columns).concat(),
+        Some(Overlay::Because(because)) => of_thing(frame, because, columns).concat(),
+        Some(_) | None => Vec::new(),
+    }
+}
+
+fn of_event(scene: &Scene<'_>, line: usize, columns: u16) -> Vec<Vec<Line>> {
+    let Some(told) = scene.story.get(line) else {
+        return Vec::new();
+    };
+
+    let mut paragraphs = vec![paragraph(
+        " ",
+        &format!("{} s {}", told.at, told.long),
+        Voice::Main,
+        columns,
+    )];
+    paragraphs.extend(details(told, " ", columns));
+    paragraphs
+}
+
+fn of_thing(frame: &Frame<'_>, because: &Because, columns: u16) -> Vec<Vec<Line>> {
+    let plain = |text: &str, voice| paragraph(" ", text, voice, columns);
+    let mut paragraphs = vec![plain(&because.thing, Voice::User)];
+
+    match &because.cause {
+        // The steps of Figure 2 take the place of the values.
+        Cause::Line(line) if frame.arrival.is_some() => {
+            paragraphs.extend(of_event(&frame.scene, *line, columns).into_iter().take(1));
+        }
+        Cause::Line(line) => paragraphs.extend(of_event(&frame.scene, *line, columns)),
+        Cause::Untold(text) => paragraphs.extend(text.lines().map(|text| plain(text, Voice::Plain))),
+    }
+
+    let steps = frame
+        .arrival
+        .iter()
+        .flat_map(|arrival| arrival.lines(frame.scene.story.names()));
+    paragraphs
+        .extend(steps.map(|(text, decides)| plain(&text, if decides { Voice::Main } else { Voice::Plain })));
+    paragraphs
+}

@@ -1,0 +1,57 @@
+// The README's tour on the page, and the chain that "Why?" opens in the Story.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { LAPTOP, PHONE, open } from "./browser.mjs";
+
+const stepsOf = ({ page }) => page.locator(".story .chain li > button span").allTextContents();
+const wordsOf = ({ page }) => page.locator(".board text").allTextContents();
+
+test("the tour of the README works key for key", async () => {
+    const person = await open("#seed=42", LAPTOP);
+    await (await (await person.runs(1000)).press("n")).runs(200);
+
+    await (await person.press("Enter")).frame();
+    const steps = await stepsOf(person);
+    assert.match(steps.at(-1), /commits entry 2 \(x=1\)/);
+    await person.press("ArrowUp", "Escape");
+    await person.page.getByRole("button", { name: "Why?" }).click();
+    assert.deepEqual(await stepsOf(await person.frame()), steps);
+
+    for (const keys of [["Escape", "c"], ["r"], ["p", "Enter", "n"], ["h"]]) {
+        await (await person.press(...keys)).runs(1000);
+    }
+    await person.page.getByRole("button", { name: "x=2 is lost" }).waitFor();
+    await person.leaves();
+});
+
+test("the picture follows a clicked step, and the run stays", async () => {
+    for (const device of [LAPTOP, PHONE]) {
+        const person = await open("#seed=42", { ...device, reducedMotion: "reduce" });
+        await person.runs(1000, "isolate 5", "propose 5 x=2", 1000, "heal", 1000);
+        const before = await person.stage();
+
+        await person.page.getByRole("button", { name: "x=2 is lost" }).click();
+        await person.page.locator(".chain").getByRole("button", { name: "without x=2" }).click();
+        await person.frame();
+        assert.equal(await person.page.locator("[data-entry='5-2']").count(), 1);
+        assert.ok((await wordsOf(person)).some((text) => text.includes("stale")));
+
+        await person.page.getByRole("button", { name: "Back", exact: true }).click();
+        assert.deepEqual(await person.stage(), before);
+        await person.leaves();
+    }
+});
+
+test("joint consensus has words and two counts", async () => {
+    const person = await open("#seed=42", { ...LAPTOP, reducedMotion: "reduce" });
+    await person.runs(1000, "crash 1,2", "voters 1,2,5 force", 300, "speed 0.5");
+
+    const words = (await wordsOf(person)).join("\n");
+    assert.match(words, /old \+ new/);
+    assert.match(words, /leaving/);
+    assert.match(await person.page.locator(".members").textContent(), /majority 3: 3 have entry 2 ✓.*majority 2: 1 has entry 2/);
+    assert.equal(await person.page.locator(".settings").textContent(), "speed 0.5");
+    await person.leaves();
+});
