@@ -45,9 +45,9 @@ for (const [device, options] of [["laptop", LAPTOP], ["phone", PHONE]]) {
         const { now } = await (await person.runs(200)).stage();
 
         await page.getByRole("region", { name: "Story" }).getByRole("button", { name: /x=1 is lost/ }).click();
-        await page.getByRole("region", { name: "Details" }).getByText(/^S5 deletes .*x=1/).waitFor();
+        await page.locator(".story .chain").getByText(/^S5 deletes .*x=1/).waitFor();
         assert.ok((await person.stage()).now < now);
-        await page.getByRole("button", { name: "Close" }).click();
+        await page.getByRole("button", { name: "Stay at this moment" }).click();
         await page.getByRole("button", { name: "Back to now" }).click();
         await person.until((stage) => stage.runs && stage.now >= now);
         await person.leaves();
@@ -57,7 +57,7 @@ for (const [device, options] of [["laptop", LAPTOP], ["phone", PHONE]]) {
 test("each row of the Story leads to the event that has decided it", async () => {
     const person = await withLeader();
     await person.runs("propose x=1", 100, "crash 5", 500);
-    const rows = person.page.locator(".rows button");
+    const rows = person.page.locator(".rows > ol > li > button");
     const explained = [];
     for (let place = 0; place < (await rows.count()); place += 1) {
         await rows.nth(place).click();

@@ -313,7 +313,8 @@ impl Theme {
     pub(crate) fn term_tinted(&self, term: Term) -> Style {
         match self.palette {
             Palette::Colours(_, BLACK) => self.term(term).bg(Color::Indexed(235)),
-            Palette::Colours(..) => self.term(term).bg(Color::Indexed(255)),
+            // Even the palest grey leaves some terms too little contrast.
+            Palette::Colours(_, white) => self.term(term).bg(Color::Indexed(white)),
             Palette::Plain => Style::new(),
         }
     }
