@@ -46,15 +46,17 @@ export const firstStepOf = (stage) => hintOf(stage).at(0);
  */
 export function drawHint(element, stage) {
     const { runs, now, end, story, here, open, outcomes } = stage;
-    const event = runs || open || !outcomes.isAtEvent ? undefined : story[here ?? -1];
+    const event = runs || open ? undefined : story[here ?? -1];
     const [step, key] = hintOf(stage);
     const usual = outcomes.rows.length ? "Click a row to see why." : "Nothing has happened yet.";
-    const offersWhy = key === WHY || (!runs && !open && here !== null);
+    const offersWhy = key === WHY || Boolean(event);
+    // Unless the user has stepped to this event, "Why?" explains a whole row.
+    const lead = outcomes.isAtEvent ? "" : "Last event, ";
     const isPast = now < end && !open?.why;
 
     element.classList.toggle("is-step", Boolean(step && !event));
-    show(element, [event, step ?? usual, isPast, offersWhy, outcomes.filter], () => [
-        make("span", {}, event ? `${(event.at / 1000).toFixed(3)} s: ${wordsOfPage(event.headline)}` : (step ?? usual)),
+    show(element, [event, step ?? usual, isPast, offersWhy, lead, outcomes.filter], () => [
+        make("span", {}, event ? `${lead}${(event.at / 1000).toFixed(3)} s: ${wordsOfPage(event.headline)}` : (step ?? usual)),
         ...(offersWhy ? [make("button", { "data-page": "why", class: "link" }, "Why?")] : []),
         ...(outcomes.filter ? [make("button", { "data-do": ":filter off", class: "link" }, `Only “${outcomes.filter}”. Show all`)] : []),
         ...(isPast ? [make("button", { "data-page": "now", class: "link" }, "Back to now")] : []),
