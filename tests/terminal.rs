@@ -358,10 +358,10 @@ fn a_guided_scene() {
     person.types("\x1b[6~").sees("asks the others whether");
     person.types("\x1b[6~").sees("Is a read by lease safe?");
     person.types("\x1b[6~").sees("Yes. S1's lease ends");
-    person.types("\x1b[6~").sees("Now slow down S1's clock");
-    person.types("\x1b[6~").sees("S1 still trusts its").sees("6/6");
-    person.types("\x1b[5~").sees("Now slow down");
-    person.types("\x1b[5~").sees("With a lease, S2 answers");
+    person.types("\x1b[6~").sees("Slow down S1's clock");
+    person.types("\x1b[6~").sees("S1 trusts its").sees("6/6");
+    person.types("\x1b[5~").sees("Slow down");
+    person.types("\x1b[5~").sees("Is a read by lease safe?");
     person.types("q");
     person.leaves(0);
 }
