@@ -115,7 +115,7 @@ test("a finger goes to the text screen and back to the picture", async () => {
 
 test("no action is offered that a page can't perform", async () => {
     const person = await open("#seed=3&view=text");
-    await person.sees("more");
+    await person.sees("? help");
     assert.doesNotMatch(await person.screen(), /quit/);
     await person.press("?");
     await person.sees("Esc closes");
