@@ -67,8 +67,7 @@ pub(crate) fn you_propose_in(
 
 pub(crate) fn you_retry(memory: &Memory, describe: Describe<'_>, to: Option<Name<'_>>) -> Telling {
     let last = memory.last_proposed();
-    let unknown = if describe.has_words { "the command" } else { "it" };
-    let what = last.map_or_else(|| unknown.to_owned(), |payload| describe.entry(payload));
+    let what = last.map_or_else(|| "it".to_owned(), |payload| describe.entry(payload));
     let telling = Telling::act(to, format!("you repeat {what} {}", place(to)))
         .because("A client without an answer repeats its command", "§8");
     match last {
