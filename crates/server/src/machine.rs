@@ -207,6 +207,10 @@ pub fn readable(bytes: &[u8]) -> String {
 /// text direction are escaped, for example as `\u{1b}`.
 #[doc(hidden)]
 pub fn plain(text: &str) -> String {
+    if !text.contains(is_hidden) {
+        return text.to_owned();
+    }
+
     let written_out = |letter: char| {
         let escape = is_hidden(letter).then(|| letter.escape_unicode());
         let itself = escape.is_none().then_some(letter);
