@@ -15,6 +15,7 @@ pub(crate) mod fuzz;
 mod golab;
 pub(crate) mod grade;
 mod help;
+pub(crate) mod hints;
 pub(crate) mod lab;
 #[cfg(feature = "tui")]
 pub(crate) mod learn;
@@ -80,6 +81,8 @@ pub(crate) const EXAMPLES: &str = "\
 Examples:
   raft-play                                  five servers; ? shows the keys
   raft-play --nodes 3 --seed 42              three servers, the same run every time
+  raft-play --repl                           type commands at a prompt
+  raft-play --do \"loss 10%\"                  give a command at the start
   raft-play figure-7                         a scene from the paper
   raft-play last                             continue where you left off
   raft-play thursday.md                      any raft-play file
@@ -148,7 +151,7 @@ fn warn(sentence: &str) {
 
 #[cfg(not(feature = "tui"))]
 #[expect(clippy::extra_unused_type_parameters, reason = "the real one needs it")]
-fn screen<M>(_: crate::save::Shelf, _: &ScreenArgs, _: start::Start) -> Result<ExitCode, CliError> {
+fn screen<M>(_: crate::save::Shelf, _: &ScreenArgs, _: start::Start, _: bool) -> Result<ExitCode, CliError> {
     Err(CliError::NoScreen)
 }
 

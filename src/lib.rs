@@ -113,6 +113,7 @@ pub use released::ui;
 #[cfg(feature = "cli")]
 #[doc(hidden)]
 pub mod __private {
+    pub use crate::cli::hints::corrected;
     #[cfg(feature = "tui")]
     pub use crate::cli::play::play_with;
     pub use crate::cli::synonyms::matches_of;

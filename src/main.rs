@@ -1,5 +1,6 @@
 //! `raft-play`: see the library's [`cli`](raft_play::cli).
 
+use std::ffi::OsString;
 use std::io::Write as _;
 use std::path::Path;
 use std::process::ExitCode;
@@ -7,7 +8,7 @@ use std::process::ExitCode;
 use clap::builder::PossibleValue;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Command, CommandFactory as _, FromArgMatches as _};
-use raft_play::__private::matches_of;
+use raft_play::__private::{corrected, matches_of};
 use raft_play::cli::{CliError, CommandLine};
 use raft_play::nearest::nearest;
 use raft_play::save::SaveError;
@@ -30,6 +31,7 @@ go back in time, and ask why each step happened.
 Learn:
   raft-play learn              a course, if Raft is new to you
   raft-play                    five servers; ? shows the keys
+  raft-play --repl             type commands at a prompt instead
   raft-play --nodes 3          choose the number of servers, 1 to 25
   raft-play --seed 42          the same run every time
   raft-play figure-8           a scene with notes that guide you
@@ -43,8 +45,7 @@ Teach:
   raft-play grade TASK FILES   grade homework
   raft-play run [FILE]         run non-interactively, and print the events
 
-More options: --logs LOGS, --break RULE, --theme light, --ascii
-
+More options: --do COMMAND, --logs LOGS, --break RULE, --theme light, --ascii
 raft-play --help lists everything. Each command has its own --help.
 Manual: manual/index.html beside the program, or docs/SUMMARY.md in the source.
 ";
@@ -55,28 +56,17 @@ fn main() -> ExitCode {
     if std::env::args_os().skip(1).eq(["-h"]) {
         command = command.override_help(SHORT_HELP);
     }
-    let parsed = matches_of(&command, std::env::args_os().collect());
-    let (matches, translated) = parsed.unwrap_or_else(|error| {
-        // A mistyped subcommand counts as `FILE`, so clap objects only to the arguments after it.
-        let is_unexpected = matches!(
-            error.kind(),
-            ErrorKind::UnknownArgument | ErrorKind::InvalidSubcommand | ErrorKind::ArgumentConflict
-        );
-        let first = std::env::args_os().nth(1).unwrap_or_default();
-        let first = first.to_string_lossy();
-        if is_unexpected && let Some(meant) = subcommand_like(&first) {
-            let problem = format!(
-                "unrecognized subcommand '{}'. Did you mean '{meant}'?",
-                first.escape_debug()
-            );
-            CommandLine::command()
-                .error(ErrorKind::InvalidSubcommand, problem)
-                .exit();
-        }
-        error.exit()
-    });
+    let words: Vec<OsString> = std::env::args_os().collect();
+    let parsed = matches_of(&command, words.clone());
+    let (matches, translated) = parsed.unwrap_or_else(|error| refuse(&command, &words, error));
     if let Some(ours) = translated {
         let _ = writeln!(std::io::stderr(), "That is: raft-play {ours}");
+        if matches.subcommand_name() == Some("run") && words[1] != "run" {
+            let _ = writeln!(
+                std::io::stderr(),
+                "To type commands at a prompt instead: raft-play --repl"
+            );
+        }
     }
 
     let file = matches.get_one::<String>("file").cloned();
@@ -87,14 +77,59 @@ fn main() -> ExitCode {
         Err(error) => {
             // Where standard error is gone too, the exit code must do.
             let _ = writeln!(std::io::stderr(), "raft-play: {error}");
-            if let CliError::Save(SaveError::Unknown { .. }) = error
-                && let Some(meant) = file.as_deref().and_then(subcommand_like)
-            {
-                let _ = writeln!(std::io::stderr(), "\nOr did you mean the subcommand '{meant}'?");
+            if let CliError::Save(SaveError::Unknown { .. }) = error {
+                if let Some(line) = corrected(&command, &words) {
+                    let _ = writeln!(std::io::stderr(), "\nTry: {line}");
+                } else if let Some(meant) = file.as_deref().and_then(subcommand_like) {
+                    let _ = writeln!(std::io::stderr(), "\nOr did you mean the subcommand '{meant}'?");
+                }
             }
             ExitCode::from(error.code())
         }
     }
+}
+
+/// Prints the error of the parser, or the help, and exits.
+fn refuse(command: &Command, words: &[OsString], mut error: clap::Error) -> ! {
+    if error.use_stderr()
+        && let Some(line) = corrected(command, words)
+    {
+        // The rest of clap's message has guesses that the line makes needless.
+        let message = error.to_string();
+        let problem = match error.kind() {
+            ErrorKind::InvalidSubcommand | ErrorKind::ArgumentConflict => {
+                "error: these arguments don't go together"
+            }
+            _ => message.lines().next().unwrap_or_default(),
+        };
+        let _ = writeln!(std::io::stderr(), "{problem}\n\nTry: {line}");
+        std::process::exit(error.exit_code());
+    }
+
+    // A mistyped subcommand counts as `FILE`, so clap objects only to the arguments after it.
+    let is_unexpected = matches!(
+        error.kind(),
+        ErrorKind::UnknownArgument | ErrorKind::InvalidSubcommand | ErrorKind::ArgumentConflict
+    );
+    let first = words
+        .get(1)
+        .map(|first| first.to_string_lossy())
+        .unwrap_or_default();
+    if is_unexpected && let Some(meant) = subcommand_like(&first) {
+        let problem = format!(
+            "unrecognized subcommand '{}'. Did you mean '{meant}'?",
+            first.escape_debug()
+        );
+        CommandLine::command()
+            .error(ErrorKind::InvalidSubcommand, problem)
+            .exit();
+    }
+
+    // clap would advise to open an unknown option as a file.
+    if first == "run" || command.find_subcommand(&*first).is_none() {
+        error.remove(ContextKind::Suggested);
+    }
+    error.exit()
 }
 
 /// Returns the subcommand that a word is a mistyped form of, or `None` if it is more likely meant as `FILE`.

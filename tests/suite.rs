@@ -35,11 +35,15 @@ mod cli {
     mod experiment;
     mod grade;
     mod gradebook;
+    #[cfg(feature = "tui")]
+    mod hints;
     mod logs;
     mod names;
     #[cfg(feature = "tui")]
     mod own_saves;
     mod possible;
+    #[cfg(feature = "tui")]
+    mod prompt;
     #[cfg(feature = "tui")]
     mod refusals;
     mod replay;

@@ -5,6 +5,7 @@
 //! content pauses first, and advances time with `:wait` or `:until`.
 
 pub mod person;
+mod prompt;
 mod restricted;
 mod starts;
 mod tour;
@@ -604,7 +605,14 @@ fn a_terminal_without_a_size() {
 /// correct.
 #[test]
 fn a_closed_window() {
-    assert_eq!(person::code_after_closing_the_window(), 129);
+    assert_eq!(
+        person::code_after_closing_the_window(
+            &tempfile::tempdir().unwrap(),
+            &["--nodes", "3", "--seed", "1"],
+            "RUNNING"
+        ),
+        129
+    );
 }
 
 #[test]
@@ -667,7 +675,8 @@ fn without_a_terminal() {
     assert_eq!(output.status.code(), Some(2));
     assert!(output.stdout.is_empty());
     let sentence = String::from_utf8(output.stderr).unwrap();
-    assert_eq!(sentence.lines().count(), 1, "{sentence}");
+    assert_eq!(sentence.lines().count(), 2, "{sentence}");
+    assert!(sentence.contains("--repl"), "{sentence}");
     assert!(
         sentence.contains("raft-play run --nodes 3 --seed 7 --for 10s"),
         "{sentence}"

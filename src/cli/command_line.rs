@@ -213,7 +213,7 @@ impl CommandLine {
     pub(super) fn open<M: Inspect + Default>(&self, played: &'static Played) -> Result<ExitCode, CliError> {
         let saves = shelf_for(played, &self.screen)?;
         match Start::read(&saves, self.screen.options(&self.added, &self.file))? {
-            Ok(start) => screen::<M>(saves, &self.screen, start),
+            Ok(start) => screen::<M>(saves, &self.screen, start, self.added.is_prompt),
             Err(reader) => match self.subcommand_for(&reader).filter(|_| !played.is_own()) {
                 Some(subcommand) => subcommand.perform(),
                 None => Err(reader.into()),

@@ -5,7 +5,7 @@ use serde::Serialize;
 
 use crate::check::Violation;
 use crate::machine::{Inspect, readable};
-use crate::playground::{Condition, NodeView, Requests, RoleView, Snapshot, WrongStep};
+use crate::playground::{Condition, NodeView, Requests, RoleView, Snapshot, World, WrongStep};
 use crate::types::{NodeId, Payload, VirtualTime};
 
 /// The result of a run.
@@ -135,6 +135,17 @@ impl WrongStepReport {
             detail: readable(step.sentence.as_bytes()),
         }
     }
+}
+
+/// Returns the report of a cluster as one line.
+pub(super) fn json_of<M: Inspect + Default>(world: &mut World<M>, names: &Names) -> String {
+    let snapshot = world.snapshot();
+    let report = Report::of::<M>(
+        &snapshot,
+        (world.violations(), world.wrong_steps()),
+        world.requests(),
+    );
+    serde_json::to_string(&report.with_names(names)).expect("a report has only lists, numbers and texts")
 }
 
 /// Formats the hash of a trace.

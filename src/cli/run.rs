@@ -19,7 +19,7 @@ use self::plan::{Plan, options, without_files};
 use self::playing::Run;
 use self::teller::Teller;
 use super::progress::ProgressLine;
-use super::report::{Report, hash_text};
+use super::report::{hash_text, json_of};
 use super::start::{self, Begun, OpenArgs, RuleArgs, Scene, Source, Start, Written};
 use super::values::{self, Expectation};
 use super::{Format, Host};
@@ -133,6 +133,9 @@ pub(crate) struct AddedRunArgs {
     pub(super) open: OpenArgs,
     #[command(flatten)]
     rules: RuleArgs,
+    /// Give a command at the start, such as "loss 10%". Can be repeated
+    #[arg(long = "do", value_name = "COMMAND")]
+    first_lines: Vec<String>,
 }
 
 /// Runs the clusters of a start and prints the output. The exit code depends on the expected result.
@@ -150,6 +153,7 @@ pub(super) fn run<M: Inspect + Default>(
     }
     let shelf = start::shelf(played, args.save_limit);
     let mut start = Start::read(&shelf, options(args, added, written))??;
+    start.script_first_lines(&shelf)?;
     #[cfg(feature = "tui")]
     if let start::Subject::Recording(path) = &start.subject {
         return recorded::run(path, args, added, out);
@@ -212,6 +216,7 @@ fn run_cluster<M: Inspect + Default>(
     let Plan {
         cluster,
         commands,
+        statuses,
         end,
         events,
         stops_at_violations,
@@ -269,7 +274,8 @@ fn run_cluster<M: Inspect + Default>(
     let due = commands.partition_point(|timed| timed.at <= end);
     let to_the_end = Player::to(end, events).stopping_at_violations(stops_at_violations);
     let ran = run
-        .play(&mut world, to_the_end, &commands[..due], &path)
+        .print_statuses(&mut world, &statuses, &commands, &scene, &path)
+        .and_then(|()| run.play(&mut world, to_the_end, &commands[..due], &path))
         .and_then(|is_whole| {
             let late = if is_whole { commands.len() - due } else { 0 };
             let left = unread + late.saturating_sub(still.len());
@@ -357,7 +363,7 @@ fn finish<M: Inspect + Default>(
     }
     match args.format {
         Format::Text => sum_up(&mut world, names, out)?,
-        Format::Json => print_report(&mut world, names, out)?,
+        Format::Json => writeln!(out, "{}", json_of(&mut world, names))?,
     }
     world.sync_mirrors();
     let failures = world.drain_complaints();
@@ -481,21 +487,6 @@ fn sum_up<M: Inspect + Default>(world: &mut World<M>, names: &Names, out: &mut i
             ""
         ),
     }
-}
-
-fn print_report<M: Inspect + Default>(
-    world: &mut World<M>,
-    names: &Names,
-    out: &mut impl Write,
-) -> io::Result<()> {
-    let snapshot = world.snapshot();
-    let report = Report::of::<M>(
-        &snapshot,
-        (world.violations(), world.wrong_steps()),
-        world.requests(),
-    );
-    serde_json::to_writer(&mut *out, &report.with_names(names))?;
-    writeln!(out)
 }
 
 /// Returns true if the run ended as expected. If a violation is missing, says so.

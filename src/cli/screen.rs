@@ -11,6 +11,7 @@ use clap::Args;
 use self::first::First;
 use super::config::{self, Config};
 use super::replay::Replayed;
+use super::report::json_of;
 use super::start::{self, Subject};
 use super::{Motion, ScreenArgs, Theme};
 use crate::error::CliError;
@@ -21,19 +22,21 @@ use crate::programs::{NamedProgram, Programs, TimeTravel};
 use crate::recording;
 use crate::save::{BYTES_MAX, SavedRun, Shelf};
 use crate::words::shell_word;
-use raft_play_files::__private::lessons::Place;
 use raft_play_files::__private::{played_by, playing};
 use raft_play_screen::__private::{
-    arrange_view, blank_desk, labels_on, lesson, mirror_to_temporary, observing, show_as_typed, showing,
+    PromptOptions, arrange_view, blank_desk, converse, give_first, labels_on, lesson, mirror_to_temporary,
+    observing, show_as_typed, showing,
 };
 use raft_play_screen::app::{App, Repeat, Start};
 use raft_play_screen::cluster::observed::ObservedWorld;
 use raft_play_screen::cluster::session::Playable;
+use raft_play_screen::cluster::simulated::NarratedWorld;
 use raft_play_screen::cluster::speed::Speed;
 use raft_play_screen::cluster::speed::parse_speed;
 use raft_play_screen::hosts::event_loop::{ScreenError, ScreenOptions, play};
 use raft_play_screen::hosts::terminal::{self, Missing, Mouse};
 use raft_play_screen::input::keymap;
+use raft_play_screen::state::action::Exit;
 use raft_play_screen::state::opening::Opening;
 use raft_play_screen::state::view::{self, ThemeName};
 use raft_play_screen::store::history::Slots;
@@ -123,13 +126,20 @@ fn show_recording(path: &Path, args: &ScreenArgs) -> Result<ExitCode, CliError> 
     show_observed(world, false, &look, farewell)
 }
 
-/// Runs the screen until the user quits.
+/// Runs the screen or the prompt until the user quits.
 pub(super) fn screen<M: Inspect + Default>(
     shelf: Shelf,
     args: &ScreenArgs,
     start: start::Start,
+    is_prompt: bool,
 ) -> Result<ExitCode, CliError> {
     if let Subject::Recording(path) = &start.subject {
+        if is_prompt || !start.first_lines.is_empty() {
+            return Err(CliError::Usage(format!(
+                "a recording takes no commands. This prints it: raft-play run {}",
+                shell_word(path)
+            )));
+        }
         return show_recording(path, args);
     }
     let replayed = args
@@ -138,8 +148,16 @@ pub(super) fn screen<M: Inspect + Default>(
         .map(|recording| Replayed::new(recording, Vec::new()));
 
     let usual_nodes = config::read(args.config.as_deref())?.nodes;
-    let first = First::of::<M>(start, &shelf, args, usual_nodes)?;
-    screen_of::<M>(shelf, args, first, replayed.as_ref())
+    let first = First {
+        is_prompt,
+        ..First::of::<M>(start, &shelf, args, usual_nodes)?
+    };
+
+    let mut shown = screen_of::<M>(shelf, args, first, replayed.as_ref());
+    if let Err(CliError::Screen(ScreenError::NoTerminal { headless, .. })) = &mut shown {
+        headless.push_str("\nOr add --repl to your command, for a prompt that also works through pipes");
+    }
+    shown
 }
 
 /// Returns the store for saves, with the limit of the options or of the configuration.
@@ -195,10 +213,13 @@ fn screen_of<M: Inspect + Default>(
         headless: headless(args, &first, &shelf),
     };
     let mut start = start_of(args, &config)?;
-    start.first_steps &= first.scripted.is_none();
+    let is_paused = start.is_paused;
+    start.first_steps &= first.scripted.is_none() && first.lines.is_empty() && !first.is_prompt;
     start.is_paused |= first.typed.is_some();
 
-    if let Some(missing) = terminal::missing() {
+    if !first.is_prompt
+        && let Some(missing) = terminal::missing()
+    {
         check_opening::<M>(shelf, args, first.opening, start)?;
         // Only the input is redirected, so the user probably sends commands.
         let headless = match missing {
@@ -213,16 +234,7 @@ fn screen_of<M: Inspect + Default>(
 
     let script = first.rehearse::<M>(&shelf, args)?;
     let is_lecture = matches!(first.opening, Opening::Lecture(..));
-    let place = match &first.opening {
-        Opening::Code(_) | Opening::Name(_) if first.from.is_some() => first.from,
-        // This opening names its slide itself, but not the answer.
-        Opening::Lecture(..) => first.from.filter(|place| place.is_played),
-        Opening::Code(link) if link.contains("&from=") => {
-            let problem = "The end of this link is damaged. It must look like &from=3.2";
-            Some(Place::in_link(link).ok_or_else(|| CliError::Usage(problem.to_owned()))?)
-        }
-        _ => None,
-    };
+    let place = first.place()?;
     keymap::install(config.keys);
     // Declared before the cluster, so that the folder is deleted after its files are closed.
     let temporary = args.data_dir.is_none().then(tempfile::tempdir);
@@ -273,11 +285,22 @@ fn screen_of<M: Inspect + Default>(
             ..Repeat::default()
         });
     }
-    let exit = play(&mut app, &options);
+    let code = if first.is_prompt {
+        let options = PromptOptions::<NarratedWorld<M>> {
+            is_paused,
+            first_lines: &first.lines,
+            log: args.log_file.as_ref(),
+            report: |world, names| json_of(world.world_mut(), names),
+        };
+        converse(&mut app, &options)
+    } else {
+        give_first(&mut app, &first.lines).map_err(|mistake| CliError::Usage(format!("--do {mistake}")))?;
+        play(&mut app, &options).map(Exit::code)
+    };
     if is_lecture || app.next_turn().is_some() && app.scene().view.course.is_none() {
         raft_play_screen::hosts::speaker::withdraw();
     }
-    Ok(match exit?.code() {
+    Ok(match code? {
         0 if app.unsaved().is_some() => ExitCode::FAILURE,
         code => ExitCode::from(code),
     })

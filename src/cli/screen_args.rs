@@ -100,6 +100,12 @@ pub struct ScreenArgs {
 pub(super) struct AddedScreenArgs {
     #[command(flatten, next_help_heading = NEW)]
     pub(super) rules: RuleArgs,
+    /// Give a command at the start, such as "loss 10%". Can be repeated
+    #[arg(long = "do", value_name = "COMMAND", help_heading = NEW)]
+    first_lines: Vec<String>,
+    /// Type commands at a prompt, or pipe them in, instead of using the full screen
+    #[arg(long = "repl", help_heading = LOOK)]
+    pub(super) is_prompt: bool,
 }
 
 /// The argument without an option. Completions leave it out, so it is no part of `AddedScreenArgs`.
@@ -169,6 +175,7 @@ impl ScreenArgs {
                 numbers,
                 is_played: file.is_from_answer,
             }),
+            first_lines: added.first_lines.clone(),
             has_programs: !self.programs.is_empty(),
         }
     }

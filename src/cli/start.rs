@@ -19,7 +19,7 @@ mod world;
 
 use std::path::{Path, PathBuf};
 
-use raft_play_files::__private::lessons::{Head, Origin, Place};
+use raft_play_files::__private::lessons::{Head, Origin, Place, PlainScript};
 use raft_play_files::__private::played_by;
 
 pub(super) use self::args::Options;
@@ -64,6 +64,8 @@ pub(super) struct Start {
     data_dir: Option<PathBuf>,
     /// The first slide to show.
     pub(super) from: Option<Place>,
+    /// The lines of `--do`, unless they have become a part of `commands`.
+    pub(super) first_lines: Vec<String>,
     /// Warnings for the user.
     pub(super) remarks: Vec<String>,
 }
@@ -107,6 +109,12 @@ impl Start {
             student: options.open.student,
             data_dir: options.data_dir.map(Path::to_owned),
             from: options.from,
+            first_lines: options
+                .first_lines
+                .iter()
+                .flat_map(|text| text.lines())
+                .map(str::to_owned)
+                .collect(),
             remarks: Vec::new(),
         };
         let has_task = subjects
@@ -138,7 +146,35 @@ impl Start {
 
         start.choose(subjects)?;
         start.check(shelf, options.has_programs)?;
+        if start.commands.is_some() {
+            start.script_first_lines(shelf)?;
+        }
         Ok(Ok(start))
+    }
+
+    /// Puts the lines of `--do` before those of the script. Without a script, they become one.
+    pub(super) fn script_first_lines(&mut self, saves: &Shelf) -> Result<(), CliError> {
+        if self.first_lines.is_empty() {
+            return Ok(());
+        }
+
+        let has_own_run = matches!(
+            self.subject,
+            Subject::Slides(_) | Subject::Code(_) | Subject::Recording(_)
+        );
+        let commands = self.commands.get_or_insert_with(|| Commands {
+            path: "--do".into(),
+            form: Form::Plain(PlainScript::default()),
+        });
+        let (Form::Plain(plain), false) = (&mut commands.form, has_own_run) else {
+            return Err(CliError::Usage(
+                "this run is planned or recorded, so no command can come before it. Leave out --do"
+                    .to_owned(),
+            ));
+        };
+
+        let text = std::mem::take(&mut self.first_lines).join("\n");
+        slides::around(saves, "", |around| plain.begin_with(&text, around))
     }
 
     /// True if nothing is added to the subject, so that it can be opened as it is.

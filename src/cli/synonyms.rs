@@ -28,7 +28,7 @@ const SYNONYMS: [(&str, &str); 10] = [
 /// Without a value, these continue the last run.
 const LAST: [&str; 2] = ["resume", "continue"];
 /// These mean the subcommand `run`.
-const HEADLESS: [&str; 4] = ["headless", "no-ui", "no-tui", "batch"];
+pub(super) const HEADLESS: [&str; 4] = ["headless", "no-ui", "no-tui", "batch"];
 /// These ask for random faults.
 const FAULTS: [&str; 3] = ["nemesis", "chaos", "faults"];
 
@@ -67,7 +67,7 @@ fn unknown_option(error: &Error) -> Option<&str> {
     }
 }
 
-fn our_word(option: &str) -> Option<&'static str> {
+pub(super) fn our_word(option: &str) -> Option<&'static str> {
     let means_it = |(_, others): &&(&str, &str)| others.split(' ').any(|other| other == option);
     SYNONYMS.iter().find(means_it).map(|(name, _)| *name)
 }

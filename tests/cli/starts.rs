@@ -187,9 +187,14 @@ fn other_words_for_an_option_work_and_get_ours() {
     ] {
         let (ran, expected) = (run(&folder, typed), run(&folder, ours));
         assert_eq!((ran.code, ran.out), (expected.code, expected.out), "{typed}");
+        let hint = if typed.starts_with("run") {
+            ""
+        } else {
+            "To type commands at a prompt instead: raft-play --repl\n"
+        };
         assert_eq!(
             ran.error,
-            format!("That is: raft-play {ours}\n{}", expected.error)
+            format!("That is: raft-play {ours}\n{hint}{}", expected.error)
         );
     }
 

@@ -45,6 +45,14 @@ pub struct Ran {
 }
 
 impl Ran {
+    /// Returns the last JSON object among the lines of text.
+    #[cfg(feature = "tui")]
+    #[track_caller]
+    pub fn status(&self) -> Value {
+        let line = self.out.lines().rfind(|line| line.starts_with('{'));
+        serde_json::from_str(line.expect(&self.error)).unwrap()
+    }
+
     /// Returns the object in each line of the output.
     #[track_caller]
     pub fn json(&self) -> Vec<Value> {
@@ -58,11 +66,45 @@ impl Ran {
 
 /// Runs a command whose words are separated by spaces.
 pub fn run(folder: impl AsRef<Path>, command: &str) -> Ran {
-    let output = Command::new(program())
-        .args(command.split(' '))
-        .current_dir(&folder)
-        .output()
-        .unwrap();
+    finish(
+        Command::new(program())
+            .args(command.split(' '))
+            .current_dir(&folder),
+    )
+}
+
+/// Returns the program, with a folder as its home. So its automatic saves stay there.
+#[cfg(feature = "tui")]
+pub fn at_home(folder: &Path, arguments: &[&str]) -> Command {
+    let mut command = Command::new(program());
+    command
+        .args(arguments)
+        .current_dir(folder)
+        .env("LC_ALL", "C.UTF-8")
+        .env_remove("TERM");
+    for name in [
+        "HOME",
+        "XDG_CONFIG_HOME",
+        "XDG_DATA_HOME",
+        "XDG_STATE_HOME",
+        "APPDATA",
+        "LOCALAPPDATA",
+    ] {
+        command.env(name, folder);
+    }
+    command
+}
+
+/// Runs the program [`at_home`], with this standard input.
+#[cfg(feature = "tui")]
+pub fn piped(folder: impl AsRef<Path>, arguments: &[&str], input: impl AsRef<[u8]>) -> Ran {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, input).unwrap();
+    finish(at_home(folder.as_ref(), arguments).stdin(file.reopen().unwrap()))
+}
+
+fn finish(command: &mut Command) -> Ran {
+    let output = command.output().unwrap();
     let text = |bytes| String::from_utf8(bytes).unwrap();
     Ran {
         code: output.status.code().unwrap(),

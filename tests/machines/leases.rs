@@ -36,6 +36,18 @@ mod screen {
     }
 
     #[test]
+    fn the_prompt_takes_its_commands_and_prints_its_state() {
+        let mut person = open("--nodes 3 --seed 42 --repl");
+        person
+            .sees("raft>")
+            .types("write Acquire(name: \"db\", owner: \"ann\", seconds: 60)\r");
+        person
+            .sees("committed, 3 copies")
+            .types("node 1\r")
+            .sees("Lease { owner: \"ann\"");
+    }
+
+    #[test]
     fn the_pane_marks_each_change_also_in_the_past_and_after_a_save() {
         let mut person = open("--nodes 3 --seed 42 --paused");
         person.sees("PAUSED").resizes(120, 36);

@@ -121,6 +121,28 @@ impl Person {
         }
     }
 
+    /// Waits for the next prompt of `--repl` after this number of bytes, and returns the text before it.
+    fn reads_up_to_prompt(&mut self, from: usize) -> String {
+        let begun = Instant::now();
+        loop {
+            if let Some(text) = self.printed[from..].strip_suffix("raft> ") {
+                return text.replace('\r', "");
+            }
+            assert!(begun.elapsed() < PATIENCE, "no prompt:\n{}", self.screen());
+            self.looks(Duration::from_millis(5));
+        }
+    }
+
+    /// Types lines at the first prompt of a dumb terminal, and returns all that it then shows.
+    pub fn converses<'a>(&mut self, lines: impl IntoIterator<Item = &'a str>) -> String {
+        self.reads_up_to_prompt(0);
+        for line in lines {
+            let from = self.printed.len();
+            self.types(&format!("{line}\r")).reads_up_to_prompt(from);
+        }
+        self.reads_up_to_prompt(0)
+    }
+
     /// Like [`presses`](Self::presses), but can be chained.
     pub fn types(&mut self, keys: &str) -> &mut Self {
         self.presses(keys);
@@ -451,12 +473,11 @@ impl Store for Collapsing {
     }
 }
 
-/// Starts the program, closes its window, and returns the exit code.
-pub fn code_after_closing_the_window() -> u32 {
-    let home = tempfile::tempdir().unwrap();
+/// Starts the program, closes its window when it shows a text, and returns the exit code.
+pub fn code_after_closing_the_window(home: &TempDir, arguments: &[&str], text: &str) -> u32 {
     let pair = native_pty_system().openpty(size(80, 24)).unwrap();
     let mut command = CommandBuilder::new(program());
-    command.args(["--nodes", "3", "--seed", "1"]);
+    command.args(arguments);
     command.cwd(home.path());
     command.env_clear();
     command.env("HOME", home.path());
@@ -465,7 +486,7 @@ pub fn code_after_closing_the_window() -> u32 {
     let mut reader = pair.master.try_clone_reader().unwrap();
     let mut printed = Vec::new();
     let mut buffer = [0; 8_192];
-    while !String::from_utf8_lossy(&printed).contains("RUNNING") {
+    while !String::from_utf8_lossy(&printed).contains(text) {
         let count = reader.read(&mut buffer).unwrap();
         printed.extend_from_slice(&buffer[..count]);
     }

@@ -37,7 +37,9 @@ pub mod language {
 pub mod player {
     pub use crate::lesson::guide::{is_step_over, watches};
     pub use crate::player::*;
-    pub use crate::rehearsal::why_unmet;
+    pub use crate::rehearsal::{
+        Need, awaits_elections, comes_first, end_of_effect, misses_leader, usual_effect, why_unmet,
+    };
 }
 
 /// Lecture notes in Markdown, and the slides of every lecture.

@@ -11,12 +11,13 @@ use std::time::Duration;
 
 use raft_simulator::__private::Played;
 
-pub(crate) use self::effect::{comes_first, takes_time};
+pub(crate) use self::effect::takes_time;
+pub use self::effect::{Need, awaits_elections, comes_first, end_of_effect, misses_leader, usual_effect};
 pub use self::facts::why_unmet;
 use crate::language::board::Names;
 use crate::language::condition::{Condition, News, Watch, latest_leader};
 use crate::language::{Cluster, Naming, Order, OrderError, TimedOrder, WAIT_MAX, Wait};
-use crate::language::{commands_of, empty_link, spelling_of};
+use crate::language::{commands_of, spelling_of};
 use crate::lesson::{CommandKind, LectureNote};
 use crate::machine::{Inspect, KeyValue};
 use crate::player::{Agenda, Player, Simulation, Step, Stop};
@@ -185,14 +186,9 @@ impl<M: Inspect + Default> Rehearsal<M> {
 
     /// Returns the commands that a typed line means now.
     pub(crate) fn read(&mut self, line: &str) -> Result<Vec<Command>, Mishap> {
-        self.with_cluster(|cluster| {
-            let names_leader = line
-                .split(|sign: char| !sign.is_alphabetic())
-                .any(|word| word == "leader");
-            match commands_of(line, cluster) {
-                Err(_) if names_leader && cluster.snapshot.leaders().is_empty() => Err(Mishap::NoLeader),
-                commands => commands.map_err(Mishap::Unreadable),
-            }
+        self.with_cluster(|cluster| match commands_of(line, cluster) {
+            Err(_) if misses_leader(line, cluster.snapshot) => Err(Mishap::NoLeader),
+            commands => commands.map_err(Mishap::Unreadable),
         })
     }
 
@@ -329,11 +325,6 @@ impl<M: Inspect + Default> Rehearsal<M> {
         } else {
             Ok(stop)
         }
-    }
-
-    /// Returns the link of a command for a message, if no message is on it yet.
-    pub(crate) fn empty_link(&mut self, arguments: &str) -> Option<(NodeId, NodeId)> {
-        self.with_cluster(|cluster| empty_link(arguments, cluster))
     }
 
     /// Executes all events before `time` and the first `events` at `time`, and moves time there.

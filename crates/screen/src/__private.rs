@@ -7,8 +7,10 @@ pub mod lesson {
     };
 }
 
+pub use crate::app::dialogue::{Dialogue, Reply, Report};
 pub use crate::app::exports::take_export;
 pub use crate::app::handout::{handout, lecture_on};
+pub use crate::app::pacing::{Mistake, give_first};
 pub use crate::app::slides::{lay_out_by_host, show_place, slide_html};
 #[cfg(feature = "terminal")]
 pub use crate::app::start::observing;
@@ -17,7 +19,11 @@ pub use crate::app::start::{
 };
 pub use crate::app::travel::visit;
 pub use crate::cluster::details::{drain_told, label};
+pub use crate::draw::plain::Printout;
+pub use crate::draw::plain::status::status_of;
 pub use crate::export::handout::Handout;
+#[cfg(feature = "terminal")]
+pub use crate::hosts::repl::{PromptOptions, converse};
 pub use crate::store::begin::{DataFolder, blank_desk, cluster_at};
 #[cfg(feature = "terminal")]
 use crate::{cluster::observed::ObservedWorld, recording::Observation};

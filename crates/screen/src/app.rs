@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 
 mod act;
 mod again;
+pub(crate) mod dialogue;
 mod doing;
 pub(crate) mod exports;
 mod hand;
@@ -20,6 +21,7 @@ mod lesson;
 mod links;
 mod opening;
 mod overlay;
+pub(crate) mod pacing;
 mod panes;
 mod point;
 mod pointer;

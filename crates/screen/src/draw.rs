@@ -31,6 +31,7 @@ mod open;
 mod over;
 mod palette;
 mod pane;
+pub(crate) mod plain;
 mod prompt;
 mod rules;
 pub(crate) mod slide;

@@ -1,4 +1,4 @@
-//! The places where the screen runs: a terminal with its disk, and a web page.
+//! The places where the screen runs: a terminal with its disk, a prompt, and a web page.
 
 #[cfg(feature = "terminal")]
 pub mod disk;
@@ -7,6 +7,8 @@ pub mod event_loop;
 #[cfg(feature = "terminal")]
 mod listing;
 pub mod page;
+#[cfg(feature = "terminal")]
+pub(crate) mod repl;
 #[cfg(feature = "terminal")]
 mod slots;
 #[cfg(feature = "terminal")]

@@ -4,6 +4,9 @@
 //!
 //! **This crate is internal to raft-play, and not meant for outside use.**
 
+#[doc(hidden)]
+pub mod __private;
 pub mod process;
 pub mod shell;
 pub mod signals;
+mod terminal;

@@ -5,7 +5,10 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
+use raft_play_files::__private::lessons::Status;
+
 use super::{AddedRunArgs, RunArgs};
+use crate::cli::Format;
 use crate::cli::start::{Cluster, Commands, Form, Options, Written};
 use crate::error::CliError;
 use crate::machine::Inspect;
@@ -19,6 +22,8 @@ pub(super) struct Plan {
     pub(super) cluster: Cluster,
     /// All commands in order, also those after the end.
     pub(super) commands: Vec<TimedCommand>,
+    /// The moments at which the cluster is printed.
+    pub(super) statuses: Vec<Status>,
     pub(super) end: VirtualTime,
     /// The number of events that are executed at `end`.
     pub(super) events: u32,
@@ -71,6 +76,9 @@ impl Plan {
         );
         let usual_end = cluster.now().after(args.duration);
         let follows_script = !written.has_duration && script.is_some_and(Commands::has_end);
+        // The lines of `--do` can make a run longer, but not shorter.
+        let is_open_ended =
+            matches!(script.map(|script| &script.form), Some(Form::Plain(plain)) if plain.is_only_added());
         let limit = (!follows_script).then_some(usual_end);
         let schedule = cluster.schedule::<M>(shelf, rehearsed.into_source().as_deref(), limit)?;
         for remark in &schedule.remarks {
@@ -79,15 +87,23 @@ impl Plan {
 
         let (end, events) = schedule
             .end
-            .filter(|_| follows_script)
+            .filter(|(end, _)| follows_script && (!is_open_ended || *end > usual_end))
             .unwrap_or((usual_end, u32::MAX));
+
+        let mut statuses = schedule.statuses;
+        if args.format == Format::Json {
+            statuses.clear();
+        }
+        let late = statuses.extract_if(.., |status| status.at > end).count();
+
         Ok(Self {
+            statuses,
             end: end.max(cluster.now()),
             cluster,
             commands: schedule.commands,
             events,
             stops_at_violations: !goes_on,
-            unread: schedule.unread,
+            unread: schedule.unread + late,
             path,
             programs: programs_for(TimeTravel::Impossible),
             interrupted,
@@ -106,6 +122,7 @@ pub(super) fn options<'a>(args: &'a RunArgs, added: &AddedRunArgs, written: Writ
         commands: args.commands.as_deref(),
         data_dir: args.data_dir.as_deref(),
         from: None,
+        first_lines: added.first_lines.clone(),
         has_programs: !args.programs.is_empty(),
     }
 }

@@ -6,11 +6,13 @@ use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use raft_play_files::__private::lessons::Status;
 use raft_play_files::__private::player::{Player, Step, Stop};
 use raft_play_labs::__private::programs::check_starts;
 
 use super::teller::Teller;
 use crate::cli::progress::ProgressLine;
+use crate::cli::start::Scene;
 use crate::error::CliError;
 use crate::machine::Inspect;
 use crate::playground::{Rewind, TimedCommand, World};
@@ -63,7 +65,29 @@ impl<O: Write> Run<'_, O> {
         )
     }
 
-    /// Gives the commands, plays to the end, and prints what happens. Returns true if no command is left.
+    /// Plays up to each `status` line of the script, and prints the cluster there.
+    pub(super) fn print_statuses<M: Inspect + Default>(
+        &mut self,
+        world: &mut World<M>,
+        statuses: &[Status],
+        commands: &[TimedCommand],
+        scene: &Scene,
+        path: &Path,
+    ) -> Result<(), CliError> {
+        for status in statuses {
+            self.play(
+                world,
+                Player::to(status.at, status.events),
+                &commands[..status.commands],
+                path,
+            )?;
+            self.teller.print_status(world, status.form, scene)?;
+        }
+        Ok(())
+    }
+
+    /// Gives the commands that are not done yet, plays to the end, and prints what happens. Returns true if no
+    /// command is left.
     pub(super) fn play<M: Inspect + Default>(
         &mut self,
         world: &mut World<M>,
@@ -72,7 +96,8 @@ impl<O: Write> Run<'_, O> {
         path: &Path,
     ) -> Result<bool, CliError> {
         let now = world.now();
-        if let Some(first) = commands.first().filter(|first| first.at < now) {
+        let left = &commands[self.done.len()..];
+        if let Some(first) = left.first().filter(|first| first.at < now) {
             return Err(CliError::Past {
                 path: path.to_owned(),
                 at: first.at,
@@ -82,7 +107,7 @@ impl<O: Write> Run<'_, O> {
 
         self.tell(world)?;
 
-        let mut player = player.after(commands.iter().cloned());
+        let mut player = player.after(left.iter().cloned());
         let mut events: u32 = 0;
         let mut told = Ok(());
         let stop = player.play_while(world, |world, step| {

@@ -2,6 +2,7 @@
 
 use std::io::{self, Write};
 
+use raft_play_files::__private::lessons::StatusForm;
 use raft_simulator::__private::explain::{credit_to_script, tell_with_meanings};
 use raft_simulator::__private::request_ids;
 use raft_simulator::__private::story::note_in_diagram;
@@ -9,6 +10,8 @@ use raft_simulator::__private::story::note_in_diagram;
 use super::AddedRunArgs;
 use super::line::{print_line, terminal_columns};
 use super::story::StoryPrinter;
+use crate::cli::report::json_of;
+use crate::cli::start::Scene;
 use crate::cli::{Format, RunArgs};
 use crate::machine::Inspect;
 use crate::playground::World;
@@ -107,6 +110,26 @@ impl<'a, O: Write> Teller<'a, O> {
                 let mut shown = lines.filter(|line| line.weight >= *least);
                 shown.try_for_each(|line| print_line(self.out, &line, self.columns))
             }
+        }
+    }
+
+    /// Prints the cluster, after all that has happened so far.
+    pub(super) fn print_status<M: Inspect + Default>(
+        &mut self,
+        world: &mut World<M>,
+        form: StatusForm,
+        scene: &Scene,
+    ) -> io::Result<()> {
+        self.finish()?;
+        match form {
+            StatusForm::Json => writeln!(self.out, "{}", json_of(world, &scene.names())),
+            #[cfg(feature = "tui")]
+            StatusForm::Table => {
+                let status = raft_play_screen::__private::status_of(world, scene.labels.as_ref());
+                write!(self.out, "{}", status.text(self.columns, false))
+            }
+            #[cfg(not(feature = "tui"))]
+            StatusForm::Table => unreachable!("this build reads no plain scripts"),
         }
     }
 

@@ -31,6 +31,10 @@ pub(super) struct First {
     pub(super) remarks: Vec<String>,
     /// The options that give `run` the same start, if `opening` can't say them.
     pub(super) options: Option<String>,
+    /// The lines of `--do`.
+    pub(super) lines: Vec<String>,
+    /// True if a prompt takes the place of the full screen.
+    pub(super) is_prompt: bool,
 }
 
 impl From<Opening> for First {
@@ -43,6 +47,8 @@ impl From<Opening> for First {
             from: None,
             remarks: Vec::new(),
             options: None,
+            lines: Vec::new(),
+            is_prompt: false,
         }
     }
 }
@@ -72,6 +78,7 @@ impl First {
             return Ok(Self {
                 folder,
                 from: start.from,
+                lines: start.first_lines,
                 ..opening.into()
             });
         }
@@ -110,6 +117,22 @@ impl First {
             typed,
             from: start.from,
             options: Some(options),
+            lines: start.first_lines,
+            is_prompt: false,
+        })
+    }
+
+    /// Returns the slide to go to after the opening.
+    pub(super) fn place(&self) -> Result<Option<Place>, CliError> {
+        Ok(match &self.opening {
+            Opening::Code(_) | Opening::Name(_) if self.from.is_some() => self.from,
+            // This opening names its slide itself, but not the answer.
+            Opening::Lecture(..) => self.from.filter(|place| place.is_played),
+            Opening::Code(link) if link.contains("&from=") => {
+                let problem = "The end of this link is damaged. It must look like &from=3.2";
+                Some(Place::in_link(link).ok_or_else(|| CliError::Usage(problem.to_owned()))?)
+            }
+            _ => None,
         })
     }
 

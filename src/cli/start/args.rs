@@ -81,6 +81,8 @@ pub(crate) struct Options<'a> {
     pub(crate) commands: Option<&'a Path>,
     pub(crate) data_dir: Option<&'a Path>,
     pub(crate) from: Option<Place>,
+    /// The lines of `--do`.
+    pub(crate) first_lines: Vec<String>,
     pub(crate) has_programs: bool,
 }
 

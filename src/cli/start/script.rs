@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use raft_play_files::__private::language::{Rehearsal, Run, WrittenScript};
-use raft_play_files::__private::lessons::{Finding, Performance, PlainScript, has_block};
+use raft_play_files::__private::lessons::{Finding, Performance, PlainScript, Status, has_block};
 
 use super::kind::is_ron;
 use super::slides::around;
@@ -56,6 +56,7 @@ pub(crate) struct Schedule {
     pub(crate) unread: usize,
     /// The commands for the view.
     pub(crate) view: Vec<String>,
+    pub(crate) statuses: Vec<Status>,
     pub(crate) remarks: Vec<String>,
 }
 
@@ -175,6 +176,7 @@ fn of_performance(performance: Performance, then: &[TimedCommand], name: &str) -
         run,
         agenda,
         view,
+        statuses,
         findings,
     } = performance;
     let remarks = remarks_in(&findings, name)?;
@@ -188,6 +190,7 @@ fn of_performance(performance: Performance, then: &[TimedCommand], name: &str) -
         end: Some(end),
         unread: 0,
         view,
+        statuses,
         remarks,
     })
 }
@@ -212,7 +215,10 @@ pub(super) fn remarks_in(findings: &[Finding], name: &str) -> Result<Vec<String>
     let told = |is_mistake: bool| -> Vec<String> {
         let chosen = findings.iter().filter(|finding| finding.is_mistake == is_mistake);
         chosen
-            .map(|finding| format!("{}: {finding}", neutralised(name)))
+            .map(|finding| match finding.line {
+                PlainScript::ADDED_LINE => format!("--do {}", finding.text),
+                _ => format!("{}: {finding}", neutralised(name)),
+            })
             .collect()
     };
 

@@ -6,9 +6,11 @@ use raft_play::machine::KeyValue;
 use raft_play::playground::{Command, HostKind, TimedCommand, World};
 use raft_play::save::{self, Save, SavedRun, Shelf};
 use raft_play_files::__private::language::verbs;
+use raft_play_screen::__private::Dialogue;
 use raft_play_screen::__private::lesson::read_file;
+use raft_play_screen::input::palette;
 
-use crate::common::program::run;
+use crate::common::program::{piped, run};
 use crate::common::screen::Screen;
 
 /// Returns what must happen before a command is possible. S5 leads then, and a write is on its way to S2.
@@ -186,6 +188,17 @@ fn try_everywhere(verb: &str, line: &str) {
         "`{line}` on the screen"
     );
 
+    let at_prompt = piped(
+        &folder,
+        &["start.ron", "--repl", "--paused"],
+        format!("{line}\nstatus json"),
+    );
+    assert_eq!(
+        at_prompt.status()["trace_hash"],
+        format!("{:032x}", world.trace_hash()),
+        "`{line}` at the prompt"
+    );
+
     world.run_until(world.now());
     assert_eq!(
         in_a_solution(&case),
@@ -208,4 +221,63 @@ fn a_synonym_means_the_same_everywhere() {
     try_everywhere("propose", "set x 1");
     try_everywhere("restart", "revive node 2");
     try_everywhere("crash", "kill 2 and 3");
+}
+
+/// Returns a line for a command of the screen.
+fn example_of(usage: &str) -> String {
+    let name = usage.split(' ').next().unwrap();
+    let arguments = match name {
+        "go" => "0.1",
+        "until" => "a leader",
+        "wait" => "10ms",
+        "branch" | "compare" => "main",
+        "speed" | "node" | "nodes" | "seed" => "2",
+        "without" => "up-to-date-check",
+        "filter" => "commit",
+        "lecture" | "open" => "election",
+        "zoom" => "story",
+        "tab" => "disk",
+        "scroll" | "notes" => "on",
+        "motion" => "reduced",
+        "theme" => "light",
+        "bookmark" | "note" | "student" => "mine",
+        "save" | "script" => "FOLDER/mine.ron",
+        "lamport" | "export" => "FOLDER/a.svg",
+        "record" => "0..0.01 FOLDER/a.svg",
+        "answer" => "2 3",
+        "logs" => "1 / 1",
+        _ => "",
+    };
+    format!("{name} {arguments}")
+}
+
+#[test]
+fn each_command_of_the_screen_has_an_answer_at_the_prompt() {
+    for [usage, ..] in palette::reference().flat_map(|(_, rows)| rows) {
+        // `hand-in` writes into the current folder, so a test with a terminal tries it.
+        if usage == "hand-in" || verbs().any(|verb| verb.usage == usage) {
+            continue;
+        }
+        let folder = tempfile::tempdir().unwrap();
+        let line = example_of(&usage).replace("FOLDER", folder.path().to_str().unwrap());
+        let mut screen = Screen::new(folder.path(), 42);
+        if ["grade", "answer", "student"]
+            .iter()
+            .any(|name| line.starts_with(name))
+        {
+            screen.does("open task lost-value");
+        }
+        screen.does("wait 400ms; x=1; undo; x=2");
+
+        let mut dialogue = Dialogue::new(&mut screen.0, false, |_, _| String::new());
+        dialogue.begin(&[]);
+        let reply = dialogue.answer(&line);
+
+        assert_eq!((reply.mistake, reply.warnings), (None, Vec::new()), "{line}");
+        assert_eq!(reply.printout.is_empty(), usage == "quit", "{line}");
+        assert!(
+            !screen.0.runs() && screen.0.scene().view.overlay.is_none(),
+            "{line}"
+        );
+    }
 }

@@ -30,6 +30,8 @@ pub enum Ending {
     Code(i32),
     /// It shows a screen until the end of its block.
     Screen,
+    /// It shows a prompt, at which the reader types the lines after `raft> `.
+    Prompt,
     /// It runs until the end of its page.
     Server,
 }
@@ -90,6 +92,7 @@ impl Block {
             "not run" => self.not_run = Some(value.to_owned()),
             "ends" => self.endings.extend(words.map(|word| match word {
                 "screen" => Ending::Screen,
+                "prompt" => Ending::Prompt,
                 "server" => Ending::Server,
                 code => Ending::Code(code.parse().expect(comment)),
             })),

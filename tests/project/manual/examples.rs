@@ -38,6 +38,7 @@ pages! {
     fn install() reads "docs/INSTALL.md";
     fn operations() reads "docs/OPERATIONS.md";
     fn possible() reads "docs/POSSIBLE.md";
+    fn prompt() reads "docs/reference/prompt.md";
     fn replay() reads "docs/REPLAY.md";
     fn teaching() reads "docs/TEACHING.md";
     #[ignore = "slow; ./check runs it"]

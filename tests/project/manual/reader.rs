@@ -65,6 +65,7 @@ impl Reader {
                 Ending::Code(code) => {
                     abridged(&self.start(&example.command).ends_with(code), &example.output)
                 }
+                Ending::Prompt => abridged(&self.converses(&example), &example.output),
                 Ending::Server => self.starts_server(&example),
                 Ending::Screen => {
                     screens.push(self.opens_screen(&example));
@@ -78,6 +79,20 @@ impl Reader {
             screen.types("q").leaves(0);
         }
         real.concat()
+    }
+
+    fn converses(&self, example: &Example) -> String {
+        // This terminal has no line editor, but it has Unicode.
+        let command = format!("env TERM=emacs {}", example.command);
+        let mut person = Person::types_command(&self.folder, &self.path(), &command);
+        let shown = person.converses(
+            example
+                .output
+                .lines()
+                .filter_map(|line| line.strip_prefix("raft> ")),
+        );
+        person.types("quit\r").leaves(0);
+        shown
     }
 
     fn starts_server(&mut self, example: &Example) -> String {

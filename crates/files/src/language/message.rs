@@ -46,7 +46,7 @@ pub(super) fn on_message(
     }
 
     let id: u64 = number.parse().map_err(|_| {
-        format!("`{number}` is not the number of a message, or a link such as 1>3. m lists the messages")
+        format!("`{number}` is not the number of a message, or a link such as 1>3. :messages lists them")
     })?;
     let mut messages = cluster.snapshot.messages.iter();
     let message = messages.find(|message| message.id == MessageId(id));

@@ -164,7 +164,7 @@ pub fn verbs() -> impl Iterator<Item = &'static Verb> {
 }
 
 /// Returns the verb with this name or alias.
-pub(crate) fn verb_called(name: &str) -> Option<&'static Verb> {
+pub fn verb_called(name: &str) -> Option<&'static Verb> {
     verbs().find(|verb| verb.names().any(|own| is_same_name(own, name)))
 }
 

@@ -1,11 +1,14 @@
 //! Finds the moment at which commands have had their effect.
 
+use std::time::Duration;
+
 use super::{Mishap, Rehearsal};
-use crate::lesson::CommandKind;
+use crate::language::{Cluster, Verb, Wait, empty_link};
+use crate::lesson::{self, CommandKind};
 use crate::machine::Inspect;
 use crate::player::{Player, Simulation};
-use crate::playground::{Command, Condition, NodeView, RoleView, Snapshot};
-use crate::types::{LogIndex, LogPosition, Term, VirtualTime};
+use crate::playground::{Command, Condition, NodeView, Requests, RoleView, Snapshot};
+use crate::types::{LogIndex, LogPosition, NodeId, Term, VirtualTime};
 
 /// Nothing more follows if nothing has changed for this number of election timeouts. A split vote needs two.
 const QUIET_TIMEOUTS: u32 = 4;
@@ -76,56 +79,116 @@ pub(crate) fn takes_time(command: &Command) -> bool {
 /// True if a command has its effect before the next line of a block. People read `elect S1` and `write x=1`
 /// as one after the other. But two elections are a split vote, and `drop` is about the messages of the first
 /// line.
-pub(crate) fn comes_first(command: &Command, next: CommandKind) -> bool {
+pub fn comes_first(command: &Command, next: CommandKind) -> bool {
     use CommandKind::{Deliver, Drop, Duplicate, Hold, Propose, Time};
 
     let is_series = CommandKind::of(command) == next && matches!(next, Time | Propose);
     takes_time(command) && !is_series && !matches!(next, Drop | Hold | Deliver | Duplicate)
 }
 
-impl<M: Inspect + Default> Rehearsal<M> {
-    /// Runs up to the last change that the latest commands cause. With `awaits_elections`, that includes
-    /// elections after a timeout. Otherwise time stops before the first timeout.
-    pub(crate) fn settle(&mut self, awaits_elections: bool) -> Result<(), Mishap> {
-        let mut snapshot = self.world.snapshot();
-        let timeout = snapshot.settings.election_timeout.max() + snapshot.settings.link.latency.max();
-        let quiet = (timeout * QUIET_TIMEOUTS).min(super::WAIT_MAX);
-        let start = snapshot.now;
-        let Some(mark) = self.mark() else {
-            return self.run_into(start.after(timeout), 0);
-        };
+/// True if the election after a timeout belongs to the effect of these commands, as it does for a lost leader.
+/// After `elect`, a further election would be another story.
+pub fn awaits_elections<'a>(mut commands: impl Iterator<Item = &'a Command>) -> bool {
+    commands.all(|command| CommandKind::of(command) != CommandKind::Time)
+}
 
-        // A minority campaigns for ever, so single votes count only if no timeout is awaited.
-        let visible = |snapshot: &Snapshot, this: &Self| {
-            let nodes = snapshot
-                .nodes
-                .iter()
-                .map(|node| Visible::of(node, !awaits_elections));
-            (nodes.collect::<Vec<_>>(), this.world.requests())
-        };
+/// Something that must be there before a command is possible. Time runs until it is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Need {
+    /// Any leader.
+    Leader,
+    /// A message from the first server to the second.
+    Message(NodeId, NodeId),
+}
 
-        // Only the future tells which change is the last one. So look ahead, and then return.
-        let mut seen = visible(&snapshot, self);
-        let mut end = self.moment();
-        while let Some(next) = self.next_event_at().filter(|next| *next <= end.0.after(quiet)) {
-            if !awaits_elections && is_before_timeout(&snapshot, next) {
-                break;
-            }
-            if next > start.after(quiet * BUSY_TIMES) {
-                end = (start.after(timeout), 0);
-                break;
-            }
+impl Need {
+    /// Returns the message that a command is about, if none is on its link yet.
+    pub fn message(verb: &Verb, arguments: &str, cluster: &Cluster<'_>) -> Option<Self> {
+        use CommandKind::{Deliver, Drop, Duplicate, Hold};
 
-            self.play(Player::events(1))?;
-            snapshot = self.world.snapshot();
-            let now = visible(&snapshot, self);
-            if now != seen {
-                seen = now;
-                end = self.moment();
-            }
+        if !matches!(verb.kind, Drop | Hold | Deliver | Duplicate) || verb.name == "release" {
+            return None;
+        }
+        empty_link(arguments, cluster).map(|(from, to)| Self::Message(from, to))
+    }
+
+    /// Returns the wait that meets it.
+    pub fn wait(self) -> Wait {
+        Wait::Until(match self {
+            Self::Leader => "a leader".parse().expect("this is a condition"),
+            Self::Message(from, to) => lesson::Condition::message(from, to),
+        })
+    }
+}
+
+/// True if a line names the leader, but no server leads.
+pub fn misses_leader(line: &str, snapshot: &Snapshot) -> bool {
+    let mut words = line.split(|sign: char| !sign.is_alphabetic());
+    words.any(|word| word == "leader") && snapshot.leaders().is_empty()
+}
+
+/// Returns the time that commands get if their effect has no known end: enough for an election to begin.
+pub fn usual_effect(snapshot: &Snapshot) -> Duration {
+    snapshot.settings.election_timeout.max() + snapshot.settings.link.latency.max()
+}
+
+/// Returns the moment of the last change that the latest commands cause. With `awaits_elections`, that includes
+/// elections after a timeout. Otherwise it is before the first timeout.
+///
+/// Only the future tells which change is the last one, so `step` takes the cluster beyond that moment.
+pub fn end_of_effect<S: Simulation, E>(
+    cluster: &mut S,
+    awaits_elections: bool,
+    requests: impl Fn(&mut S) -> Requests,
+    mut step: impl FnMut(&mut S) -> Result<(), E>,
+) -> Result<(VirtualTime, u32), E> {
+    let mut snapshot = cluster.snapshot();
+    let timeout = usual_effect(&snapshot);
+    let quiet = (timeout * QUIET_TIMEOUTS).min(super::WAIT_MAX);
+    let start = snapshot.now;
+
+    // A minority campaigns for ever, so single votes count only if no timeout is awaited.
+    let visible = |snapshot: &Snapshot, cluster: &mut S| {
+        let nodes = snapshot
+            .nodes
+            .iter()
+            .map(|node| Visible::of(node, !awaits_elections));
+        (nodes.collect::<Vec<_>>(), requests(cluster))
+    };
+
+    let mut seen = visible(&snapshot, cluster);
+    let mut end = (cluster.now(), cluster.carried_out());
+    while let Some(next) = cluster.next_event_at().filter(|next| *next <= end.0.after(quiet)) {
+        if !awaits_elections && is_before_timeout(&snapshot, next) {
+            break;
+        }
+        if next > start.after(quiet * BUSY_TIMES) {
+            return Ok((start.after(timeout), 0));
         }
 
+        step(cluster)?;
+        snapshot = cluster.snapshot();
+        let now = visible(&snapshot, cluster);
+        if now != seen {
+            seen = now;
+            end = (cluster.now(), cluster.carried_out());
+        }
+    }
+    Ok(end)
+}
+
+impl<M: Inspect + Default> Rehearsal<M> {
+    /// Runs up to the [`end_of_effect`].
+    pub(crate) fn settle(&mut self, awaits_elections: bool) -> Result<(), Mishap> {
+        let Some(mark) = self.mark() else {
+            let time = usual_effect(&self.world.snapshot());
+            return self.run_into(self.now().after(time), 0);
+        };
+
+        let step = |this: &mut Self| this.play(Player::events(1)).map(drop);
+        let (time, events) = end_of_effect(self, awaits_elections, |this| this.world.requests(), step)?;
+
         self.return_to(&mark);
-        self.run_into(end.0, end.1)
+        self.run_into(time, events)
     }
 }

@@ -29,12 +29,13 @@ mod write;
 use std::path::Path;
 
 pub use self::check::{check_scene, check_script, line_of_note};
-pub use self::compile::{Head, Performance, PlainScript};
+pub use self::compile::{Head, Performance, PlainScript, Status, StatusForm};
 pub use self::content::{
     Alignment, Block, CHOICE_GAP, Choice, Item, Look, Span, Text, Verdict, blocks_of_note,
 };
 pub use self::finding::{Finding, Loss};
 pub use self::link::{Place, pack_lesson, unpack_lesson};
+pub use self::markdown::command_of;
 pub use self::picture::{PICTURE_BYTES_MAX, Picture, PictureError, PictureFile, data_in, within_folder};
 pub use self::recipe::{Origin, Recipe, reseeded};
 pub use self::slide::{Backdrop, Beginning, Heading, Part, Slide, Start};

@@ -5,6 +5,7 @@ use std::time::Duration;
 use super::keeping::Keeping;
 use super::notes::with_steps;
 use crate::cluster::session::{Playable, Recovery, Session};
+use crate::input::keymap::key_for;
 use crate::playground::Snapshot;
 use crate::state::view::{Pace, Selection, Toast, View};
 use crate::store::files::{Files, Opened};
@@ -38,6 +39,20 @@ pub(crate) struct Messages {
     pub(crate) verdict: Option<Verdict>,
     /// True if the toast says that there is no leader. It must not outlast an election.
     pub(crate) misses_leader: bool,
+    /// True if the user can only type lines, and has no keys.
+    pub(crate) is_at_prompt: bool,
+    /// The number of clusters that have replaced the first one.
+    pub(crate) openings: u64,
+}
+
+impl Messages {
+    /// Names the key for a command, or the command itself if the user has no key for it.
+    pub(crate) fn way_to(&self, command: &str) -> String {
+        match key_for(command) {
+            Some(key) if !self.is_at_prompt => key,
+            Some(_) | None => format!(":{command}"),
+        }
+    }
 }
 
 /// An answer to "Can this happen?".
@@ -134,6 +149,7 @@ impl<W: Playable> Context<'_, W> {
         self.session.end_at(self.files.ends_at());
         (*self.proposed, *self.recovery) = (0, None);
         self.keeping.own_save = None;
+        self.messages.openings += 1;
         let view = &mut *self.view;
         (view.title, view.notes, view.permitted) = (title, with_steps(notes), self.files.permitted());
         (view.selection, view.last_leader, view.welcomes) = (Selection::Leader, None, false);

@@ -24,7 +24,10 @@ pub(super) fn follow<W: Playable>(guide: &mut Guide, cx: &mut Context<'_, W>, ha
         // Pause, because the next note may ask the user to predict what happens next.
         if cx.view.pace != Pace::Paused || has_run {
             cx.pause();
-            cx.tell_keys("Next note. Space continues", "Read the next note. ▶ continues.");
+            cx.tell_keys(
+                format!("Next note. {} continues", cx.messages.way_to("run")),
+                "Read the next note. ▶ continues.",
+            );
         }
     }
 }
@@ -73,14 +76,20 @@ pub(super) fn turn<W: Playable>(guide: &mut Guide, cx: &mut Context<'_, W>, step
         let is_turned = before != (notes.current, notes.is_answered);
         if is_turned && step == Step::Forward && guide.is_waiting() {
             cx.tell_keys(
-                "Skipped. What the next note describes may not have happened. PgUp returns",
+                format!(
+                    "Skipped. What the next note describes may not have happened. {} returns",
+                    cx.messages.way_to("notes back")
+                ),
                 "Skipped. What the next note describes may not have happened. ‹ returns",
             );
         } else if !is_turned {
             match step {
                 Step::Back => cx.tell("This is the first note."),
                 Step::Forward => cx.tell_keys(
-                    "This is the last note. o opens another scene.",
+                    format!(
+                        "This is the last note. {} opens another scene.",
+                        cx.messages.way_to("open")
+                    ),
                     "This is the last note.",
                 ),
             }

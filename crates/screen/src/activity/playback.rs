@@ -230,7 +230,10 @@ impl<S: Starts> Playback<S> {
             Some(next) => self.stand_at(cx, next),
             None if self.left.is_none() => self.restore(cx, self.at)?,
             None => cx.tell_keys(
-                "The lecture ends here. PgUp goes back",
+                format!(
+                    "The lecture ends here. {} goes back",
+                    cx.messages.way_to("notes back")
+                ),
                 "The lecture ends here. ‹ goes back",
             ),
         }
@@ -362,7 +365,7 @@ impl<S: Starts> Playback<S> {
         self.end_note(cx);
         if !is_met {
             let missed = format!("Did not happen within {} s: {until}.", WAIT_MAX.as_secs());
-            cx.complain(format!("{missed} PgDn goes on"));
+            cx.complain(format!("{missed} {} goes on", cx.messages.way_to("notes on")));
             cx.reword_for_buttons(format!("{missed} “Next” goes on"));
         }
     }

@@ -184,7 +184,7 @@ impl<W: Playable> App<W> {
         // The user may not know that there is another leader by now.
         let newest = snapshot.leaders().first().map(|leader| leader.id);
         let (told, for_buttons) = match (goal, newest) {
-            (Some(old), Some(id)) if to.is_none() && old != id => {
+            (Some(old), Some(id)) if to.is_none() && old != id && !self.messages.is_at_prompt => {
                 let (old, new) = (names.of(old), names.of(id));
                 let news = format!("{old} gets {command}, but {new} leads now.");
                 (

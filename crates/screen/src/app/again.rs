@@ -58,7 +58,10 @@ impl<W: Playable> App<W> {
             // The opening has said that the run is without files now, which matters more.
             Ok(()) if has_left_data_folder => {}
             Ok(()) => self.tell_keys(
-                format!("The run begins again, {how}. u returns"),
+                format!(
+                    "The run begins again, {how}. {} returns",
+                    self.messages.way_to("undo")
+                ),
                 format!("The run begins again, {how}."),
             ),
             Err(sentence) => self.complain(sentence),

@@ -63,7 +63,10 @@ impl<W: Playable> App<W> {
                 .share_commands(self.session.run_so_far())
                 .map_err(String::from)
         } else {
-            Err("This run is too long for a share code. Save it with s, and share the file".to_owned())
+            Err(format!(
+                "This run is too long for a share code. Save it with {}, and share the file",
+                self.messages.way_to("save")
+            ))
         };
         let is_whole = whole.is_ok();
         let code = match whole {
@@ -100,6 +103,10 @@ impl<W: Playable> App<W> {
         let place = self.shared_place().filter(|place| *place != Place::FIRST);
         let from = place.map(|place| format!(" --from {place}"));
         let from = from.unwrap_or_default();
+        if self.messages.is_at_prompt {
+            return self.tell(format!("raft-play --share {code}{from}\n{}", past.trim_start()));
+        }
+
         self.tell(format!(
             "Copied {} letters. raft-play --share CODE{from} opens them.{past} \
              Not in your clipboard? :share FILE saves the code",

@@ -97,10 +97,16 @@ impl<W: Playable> App<W> {
             if matches!(self.view.overlay, Some(Overlay::Messages(_))) {
                 self.view.overlay = None;
             }
-            self.tell("Events happen by themselves again. M returns to manual mode");
+            self.tell(format!(
+                "Events happen by themselves again. {} returns to manual mode",
+                self.messages.way_to("manual")
+            ));
         } else {
             self.view.overlay = Some(self.message_list());
-            self.tell("Manual mode: you choose the next event. M ends it");
+            self.tell(format!(
+                "Manual mode: you choose the next event. {} ends it",
+                self.messages.way_to("manual")
+            ));
         }
     }
 }

@@ -160,7 +160,7 @@ impl<W: Playable> App<W> {
                     toast.text = format!("{}. {answers}. {advice}", toast.text);
                 }
             }
-            None => self.complain("This is not a task. o lists the tasks."),
+            None => self.complain("This is not a task. :open lists the tasks."),
         }
     }
 }

@@ -164,9 +164,10 @@ impl<W: Playable> App<W> {
         self.catch_up();
         self.hold_lecture(lecture);
         if std::mem::take(&mut self.trail.is_in_data_folder) {
-            self.tell(
-                "This cluster runs without files, and your data folder stays as it is. u returns to it",
-            );
+            self.tell(format!(
+                "This cluster runs without files, and your data folder stays as it is. {} returns to it",
+                self.messages.way_to("undo")
+            ));
         } else if kept == Some(Ok(())) {
             self.tell_of_previous();
         }
@@ -291,7 +292,10 @@ impl<W: Playable> App<W> {
                 let command = lecture.command_line();
                 self.view.presents = false;
                 self.tell_keys(
-                    format!("The task ends the lecture. u returns to it now. Later: {command}"),
+                    format!(
+                        "The task ends the lecture. {} returns to it now. Later: {command}",
+                        self.messages.way_to("undo")
+                    ),
                     "The task ends the lecture. Your browser's Back returns to it.",
                 );
                 self.cx().prolong();
@@ -302,6 +306,7 @@ impl<W: Playable> App<W> {
 
     fn tell_of_opening(&mut self) {
         let text = match (self.view.pace, self.view.notes.steps.is_empty()) {
+            _ if self.messages.is_at_prompt => "Opened",
             (Pace::Paused, true) => "Opened. Space starts it",
             (Pace::Paused, false) => "Opened. Follow the notes",
             _ => "Opened",
@@ -317,9 +322,9 @@ impl<W: Playable> App<W> {
             text => format!("{text}. {more}"),
         };
         let back = if self.view.course.is_none() {
-            ", and u returns to it"
+            format!(", and {} returns to it", self.messages.way_to("undo"))
         } else {
-            ""
+            String::new()
         };
         if self.view.toast.is_none() {
             self.tell("");

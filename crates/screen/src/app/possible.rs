@@ -246,9 +246,9 @@ impl<W: Playable> App<W> {
             ""
         };
         let key = if answer.run.is_some() {
-            " PgDn plays the run"
+            format!(" {} plays the run", self.messages.way_to("notes on"))
         } else {
-            ""
+            String::new()
         };
         self.tell_keys(format!("{text}{key}"), format!("{text}{button}"));
         self.cx().prolong();

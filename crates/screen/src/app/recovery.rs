@@ -11,6 +11,7 @@ use crate::save::script::Script;
 use crate::save::{Fingerprint, Past};
 use crate::state::action::Action;
 use crate::state::view::{Pace, Toast};
+use crate::types::VirtualTime;
 
 /// Wall time for the recovery between two frames.
 const PER_FRAME: Duration = Duration::from_millis(80);
@@ -38,6 +39,23 @@ impl<W: Playable> App<W> {
 
     pub(super) fn recover_for_a_frame(&mut self) {
         self.recover(PER_FRAME);
+    }
+
+    /// Recovers the whole past at once. Gives it up if the user stops that.
+    pub(super) fn finish_recovery(&mut self) {
+        let mut work = self.session.begin_work("recovering the past");
+        while self.recovery.is_some() && work.goes_on(VirtualTime::default()) {
+            self.recover_for_a_frame();
+            self.drop_progress();
+        }
+        self.recover_before(&Action::Back);
+    }
+
+    /// Removes the message about the progress of the recovery, as the next frame would.
+    pub(super) fn drop_progress(&mut self) {
+        if self.messages.time_left.is_zero() {
+            self.view.toast = None;
+        }
     }
 
     /// Returns true if the action can be executed now. `Esc` gives the recovery up.

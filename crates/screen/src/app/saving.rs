@@ -54,11 +54,15 @@ impl<W: Playable> App<W> {
             return self.complain("Type a name for the save.");
         }
 
-        // Another window or an editor can have changed the save since.
-        let stored = self.files.get().own_save(name);
-        let is_own = self.is_name_offered && stored.is_some() && stored == self.keeping.own_save;
+        let is_own = self.is_name_offered && self.is_own_save(name);
         let is_agreed = is_own || dialog.overwrite.is_some();
         self.save(name, if is_agreed { Overwrite::Yes } else { Overwrite::No });
+    }
+
+    /// True if this is the cluster's own save, and neither another window nor an editor has changed it.
+    pub(super) fn is_own_save(&self, name: &str) -> bool {
+        let stored = self.files.get().own_save(name);
+        stored.is_some() && stored == self.keeping.own_save
     }
 
     /// Saves the cluster. If the file exists and must not be overwritten, asks the user first.

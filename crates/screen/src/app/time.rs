@@ -13,13 +13,10 @@ use crate::playground::NodeView;
 use crate::state::servers::Servers;
 use crate::state::view::{Motion, Pace};
 use crate::store::keeper::POLL;
+use crate::types::NodeId;
 
 /// The message at the end of a recording.
 const END_OF_RECORDING: &str = "This is the end of the recording. Home goes to the beginning";
-/// The message at the end of a task's time.
-const OVER: &str = "The time of this task is over. ↑ goes back, and :grade checks your goals";
-/// The message if time is asked to run in manual mode.
-const MANUAL: &str = "Manual mode: time stands still. m chooses the next event, M ends it";
 /// Time between two frames while something moves.
 pub(super) const FRAME: Duration = Duration::from_millis(33);
 /// Time between two frames if everything moves so slowly that more frames would look the same.
@@ -123,7 +120,7 @@ impl<W: Playable> App<W> {
     }
 
     /// Lets time run while the notes follow each event. Reports a scheduled command that is impossible.
-    fn let_time_run<T>(&mut self, run: impl FnOnce(&mut Session<W>) -> T) -> T {
+    pub(super) fn let_time_run<T>(&mut self, run: impl FnOnce(&mut Session<W>) -> T) -> T {
         // A lecture or a level expects refusals: with a rule, a step of its counterexample can be impossible.
         let Some(guide) = self.activity.guide() else {
             return run(&mut self.session);
@@ -155,7 +152,7 @@ impl<W: Playable> App<W> {
             Ticked::RunsOn | Ticked::Line | Ticked::Goal => {}
             Ticked::End => {
                 self.pause();
-                self.tell(OVER);
+                self.tell_of_end();
             }
             Ticked::NoLine => {
                 self.pause();
@@ -163,7 +160,10 @@ impl<W: Playable> App<W> {
                     _ if self.is_at_end_of_recording() => self.tell(END_OF_RECORDING),
                     Servers::Recorded => self.tell("Nothing happened for 2 s"),
                     Servers::Simulated | Servers::Live => self.tell_keys(
-                        "Only heartbeats for 2 s. Press n to send a value",
+                        format!(
+                            "Only heartbeats for 2 s. {} sends a value",
+                            self.messages.way_to("propose")
+                        ),
                         "Only heartbeats for 2 s. Write a value",
                     ),
                 }
@@ -188,23 +188,46 @@ impl<W: Playable> App<W> {
         shown.is_some_and(|line| Some(story[line].at) == story.last().map(|newest| newest.at))
     }
 
-    /// Lets time run at once, as a line of a lesson does.
-    pub(super) fn wait(&mut self, wait: &Wait) {
+    pub(super) fn tell_of_end(&mut self) {
+        let back = self.messages.way_to("previous-row");
+        self.tell(format!(
+            "The time of this task is over. {back} goes back, and :grade checks your goals"
+        ));
+    }
+
+    fn tell_of_manual_mode(&mut self) {
+        let list = self.messages.way_to("messages");
+        let end = self.messages.way_to("manual");
+        self.tell(format!(
+            "Manual mode: time stands still. {list} lists the next events, {end} ends it"
+        ));
+    }
+
+    /// Lets time run at once, as a line of a lesson does. `leader` is the latest one, which may be down by now.
+    pub(super) fn wait(&mut self, wait: &Wait, leader: Option<NodeId>) {
         if self.session.is_manual() {
-            return self.tell(MANUAL);
+            return self.tell_of_manual_mode();
         }
 
         self.activity.interrupt();
         let before = self.session.extent();
-        let leader = self.view.last_leader;
+
         let waited = self.let_time_run(|session| session.wait(wait, leader));
         self.pause();
         self.view.violation = self.session.violation();
 
         match waited {
-            Waited::Met if self.session.extent() == before => self.tell("This is true already"),
+            Waited::Met if self.session.is_over() => self.tell_of_end(),
+            Waited::Met if matches!(wait, Wait::Until(_)) && self.session.extent() == before => {
+                self.tell("This is true already");
+            }
             Waited::Met | Waited::Violation => self.tell_of_branch(),
-            Waited::Stopped => self.complain("This takes too long. Give the command again to go on"),
+            Waited::Stopped => {
+                let now = self.session.snapshot().now;
+                self.complain(format!(
+                    "This takes too long, and has stopped at {now} s. Give the command again to go on"
+                ));
+            }
             Waited::Unmet(mishap) => self.complain(mishap.to_string()),
         }
     }
@@ -227,14 +250,17 @@ impl<W: Playable> App<W> {
         if self.session.is_alive() {
             self.view.pace = pace;
         } else if self.session.is_manual() {
-            self.tell(MANUAL);
+            self.tell_of_manual_mode();
         } else if self.session.is_over() {
-            self.tell(OVER);
+            self.tell_of_end();
         } else if self.is_at_end_of_recording() {
             self.tell(END_OF_RECORDING);
         } else {
             self.tell_keys(
-                "Nothing can happen: every server is down or frozen. r restarts one",
+                format!(
+                    "Nothing can happen: every server is down or frozen. {} restarts one",
+                    self.messages.way_to("restart")
+                ),
                 "Nothing can happen: every server is down or frozen. Restart one.",
             );
         }

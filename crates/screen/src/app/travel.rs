@@ -144,7 +144,7 @@ impl<W: Playable> App<W> {
             (None, Step::Forward) if self.session.journey().past.is_some() => self.session.go_to_end(),
             (None, Step::Forward) => {
                 return self.tell_keys(
-                    "This is the last mark. Space continues",
+                    format!("This is the last mark. {} continues", self.messages.way_to("run")),
                     "This is the last mark. ▶ continues",
                 );
             }
@@ -177,7 +177,10 @@ impl<W: Playable> App<W> {
             match self.view.servers {
                 Servers::Recorded => self.tell(end),
                 Servers::Simulated | Servers::Live => {
-                    self.tell_keys(format!("{end}. Space continues"), format!("{end}. ▶ continues"));
+                    self.tell_keys(
+                        format!("{end}. {} continues", self.messages.way_to("run")),
+                        format!("{end}. ▶ continues"),
+                    );
                 }
             }
         }
@@ -205,7 +208,7 @@ impl<W: Playable> App<W> {
                 self.arrive(true);
                 let now = self.session.snapshot().now;
                 let back = format!("back to {now} s, before: {what}");
-                self.tell_keys(format!("{back} · U returns"), back);
+                self.tell_keys(format!("{back} · {} returns", self.messages.way_to("redo")), back);
             }
         }
     }

@@ -41,12 +41,17 @@ impl<W: Playable> App<W> {
                 if !is_read {
                     self.carry_out(action);
                 }
-                self.follow_servers();
-                self.follow(None);
-                self.show_complaint();
+                self.follow_action();
             }
         }
         self.read_disk();
+    }
+
+    /// Updates all that depends on the cluster, after an action of the user.
+    pub(super) fn follow_action(&mut self) {
+        self.follow_servers();
+        self.follow(None);
+        self.show_complaint();
     }
 
     /// Reads the disk of the selected server if the inspector shows it.
@@ -196,10 +201,17 @@ impl<W: Playable> App<W> {
     /// Runs the palette command that a key is bound to.
     fn run_words(&mut self, line: &str) {
         match crate::input::palette::intent(line, &self.scope()) {
-            Ok(Intent::Released(action)) => self.carry_out(action),
-            Ok(Intent::Help(search)) => self.open_help(Some(search)),
-            Ok(Intent::Each(commands)) => self.do_each(commands),
-            Ok(Intent::EndFaults) => {
+            Ok(intent) => self.carry_out_intent(intent),
+            Err(sentence) => self.complain(sentence),
+        }
+    }
+
+    pub(super) fn carry_out_intent(&mut self, intent: Intent) {
+        match intent {
+            Intent::Released(action) => self.carry_out(action),
+            Intent::Help(search) => self.open_help(Some(search)),
+            Intent::Each(commands) => self.do_each(commands),
+            Intent::EndFaults => {
                 let commands = remedies(self.session.snapshot(), self.session.own_disks());
                 match left_by_healing(self.session.snapshot()) {
                     Some(left) => self.tell(left),
@@ -208,26 +220,26 @@ impl<W: Playable> App<W> {
                 }
                 self.do_each(commands);
             }
-            Ok(
-                Intent::Open(_)
-                | Intent::Figure2(_)
-                | Intent::Possible(_)
-                | Intent::Wait(_)
-                | Intent::Seed(_)
-                | Intent::Note(_),
-            ) if self.view.servers != Servers::Simulated => {
+            Intent::Open(_)
+            | Intent::Figure2(_)
+            | Intent::Possible(_)
+            | Intent::Wait(_)
+            | Intent::Seed(_)
+            | Intent::Note(_)
+                if self.view.servers != Servers::Simulated =>
+            {
                 self.complain(self.view.servers.refusal());
             }
-            Ok(Intent::Open(opening)) => self.try_open(opening),
-            Ok(Intent::Figure2(is_plain)) => self.begin_again(is_plain),
+            Intent::Open(opening) => self.try_open(opening),
+            Intent::Figure2(is_plain) => self.begin_again(is_plain),
             // These are about the whole run, so its past must be there.
-            Ok(Intent::Wait(_) | Intent::Note(_) | Intent::Row(_)) if !self.recover_before(&Action::Run) => {}
-            Ok(Intent::Wait(wait)) => self.wait(&wait),
-            Ok(Intent::Row(step)) => self.move_by_row(step),
-            Ok(Intent::Seed(seed)) => self.reseed(seed),
-            Ok(Intent::Note(text)) => self.note(text.as_deref()),
-            Ok(Intent::Possible(text)) => self.ask_in_words(&text),
-            Err(sentence) => self.complain(sentence),
+            Intent::Wait(_) | Intent::Note(_) | Intent::Row(_) if !self.recover_before(&Action::Run) => {}
+            Intent::Wait(wait) => self.wait(&wait, self.view.last_leader),
+            Intent::Row(step) => self.move_by_row(step),
+            Intent::Seed(seed) => self.reseed(seed),
+            Intent::Note(text) => self.note(text.as_deref()),
+            Intent::Possible(text) => self.ask_in_words(&text),
+            Intent::Report => self.complain("Only a script and the prompt of --repl print JSON"),
         }
     }
 

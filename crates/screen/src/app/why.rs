@@ -42,7 +42,7 @@ impl<W: Playable> App<W> {
         match here.and_then(|here| self.session.story().shown_next(here + 1, Step::Back)) {
             Some(line) => self.why_event(line),
             None if here.is_some() => self.tell_keys(
-                "The filter shows no events yet. Esc shows all",
+                "The filter shows no events yet. :filter off shows all",
                 "The filter shows no events yet.",
             ),
             None => self.tell("Nothing has happened yet"),
@@ -60,7 +60,10 @@ impl<W: Playable> App<W> {
     pub(super) fn show_step(&mut self, line: usize) {
         self.view.overlay = Some(Overlay::Why(line));
         self.asked_at = Some(self.session.extent());
-        if !self.session.begin_glimpse(line, request::SHOWN) {
+
+        // A prompt has no picture.
+        let is_shown = self.messages.is_at_prompt || self.session.begin_glimpse(line, request::SHOWN);
+        if !is_shown {
             self.complain("This moment is no longer stored, so the picture stays as it is");
         }
         self.follow_servers();

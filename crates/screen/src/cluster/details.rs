@@ -6,7 +6,7 @@ use super::machine::MachineFacts;
 use super::session::Playable;
 use crate::explain::{Account, Meaning, Played};
 use crate::language::Disks;
-use crate::playground::Snapshot;
+use crate::playground::{Requests, Snapshot};
 use crate::story::Told;
 
 /// A cluster that explains itself. The defaults are those of real servers.
@@ -22,6 +22,11 @@ pub trait Details {
     /// Returns the servers whose disks have their own settings.
     fn own_disks(&self) -> Disks {
         Disks::new()
+    }
+
+    /// Counts the requests of clients.
+    fn request_counts(&self) -> Requests {
+        Requests::default()
     }
 
     /// True if the latest violation only leads to the first harm, or follows it.

@@ -1,5 +1,6 @@
 //! A session: a cluster together with its story, its recorded commands and its timeline.
 
+mod ahead;
 mod commands;
 mod compare;
 mod glimpse;
@@ -9,6 +10,7 @@ mod past;
 mod play;
 mod playable;
 mod run;
+mod settle;
 mod travel;
 mod wait;
 

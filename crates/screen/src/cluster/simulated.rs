@@ -23,8 +23,8 @@ use crate::machine::Inspect;
 use crate::player::Agenda;
 use crate::playground::{
     Calls, Checkpoint, ClientBar, ClientsView, Command, CommandError, DiskRecords, HostKind, ImageError,
-    Loss, MessageId, Narrator, Record, Rewind, Settings, Snapshot, Spacetime, StoryLine, TimedCommand,
-    TraceEvent, World, WorldOptions,
+    Loss, MessageId, Narrator, Record, Requests, Rewind, Settings, Snapshot, Spacetime, StoryLine,
+    TimedCommand, TraceEvent, World, WorldOptions,
 };
 use crate::save::Past;
 use crate::story::{Told, note_in_diagram};
@@ -420,6 +420,10 @@ impl<M: Inspect + Default> Details for NarratedWorld<M> {
         own_disks(&self.world)
     }
 
+    fn request_counts(&self) -> Requests {
+        self.world.requests()
+    }
+
     fn is_side_effect(&self) -> bool {
         let (earlier, latest) = earlier_and_latest_violations(&self.world);
         // A student's program that fails to answer has nothing to do with the rule.
@@ -463,6 +467,10 @@ impl<M: Inspect + Default> Playable for NarratedWorld<M> {
     }
 
     fn __private_spare(&self) -> Option<Self> {
+        // The processes of a student can serve only one cluster.
+        if self.world.has_programs() {
+            return None;
+        }
         self.blank_world(HostKind::Inline).ok().map(Self::from_the_start)
     }
 

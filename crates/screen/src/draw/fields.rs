@@ -15,10 +15,10 @@ use crate::state::view::Scene;
 use crate::types::{LogIndex, Message, NodeId, Term};
 
 /// A heading, and fields with their values.
-struct Group {
-    heading: String,
+pub(super) struct Group {
+    pub(super) heading: String,
     term: Term,
-    fields: Vec<(&'static str, String)>,
+    pub(super) fields: Vec<(&'static str, String)>,
 }
 
 /// Draws the fields of the selected server, and of a message from or to it.
@@ -67,7 +67,7 @@ fn draw_group(group: &Group, theme: &Theme, area: Rect, buffer: &mut Buffer) {
 
 /// Returns the state of a server. While a note hides its answer (`hides_commits`), it leaves out what is
 /// committed.
-fn fields_of(node: &NodeView, names: &Names, hides_commits: bool) -> Group {
+pub(super) fn fields_of(node: &NodeView, names: &Names, hides_commits: bool) -> Group {
     let vote = node
         .vote
         .map_or_else(|| "none".to_owned(), |vote| names.of(vote).to_string());

@@ -1,8 +1,8 @@
 //! The inspector, which shows details in several tabs.
 
 mod branches;
-mod clients;
-mod disk;
+pub(super) mod clients;
+pub(super) mod disk;
 pub(crate) mod node;
 
 use ratatui::buffer::Buffer;

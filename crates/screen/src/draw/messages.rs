@@ -161,6 +161,12 @@ struct Row {
     sent: String,
 }
 
+/// Returns all that the list says about an event, in columns.
+pub(super) fn cells(snapshot: &Snapshot, names: &Names, choice: Choice) -> Vec<String> {
+    let row = row_of(snapshot, names, choice);
+    vec![row.who, row.what, row.state, row.says]
+}
+
 /// A row in words: its name, and what it does or says.
 pub fn summary(snapshot: &Snapshot, names: &Names, choice: Choice) -> (String, String) {
     let Row { who, what, state, .. } = row_of(snapshot, names, choice);

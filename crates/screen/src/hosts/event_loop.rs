@@ -121,7 +121,7 @@ pub fn play<W: Playable>(app: &mut App<W>, options: &ScreenOptions) -> Result<Ex
 }
 
 /// Opens the log file. Appends to an existing file.
-fn open_log(path: &PathBuf) -> Result<File, ScreenError> {
+pub(super) fn open_log(path: &PathBuf) -> Result<File, ScreenError> {
     let failed = |source| ScreenError::Log {
         path: path.clone(),
         source,
@@ -175,14 +175,14 @@ pub(crate) const CLOCK: Clock = Clock(|| {
     BEGUN.elapsed()
 });
 /// Maximum time between two frames for running the cluster.
-const WORK_LIMIT: Duration = Duration::from_millis(20);
+pub(super) const WORK_LIMIT: Duration = Duration::from_millis(20);
 /// Maximum time between two frames for handling input. The last action can exceed it.
 const INPUT_LIMIT: Duration = Duration::from_millis(50);
 /// If an action takes longer than this, repeated presses of its key are dropped, because the user
 /// holds the key down.
 const SLOW_ACTION: Duration = Duration::from_millis(100);
 /// Maximum duration of any work. Longer work is stopped, as if the user had pressed `Esc`.
-const LONGEST_WORK: Duration = Duration::from_secs(60);
+pub(super) const LONGEST_WORK: Duration = Duration::from_secs(60);
 /// Time between two frames that show the progress of long work.
 const PROGRESS_FRAME: Duration = Duration::from_millis(100);
 /// Time between two frames while the terminal doesn't have the focus.
@@ -290,7 +290,14 @@ fn run<W: Playable>(
     options: &ScreenOptions,
     mut log: Option<File>,
 ) -> Result<Exit, ScreenError> {
-    let signals = signals()?;
+    let signals = signals(&[
+        Signal::Interrupt,
+        Signal::Terminate,
+        Signal::HangUp,
+        Signal::Suspend,
+        Signal::Continue,
+        Signal::Resize,
+    ])?;
     let screen = Screen::take(options.mouse)?;
     app.update(Action::Resize(screen.size()?));
     app.limit_work(WORK_LIMIT, CLOCK);
@@ -317,12 +324,7 @@ fn run<W: Playable>(
     loop {
         running.draw(app, &help)?;
         running.wait(app)?;
-        if let Some(file) = &mut log
-            && let Err(error) = write_down(app, file)
-        {
-            app.warn(&format!("The log file can't be written any more: {error}"));
-            log = None;
-        }
+        write_down(app, &mut log);
         if let Some(exit) = running.grant(app)? {
             return Ok(exit);
         }
@@ -331,12 +333,17 @@ fn run<W: Playable>(
 
 /// Writes new events to the log file at once, so that the user can follow it while the program
 /// runs.
-fn write_down<W: Playable>(app: &mut App<W>, log: &mut File) -> io::Result<()> {
+pub(super) fn write_down<W: Playable>(app: &mut App<W>, log: &mut Option<File>) {
+    let Some(file) = log else { return };
     let lines = app.drain_journal();
     if lines.is_empty() {
-        return Ok(());
+        return;
     }
-    log.write_all(format!("{}\n", lines.join("\n")).as_bytes())
+
+    if let Err(error) = file.write_all(format!("{}\n", lines.join("\n")).as_bytes()) {
+        app.warn(&format!("The log file can't be written any more: {error}"));
+        *log = None;
+    }
 }
 
 impl Loop {
@@ -508,16 +515,9 @@ fn ended() -> io::Result<Event> {
     Err(io::ErrorKind::UnexpectedEof.into())
 }
 
-fn signals() -> io::Result<Receiver<Signal>> {
+/// Listens to these signals. The program exits by force if it does not set [`HAS_ANSWERED`] in time.
+pub(super) fn signals(all: &'static [Signal]) -> io::Result<Receiver<Signal>> {
     let (sender, receiver) = bounded(16);
-    let all = &[
-        Signal::Interrupt,
-        Signal::Terminate,
-        Signal::HangUp,
-        Signal::Suspend,
-        Signal::Continue,
-        Signal::Resize,
-    ];
     signals::listen(all, move |signal| {
         if signal.exit_code().is_some() {
             HAS_ANSWERED.store(false, Ordering::SeqCst);
@@ -532,7 +532,7 @@ fn signals() -> io::Result<Receiver<Signal>> {
 }
 
 /// True if the loop has answered the last signal.
-static HAS_ANSWERED: AtomicBool = AtomicBool::new(true);
+pub(super) static HAS_ANSWERED: AtomicBool = AtomicBool::new(true);
 
 /// Exits if the loop doesn't answer a signal in time, so that long work can't prevent the exit.
 fn end_without_answer(signal: Signal) {

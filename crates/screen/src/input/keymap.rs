@@ -359,6 +359,13 @@ fn bindings(mode: Mode) -> impl Iterator<Item = &'static Binding> {
         .flat_map(|row| &row.bindings)
 }
 
+/// Returns the palette command of a key as notes name it, which is without the user's own bindings.
+pub(crate) fn command_for(label: &str) -> Option<&'static str> {
+    let mut named = bindings(Mode::Main).filter(|binding| !binding.words.is_empty());
+    let binding = named.find(|binding| binding.keys.iter().any(|key| key.label() == label))?;
+    Some(binding.words)
+}
+
 /// Returns the key for a palette command, or `None` if it has no key.
 pub fn key_for(words: &str) -> Option<String> {
     if let Some(keys) = user::installed().of(words) {

@@ -16,7 +16,7 @@ mod search;
 mod words;
 
 pub(crate) use answer::{Answer, answer_to};
-pub(crate) use lookup::line_in;
+pub(crate) use lookup::{line_in, our_line};
 pub(crate) use scope::Scope;
 pub(crate) use search::found;
 
@@ -168,8 +168,7 @@ pub(crate) fn confirm(palette: &mut Palette, scope: &Scope<'_>) -> Entered {
     match resolve(&typed, scope) {
         // This would only ask once more for what is missing.
         Typed::Runs(_, Action::Ask(Question::Palette(prefix))) if prefix == typed => {
-            let error = find(typed.trim(), scope.played).map(needs_more);
-            stay(palette, error.unwrap_or_else(|error| error))
+            stay(palette, missing_argument(typed.trim(), scope))
         }
         Typed::Runs(_, action) => Entered::Run(action),
         Typed::Wrong(error) => stay(palette, error),
@@ -272,6 +271,34 @@ fn candidates(line: &str, scope: &Scope<'_>) -> Vec<PaletteRow> {
             rows
         }
     }
+}
+
+/// Returns the lines that begin with a typed one, for a host without a list.
+pub(crate) fn continuations(line: &str, scope: &Scope<'_>) -> Vec<String> {
+    let mut lines: Vec<String> = match line.split_once(' ') {
+        None => {
+            let names = words_for(scope.played).flat_map(|word| [&word.name].into_iter().chain(word.aliases));
+            names.map(|name| format!("{name} ")).collect()
+        }
+        Some((name, _)) => {
+            let arguments = find(name, scope.played)
+                .into_iter()
+                .flat_map(|word| (word.complete)(scope));
+            arguments.map(|(argument, _)| joined(name, &argument)).collect()
+        }
+    };
+    lines.retain(|whole| whole.starts_with(line));
+    lines
+}
+
+/// Returns the error for a command whose argument is missing.
+pub(crate) fn missing_argument(name: &str, scope: &Scope<'_>) -> String {
+    find(name, scope.played).map_or_else(|error| error, needs_more)
+}
+
+/// True if a command's argument is the user's own text, in which `#` begins no comment.
+pub(crate) fn has_prose(line: &Line) -> bool {
+    ["answer", NOTE].contains(&line.name)
 }
 
 fn everything(scope: &Scope<'_>) -> Vec<PaletteRow> {

@@ -34,6 +34,8 @@ pub(crate) enum Intent {
     Note(Option<String>),
     /// Goes to the previous or the next row of the Story.
     Row(Step),
+    /// Prints the cluster as JSON.
+    Report,
 }
 
 impl Intent {
@@ -50,6 +52,7 @@ impl Intent {
             | Self::Wait(_)
             | Self::Seed(_)
             | Self::Note(_)
+            | Self::Report
             | Self::Row(_) => Action::Words(line.to_owned()),
         }
     }

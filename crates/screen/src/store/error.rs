@@ -87,7 +87,7 @@ pub(crate) enum FileError {
 /// Why the current task refuses something.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum TaskError {
-    #[error("This is not a task. o lists the tasks.")]
+    #[error("This is not a task. :open lists the tasks.")]
     NothingToGrade,
     #[error("This is not a task, so there are no questions")]
     NothingToAnswer,
@@ -101,7 +101,7 @@ pub(crate) enum TaskError {
     NoQuestions,
     #[error("There is no question {number}. The questions are 1 to {count}")]
     NoSuchQuestion { number: usize, count: usize },
-    #[error("This task allows {most} commands, and you have given them. u undoes the last one")]
+    #[error("This task allows {most} commands, and you have given them. :undo takes the last one back")]
     NoCommandsLeft { most: usize },
     #[error(
         "Not saved: the solution in the file has more {what} than this one, {had} against {has}. To replace it, \

@@ -66,8 +66,8 @@ impl Surroundings for Screen<'_> {
 
     fn check_view(&self, line: &str, snapshot: &Snapshot) -> Result<(), String> {
         const NOT_ALLOWED: &str = "A lesson or a script can't do this. It has the commands for the cluster, `until` and `wait`, \
-            and for the view `fields`, `zoom`, `node` and `speed`";
-        const FOR_VIEW: [&str; 6] = ["fields", "zoom", "node", "leader", "follow", "speed"];
+            and for the view `status`, `fields`, `zoom`, `node` and `speed`";
+        const FOR_VIEW: [&str; 7] = ["status", "fields", "zoom", "node", "leader", "follow", "speed"];
 
         if !FOR_VIEW.contains(&line.split(' ').next().unwrap_or_default()) {
             return Err(NOT_ALLOWED.to_owned());
@@ -102,6 +102,7 @@ pub(crate) fn change_view(view: &mut View, line: &str, snapshot: &Snapshot) -> R
         Intent::Released(Action::Pick(id)) => view.selection = Selection::Node(id),
         Intent::Released(Action::PickLeader | Action::FollowLeader) => view.selection = Selection::Leader,
         Intent::Released(Action::SetSpeed(speed)) => view.speed = speed,
+        Intent::Report => {}
         _ => return Err("This needs an argument".to_owned()),
     }
     Ok(())

@@ -94,9 +94,9 @@ fn a_lesson_at_a_limit_is_read_and_a_larger_one_is_refused() {
 
 #[test]
 fn a_lesson_has_only_commands_for_the_cluster_and_the_view() {
-    const OTHERS: [&str; 14] = [
+    const OTHERS: [&str; 15] = [
         "nodes", "logs", "open", "without", "seed", "figure-2", "until", "wait", "fields", "zoom", "node",
-        "leader", "follow", "speed",
+        "leader", "follow", "speed", "status",
     ];
     for [usage, ..] in palette::reference().flat_map(|(_, rows)| rows) {
         let name = usage.split(' ').next().unwrap();

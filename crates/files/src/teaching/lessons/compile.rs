@@ -10,7 +10,7 @@ use std::sync::Arc;
 pub use self::block::Head;
 use self::block::Played;
 pub(super) use self::block::Tale;
-pub use self::script::{Performance, PlainScript};
+pub use self::script::{Performance, PlainScript, Status, StatusForm};
 use self::slides::Draft;
 use super::markdown::{Element, Line, Outline, outline, plain};
 use super::recipe::Recipe;
@@ -33,6 +33,7 @@ pub(super) struct Compiler<'a, M = KeyValue> {
     draft: Draft,
     /// The commands for the view since the last `#` or `##`.
     view: Vec<String>,
+    statuses: Vec<Status>,
     /// The task that limits the commands of a script.
     referee: Option<Box<Referee>>,
 }
@@ -147,6 +148,7 @@ impl<'a> Compiler<'a> {
             draft: Draft::new(lesson.title.clone()),
             lesson,
             view: Vec::new(),
+            statuses: Vec::new(),
             referee: None,
         }
     }

@@ -133,7 +133,8 @@ fn printable(text: &str) -> String {
         .collect()
 }
 
-fn command_of(line: &str) -> String {
+/// Returns a line without its comment, and without a colon at its beginning.
+pub fn command_of(line: &str) -> String {
     let line = line.replace(|letter: char| letter.is_whitespace(), " ");
     let line = line.trim();
     if line.starts_with('#') || line.starts_with("//") {

@@ -80,10 +80,7 @@ fn a_search_for_a_line_gives_up_when_there_are_only_heartbeats() {
             break;
         }
     }
-    assert_eq!(
-        keyboard.toast(),
-        "Only heartbeats for 2 s. Press n to send a value"
-    );
+    assert_eq!(keyboard.toast(), "Only heartbeats for 2 s. n sends a value");
     assert!(keyboard.app.scene().snapshot.now > before);
 }
 

@@ -24,6 +24,21 @@ pub(crate) struct Glimpse {
     pub(crate) lost: Vec<LostMessage>,
 }
 
+/// Lends a cluster that `work` can send to any checkpoint of this one, which ends up unchanged.
+///
+/// A return restores each state machine from a snapshot, which a user's faulty one may not survive. So the
+/// cluster itself goes only if it has no spare, as with a student's programs or the observations of real servers.
+pub(super) fn aside<W: Playable, T>(world: &mut W, work: impl FnOnce(&mut W) -> T) -> Option<T> {
+    if let Some(mut spare) = world.__private_spare() {
+        return Some(work(&mut spare));
+    }
+
+    let way_back = world.checkpoint()?;
+    let done = work(world);
+    world.return_to(&way_back);
+    Some(done)
+}
+
 impl<W: Playable> Session<W> {
     /// Returns the moment that the picture shows instead of the session's own.
     pub(crate) fn glimpse(&self) -> Option<&Glimpse> {
@@ -34,24 +49,15 @@ impl<W: Playable> Session<W> {
     pub(crate) fn begin_glimpse(&mut self, line: usize, requests: usize) -> bool {
         self.end_glimpse();
 
-        // A return restores each state machine from a snapshot, which a user's faulty one may not survive.
-        // So the cluster itself goes only if it has no spare, as with the observations of real servers.
-        let mut spare = self.world.__private_spare();
-        let way_back = if spare.is_none() {
-            self.world.checkpoint()
-        } else {
-            None
-        };
-        if spare.is_none() && way_back.is_none() {
-            return false;
-        }
-
-        let world = spare.as_mut().unwrap_or(&mut self.world);
         let untold = self.travels.untold;
         let told = untold + self.story.chronicle().number_of(line);
         // The words of a deletion are about entries that are gone afterwards.
         let is_deletion = matches!(self.story.meaning(line).fact, Fact::Deleted(_));
-        if send_past(&mut self.timeline, world, told, is_deletion) {
+        aside(&mut self.world, |world| {
+            if !send_past(&mut self.timeline, world, told, is_deletion) {
+                return;
+            }
+
             let snapshot = world.snapshot();
             let past = Past {
                 passed: self.story.chronicle().passed(world.told().saturating_sub(untold)),
@@ -72,11 +78,7 @@ impl<W: Playable> Session<W> {
                 lost: world.lost().to_vec(),
                 snapshot,
             }));
-        }
-
-        if let Some(checkpoint) = way_back {
-            self.world.return_to(&checkpoint);
-        }
+        });
         self.glimpse.is_some()
     }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::{Playable, Session};
 use crate::language::{Mishap, Wait, decider_of};
 use crate::player::{Player, Stop, why_unmet};
-use crate::types::NodeId;
+use crate::types::{NodeId, VirtualTime};
 
 /// Maximum wall time of one wait.
 const WALL_MAX: Duration = Duration::from_secs(10);
@@ -15,7 +15,7 @@ const WALL_MAX: Duration = Duration::from_secs(10);
 pub(crate) enum Waited {
     Met,
     Violation,
-    /// The computer is too slow for the rest.
+    /// The user has stopped it, or the computer is too slow for the rest.
     Stopped,
     /// The session is back where it was.
     Unmet(Mishap),
@@ -35,7 +35,7 @@ impl<W: Playable> Session<W> {
             player = player.up_to(limit);
         }
 
-        let stop = self.at_once(|session| session.play_past_side_effects(&mut player));
+        let stop = self.at_once(|session| session.play_past_side_effects(&mut player, |_| true));
         // A time after the end of a task means its end.
         let end = self
             .end
@@ -67,13 +67,24 @@ impl<W: Playable> Session<W> {
         }
     }
 
-    /// If a rule is off, goes on after each violation that is not its first harm.
-    fn play_past_side_effects(&mut self, player: &mut Player) -> Stop {
+    /// Returns a function that returns false when a wait has taken too long, or when the user has stopped it.
+    pub(crate) fn patience(&self) -> impl FnMut() -> bool + use<W> {
         let has_time = self.time_limit(WALL_MAX);
+        let mut work = self.begin_work("waiting");
+        move || has_time() && work.goes_on(VirtualTime::default())
+    }
+
+    /// If a rule is off, goes on after each violation that is not its first harm.
+    pub(super) fn play_past_side_effects(
+        &mut self,
+        player: &mut Player,
+        mut goes_on: impl FnMut(&Self) -> bool,
+    ) -> Stop {
+        let mut has_time = self.patience();
         loop {
             let stop = self.play(player, |session| {
                 session.harvest();
-                has_time()
+                has_time() && goes_on(session)
             });
             if stop != Stop::Violation || !self.pass_side_effect() {
                 return stop;

@@ -57,13 +57,7 @@ pub fn draw(scene: &Scene<'_>, theme: &Theme, inner: Rect, buffer: &mut Buffer) 
         draw_times(scale, theme, &mut Pen::new(buffer, inner, row));
         row += 1;
     }
-    let mut told: Vec<(&ClientLane, &ClientBar)> = clients
-        .lanes
-        .iter()
-        .flat_map(|lane| lane.bars.iter().map(move |bar| (lane, bar)))
-        .collect();
-    told.sort_by_key(|(_, bar)| std::cmp::Reverse(bar.called));
-    for (row, (lane, bar)) in (row..inner.height).zip(told) {
+    for (row, (lane, bar)) in (row..inner.height).zip(requests(clients)) {
         let (_, style) = looks(bar, theme);
         let mut pen = Pen::new(buffer, inner, row);
         pen.write(&format!(" {:>8} s  ", bar.called), theme.faint);
@@ -71,8 +65,23 @@ pub fn draw(scene: &Scene<'_>, theme: &Theme, inner: Rect, buffer: &mut Buffer) 
     }
 }
 
+/// Returns all requests, the latest first.
+pub(in crate::draw) fn requests(clients: &ClientsView) -> Vec<(&ClientLane, &ClientBar)> {
+    let mut told: Vec<(&ClientLane, &ClientBar)> = clients
+        .lanes
+        .iter()
+        .flat_map(|lane| lane.bars.iter().map(move |bar| (lane, bar)))
+        .collect();
+    told.sort_by_key(|(_, bar)| std::cmp::Reverse(bar.called));
+    told
+}
+
 /// Returns the results of both checks, in several lengths, longest first.
-fn verdict(clients: &ClientsView, scene: &Scene<'_>, theme: &Theme) -> (char, Vec<String>, Style) {
+pub(in crate::draw) fn verdict(
+    clients: &ClientsView,
+    scene: &Scene<'_>,
+    theme: &Theme,
+) -> (char, Vec<String>, Style) {
     let calls = match (clients.calls, clients.unknown) {
         (1, 0) => "1 request".to_owned(),
         (calls, 0) => format!("{calls} requests"),
@@ -290,7 +299,7 @@ fn draw_times(scale: Scale, theme: &Theme, pen: &mut Pen<'_>) {
 }
 
 /// Describes a request: `Client 2 sends x=1 to S3. Answer at 12.430 s: ok`.
-fn in_words(lane: &ClientLane, bar: &ClientBar, names: &Names) -> String {
+pub(in crate::draw) fn in_words(lane: &ClientLane, bar: &ClientBar, names: &Names) -> String {
     let who = match lane.session {
         Some(session) => format!("Session {}", session.number()),
         None => format!("Client {}", lane.number),

@@ -52,10 +52,8 @@ impl Places {
     }
 }
 
-/// Draws the answers, and the records next to them or below.
-pub fn draw(scene: &Scene<'_>, node: &NodeView, theme: &Theme, inner: Rect, buffer: &mut Buffer) {
-    let places = Places::of(inner, needed_answers(node));
-    let snapshot = scene.snapshot;
+/// Returns questions about a disk, with their answers.
+pub(in crate::draw) fn answers(node: &NodeView, snapshot: &Snapshot) -> Vec<(&'static str, String)> {
     let mut answers = vec![
         ("What would a power failure lose?", at_risk(node)),
         ("What is being written?", under_way(node, snapshot)),
@@ -64,6 +62,14 @@ pub fn draw(scene: &Scene<'_>, node: &NodeView, theme: &Theme, inner: Rect, buff
     // If there is not enough room for all answers, errors are more important.
     let place = if is_ill(node) { 1 } else { answers.len() };
     answers.insert(place, ("Is the disk healthy?", health(node)));
+    answers
+}
+
+/// Draws the answers, and the records next to them or below.
+pub fn draw(scene: &Scene<'_>, node: &NodeView, theme: &Theme, inner: Rect, buffer: &mut Buffer) {
+    let places = Places::of(inner, needed_answers(node));
+
+    let answers = answers(node, scene.snapshot);
     for (row, (question, answer)) in (0..places.answers.height).zip(&answers) {
         let mut pen = Pen::new(buffer, places.answers, row);
         pen.skip(1).write(question, theme.accent);

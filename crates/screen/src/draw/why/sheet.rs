@@ -45,6 +45,11 @@ pub(in crate::draw) struct Line {
 }
 
 impl Line {
+    /// Returns the line without styles.
+    pub(in crate::draw) fn text(&self) -> String {
+        format!("{}{}", self.margin, self.text)
+    }
+
     pub(in crate::draw) fn draw(&self, theme: &Theme, pen: &mut Pen<'_>) {
         let margin = if self.voice == Voice::Main {
             theme.accent

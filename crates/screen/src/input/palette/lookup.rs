@@ -35,11 +35,11 @@ static SYNONYMS: &[Synonym] = &[
     means("speed slow|slower", "slower"),
     means("revert", "undo"),
     means(
-        "status|state|info|members|member-list|endpoint-status|endpoint-health|health",
-        "zoom logs",
+        "state|info|members|member-list|endpoint-status|endpoint-health|health",
+        "status",
     ),
-    means("cluster|show status|state|info", "zoom logs"),
-    means("list|show [the|all] nodes|servers|members|log|logs", "zoom logs"),
+    means("cluster|show status|state|info", "status"),
+    means("list|show [the|all] nodes|servers|members|log|logs", "status"),
     means("list|show [the|all] messages", "messages"),
     means("list|show [the|all] links|network", "links"),
     means("list|show [the|all] saves|scenes", "open"),
@@ -103,6 +103,13 @@ pub(super) fn find(name: &str, played: &'static Played) -> Result<&'static Word,
 
 /// Returns the command of a line, and the line in our own words.
 pub(super) fn understand(typed: &str, scope: &Scope<'_>) -> Result<(&'static Word, Line), String> {
+    let line = our_line(typed, scope, ADVICE)?;
+    let word = word(line.name, scope.played).expect("the vocabulary consists of these words");
+    Ok((word, line))
+}
+
+/// Returns a typed line in our own words. `advice` ends the error for an unknown command.
+pub(crate) fn our_line(typed: &str, scope: &Scope<'_>, advice: &str) -> Result<Line, String> {
     let ours = |name, arguments: &str| Line {
         name,
         arguments: arguments.to_owned(),
@@ -116,10 +123,9 @@ pub(super) fn understand(typed: &str, scope: &Scope<'_>) -> Result<(&'static Wor
         }
         Ok(line) => line,
         Err(_) if shipped_names().any(|name| name == typed.trim()) => ours("open", typed.trim()),
-        Err(error) => return Err(sentence(error, ADVICE)),
+        Err(error) => return Err(sentence(error, advice)),
     };
-    let word = word(line.name, scope.played).expect("the vocabulary consists of these words");
-    Ok((word, line))
+    Ok(line)
 }
 
 /// Returns a line of a lesson in our own words. `advice` ends the error.

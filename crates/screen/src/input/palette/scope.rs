@@ -26,7 +26,7 @@ pub(crate) struct Scope<'a> {
 
 impl<'a> Scope<'a> {
     /// Returns the cluster without its disks. Only `heal all` needs them, and the application executes that.
-    pub(super) const fn cluster(&self) -> Cluster<'a> {
+    pub(crate) const fn cluster(&self) -> Cluster<'a> {
         static UNKNOWN: Disks = Disks::new();
         Cluster {
             snapshot: self.snapshot,

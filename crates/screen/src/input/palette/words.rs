@@ -23,6 +23,8 @@ use crate::state::view::PaletteRow;
 /// The command for a slide. Its beginnings mean `notes`, as they did before it existed.
 pub(super) const NOTE: &str = "note";
 
+/// The command for the state of the cluster. Its beginnings mean `start`.
+pub(super) const STATUS: &str = "status";
 /// The commands for the screen whose argument is the user's own text.
 const WITH_TEXT: &str = "answer bookmark branch compare export filter go help lamport learn lecture \
                                     logs note open possible quiz record save script share student until";
@@ -146,7 +148,7 @@ impl Word {
                 name: self.name,
                 aliases: self.aliases,
                 takes_text: WITH_TEXT.split(' ').any(|name| name == self.name),
-                has_prefixes: self.name != NOTE,
+                has_prefixes: ![NOTE, STATUS].contains(&self.name),
             },
         }
     }
@@ -220,6 +222,7 @@ pub(super) const REAL_VIEWS: &[(&str, &str)] = &[
     ("leader", ""),
     ("follow", ""),
     ("why", ""),
+    (STATUS, "show all logs"),
     ("point", ""),
     ("filter", ""),
     ("presenter", ""),

@@ -2,12 +2,13 @@
 
 use super::Compiler;
 use super::block::Meaning;
+use super::script::{Status, StatusForm};
 use crate::homework::permit::Attempt;
 use crate::language::{Cluster, Verb, Wait, decider_of};
-use crate::lesson::{CommandKind, Condition};
+use crate::lesson::CommandKind;
 use crate::machine::{Inspect, KeyValueCommand};
 use crate::playground::{Command, NODES_MAX};
-use crate::rehearsal::{Mishap, comes_first, takes_time};
+use crate::rehearsal::{Mishap, Need, Run, awaits_elections, comes_first, takes_time};
 use crate::save::scalar::brief;
 use crate::teaching::lessons::markdown::Line;
 use crate::types::NodeId;
@@ -26,6 +27,8 @@ struct Between {
     pending: Option<Pending>,
     /// The server whose answer the last line has waited for.
     decider: Option<NodeId>,
+    /// The `status` lines since the last command. They show its effect, if time runs for that.
+    statuses: Vec<StatusForm>,
 }
 
 impl<M: Inspect + Default> Compiler<'_, M> {
@@ -49,18 +52,29 @@ impl<M: Inspect + Default> Compiler<'_, M> {
             line,
             commands,
             was_led,
-        }) = between.pending.filter(is_due)
+        }) = between.pending.take().filter(is_due)
         {
-            // The effect of a lost leader is an election. After `elect`, a further one would be another
-            // story.
-            let has_timer = commands
-                .iter()
-                .any(|command| CommandKind::of(command) == CommandKind::Time);
-            if let Err(mishap) = self.stage.rehearsal.settle(was_led && !has_timer && !is_unseen) {
+            let may_elect = was_led && !is_unseen && awaits_elections(commands.iter());
+            if let Err(mishap) = self.stage.rehearsal.settle(may_elect) {
                 self.refuse(line, mishap);
             }
         }
+        self.place_statuses(&mut between);
         between.decider
+    }
+
+    /// Gives the `status` lines since the last command the current moment.
+    fn place_statuses(&mut self, between: &mut Between) {
+        let rehearsal = &self.stage.rehearsal;
+        let commands = rehearsal.commands();
+        let Run { until, events, .. } = rehearsal.run_after(commands);
+        let placed = between.statuses.drain(..).map(|form| Status {
+            form,
+            at: until,
+            events,
+            commands,
+        });
+        self.statuses.extend(placed);
     }
 
     fn perform_line(&mut self, line: &Line, meaning: Meaning, between: &mut Between) -> Result<(), Mishap> {
@@ -83,7 +97,11 @@ impl<M: Inspect + Default> Compiler<'_, M> {
             Meaning::View(text) => {
                 let text = rehearsal.with_cluster(|cluster| with_usual_server(text, cluster));
                 let checked = self.surroundings.check_view(&text, &rehearsal.snapshot());
-                checked.map(|()| self.view.push(text)).map_err(Mishap::Unreadable)
+                checked.map_err(Mishap::Unreadable)?;
+
+                between.statuses.extend(StatusForm::of(&text));
+                self.view.push(text);
+                Ok(())
             }
             Meaning::Origin(_) | Meaning::Seed(_) | Meaning::Figure2(_) | Meaning::Story(_) => {
                 let problem = "This begins a new cluster, so it must come first in its block";
@@ -102,6 +120,7 @@ impl<M: Inspect + Default> Compiler<'_, M> {
             between.pending = None;
             self.stage.rehearsal.settle(false)?;
         }
+        self.place_statuses(between);
         Ok(())
     }
 
@@ -113,22 +132,18 @@ impl<M: Inspect + Default> Compiler<'_, M> {
         arguments: &str,
         between: &mut Between,
     ) -> Result<(), Mishap> {
-        use CommandKind::{Deliver, Drop, Duplicate, Hold};
-
-        let is_for_message = matches!(verb.kind, Drop | Hold | Deliver | Duplicate) && verb.name != "release";
         let rehearsal = &mut self.stage.rehearsal;
-        if let Some((from, to)) = rehearsal.empty_link(arguments).filter(|_| is_for_message) {
+        let need = rehearsal.with_cluster(|cluster| Need::message(verb, arguments, cluster));
+        if let Some(need @ Need::Message(from, to)) = need {
             let names = rehearsal.shown_names();
-            rehearsal
-                .wait(&Wait::Until(Condition::message(from, to)))
-                .map_err(|mishap| match mishap {
-                    Mishap::TooLong => mishap,
-                    _ => Mishap::Unreadable(format!(
-                        "No message is on its way from {} to {}, and none follows",
-                        names.of(from),
-                        names.of(to)
-                    )),
-                })?;
+            rehearsal.wait(&need.wait()).map_err(|mishap| match mishap {
+                Mishap::TooLong => mishap,
+                _ => Mishap::Unreadable(format!(
+                    "No message is on its way from {} to {}, and none follows",
+                    names.of(from),
+                    names.of(to)
+                )),
+            })?;
         }
 
         let text = format!("{} {arguments}", verb.name);
@@ -138,10 +153,9 @@ impl<M: Inspect + Default> Compiler<'_, M> {
         };
         match attempt(self) {
             Err(Mishap::NoLeader) => {
-                let goal = "a leader".parse().expect("this is a condition");
                 self.stage
                     .rehearsal
-                    .wait(&Wait::Until(goal))
+                    .wait(&Need::Leader.wait())
                     .map_err(|mishap| match mishap {
                         Mishap::Unmet { instead } => {
                             Mishap::Unreadable(format!("This needs a leader, but {instead}"))
@@ -203,6 +217,7 @@ impl<M: Inspect + Default> Compiler<'_, M> {
     }
 
     fn wait(&mut self, wait: &Wait, line: &Line, between: &mut Between) -> Result<(), Mishap> {
+        self.place_statuses(between);
         let follows_command = between.pending.take().is_some();
         let rehearsal = &mut self.stage.rehearsal;
         let Wait::Until(condition) = wait else {

@@ -12,8 +12,10 @@ use crate::rehearsal::{Rehearsal, Run};
 use crate::teaching::lessons::included::story_start;
 use crate::teaching::lessons::markdown::{Line, lines_of};
 use crate::teaching::lessons::{Finding, LINES_MAX, Lesson, Surroundings};
+use crate::types::VirtualTime;
 
 /// A script that has been read, but not played.
+#[derive(Default)]
 pub struct PlainScript {
     /// The cluster that its first lines describe.
     pub head: Head,
@@ -33,11 +35,72 @@ pub struct Performance {
     pub agenda: Vec<TimedCommand>,
     /// The commands for the view.
     pub view: Vec<String>,
+    /// Its `status` lines.
+    pub statuses: Vec<Status>,
     /// Mistakes and remarks, in the order of their lines.
     pub findings: Vec<Finding>,
 }
 
+/// A moment at which a script prints the cluster.
+#[derive(Clone, Copy, Debug)]
+pub struct Status {
+    /// The form of the output.
+    pub form: StatusForm,
+    /// The time.
+    pub at: VirtualTime,
+    /// Number of events that are executed at that time.
+    pub events: u32,
+    /// Number of commands before it.
+    pub commands: usize,
+}
+
+/// The output of a `status` line.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum StatusForm {
+    /// A row for each server.
+    Table,
+    /// The object of `run --format json`.
+    Json,
+}
+
+impl StatusForm {
+    /// Returns `None` for any other line about the view.
+    pub(super) fn of(line: &str) -> Option<Self> {
+        match line.to_lowercase().as_str() {
+            "status" => Some(Self::Table),
+            "status json" => Some(Self::Json),
+            _ => None,
+        }
+    }
+}
+
 impl PlainScript {
+    /// The number of each line that is from the command line, and not from the file.
+    pub const ADDED_LINE: usize = 0;
+
+    /// Puts these lines before its own commands.
+    pub fn begin_with(&mut self, text: &str, surroundings: &dyn Surroundings) {
+        let mut lines = lines_of(text, 1);
+        for line in &mut lines {
+            line.number = Self::ADDED_LINE;
+        }
+
+        let mut compiler = compiler(std::mem::take(&mut self.findings), surroundings);
+        let (head, rest) = compiler.read_block(&lines);
+        for (line, _) in head {
+            compiler.refuse_line(
+                line,
+                "This begins a new cluster. Use an option for that, such as --nodes or --seed",
+            );
+        }
+
+        self.findings = compiler.lesson.findings;
+        self.lines.splice(
+            ..0,
+            rest.into_iter().map(|(line, meaning)| (line.clone(), meaning)),
+        );
+    }
+
     /// Reads a text.
     pub fn read(text: &str, surroundings: &dyn Surroundings) -> Self {
         let mut compiler = compiler(Vec::new(), surroundings);
@@ -90,6 +153,11 @@ impl PlainScript {
                 .any(|(_, meaning)| !matches!(meaning, Meaning::View(_)))
     }
 
+    /// True if all of its commands are from the command line.
+    pub fn is_only_added(&self) -> bool {
+        self.lines.iter().all(|(line, _)| line.number == Self::ADDED_LINE)
+    }
+
     /// True if it only begins a cluster.
     pub fn is_only_start(&self) -> bool {
         self.lines.is_empty() && self.findings.is_empty()
@@ -112,6 +180,7 @@ impl PlainScript {
             run: compiler.stage.rehearsal.run_after(0),
             agenda: compiler.stage.rehearsal.agenda(),
             view: compiler.view,
+            statuses: compiler.statuses,
             findings,
         }
     }
@@ -141,6 +210,7 @@ impl<'a> Compiler<'a> {
             lesson: self.lesson,
             draft: self.draft,
             view: self.view,
+            statuses: self.statuses,
             referee: self.referee,
         }
     }

@@ -22,6 +22,14 @@ pub(super) fn zoom(text: &str, _: &Scope<'_>) -> Result<Action, String> {
     one_of(text, &choices)
 }
 
+pub(super) fn status(text: &str, _: &Scope<'_>) -> Result<Intent, String> {
+    match text {
+        "" => Ok(Intent::Released(Action::Zoom(Some(Pane::Logs)))),
+        "json" => Ok(Intent::Report),
+        _ => Err("Examples: status, status 3, status json".to_owned()),
+    }
+}
+
 /// Parses the thing to explain: nothing for the newest line, `3` for a server, `3 5` for an entry,
 /// `vote 3` or `message 12`.
 pub(super) fn why(text: &str, scope: &Scope<'_>) -> Result<Action, String> {

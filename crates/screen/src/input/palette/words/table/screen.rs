@@ -2,14 +2,20 @@
 
 use super::super::complete::{lectures, motions, tabs, themes, views};
 use super::super::form::{bare, one_of, required};
-use super::super::screen::{filter, motion, notes, tab, theme, why, zoom};
-use super::super::{Word, word};
+use super::super::screen::{filter, motion, notes, status, tab, theme, why, zoom};
+use super::super::{STATUS, Word, intent, word};
 use crate::cluster::story::Step;
 use crate::state::action::{Action, Question};
 
 pub(super) fn words() -> Vec<Word> {
     vec![
         word("why", "why", "explain the last event; “why 3” explains S3", why),
+        intent(
+            STATUS,
+            STATUS,
+            "show the role, term and log of each server",
+            status,
+        ),
         word(
             "point",
             "point",

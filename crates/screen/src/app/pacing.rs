@@ -1,0 +1,350 @@
+//! Executes typed lines while no frames pass: those of the prompt, and those of `--do`.
+//!
+//! Time runs between them by the rules of a script, so the same lines give the same run in both places.
+
+use super::App;
+use crate::cluster::session::{Playable, Session, Waited};
+use crate::input::palette::{self, Scope};
+use crate::language::{Line, Wait, time_of, verb_called};
+use crate::lessons::command_of;
+use crate::player::{Need, awaits_elections, comes_first, misses_leader};
+use crate::playground::{BranchId, Command, Moment};
+use crate::save::scalar::{brief, neutralised};
+use crate::state::action::Action;
+use crate::state::intent::Intent;
+use crate::state::opening::Opening;
+use crate::state::view::Toast;
+use crate::types::NodeId;
+
+/// A line that could not be executed.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("`{}`: {problem}", brief(line))]
+pub struct Mistake {
+    /// The line.
+    pub line: String,
+    /// The reason, and what to do.
+    pub problem: String,
+}
+
+impl Mistake {
+    pub(crate) fn new(line: &str, problem: impl AsRef<str>) -> Self {
+        Self {
+            line: neutralised(line),
+            problem: neutralised(problem.as_ref()),
+        }
+    }
+}
+
+/// A line that has been understood.
+pub(super) struct Typed {
+    /// The user's words, without a comment.
+    pub(super) text: String,
+    pub(super) line: Line,
+    pub(super) intent: Intent,
+}
+
+/// A moment of one of the clusters that an application has shown.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Place {
+    pub(super) opening: u64,
+    branch: BranchId,
+    moment: Moment,
+}
+
+/// The commands since time last ran.
+#[derive(Clone, Copy)]
+struct Pending {
+    /// The index of the first one.
+    first: usize,
+    /// True if a server led before them.
+    was_led: bool,
+    /// The place after the last one. They are pending only there.
+    place: Place,
+}
+
+/// The state between two lines.
+pub(super) struct Pacing<'a, W: Playable> {
+    pub(super) app: &'a mut App<W>,
+    /// The messages for the user. Errors among them are warnings, and not the fault of a line.
+    pub(super) said: Vec<Toast>,
+    pending: Option<Pending>,
+    /// The latest leader before a command.
+    leader: Option<NodeId>,
+    /// The number of lines of the run after the last command, and the place at which the cluster has then settled.
+    settled: Option<(u64, Place)>,
+}
+
+/// Executes the lines of `--do` before a screen opens.
+pub fn give_first<W: Playable>(app: &mut App<W>, lines: &[String]) -> Result<(), Mistake> {
+    if lines.is_empty() {
+        return Ok(());
+    }
+
+    let mut pacing = Pacing::new(app);
+    for line in lines {
+        if let Some(typed) = pacing.read(line)? {
+            pacing.execute(&typed)?;
+        }
+    }
+
+    // A screen has room for one message.
+    let toast = pacing.said.into_iter().max_by_key(|toast| toast.is_error);
+    app.view.toast = toast;
+    app.read_disk();
+    Ok(())
+}
+
+impl<'a, W: Playable> Pacing<'a, W> {
+    pub(super) fn new(app: &'a mut App<W>) -> Self {
+        let mut pacing = Self {
+            app,
+            said: Vec::new(),
+            pending: None,
+            leader: None,
+            settled: None,
+        };
+        pacing.finish_opening();
+        pacing
+    }
+
+    pub(super) fn place(&self) -> Place {
+        let (branch, moment, _) = self.app.session.extent();
+        Place {
+            opening: self.app.messages.openings,
+            branch,
+            moment,
+        }
+    }
+
+    /// Keeps the application's message, which the next one would replace.
+    pub(super) fn collect(&mut self) {
+        let Some(mut toast) = self.app.view.toast.take() else {
+            return;
+        };
+
+        // The usual words about typed logs name a key that no line can replace.
+        if self.app.messages.is_at_prompt && self.app.is_editing_logs() && self.app.messages.verdict.is_some()
+        {
+            toast.text = toast.for_buttons.take().unwrap_or(toast.text);
+        }
+        self.said.push(toast);
+    }
+
+    /// Recovers the whole past of a save, which a screen does between its frames.
+    fn finish_opening(&mut self) {
+        self.app.drop_progress();
+        self.collect();
+        self.app.finish_recovery();
+        self.collect();
+        self.app.catch_up();
+        self.collect();
+    }
+
+    fn pending(&self) -> Option<Pending> {
+        self.pending.filter(|pending| pending.place == self.place())
+    }
+
+    /// Returns what a line means when its moment has come, or `None` if it has only a comment.
+    pub(super) fn read(&mut self, whole: &str) -> Result<Option<Typed>, Mistake> {
+        let mistake = |problem: String| Mistake::new(whole.trim(), problem);
+        let mut text = command_of(whole);
+        if text.is_empty() {
+            return Ok(None);
+        }
+        if neutralised(&text) != text {
+            return Err(mistake(
+                "This line has an invisible or control character. Delete it".to_owned(),
+            ));
+        }
+
+        let line = palette::our_line(&text, &self.scope(), "`help commands` lists them").map_err(mistake)?;
+        if palette::has_prose(&line) {
+            whole.trim().trim_start_matches(':').clone_into(&mut text);
+        }
+
+        let verb = verb_called(line.name);
+        if let Some(verb) = verb {
+            let last = self.pending().and(self.app.session.commands().last());
+            if last.is_some_and(|last| comes_first(&last.command, verb.kind)) {
+                self.let_request_finish();
+            }
+            if let Some(need) = Need::message(verb, &line.arguments, &self.scope().cluster()) {
+                self.wait_for(need);
+            }
+        }
+
+        let mut intent = palette::intent(&text, &self.scope());
+        if intent.is_err() && verb.is_some() && misses_leader(&text, self.app.session.snapshot()) {
+            self.wait_for(Need::Leader);
+            intent = palette::intent(&text, &self.scope());
+        }
+
+        let intent = match intent.map_err(mistake)? {
+            // The screen would prefer the selected server to the newest leader.
+            Intent::Released(Action::Propose { to, command }) => {
+                Intent::Released(Action::Do(Command::Propose { to, command }))
+            }
+            // The screen would draw another seed.
+            Intent::Released(Action::NewCluster(nodes)) => {
+                Intent::Open(Opening::New(Some(nodes), Some(self.app.session.snapshot().seed)))
+            }
+            intent => intent,
+        };
+        Ok(Some(Typed { text, line, intent }))
+    }
+
+    /// As in a script, no server is selected. A line that needs one falls back to the meaning of its key.
+    pub(super) fn scope(&self) -> Scope<'_> {
+        Scope {
+            selected: None,
+            ..self.app.scope()
+        }
+    }
+
+    pub(super) fn execute(&mut self, typed: &Typed) -> Result<(), Mistake> {
+        let opening = self.place().opening;
+        self.attempt(typed);
+
+        let is_refused = self.app.view.toast.is_some() && verb_called(typed.line.name).is_some();
+        if is_refused && self.app.messages.misses_leader && self.wait_for(Need::Leader) {
+            self.app.view.toast = None;
+            self.attempt(typed);
+        }
+
+        // A warning about a cluster that has been opened is no refusal.
+        if self.place().opening != opening {
+            self.leader = None;
+            self.finish_opening();
+        }
+        let refusal = self.app.view.toast.take_if(|toast| toast.is_error);
+
+        self.follow();
+        refusal.map_or(Ok(()), |toast| Err(Mistake::new(&typed.text, toast.text)))
+    }
+
+    pub(super) fn follow(&mut self) {
+        self.collect();
+        self.app.follow_action();
+        self.collect();
+    }
+
+    fn attempt(&mut self, typed: &Typed) {
+        if let Intent::Wait(wait) = &typed.intent {
+            return self.wait(wait);
+        }
+
+        let is_for_cluster = verb_called(typed.line.name).is_some();
+        let leader = self
+            .app
+            .session
+            .snapshot()
+            .leaders()
+            .first()
+            .map(|leader| leader.id);
+        let before = self.place();
+        let pending = self.pending().unwrap_or(Pending {
+            first: self.app.session.commands().len(),
+            was_led: leader.is_some(),
+            place: before,
+        });
+
+        if is_for_cluster {
+            self.app.session.go_on();
+        }
+        self.app
+            .as_typed(&typed.text, |app| app.carry_out_intent(typed.intent.clone()));
+
+        let place = self.place();
+        if is_for_cluster && place != before && place.opening == before.opening {
+            self.pending = Some(Pending { place, ..pending });
+            self.leader = leader.or(self.leader);
+        }
+    }
+
+    fn wait(&mut self, wait: &Wait) {
+        self.pending = None;
+
+        // After `crash leader`, the election is over before the user can type `until a new leader`.
+
+        if let (Wait::Until(condition), Some((told, place))) = (wait, self.settled)
+            && place == self.place()
+            && time_of(condition).is_none()
+            && let Some(at) = self.app.session.end_of_earlier_wait(told, wait, self.leader)
+        {
+            return self.app.tell(format!("This has happened already, at {at} s"));
+        }
+        self.app.wait(wait, self.leader);
+    }
+
+    /// Lets time run until a command is possible. Returns false, and lets none run, if it never will be.
+    fn wait_for(&mut self, need: Need) -> bool {
+        let wait = need.wait();
+        if self.app.session.is_hopeless(&wait) {
+            return false;
+        }
+
+        let pending = self.pending();
+        let waited = self.app.let_time_run(|session| session.wait(&wait, None));
+        self.app.tell_of_branch();
+
+        let place = self.place();
+        self.pending = pending.map(|pending| Pending { place, ..pending });
+        waited == Waited::Met
+    }
+
+    fn let_request_finish(&mut self) {
+        let before = self.place();
+        self.pass_time(|session| session.complete_commands(false));
+
+        if self.place() != before && self.app.messages.is_at_prompt {
+            self.app.tell(
+                "As in a script, the earlier command was completed first. `wait 0ms` after it prevents that",
+            );
+            self.collect();
+        }
+    }
+
+    /// Lets the latest commands have their effect, as the end of a script does.
+    pub(super) fn end_script(&mut self) {
+        if let Some(pending) = self.pending() {
+            let commands = self.app.session.commands()[pending.first..]
+                .iter()
+                .map(|timed| &timed.command);
+            let may_elect = pending.was_led && awaits_elections(commands);
+            self.pass_time(|session| session.complete_commands(may_elect));
+        }
+    }
+
+    /// True if commands have not had their effect yet, and no violation has stopped time.
+    pub(super) fn is_unsettled(&self) -> bool {
+        self.pending().is_some() && self.app.session.violation().is_none()
+    }
+
+    /// Lets time run until the cluster has settled.
+    pub(super) fn run(&mut self) {
+        let follows_command = self.pending().is_some();
+        let told = self.app.session.world_mut().told();
+        self.pass_time(|session| session.settle(follows_command));
+        self.settled = follows_command.then(|| (told, self.place()));
+    }
+
+    fn pass_time(&mut self, run: impl FnOnce(&mut Session<W>) -> Waited) {
+        self.pending = None;
+        let app = &mut *self.app;
+        if app.session.is_manual() {
+            return;
+        }
+
+        app.activity.interrupt();
+        let waited = app.let_time_run(run);
+        app.view.violation = app.session.violation();
+
+        app.tell_of_branch();
+        if waited == Waited::Stopped {
+            app.complain("Time has stopped before the cluster has settled. `run` goes on");
+        } else if app.session.is_over() {
+            app.tell_of_end();
+        }
+        self.follow();
+    }
+}

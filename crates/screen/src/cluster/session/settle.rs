@@ -1,0 +1,99 @@
+//! Lets time run until nothing but heartbeats is going on.
+
+use std::time::Duration;
+
+use super::{Playable, Session, Waited};
+use crate::cluster::details::details;
+use crate::cluster::speed::is_routine;
+use crate::player::{Player, Stop, usual_effect};
+use crate::playground::{NodeView, Place, RoleView, Snapshot, Whereabouts};
+use crate::types::VirtualTime;
+
+/// Maximum virtual time. A workload never settles, and neither does a minority without a leader.
+const SETTLING_MAX: Duration = Duration::from_secs(2);
+
+impl<W: Playable> Session<W> {
+    /// Lets time run until something has happened, and a round of heartbeats has then passed without any news.
+    /// Stops early at a violation, and when the current note is over.
+    pub(crate) fn settle(&mut self, follows_command: bool) -> Waited {
+        self.go_on();
+        self.leave_undone();
+        self.leave_cursor();
+
+        let waited = self.run_rounds(follows_command);
+        self.look();
+        waited
+    }
+
+    fn run_rounds(&mut self, follows_command: bool) -> Waited {
+        let start = self.snapshot.now;
+        let limit = self
+            .end
+            .into_iter()
+            .fold(start.after(SETTLING_MAX), VirtualTime::min);
+        let settings = &self.snapshot.settings;
+        let round = settings.heartbeat + 2 * settings.link.latency.max();
+
+        // The first round still gets messages from before the command. With CheckQuorum, a leader can need two
+        // timeouts to notice a fault.
+        let earliest = if settings.protections.check_quorum {
+            start.after(2 * usual_effect(&self.snapshot))
+        } else {
+            start.after(round)
+        };
+
+        let mut has_time = self.patience();
+        let mut has_news = follows_command;
+        // A scene can switch to manual mode, in which time does not reach the end of a round.
+        let rounds = std::iter::successors(Some(start), |from| Some(from.after(round)));
+        for from in rounds.take_while(|from| *from < limit) {
+            let told = self.world.told();
+            let mut player = Player::to(from.after(round).min(limit), 0).stopping_at_violations(true);
+            match self.play_past_side_effects(&mut player, |session| !session.is_note_over && has_time()) {
+                Stop::Violation => return Waited::Violation,
+                Stop::Interrupted if self.is_note_over => break,
+                Stop::Interrupted => return Waited::Stopped,
+                Stop::Goal | Stop::Limit | Stop::Refused(..) => {}
+            }
+
+            if self.world.told() > told {
+                has_news = true;
+            } else if has_news && from >= earliest && self.is_at_rest(from, limit) {
+                break;
+            }
+        }
+        Waited::Met
+    }
+
+    /// True if nothing is under way after the round that began at `from`.
+    fn is_at_rest(&mut self, from: VirtualTime, limit: VirtualTime) -> bool {
+        let is_asked = details(&mut self.world).is_some_and(|own| own.request_counts().waiting() > 0);
+        if is_asked || self.timeline.next_command().is_some() {
+            return false;
+        }
+
+        let snapshot = self.world.snapshot();
+        let mut in_flight = snapshot
+            .messages
+            .iter()
+            .filter(|message| message.whereabouts == Whereabouts::OnTheWire);
+        let mut running = snapshot.nodes.iter().filter(|node| node.is_up());
+        let is_busy = |node: &NodeView| {
+            !node.writes.is_empty() || node.taking.is_some() || may_time_out(node, &snapshot, from, limit)
+        };
+
+        snapshot.settings.load.is_none()
+            && in_flight.all(|message| is_routine(message, &snapshot))
+            && !running.any(is_busy)
+    }
+}
+
+/// True if a server has heard no leader since `from`, and its election timer ends before `limit`.
+fn may_time_out(node: &NodeView, snapshot: &Snapshot, from: VirtualTime, limit: VirtualTime) -> bool {
+    let can_campaign =
+        !matches!(node.role, RoleView::Leader { .. }) && snapshot.place_in(node.id, node) == Place::Voter;
+    can_campaign
+        && node
+            .timer
+            .is_some_and(|timer| timer.deadline < from.after(timer.duration).min(limit))
+}

@@ -1,0 +1,225 @@
+//! The inspector, the notes and the windows as plain text.
+
+use super::{Printout, status, story};
+use crate::cluster::compare::Comparison;
+use crate::cluster::position::PRESENT;
+use crate::describe::content;
+use crate::describe::server::Standing;
+use crate::draw::inspector::{clients, disk, node};
+use crate::draw::theme::Theme;
+use crate::draw::{fields, links, messages};
+use crate::input::keymap::command_for;
+use crate::language::{condition_with_names, time_of};
+use crate::playground::NodeView;
+use crate::state::frame::Frame;
+use crate::state::overlay::TaskProgress;
+use crate::state::view::{LinkChoice, Overlay, Scene, Tab};
+use crate::types::LogIndex;
+
+/// Maximum number of a server's entries, and of a compared branch's rows.
+const LISTED: u16 = 50;
+const GOES_ON: &str = "`notes on` continues.";
+
+pub(crate) fn tab(tab: Tab, frame: &Frame<'_>, out: &mut Printout) {
+    let scene = &frame.scene;
+    let Some(selected) = scene
+        .view
+        .selected(scene.snapshot)
+        .and_then(|id| scene.snapshot.node(id))
+    else {
+        return out.say("There is no server");
+    };
+
+    match tab {
+        Tab::Node => server(selected, scene, out),
+        Tab::Disk => {
+            out.say(&format!("Disk of {}", scene.story.names().of(selected.id)));
+            let answers = disk::answers(selected, scene.snapshot).into_iter();
+            out.table(answers.map(|(question, answer)| vec![question.to_owned(), answer]));
+        }
+        Tab::Branches if scene.journey.branches.is_empty() => {
+            out.say("There is one branch. `undo` and another command begin a second one");
+        }
+        Tab::Branches => {
+            out.say(&format!(
+                "This is branch {}. `branch NAME` and `compare NAME` show another one",
+                scene.journey.branch
+            ));
+            out.table(
+                scene
+                    .journey
+                    .branches
+                    .iter()
+                    .map(|row| vec![row.id.to_string(), row.words()]),
+            );
+        }
+        Tab::Clients => requests(scene, out),
+    }
+}
+
+fn server(server: &NodeView, scene: &Scene<'_>, out: &mut Printout) {
+    let group = fields::fields_of(server, scene.story.names(), scene.view.notes.hide_answer());
+    out.say(&group.heading);
+
+    let role = (
+        "role",
+        Standing::own(server, scene.snapshot).words()[0].to_owned(),
+    );
+    let fields = [role].into_iter().chain(group.fields);
+    let mut rows: Vec<_> = fields.map(|(name, value)| vec![name.to_owned(), value]).collect();
+    let log = &server.log;
+    let last = log.last_index().number();
+    for index in (last.saturating_sub(LISTED.into()) + 1..=last).map(LogIndex::new) {
+        if let Some(entry) = log.entry(index) {
+            let command = content::in_log(log, index, entry, scene.story);
+            rows.push(vec![
+                format!("log[{index}]"),
+                format!("term {}: {command}", entry.term),
+            ]);
+        }
+    }
+    if scene.view.shows_values() {
+        let values = server
+            .contents
+            .iter()
+            .map(|(key, value)| format!("{key}={value}"));
+        rows.extend(values.map(|value| vec!["state".to_owned(), value]));
+    }
+    out.table(rows);
+
+    let answers = node::answers(server, scene, "`notes on` shows the answer").into_iter();
+    out.table(answers.map(|(question, answer)| vec![question, answer]));
+}
+
+fn requests(scene: &Scene<'_>, out: &mut Printout) {
+    let Some(all) = scene.clients.filter(|all| !all.lanes.is_empty()) else {
+        return out.say("No requests are recorded");
+    };
+    for (lane, bar) in clients::requests(all).into_iter().rev() {
+        out.timed(bar.called, &clients::in_words(lane, bar, scene.story.names()));
+    }
+
+    let (_, forms, _) = clients::verdict(all, scene, &Theme::of(scene.view));
+    out.say(&forms[0]);
+}
+
+/// Returns the current note, with the way to the next one.
+pub(crate) fn note(frame: &Frame<'_>) -> Printout {
+    let scene = &frame.scene;
+    let mut out = Printout::default();
+    let notes = &scene.view.notes;
+    let (Some(step), false) = (notes.steps.get(notes.current), notes.hidden) else {
+        return out;
+    };
+    let text = step.shown(notes.is_answered);
+    out.say(&format!(
+        "Note {} of {}: {text}",
+        notes.current + 1,
+        notes.steps.len()
+    ));
+
+    // Authors put keys between backticks.
+    let mut hints = Vec::new();
+    for key in text.split('`').skip(1).step_by(2) {
+        let of_digit = key.parse::<u8>().ok().map(|number| format!("node {number}"));
+        let command = command_for(key).map(str::to_owned).or(of_digit);
+        let hint = command.map(|command| format!("For the key `{key}`, type `{command}`."));
+        hints.extend(hint.filter(|hint| !hints.contains(hint)));
+    }
+
+    match &step.until {
+        _ if step.asks() && !notes.is_answered => hints.push("`notes on` shows the answer.".to_owned()),
+        _ if frame.slide.is_some() => hints.push(GOES_ON.to_owned()),
+        // The condition of a question would be its answer.
+        Some(_) if step.is_question() => hints.push("`run` lets time pass.".to_owned()),
+        Some(until) if time_of(until).is_none() => {
+            hints.push(format!(
+                "It waits for: {}.",
+                condition_with_names(until, scene.story.names())
+            ));
+        }
+        _ if notes.current + 1 < notes.steps.len() => hints.push(GOES_ON.to_owned()),
+        _ => {}
+    }
+    if !hints.is_empty() {
+        out.item(&hints.join(" "));
+    }
+    out
+}
+
+pub(crate) fn task(progress: &TaskProgress, out: &mut Printout) {
+    out.say(&progress.title);
+    for row in &progress.rows {
+        out.beside(if row.is_done { "  done  " } else { "  open  " }, &row.text);
+        if !row.detail.is_empty() {
+            out.beside("        ", &row.detail);
+        }
+    }
+}
+
+/// Prints the open window, if there is one.
+pub(crate) fn window(frame: &Frame<'_>, out: &mut Printout) {
+    let scene = &frame.scene;
+    let snapshot = scene.snapshot;
+    let names = scene.story.names();
+
+    match &scene.view.overlay {
+        Some(Overlay::Why(_) | Overlay::Because(_)) => story::explanation(frame, out),
+        Some(Overlay::Task(progress)) => task(progress, out),
+        Some(Overlay::Compare(comparison)) => compared(frame, comparison, out),
+        Some(Overlay::Open(dialog)) => {
+            out.say("`open NAME` opens one of these:");
+            out.table(
+                dialog
+                    .rows
+                    .iter()
+                    .map(|row| vec![row.name.clone(), format!("{} ({})", row.title, row.origin)]),
+            );
+        }
+        Some(Overlay::Palette(palette)) => {
+            out.table(
+                palette
+                    .candidates
+                    .iter()
+                    .map(|row| vec![row.words.clone(), row.explanation.clone()]),
+            );
+        }
+        Some(Overlay::Messages(list)) => {
+            let rows = list.rows(snapshot);
+            if snapshot.settings.manual {
+                out.say("What can happen next. `deliver ID`, `fire-timer N` and `finish-write N` execute it");
+            } else {
+                out.say(&messages::title(snapshot, rows.len()));
+            }
+            for row in rows {
+                out.item(&messages::cells(snapshot, names, row).join("  "));
+            }
+        }
+        Some(Overlay::Links(_)) => {
+            let ids = || snapshot.nodes.iter().map(|node| node.id);
+            let all = ids().flat_map(|from| ids().map(move |to| LinkChoice { from, to }));
+            for link in all.filter(|link| link.from != link.to) {
+                out.item(&links::in_words(snapshot, names, link));
+            }
+        }
+        Some(_) | None => {}
+    }
+}
+
+fn compared(frame: &Frame<'_>, comparison: &Comparison, out: &mut Printout) {
+    for (side, own) in comparison.sides.iter().zip(frame.compared.into_iter().flatten()) {
+        out.say(&format!("Branch {} at {} s", side.branch, side.snapshot.now));
+        for place in own.shown(comparison.parted_at(), LISTED.into()) {
+            let row = &own.story.rows().all()[place];
+            out.timed(row.place(usize::MAX).0, &row.text());
+        }
+
+        let scene = Scene {
+            snapshot: &side.snapshot,
+            story: &own.story,
+            journey: &PRESENT,
+            ..frame.scene
+        };
+        status::print(&Frame::plain(scene), out);
+    }
+}

@@ -1,0 +1,233 @@
+//! The prompt of `--repl`: connects a [`Dialogue`] to the standard streams and to signals.
+//!
+//! At a terminal, a mistake costs only its line. A pipe is a script: its first mistake ends the run.
+
+mod input;
+
+use std::fs::File;
+use std::io::{self, IsTerminal as _, Write as _, stderr, stdin, stdout};
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::path::PathBuf;
+use std::sync::atomic::Ordering;
+use std::time::Instant;
+
+use crossbeam_channel::{Receiver, after, never, select_biased};
+
+use self::input::{Input, PROMPT, Reader};
+use super::event_loop::{
+    CLOCK, HAS_ANSWERED, LONGEST_WORK, ScreenError, WORK_LIMIT, open_log, signals, write_down,
+};
+use super::terminal;
+use crate::app::dialogue::{Dialogue, Reply, Report};
+use crate::app::pacing::Mistake;
+use crate::app::{App, AppRequest};
+use crate::cluster::progress::Watcher;
+use crate::cluster::session::Playable;
+use crate::save::scalar::neutralised;
+use crate::state::action::Exit;
+use crate::system::__private::Modes;
+use crate::system::signals::{Signal, is_hang_up_ignored};
+
+/// Options of the prompt.
+pub struct PromptOptions<'a, W> {
+    /// True if time passes only as in a script.
+    pub is_paused: bool,
+    /// The lines of `--do`.
+    pub first_lines: &'a [String],
+    /// The log file.
+    pub log: Option<&'a PathBuf>,
+    /// Answers `status json`.
+    pub report: Report<W>,
+}
+
+/// The reason why a dialogue is over.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Ending {
+    Left(Exit),
+    /// A piped line or a line of `--do` was wrong.
+    Mistake,
+}
+
+struct Prompt<'a, W: Playable> {
+    dialogue: Dialogue<'a, W>,
+    signals: Receiver<Signal>,
+    log: Option<File>,
+    /// True if a person types the lines.
+    is_typed: bool,
+    /// The number of lines that were read.
+    lines: u64,
+    has_violation: bool,
+    last_tick: Instant,
+}
+
+/// Answers lines until the input ends, and returns the exit code. In every case, also after a panic, saves the
+/// cluster as `last`.
+pub fn converse<W: Playable>(app: &mut App<W>, options: &PromptOptions<'_, W>) -> Result<u8, ScreenError> {
+    let log = options.log.map(open_log).transpose()?;
+    let signals = signals(if is_hang_up_ignored() {
+        Signal::STOPPING
+    } else {
+        &[Signal::Interrupt, Signal::Terminate, Signal::HangUp]
+    })?;
+
+    // A signal stops long work, and stays in its channel for the loop.
+    let waiting = signals.clone();
+    app.watch(Watcher::new(CLOCK, move |progress| {
+        waiting.is_empty() && progress.elapsed < LONGEST_WORK
+    }));
+    app.limit_work(WORK_LIMIT, CLOCK);
+    app.save_automatically(CLOCK);
+    terminal::guard_panics();
+
+    let mut prompt = Prompt {
+        dialogue: Dialogue::new(app, options.is_paused, options.report),
+        signals,
+        log,
+        is_typed: stdin().is_terminal(),
+        lines: 0,
+        has_violation: false,
+        last_tick: Instant::now(),
+    };
+    let ended = catch_unwind(AssertUnwindSafe(|| prompt.run(options.first_lines)));
+    let has_failed = prompt.has_violation && !prompt.is_typed;
+
+    // The farewell is no answer, so a program that reads the output must not get it.
+    let saved = catch_unwind(AssertUnwindSafe(|| app.leave()));
+    match saved {
+        Ok(Ok(farewell)) => complain(&farewell),
+        Ok(Err(reason)) => complain(&format!("The cluster was not saved as `last`: {reason}")),
+        Err(_) => {}
+    }
+
+    match ended.unwrap_or_else(|panic| resume_unwind(panic)) {
+        Ok(Ending::Mistake) => Ok(2),
+        Ok(Ending::Left(Exit::Quit)) => Ok(has_failed.into()),
+        Ok(Ending::Left(exit)) => Ok(exit.code()),
+        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(has_failed.into()),
+        Err(error) if terminal::is_gone(&error) => Ok(Exit::HangUp.code()),
+        Err(error) => Err(error.into()),
+    }
+}
+
+/// Prints to standard error. The text is lost if that is closed.
+fn complain(text: &str) {
+    let _ = writeln!(stderr(), "{}", neutralised(text));
+}
+
+impl<W: Playable> Prompt<'_, W> {
+    fn run(&mut self, first_lines: &[String]) -> io::Result<Ending> {
+        // A signal can end the program while the editor has the terminal in raw mode.
+        let _modes = Modes::current();
+        let reader = Reader::start(self.is_typed)?;
+
+        let greeting = self.dialogue.begin(first_lines);
+        if let Some(mistake) = self.print(greeting)? {
+            complain(&format!("--do {mistake}"));
+            return Ok(Ending::Mistake);
+        }
+
+        loop {
+            if let Some(AppRequest::Leave(exit)) = self.dialogue.app().take_request() {
+                return Ok(Ending::Left(exit));
+            }
+            if let Some(ending) = self.signals.try_iter().find_map(|signal| self.ending_by(signal)) {
+                return Ok(ending);
+            }
+
+            reader.request_line();
+            self.lines += 1;
+            if let Some(ending) = self.answer_next(&reader)? {
+                return Ok(ending);
+            }
+        }
+    }
+
+    /// Waits for the requested line, and answers it.
+    fn answer_next(&mut self, reader: &Reader) -> io::Result<Option<Ending>> {
+        loop {
+            self.dialogue.tick(self.last_tick.elapsed());
+            self.last_tick = Instant::now();
+
+            let next_save = self.dialogue.app().rests_for().map_or_else(never, after);
+            let input = select_biased! {
+                recv(self.signals) -> signal => {
+                    if let Some(ending) = self.ending_by(signal.unwrap_or(Signal::Terminate)) {
+                        return Ok(Some(ending));
+                    }
+                    // A terminal without an editor has dropped the line itself.
+                    write!(stderr(), "\n{PROMPT}")?;
+                    continue;
+                }
+                recv(reader.inputs) -> input => input.map_err(io::Error::other)?,
+                recv(next_save) -> _ => continue,
+            };
+
+            match input {
+                Input::Tab(typed, answer) => drop(answer.send(self.dialogue.continuations(&typed))),
+                Input::Line(line) => return self.answer(&line),
+                Input::Unreadable(problem) => return Ok(self.refuse(&problem.to_string())),
+                // This asks first if work would be lost.
+                Input::End if self.is_typed => return self.answer("quit"),
+                Input::End => {
+                    let reply = self.dialogue.end();
+                    self.print(reply)?;
+                    return Ok(Some(Ending::Left(Exit::Quit)));
+                }
+                Input::Failed(error) => return Err(error),
+            }
+        }
+    }
+
+    fn answer(&mut self, line: &str) -> io::Result<Option<Ending>> {
+        let reply = self.dialogue.answer(line);
+        Ok(match self.print(reply)? {
+            None => None,
+            // The line has not failed by its own fault.
+            Some(_) if !self.signals.is_empty() => {
+                complain(&format!(
+                    "Stopped at {} s",
+                    self.dialogue.app().scene().snapshot.now
+                ));
+                None
+            }
+            Some(mistake) if self.is_typed => self.refuse(&mistake.problem),
+            Some(mistake) => self.refuse(&mistake.to_string()),
+        })
+    }
+
+    fn refuse(&self, problem: &str) -> Option<Ending> {
+        if self.is_typed {
+            complain(problem);
+            return None;
+        }
+        complain(&format!("line {}: {problem}", self.lines));
+        Some(Ending::Mistake)
+    }
+
+    /// Returns `None` for `Ctrl-C` at a terminal, which only stops a wait or clears the line.
+    fn ending_by(&self, signal: Signal) -> Option<Ending> {
+        HAS_ANSWERED.store(true, Ordering::SeqCst);
+        Some(Ending::Left(match signal {
+            Signal::Interrupt if !self.is_typed => Exit::Interrupt,
+            Signal::Terminate => Exit::Terminate,
+            Signal::HangUp => Exit::HangUp,
+            Signal::Interrupt | Signal::Suspend | Signal::Continue | Signal::Resize => return None,
+        }))
+    }
+
+    /// Prints a reply, and returns its mistake.
+    fn print(&mut self, reply: Reply) -> io::Result<Option<Mistake>> {
+        let app = self.dialogue.app();
+        write_down(app, &mut self.log);
+        self.has_violation |= !app.scene().snapshot.broken.is_empty();
+
+        let text = reply.printout.text(terminal::columns(), app.scene().view.ascii);
+        stdout().write_all(text.as_bytes())?;
+        stdout().flush()?;
+
+        for warning in reply.warnings {
+            complain(&format!("warning: {warning}"));
+        }
+        Ok(reply.mistake)
+    }
+}

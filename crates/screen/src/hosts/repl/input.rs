@@ -1,0 +1,146 @@
+//! Reads lines on a thread of its own, so that saves and signals need not wait for the user.
+
+use std::io::{self, BufRead as _, IsTerminal as _, Read as _, Write as _};
+use std::thread;
+
+use crossbeam_channel::{Receiver, Sender, bounded};
+use rustyline::completion::Completer;
+use rustyline::error::ReadlineError;
+use rustyline::history::MemHistory;
+use rustyline::{CompletionType, Config, Context, Editor, Helper, highlight, hint, validate};
+
+use crate::state::prompt::PASTE_LIMIT;
+
+pub(super) const PROMPT: &str = "raft> ";
+/// Number of lines that `↑` finds again.
+const HISTORY_LINES: usize = 1000;
+
+/// A message from the reader.
+pub(super) enum Input {
+    Line(String),
+    Unreadable(Unreadable),
+    /// The user has pressed Tab after this text. The reader waits for the lines that begin with it.
+    Tab(String, Sender<Vec<String>>),
+    /// The end of a pipe, or `Ctrl-D`.
+    End,
+    Failed(io::Error),
+}
+
+#[derive(Debug, thiserror::Error)]
+pub(super) enum Unreadable {
+    #[error("A line can have up to {PASTE_LIMIT} bytes")]
+    TooLong,
+    #[error("This line is not UTF-8. Convert the input to that encoding")]
+    Encoding,
+}
+
+/// A thread that reads one line for each request. So its prompt always follows the last answer.
+pub(super) struct Reader {
+    requests: Sender<()>,
+    pub(super) inputs: Receiver<Input>,
+}
+
+impl Reader {
+    /// Starts the thread. It shows a prompt only if the lines are typed.
+    pub(super) fn start(is_typed: bool) -> io::Result<Self> {
+        let (requests, requested) = bounded(1);
+        let (sender, inputs) = bounded(1);
+
+        let read = move || {
+            // The editor would write its control sequences into a file that gets the answers.
+            let can_edit = is_typed && io::stdout().is_terminal();
+            let mut editor = can_edit.then(|| editor(sender.clone()).ok()).flatten();
+
+            for () in requested {
+                if is_typed && editor.is_none() {
+                    let _ = write!(io::stderr(), "{PROMPT}");
+                }
+                let input = editor.as_mut().map_or_else(plain_line, edited_line);
+                if sender.send(input).is_err() {
+                    return;
+                }
+            }
+        };
+        thread::Builder::new().name("input".to_owned()).spawn(read)?;
+        Ok(Self { requests, inputs })
+    }
+
+    pub(super) fn request_line(&self) {
+        // If the thread has ended, `inputs` says so.
+        let _ = self.requests.send(());
+    }
+}
+
+fn plain_line() -> Input {
+    let mut bytes = Vec::new();
+    let mut limited = io::stdin().lock().take(PASTE_LIMIT as u64 + 1);
+    match limited.read_until(b'\n', &mut bytes) {
+        Ok(0) => Input::End,
+        Ok(length) if length > PASTE_LIMIT => Input::Unreadable(Unreadable::TooLong),
+        Ok(_) => match String::from_utf8(bytes) {
+            Ok(line) => Input::Line(line.trim_start_matches('\u{feff}').to_owned()),
+            Err(_) => Input::Unreadable(Unreadable::Encoding),
+        },
+        Err(error) => Input::Failed(error),
+    }
+}
+
+fn editor(inputs: Sender<Input>) -> rustyline::Result<Editor<Completion, MemHistory>> {
+    // Without bracketed paste, each pasted line gets its own prompt and its own answer.
+    let config = Config::builder()
+        .auto_add_history(true)
+        .max_history_size(HISTORY_LINES)?
+        .completion_type(CompletionType::List)
+        .bracketed_paste(false)
+        .build();
+
+    let mut editor = Editor::with_config(config)?;
+    editor.set_helper(Some(Completion { inputs }));
+    Ok(editor)
+}
+
+fn edited_line(editor: &mut Editor<Completion, MemHistory>) -> Input {
+    match editor.readline(PROMPT) {
+        Ok(line) if line.len() > PASTE_LIMIT => Input::Unreadable(Unreadable::TooLong),
+        Ok(line) => Input::Line(line),
+        Err(ReadlineError::Interrupted | ReadlineError::Signal(_)) => Input::Line(String::new()),
+        Err(ReadlineError::Eof) => Input::End,
+        Err(ReadlineError::Io(error)) if error.kind() == io::ErrorKind::InvalidData => {
+            Input::Unreadable(Unreadable::Encoding)
+        }
+        Err(ReadlineError::Io(error)) => Input::Failed(error),
+        #[cfg(unix)]
+        Err(ReadlineError::Errno(number)) => Input::Failed(number.into()),
+        Err(error) => Input::Failed(io::Error::other(error)),
+    }
+}
+
+/// Asks the application for completions, because they depend on the cluster.
+struct Completion {
+    inputs: Sender<Input>,
+}
+
+impl Completer for Completion {
+    type Candidate = String;
+
+    fn complete(
+        &self,
+        line: &str,
+        cursor: usize,
+        _: &Context<'_>,
+    ) -> rustyline::Result<(usize, Vec<String>)> {
+        let typed = line[..cursor].trim_start_matches([' ', ':']);
+        let (answer, lines) = bounded(1);
+
+        // If the application has ended, there are no completions.
+        let _ = self.inputs.send(Input::Tab(typed.to_owned(), answer));
+        Ok((cursor - typed.len(), lines.recv().unwrap_or_default()))
+    }
+}
+
+impl Helper for Completion {}
+impl highlight::Highlighter for Completion {}
+impl validate::Validator for Completion {}
+impl hint::Hinter for Completion {
+    type Hint = String;
+}

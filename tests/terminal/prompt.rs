@@ -1,0 +1,140 @@
+//! `--repl` at a terminal, and `--do` on the screen.
+
+use std::time::{Duration, Instant};
+
+use super::person::{Person, code_after_closing_the_window};
+use crate::common::program::{ROOT, run};
+use crate::common::tools::{lacks_python, python};
+
+const START: [&str; 3] = ["--repl", "--seed", "42"];
+const DUMB: [(&str, &str); 1] = [("TERM", "dumb")];
+
+#[test]
+fn the_tour_works_at_a_dumb_terminal() {
+    let mut person = Person::starts_with(&DUMB, &START);
+    let tour = "write x=1; why; crash leader; restart 5; isolate leader; frobnicate; write 4 x=2; status; heal; why; \
+                undo; node 3; crash 3; compare main; help";
+    let shown = person.converses(tour.split("; "));
+    person.types("\x04").leaves(0);
+
+    assert!(shown.is_ascii() && !shown.contains('\x1b'));
+    assert!(shown.lines().all(|line| line.len() <= 80));
+    insta::assert_snapshot!(shown);
+}
+
+#[test]
+fn homework_from_a_dumb_terminal_passes() {
+    let mut person = Person::starts_with(&DUMB, &["lost-value", "--repl"]);
+    let lines = "crash 1; isolate leader; write 3 x=lost; write x=kept; heal; answer 1 Entry # 2 was open; \
+                 answer 2 3; hand-in";
+    let shown = person.converses(lines.split("; "));
+    assert!(shown.contains("does not allow `crash`"), "{shown}");
+
+    let grade = run(person.folder(), "grade lost-value lost-value-solution.ron");
+    assert_eq!(grade.code, 0, "{}", grade.out);
+    assert!(grade.out.contains("Entry # 2 was open"), "{}", grade.out);
+}
+
+#[test]
+fn the_editor_completes_recalls_and_clears_lines() {
+    let mut person = Person::starts(&START);
+    person.sees("raft>").types("isola\t").sees("raft> isolate");
+    person
+        .types("\x03")
+        .sees("isolate \nraft>")
+        .types("crash 2\rcrash 3\r")
+        .sees("You crash S3\nraft>");
+    person.types("\x1b[A\r").sees("S3 is");
+    person.types("quit\r").leaves(0);
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn ctrl_c_stops_a_long_wait_and_the_prompt_goes_on() {
+    let mut person = Person::starts_with(&DUMB, &["--repl", "--nodes", "25", "--paused"]);
+    person.sees("raft>").types("wait 3600s\r");
+    let idle = person.work_done();
+    while person.work_done() < idle + 10 {
+        std::thread::sleep(Duration::from_millis(10));
+    }
+
+    person.types("\x03").sees("Stopped at");
+    person.types("crash 2\r").sees("You crash S2");
+    person.types("quit\r").leaves(0);
+}
+
+#[test]
+fn a_signal_saves_the_work_and_restores_the_terminal() {
+    let mut person = Person::starts(&START);
+    person
+        .sees("raft>")
+        .types("write x=7\r")
+        .sees("copies\nraft>")
+        .signals("TERM");
+    person.leaves(143);
+
+    person.starts_again(&["last", "--repl"]).sees("1:x=7");
+}
+
+#[test]
+fn work_is_saved_while_the_user_thinks() {
+    let mut person = Person::starts(&START);
+    person.sees("raft>").types("write x=7\r").sees("copies");
+
+    let begun = Instant::now();
+    while !person.last_save().exists() {
+        assert!(begun.elapsed() < Duration::from_secs(30));
+        std::thread::sleep(Duration::from_millis(50));
+    }
+    person.starts_again(&["last", "--repl"]).sees("1:x=7");
+}
+
+#[test]
+fn a_closed_window_saves_the_work() {
+    let home = tempfile::tempdir().unwrap();
+    let code = code_after_closing_the_window(&home, &["--repl", "--do", "write x=7"], "raft>");
+
+    // The editor can see the end of its input before the signal arrives.
+    assert!([0, 129].contains(&code), "{code}");
+    let home = [("HOME", home.path().to_str().unwrap())];
+    Person::starts_with(&home, &["last", "--repl"]).sees("1:x=7");
+}
+
+#[test]
+fn the_screen_begins_after_the_lines_of_do() {
+    let mut person = Person::starts(&["--seed", "42", "--do", "write x=7", "--do", "crash 2"]);
+    person.sees("You crash S2").sees("x=7").sees("RUNNING");
+    person.types("q").leaves(0);
+
+    Person::starts(&["--do", "crash 9"])
+        .sees("--do `crash 9`: There is no S9")
+        .leaves(2);
+}
+
+#[test]
+fn a_program_of_a_student_is_explained_and_goes_on() {
+    if lacks_python() {
+        return;
+    }
+    let program = format!("1={} {ROOT}/tests/lab/raft.py", python());
+    let path = std::env::var("PATH").unwrap();
+    let arguments = ["--repl", "--nodes", "3", "--seed", "1", "--program", &program];
+    let mut person = Person::starts_with(&[DUMB[0], ("PATH", &path)], &arguments);
+
+    let shown = person.converses(["write x=1", "why", "write x=2"]);
+    assert_eq!(shown.matches(": committed, 3 copies").count(), 3, "{shown}");
+
+    // The picture of an explanation needs the cluster at an earlier moment.
+    let arguments = [
+        &arguments[1..],
+        &["--paused", "--do", "write x=1", "--do", "crash 2"],
+    ]
+    .concat();
+    let mut person = Person::starts_with(&[("PATH", &path)], &arguments);
+    person
+        .sees("You crash S2")
+        .types("\r")
+        .sees("Esc: back")
+        .types("qq")
+        .leaves(0);
+}
