@@ -77,12 +77,14 @@ fn main() -> ExitCode {
         Err(error) => {
             // Where standard error is gone too, the exit code must do.
             let _ = writeln!(std::io::stderr(), "raft-play: {error}");
-            if let CliError::Save(SaveError::Unknown { .. }) = error {
-                if let Some(line) = corrected(&command, &words) {
-                    let _ = writeln!(std::io::stderr(), "\nTry: {line}");
-                } else if let Some(meant) = file.as_deref().and_then(subcommand_like) {
-                    let _ = writeln!(std::io::stderr(), "\nOr did you mean the subcommand '{meant}'?");
-                }
+
+            let is_unknown = matches!(error, CliError::Save(SaveError::Unknown { .. }));
+            if (is_unknown || matches.subcommand_name() == Some("replay"))
+                && let Some(line) = corrected(&command, &words)
+            {
+                let _ = writeln!(std::io::stderr(), "\nTry: {line}");
+            } else if is_unknown && let Some(meant) = file.as_deref().and_then(subcommand_like) {
+                let _ = writeln!(std::io::stderr(), "\nOr did you mean the subcommand '{meant}'?");
             }
             ExitCode::from(error.code())
         }
@@ -98,7 +100,7 @@ fn refuse(command: &Command, words: &[OsString], mut error: clap::Error) -> ! {
         let message = error.to_string();
         let problem = match error.kind() {
             ErrorKind::InvalidSubcommand | ErrorKind::ArgumentConflict => {
-                "error: these arguments don't go together"
+                "error: raft-play has no such command line"
             }
             _ => message.lines().next().unwrap_or_default(),
         };

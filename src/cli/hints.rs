@@ -10,6 +10,7 @@ use clap::{Arg, Command};
 use raft_play_files::__private::language::{Cluster, Disks, Naming, verb_in};
 use raft_simulator::__private::{Names, Played};
 
+use super::start::NODES;
 use super::synonyms::{HEADLESS, our_word};
 use crate::machine::KeyValue;
 use crate::nearest::nearest;
@@ -94,6 +95,9 @@ pub fn corrected(program: &Command, words: &[OsString]) -> Option<String> {
         // `replay` is for the logs of other programs. It does not find a save by its name.
         ["replay", name, ..] if draft.is_file(name) && !Path::new(name).exists() => {}
         [first, ..] if first != "run" && program.find_subcommand(first).is_some() => return None,
+        ["status" | "state" | "show" | "inspect"] if draft.is_file("last") => {
+            draft.rest.push_back("last".to_owned())
+        }
         [only] => {
             if let Some(ours) = meaning_in(&LINES, only.trim_start_matches('-')) {
                 return Some(format!("raft-play {ours}"));
@@ -269,16 +273,25 @@ impl<'a> Draft<'a> {
             Ok(_) | Err(_) => values.join(" "),
         };
 
+        let size = self
+            .ours
+            .iter()
+            .find(|argument| argument.option.as_deref() == Some("nodes"));
+        let nodes = size
+            .and_then(|size| size.value.as_ref()?.parse().ok())
+            .unwrap_or(NODES);
+
         // A switch is on if its option is there.
         let line = format!("{name} {arguments}");
         let forms = [
             line.clone(),
             format!("{} {arguments}", name.replace('-', " ")),
+            format!("{name} {}", values.join("|")),
             format!("{name} on"),
         ];
-        let ours = match forms.iter().find_map(|form| understood(form)) {
+        let ours = match forms.iter().find_map(|form| understood(form, nodes)) {
             Some(ours) => ours,
-            None => understood(verb_in(&line, Played::key_value()).ok()?.0.example)?,
+            None => understood(verb_in(&line, Played::key_value()).ok()?.0.example, nodes)?,
         };
 
         self.rest.drain(..values.len());
@@ -287,15 +300,15 @@ impl<'a> Draft<'a> {
     }
 }
 
-/// Returns a command in our own words, if a cluster with a leader can read it.
-fn understood(line: &str) -> Option<String> {
+/// Returns a command in our own words, if a cluster with a leader accepts it.
+fn understood(line: &str, nodes: u64) -> Option<String> {
     const AFTER_ELECTION: VirtualTime = VirtualTime::from_nanos(1_000_000_000);
 
     let played = Played::key_value();
     let (verb, arguments) = verb_in(line, played).ok()?;
 
     let options = WorldOptions {
-        nodes: NODES_MAX,
+        nodes,
         seed: 1,
         settings: Settings::default(),
         host: HostKind::Inline,
@@ -311,6 +324,8 @@ fn understood(line: &str) -> Option<String> {
         names: Naming::on_screen(Names::usual()),
         played,
     };
-    verb.read(&arguments, &cluster).ok()?;
+    for command in verb.read(&arguments, &cluster).ok()?.commands {
+        world.command(command).ok()?;
+    }
     Some(format!("{} {arguments}", verb.name).trim_end().to_owned())
 }

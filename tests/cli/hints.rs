@@ -35,6 +35,8 @@ fn a_guess_is_refused_with_a_line_that_works() {
         ("replay lecture1 --speed 1", "lecture1 --speed 1"),
         ("--no-tui --no-color", "run"),
         ("help crash", "--repl --paused --do 'help crash' --do quit"),
+        ("replay lecture1", "lecture1"),
+        ("partition 1,2 3,4,5", "--do 'partition 1,2|3,4,5'"),
         ("repl", "--repl"),
         ("run --interactive", "--repl"),
         ("7", "--nodes 7"),

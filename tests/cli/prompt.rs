@@ -84,6 +84,17 @@ fn an_answer_waits_for_all_effects_of_its_command() {
 }
 
 #[test]
+fn a_filter_hides_no_later_answer() {
+    assert!(given(&START, "filter S3; crash 2").out.contains("You crash S2"));
+}
+
+#[test]
+fn submit_spends_no_command_of_a_task() {
+    let ran = given(&["lost-value", "--repl"], "run; submit");
+    assert!(ran.code == 2 && ran.error.contains("hand-in"), "{}", ran.error);
+}
+
+#[test]
 fn looking_changes_nothing() {
     let plain = given(&START, "write x=1; crash leader; write x=2; status json");
     let curious = given(
@@ -101,6 +112,7 @@ fn a_bad_line_ends_a_pipe_and_loses_nothing() {
         &b"frobnicate"[..],
         b"crash 9",
         b"partition",
+        b"# a comment\rheal",
         b"x=\x1b[2J",
         &utf16("heal"),
         &long,

@@ -38,10 +38,10 @@ fn homework_from_a_dumb_terminal_passes() {
 #[test]
 fn the_editor_completes_recalls_and_clears_lines() {
     let mut person = Person::starts(&START);
-    person.sees("raft>").types("isola\t").sees("raft> isolate");
+    person.sees("raft>").types("wr\tx").sees("raft> write x");
     person
         .types("\x03")
-        .sees("isolate \nraft>")
+        .sees("write x\nraft>")
         .types("crash 2\rcrash 3\r")
         .sees("You crash S3\nraft>");
     person.types("\x1b[A\r").sees("S3 is");

@@ -17,6 +17,7 @@ use crate::cluster::story::Step;
 use crate::draw::plain::{Printout, help, panes, status, story};
 use crate::explain::Names;
 use crate::input::palette;
+use crate::playground::Command;
 use crate::state::action::Action;
 use crate::state::intent::Intent;
 use crate::state::view::{Overlay, Pace, SaveDialog, Tab};
@@ -169,6 +170,7 @@ impl<'a, W: Playable> Dialogue<'a, W> {
 
     fn change(&mut self, typed: &Typed) -> Result<(), Mistake> {
         let answer = palette::answer_to(&typed.text, &self.pacing.scope());
+        let remark = answer.done.or_else(|| self.way_to_old_leader(typed));
         let opening = self.pacing.place().opening;
         let is_wait = matches!(typed.intent, Intent::Wait(_));
         let is_turn = matches!(typed.intent, Intent::Released(Action::TurnNotes(_)));
@@ -199,10 +201,24 @@ impl<'a, W: Playable> Dialogue<'a, W> {
         if self.reply.printout.is_empty() && !self.pacing.app.has_request() {
             self.print_now();
         }
-        if let Some(remark) = answer.done {
+        if let Some(remark) = remark {
             self.say(&remark);
         }
         Ok(())
+    }
+
+    /// A write goes to the newest leader, but the user may want to see it fail at the old one.
+    fn way_to_old_leader(&self, typed: &Typed) -> Option<String> {
+        let Intent::Released(Action::Do(Command::Propose { to: None, command })) = &typed.intent else {
+            return None;
+        };
+        let scope = self.pacing.scope();
+        let old = scope.snapshot.leaders().get(1)?.id;
+        Some(format!(
+            "That went to the newest leader. `write {} {command}` asks {}",
+            scope.cluster().argument(old),
+            scope.names.of(old)
+        ))
     }
 
     /// Lets time run after a command, and lets new servers elect a leader. Scenes, saves and typed logs stay
@@ -238,6 +254,7 @@ impl<'a, W: Playable> Dialogue<'a, W> {
         );
         self.print_news();
         let before = self.pacing.app.session.here();
+        let was_mirrored = self.pacing.app.session.is_mirrored();
         self.pacing.execute(typed)?;
 
         // The screen would search for the next event over many frames.
@@ -250,6 +267,11 @@ impl<'a, W: Playable> Dialogue<'a, W> {
         }
         app.view.pace = Pace::Paused;
         self.pacing.follow();
+
+        let app = &mut *self.pacing.app;
+        if was_mirrored && app.trail.is_in_data_folder && !app.session.is_mirrored() {
+            app.tell("Your data folder keeps the later state, until you give a command here");
+        }
 
         let scene = self.pacing.app.scene();
         self.printed.skip_rows(&scene);
@@ -278,7 +300,7 @@ impl<'a, W: Playable> Dialogue<'a, W> {
         {
             self.refused_save = Some(name.to_owned());
             app.complain(format!(
-                "{path} exists. Choose another name. At a terminal, the same line again replaces it"
+                "{path} exists. Choose another name, or repeat the line to replace it. A pipe can't do that"
             ));
         }
         let refusal = app.view.toast.take_if(|toast| toast.is_error);
@@ -317,7 +339,12 @@ impl<'a, W: Playable> Dialogue<'a, W> {
             Sheet::Tab(tab) => panes::tab(*tab, &app.frame(), out),
             Sheet::Note if panes::note(&app.frame()).is_empty() => out.say("No note is shown"),
             Sheet::Note => self.printed.print_note(&app.frame(), out),
-            Sheet::Help(search) => help::print(search.as_deref(), &app.scope(), out),
+            Sheet::Help(search) => {
+                help::print(search.as_deref(), &app.scope(), out);
+                if search.is_none() && app.view.assignment.is_some() {
+                    out.say(help::FOR_TASKS);
+                }
+            }
             Sheet::Window => panes::window(&app.frame(), out),
         }
 
@@ -326,6 +353,9 @@ impl<'a, W: Playable> Dialogue<'a, W> {
         app.view.tab = Tab::Node;
         app.view.shows_fields = false;
         app.follow_explanation();
+        if *sheet == Sheet::Story {
+            app.session.show_only(None);
+        }
     }
 
     /// Prints all that has changed since the last call.

@@ -2,8 +2,11 @@
 //!
 //! Time runs between them by the rules of a script, so the same lines give the same run in both places.
 
+use std::time::Duration;
+
 use super::App;
 use crate::cluster::session::{Playable, Session, Waited};
+use crate::input::keymap::command_for;
 use crate::input::palette::{self, Scope};
 use crate::language::{Line, Wait, time_of, verb_called};
 use crate::lessons::command_of;
@@ -127,6 +130,11 @@ impl<'a, W: Playable> Pacing<'a, W> {
         {
             toast.text = toast.for_buttons.take().unwrap_or(toast.text);
         }
+        if self.app.messages.is_at_prompt && self.app.messages.verdict.is_some() && self.app.can_return() {
+            toast
+                .text
+                .push_str("\nThis is another cluster. `undo` returns to yours");
+        }
         self.said.push(toast);
     }
 
@@ -137,6 +145,7 @@ impl<'a, W: Playable> Pacing<'a, W> {
         self.app.finish_recovery();
         self.collect();
         self.app.catch_up();
+        self.app.follow(Some(Duration::ZERO));
         self.collect();
     }
 
@@ -147,6 +156,13 @@ impl<'a, W: Playable> Pacing<'a, W> {
     /// Returns what a line means when its moment has come, or `None` if it has only a comment.
     pub(super) fn read(&mut self, whole: &str) -> Result<Option<Typed>, Mistake> {
         let mistake = |problem: String| Mistake::new(whole.trim(), problem);
+        // A comment would hide all commands after it.
+        if whole.trim().contains('\r') {
+            return Err(mistake(
+                "These lines end with CR alone. Save them with LF or CRLF".to_owned(),
+            ));
+        }
+
         let mut text = command_of(whole);
         if text.is_empty() {
             return Ok(None);
@@ -157,7 +173,12 @@ impl<'a, W: Playable> Pacing<'a, W> {
             ));
         }
 
-        let line = palette::our_line(&text, &self.scope(), "`help commands` lists them").map_err(mistake)?;
+        let line =
+            palette::our_line(&text, &self.scope(), "`help commands` lists them").map_err(|problem| {
+                let of_key = command_for(&text)
+                    .map(|command| format!("That is a key of the full screen. Here, type `{command}`"));
+                mistake(of_key.unwrap_or(problem))
+            })?;
         if palette::has_prose(&line) {
             whole.trim().trim_start_matches(':').clone_into(&mut text);
         }
@@ -183,6 +204,14 @@ impl<'a, W: Playable> Pacing<'a, W> {
             // The screen would prefer the selected server to the newest leader.
             Intent::Released(Action::Propose { to, command }) => {
                 Intent::Released(Action::Do(Command::Propose { to, command }))
+            }
+            // In a task, `submit` alone would spend a command on a value that the student never chose.
+            Intent::Released(Action::ProposeNext)
+                if line.is_translated && self.app.view.assignment.is_some() =>
+            {
+                return Err(mistake(
+                    "`write x=1` sends a value, and `hand-in` saves your solution".to_owned(),
+                ));
             }
             // The screen would draw another seed.
             Intent::Released(Action::NewCluster(nodes)) => {

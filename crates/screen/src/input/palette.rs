@@ -277,7 +277,11 @@ fn candidates(line: &str, scope: &Scope<'_>) -> Vec<PaletteRow> {
 pub(crate) fn continuations(line: &str, scope: &Scope<'_>) -> Vec<String> {
     let mut lines: Vec<String> = match line.split_once(' ') {
         None => {
-            let names = words_for(scope.played).flat_map(|word| [&word.name].into_iter().chain(word.aliases));
+            // The alias `write-done` would keep `write` from being completed with its space.
+            let aliases = words_for(scope.played)
+                .flat_map(|word| word.aliases)
+                .filter(|alias| !alias.contains('-'));
+            let names = words_for(scope.played).map(|word| &word.name).chain(aliases);
             names.map(|name| format!("{name} ")).collect()
         }
         Some((name, _)) => {

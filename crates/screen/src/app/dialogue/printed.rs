@@ -13,8 +13,8 @@ pub(super) struct Printed {
     lines: u64,
     violation: Option<Banner>,
     note: Printout,
-    /// `None` until the goals of a task have been listed.
-    goals_met: Option<usize>,
+    /// The progress in a task. `None` until its goals have been listed.
+    summary: Option<String>,
 }
 
 impl Printed {
@@ -54,13 +54,13 @@ impl Printed {
         }
 
         let Some(task) = &view.assignment else { return };
-        let met = task.goals.iter().filter(|(_, is_met)| *is_met).count();
-        match self.goals_met.replace(met) {
+        let progress = task.progress();
+        match self.summary.replace(progress.summary.clone()) {
             None => {
-                panes::task(&task.progress(), out);
-                out.say("Unless you `pause`, each command uses up to 2 s of the task's time. `grade` lists the goals again");
+                panes::task(&progress, out);
+                out.say(help::FOR_TASKS);
             }
-            Some(before) if before != met => out.say(&task.progress().summary),
+            Some(before) if before != progress.summary => out.say(&progress.summary),
             Some(_) => {}
         }
     }

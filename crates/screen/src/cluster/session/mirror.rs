@@ -29,7 +29,7 @@ impl<W: Playable> Session<W> {
         self.look();
     }
 
-    pub(super) fn is_mirrored(&self) -> bool {
+    pub(crate) fn is_mirrored(&self) -> bool {
         self.mirrored == Mirrored::Branch(self.timeline.branch().id()) && !self.timeline.is_past(&self.world)
     }
 

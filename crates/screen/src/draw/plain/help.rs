@@ -30,6 +30,9 @@ const FIRST_LINES: [(&str, &str); 12] = [
     ("quit", "save as `last` and leave, as Ctrl-D does"),
 ];
 
+pub(crate) const FOR_TASKS: &str = "`grade` lists your goals, `answer 1 TEXT` answers a question, and `hand-in` saves \
+    your solution. Unless you `pause`, each command uses up to 2 s of the task's time.";
+
 /// Names a cluster that has just been opened.
 pub(crate) fn greet(scene: &Scene<'_>, is_first: bool, out: &mut Printout) {
     let cluster = format!(
@@ -46,8 +49,13 @@ pub(crate) fn greet(scene: &Scene<'_>, is_first: bool, out: &mut Printout) {
         }
     };
 
-    out.say(scene.view.title.as_deref().unwrap_or_default());
-    out.say(&format!("{cluster} {advice}"));
+    let title = scene
+        .view
+        .title
+        .as_ref()
+        .map(|title| format!("{title}: "))
+        .unwrap_or_default();
+    out.say(&format!("{title}{cluster} {advice}"));
 }
 
 pub(crate) fn print(search: Option<&str>, scope: &Scope<'_>, out: &mut Printout) {

@@ -68,6 +68,12 @@ fn server(server: &NodeView, scene: &Scene<'_>, out: &mut Printout) {
     let fields = [role].into_iter().chain(group.fields);
     let mut rows: Vec<_> = fields.map(|(name, value)| vec![name.to_owned(), value]).collect();
     let log = &server.log;
+    if let Some(snapshot) = server.snapshot {
+        rows.push(vec![
+            "snapshot".to_owned(),
+            format!("up to index {}", snapshot.last.index),
+        ]);
+    }
     let last = log.last_index().number();
     for index in (last.saturating_sub(LISTED.into()) + 1..=last).map(LogIndex::new) {
         if let Some(entry) = log.entry(index) {
@@ -131,7 +137,9 @@ pub(crate) fn note(frame: &Frame<'_>) -> Printout {
         _ if step.asks() && !notes.is_answered => hints.push("`notes on` shows the answer.".to_owned()),
         _ if frame.slide.is_some() => hints.push(GOES_ON.to_owned()),
         // The condition of a question would be its answer.
-        Some(_) if step.is_question() => hints.push("`run` lets time pass.".to_owned()),
+        Some(_) if step.is_question() => {
+            hints.push("`run` lets time pass, and `notes on` skips this note.".to_owned())
+        }
         Some(until) if time_of(until).is_none() => {
             hints.push(format!(
                 "It waits for: {}.",

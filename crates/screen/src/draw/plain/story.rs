@@ -97,5 +97,9 @@ fn chain(scene: &Scene<'_>, explanation: &Explanation, out: &mut Printout) {
     }
 
     let rule = &scene.story[explanation.last_line()].why.rule;
-    out.say(explanation.verdict.as_ref().unwrap_or(rule));
+    match &explanation.verdict {
+        Some(verdict) => out.say(verdict),
+        None if rule.is_empty() => {}
+        None => out.say(&format!("About the last step: {rule}")),
+    }
 }
