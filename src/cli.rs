@@ -86,8 +86,8 @@ Examples:
   raft-play figure-7                         a scene from the paper
   raft-play last                             continue where you left off
   raft-play thursday.md                      any raft-play file
-  raft-play --task lost-value --student anna   an exercise
-  raft-play --lecture 45-minutes             a lecture; press PgDn to advance
+  raft-play --task lost-value --student anna   a task
+  raft-play --lecture raft-basics            a lecture; press PgDn to advance
   raft-play --nodes 3 --program \"python3 raft.py\"   your own Raft server
 
 Manual: manual/index.html beside the program, or docs/SUMMARY.md in the source.";

@@ -35,13 +35,13 @@ Learn:
   raft-play --nodes 3          choose the number of servers, 1 to 25
   raft-play --seed 42          the same run every time
   raft-play figure-8           a scene with notes that guide you
-  raft-play lost-value         an exercise
-  raft-play FILE               a lesson, script, task or save, or `last`
+  raft-play lost-value         a task to solve
+  raft-play FILE               a lecture, script, task or save, or `last`
   raft-play quiz               questions about Raft logs
   raft-play lab                test your own Raft server
 
 Teach:
-  raft-play --lecture 45-minutes
+  raft-play --lecture raft-basics   80 minutes; then raft-in-practice
   raft-play grade TASK FILES   grade homework
   raft-play run [FILE]         run non-interactively, and print the events
 

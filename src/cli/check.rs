@@ -27,7 +27,7 @@ use crate::save::{self, BYTES_MAX, SavedRun, Shelf};
 
 pub(super) const EXAMPLES: &str = "\
 Examples:
-  raft-play check thursday.md                  list a lesson's slides, and its errors by line
+  raft-play check thursday.md                  list a lecture's slides, and its errors by line
   raft-play check thursday.md --slides week-9  also a picture of each slide, and a page for printing
   raft-play check my-scene.ron                 a scene, a lecture or a task
   raft-play check faults.txt --nodes 3         a script, on this cluster
@@ -40,7 +40,7 @@ Exit codes:
 /// Options of `check`.
 #[derive(Clone, Debug, Args)]
 pub(crate) struct CheckArgs {
-    /// A file, or the name of a built-in lesson, scene or task
+    /// A file, or the name of a built-in lecture, scene or task
     #[arg(value_name = "FILE", required_unless_present_any = ["commands", "load", "logs", "task", "lecture", "share"])]
     file: Option<String>,
     /// A script to play, starting from the cluster in FILE
@@ -52,7 +52,7 @@ pub(crate) struct CheckArgs {
     /// Random seed [default: 1 for a new cluster]
     #[arg(long, value_name = "S")]
     seed: Option<u64>,
-    /// For a lesson or a lecture: write an SVG of each slide to this folder, and index.html for printing
+    /// For a lecture: write an SVG of each slide to this folder, and index.html for printing
     #[arg(long, value_name = "DIR", conflicts_with = "commands")]
     slides: Option<PathBuf>,
     /// URL of your published copy of raft-play.html, for the links in index.html

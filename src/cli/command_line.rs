@@ -167,7 +167,7 @@ pub(crate) enum Subcommand {
     /// See what goes wrong when a rule of Raft is disabled
     #[command(after_help = without::EXAMPLES)]
     Without(without::WithoutArgs),
-    /// Test a lesson, scene, script or task, and report what fails
+    /// Test a lecture, scene, script or task, and report what fails
     #[cfg(feature = "tui")]
     #[command(after_help = check::EXAMPLES)]
     Check(check::CheckArgs),

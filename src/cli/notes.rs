@@ -24,7 +24,7 @@ use raft_play_screen::hosts::terminal::{self, Mouse, Screen};
 
 pub(crate) const EXAMPLES: &str = "\
 Examples:
-  raft-play --lecture 45-minutes             on the projector; the clicker's keys go to this window
+  raft-play --lecture raft-basics            on the projector; the clicker's keys go to this window
   raft-play notes                            on the lecturer's own screen";
 
 /// The speaker notes.
@@ -155,7 +155,7 @@ pub(super) fn notes(args: &NotesArgs, out: &mut impl Write) -> Result<ExitCode, 
 }
 
 const NO_LECTURE: &str =
-    "no lecture is running. Start one in another terminal: raft-play --lecture 45-minutes";
+    "no lecture is running. Start one in another terminal: raft-play --lecture raft-basics";
 
 fn draw(found: &Found, hint: &str, theme: &Theme, area: Rect, buffer: &mut ratatui::buffer::Buffer) {
     let lines = match found {
@@ -164,7 +164,7 @@ fn draw(found: &Found, hint: &str, theme: &Theme, area: Rect, buffer: &mut ratat
             (Tone::Strong, "Waiting for a lecture".to_owned()),
             (
                 Tone::Normal,
-                "Start one in another terminal: raft-play --lecture 45-minutes".to_owned(),
+                "Start one in another terminal: raft-play --lecture raft-basics".to_owned(),
             ),
         ],
         Found::Problem(problem) => vec![(Tone::Warning, problem.clone())],

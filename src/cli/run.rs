@@ -62,7 +62,7 @@ Exit codes:
 #[derive(Clone, Debug, clap::Args)]
 #[command(group(clap::ArgGroup::new("drawn").multiple(true)))]
 pub struct RunArgs {
-    /// A scene, a save, `last`, a script, a lesson, or any other file that raft-play can open
+    /// A scene, a save, `last`, a script, a lecture, or any other file that raft-play can open
     #[arg(value_name = "FILE", value_parser = values::save_name(), hide_possible_values = true)]
     pub save_to_load: Option<String>,
     /// Number of servers, 1 to 25 [default: 5, or as many as --data-dir holds]
@@ -71,7 +71,7 @@ pub struct RunArgs {
     /// Random seed
     #[arg(long, value_name = "S", default_value_t = 1)]
     pub seed: u64,
-    /// Simulated time to run, such as 500ms, 10s or 2m. Without this option, a lesson or a script that has no
+    /// Simulated time to run, such as 500ms, 10s or 2m. Without this option, a lecture or a script that has no
     /// timestamps runs to its end
     #[arg(long = "for", value_name = "TIME", default_value = "10s", value_parser = values::duration)]
     pub duration: Duration,

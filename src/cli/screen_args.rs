@@ -39,7 +39,7 @@ pub struct ScreenArgs {
     /// Your name. You get an individual variant of the task, and the name is written to your solution
     #[arg(long, value_name = "NAME", value_parser = values::student, help_heading = OPEN)]
     pub student: Option<String>,
-    /// Give a lecture. LECTURE is a built-in lecture, a Markdown lesson, a save with bookmarks, or a
+    /// Give a lecture. LECTURE is a built-in lecture, a Markdown file, a save with bookmarks, or a
     /// comma-separated list of scenes. Press `PgDn` to advance
     #[arg(long, value_name = "LECTURE", value_parser = values::lecture_name(), hide_possible_values = true, help_heading = OPEN)]
     pub lecture: Option<String>,
@@ -122,7 +122,7 @@ impl Args for FileArg {
     fn augment_args(command: Command) -> Command {
         let file = Arg::new("file")
             .value_name("FILE")
-            .help("A scene, a save, `last`, a task, a lesson, a script, a share code, or any other raft-play file")
+            .help("A scene, a save, `last`, a task, a lecture, a script, a share code, or any other raft-play file")
             .value_parser(values::file_name())
             .hide_possible_values(true)
             .help_heading(OPEN);

@@ -304,7 +304,7 @@ impl Start {
 
         let problem = match self.subject {
             _ if played_by(saves).is_own() && !is_for_any_machine => {
-                "only raft-play itself opens typed logs, included scenes, tasks, lessons and share codes"
+                "only raft-play itself opens typed logs, included scenes, tasks, lectures and share codes"
             }
             Subject::New if has_programs && self.data_dir.is_some() => {
                 "your program keeps its own state. Leave out --data-dir or --program"
@@ -320,7 +320,7 @@ impl Start {
                 "a task is graded with its own seed and rules. Leave out --seed, --figure-2 and --break"
             }
             Subject::Slides(_) if !self.is_plain() => {
-                "a lesson or a lecture has its own clusters and commands. Leave out --seed, --figure-2, --break \
+                "a lecture has its own clusters and commands. Leave out --seed, --figure-2, --break \
                  and --commands"
             }
             Subject::Code(_) if !self.is_plain() => {

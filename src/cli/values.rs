@@ -56,7 +56,7 @@ pub(super) fn tasks() -> Vec<&'static str> {
 /// Returns the names of the built-in lectures.
 #[cfg(feature = "tui")]
 pub(super) fn lectures() -> Vec<&'static str> {
-    crate::lecture::shipped_names().collect()
+    raft_play_files::__private::lessons::lecture_names().collect()
 }
 
 #[cfg(not(feature = "tui"))]

@@ -207,7 +207,7 @@ fn other_words_for_an_option_work_and_get_ours() {
         ("--time-limit 30s", "raft-play run --for"),
         ("--nemesis partition", "raft-play fuzz"),
         ("grade --scene a", "unexpected argument '--scene'"),
-        ("run --commands lesson.md", "is a lesson"),
+        ("run --commands lesson.md", "is a lecture"),
     ] {
         std::fs::write(folder.path().join("lesson.md"), "Gone\n```raft\ncrash 1\n```").unwrap();
         let ran = run(&folder, typed);

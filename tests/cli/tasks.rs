@@ -195,7 +195,7 @@ fn a_refusal_recommends_only_what_the_task_allows() {
         ),
         (
             "save mine.md",
-            "A task can't become a lesson. Leave out `.md` to save your work, or type :hand-in",
+            "A task can't become a lecture. Leave out `.md` to save your work, or type :hand-in",
         ),
     ] {
         screen.0.update(Action::Ask(Question::Palette("")));

@@ -371,7 +371,7 @@ fn limits() {
         ("Share codes", "crates/files/src/save/share.rs"),
         ("Lectures", "crates/files/src/teaching/lecture.rs"),
         (
-            "Lessons",
+            "Lectures",
             "crates/files/src/teaching/lessons.rs crates/files/src/teaching/lessons/picture.rs \
              crates/files/src/rehearsal.rs crates/files/src/language/wait.rs",
         ),

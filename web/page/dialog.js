@@ -74,11 +74,11 @@ function grouped(rows, groups, isWhole, run) {
     const parts = ["Your clusters", ...topics, "Tasks", "Files"].map((group) => [group, rows.filter((_, place) => groups[place] === group)]);
     if (isWhole) {
         const lecture = (name) =>
-            make("button", { type: "button", on: () => run(`:lecture ${name}`) }, make("b", {}, name.replace("-", " ")));
-        parts.splice(-1, 0, ["Lectures", lectureNames().map(lecture)]);
+            make("button", { type: "button", on: () => run(`:lecture ${name}`) }, make("b", {}, name.replaceAll("-", " ")));
         const exercise = ([name, what, words]) =>
             make("button", { type: "button", on: () => run(words) }, make("b", {}, name), ` ${what}`);
         parts.splice(1, 0, ["Can this happen?", EXERCISES.map(exercise)]);
+        parts.splice(1, 0, ["Lectures", lectureNames().map(lecture)]);
     }
     return parts.filter(([, own]) => own.length).flatMap(([group, own]) => [make("h3", {}, group), ...own]);
 }

@@ -391,7 +391,7 @@ function addPictures(pictures) {
         return;
     }
     if (!added().some(([name]) => name === Object.fromEntries(JSON.parse(lab.position())).lecture)) {
-        host.say("Pictures belong to a lesson. Drop them together with its file.");
+        host.say("Pictures belong to a lecture. Drop them together with its file.");
         return;
     }
     keepLecture([...added(), ...pictures]);

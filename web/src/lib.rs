@@ -619,7 +619,7 @@ pub fn rules() -> String {
 /// The names of the lectures that come with the program.
 #[wasm_bindgen(js_name = lectureNames)]
 pub fn lecture_names() -> Vec<String> {
-    raft_play_files::lecture::shipped_names()
+    raft_play_files::__private::lessons::lecture_names()
         .map(str::to_owned)
         .collect()
 }

@@ -18,7 +18,7 @@ pub fn slide_text(lab: &Lab) -> String {
 /// Returns the current lecture as a page for printing. `page` is the address for its links.
 #[wasm_bindgen]
 pub fn printable(lab: &Lab, page: &str) -> Result<String, String> {
-    let opening = lecture_on(&lab.app).ok_or("Open a lesson or a lecture first.")?;
+    let opening = lecture_on(&lab.app).ok_or("Open a lecture first.")?;
     let store = BrowserStore {
         uploads: Rc::clone(&lab.uploads),
         ..BrowserStore::default()

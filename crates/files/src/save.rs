@@ -241,7 +241,7 @@ fn file_of(text: &str, name: &str) -> Result<SaveFile, SaveError> {
     };
     let head = head_of(text, name).map_err(|error| match error {
         SaveError::Syntax(_) if text.contains("```raft") => without_nodes(
-            "this is a lesson, not a save. `raft-play --lecture` presents it, and `raft-play check` plays it",
+            "this is a lecture, not a save. `raft-play --lecture` presents it, and `raft-play check` plays it",
         ),
         error => error,
     })?;

@@ -74,7 +74,7 @@ fn measure_lesson() {
 
     let folder = tempfile::tempdir().expect("a temporary folder can be created");
     let path = folder.path().join("long.md");
-    for (name, text, last) in [("a lesson", "A slide.", (1, 100)), ("a deck", OF_DECK, (100, 1))] {
+    for (name, text, last) in [("a lecture", "A slide.", (1, 100)), ("a deck", OF_DECK, (100, 1))] {
         let slide = |block| format!("```raft\n{block}\n```\n\n{text}\n\n");
         let slides: String = BLOCKS.iter().cycle().take(99).map(slide).collect();
         let lesson = format!("```raft\nnodes 5\nelect 1\n```\n\nFirst.\n\n{slides}");

@@ -11,7 +11,7 @@ use std::fs;
 use std::path::Path;
 
 use raft_consensus::Rule;
-use raft_play_files::__private::lessons::{INCLUDED_NAME, Lesson};
+use raft_play_files::__private::lessons::Lesson;
 use raft_play_files::__private::{all_stories, rule_of};
 use raft_play_files::save::{Overwrite, SavedRun, Shelf};
 use raft_play_files::without::Story;
@@ -393,7 +393,7 @@ fn the_included_lesson_can_be_copied() {
     let folder = tempfile::tempdir().unwrap();
     let mut teacher = Learner::opens(
         folder.path(),
-        Opening::Lecture(INCLUDED_NAME.to_owned(), (1, 1)),
+        Opening::Lecture("log-repair".to_owned(), (1, 1)),
         None,
     );
     let path = folder.path().join("mine.md");

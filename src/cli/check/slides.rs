@@ -3,7 +3,7 @@
 use std::io::Write;
 use std::path::Path;
 
-use raft_play_files::__private::lessons::{Backdrop, Lesson, Place};
+use raft_play_files::__private::lessons::{Backdrop, LESSON_BYTES_MAX, Lesson, Place};
 use raft_play_screen::__private::{blank_desk, handout};
 use raft_play_screen::draw::text::{fit, width};
 use raft_play_screen::state::opening::Opening;
@@ -11,20 +11,23 @@ use raft_play_screen::state::opening::Opening;
 use crate::cli::start::{Start, Subject};
 use crate::error::CliError;
 use crate::playground::HostKind;
+use crate::save::text::read_text;
 use crate::save::{Overwrite, SaveError, Shelf, write_text};
 
 /// Columns of a slide's text in the list.
 const EXCERPT: u16 = 44;
 /// The name of the page for printing.
 const PAGE: &str = "index.html";
-/// The last line of that page. A later export recognises its own files by it.
+/// The name of the Markdown source.
+const SOURCE: &str = "lecture.md";
+/// The last line of the page. A later export recognises its own files by it.
 const MARK: &str = "<!-- Written by raft-play check, which replaces this file. -->";
 
 /// Lists the slides, each with the cluster beside its text. So the author sees if both say the same.
 pub(super) fn list(lesson: &Lesson, out: &mut impl Write) -> Result<(), CliError> {
     for (part, number) in lesson.parts.iter().zip(1..) {
         for (slide, place) in part.slides.iter().zip(1..) {
-            let mut at = Place::before((number, place));
+            let mut at = Place::before((part.number_at(number), place));
             let is_titled = lesson.is_deck && place == 1 && part.heading.is_some();
             let text = if is_titled { &part.title } else { &slide.note.show };
             let state = if slide.backdrop == Backdrop::Hidden {
@@ -75,7 +78,7 @@ impl<'a> Export<'a> {
             Subject::Code(code) => Some(Opening::Code(code)),
             _ => None,
         };
-        let problem = "--slides needs a lesson, a lecture or a scene without other options, as in: \
+        let problem = "--slides needs a lecture or a scene without other options, as in: \
                        check thursday.md --slides week-9";
         let opening = opening.ok_or_else(|| CliError::Usage(problem.to_owned()))?;
         Ok(Self {
@@ -129,6 +132,16 @@ impl<'a> Export<'a> {
         }
 
         writeln!(out, "{count} pictures and {PAGE} are in {}.", folder.display())?;
+        if handout.describes_pictures {
+            writeln!(
+                out,
+                "The SVG files show only the descriptions of your pictures. {PAGE} has the pictures."
+            )?;
+        }
+        if let Some(source) = &handout.source {
+            write_source(&folder.join(SOURCE), source, out)?;
+        }
+
         if handout.has_links() {
             writeln!(
                 out,
@@ -142,4 +155,22 @@ impl<'a> Export<'a> {
         }
         Ok(())
     }
+}
+
+/// Writes the Markdown. Teachers edit that file, so a later export never replaces it.
+fn write_source(path: &Path, source: &str, out: &mut impl Write) -> Result<(), CliError> {
+    if !path.exists() {
+        write_text(path, source, Overwrite::Replace)?;
+    }
+
+    let name = path.display();
+    if read_text(path, LESSON_BYTES_MAX).is_ok_and(|text| text == source) {
+        writeln!(
+            out,
+            "{name} is their source, with the answers and the speaker notes."
+        )?;
+    } else {
+        writeln!(out, "{name} differs from their source, and stays as it is.")?;
+    }
+    Ok(())
 }

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use raft_play_files::__private::lessons::{INCLUDED_NAME, Place};
+use raft_play_files::__private::lessons::{Place, included_text};
 use raft_play_files::__private::{Referee, labelled, played_by, with_machine};
 use raft_play_files::possible::State;
 use raft_play_screen::__private::DataFolder;
@@ -63,7 +63,7 @@ impl First {
     ) -> Result<Self, CliError> {
         if args.from.is_some() && !matches!(start.subject, Subject::Slides(_) | Subject::Code(_)) {
             return Err(CliError::Usage(
-                "--from needs a lecture or a lesson, as in: --lecture 45-minutes".to_owned(),
+                "--from needs a lecture, as in: --lecture raft-basics".to_owned(),
             ));
         }
 
@@ -213,7 +213,7 @@ fn as_it_is(start: &Start, args: &ScreenArgs) -> Option<Opening> {
         Subject::Code(code) => Opening::Code(code),
         Subject::Slides(name) => {
             // A lesson opens for a student, who goes through it alone.
-            let is_listed = name != INCLUDED_NAME && !Path::new(&name).exists();
+            let is_listed = included_text(&name).is_none() && !Path::new(&name).exists();
             if args.lecture.is_some() || is_listed {
                 Opening::Lecture(name, args.from.unwrap_or((1, 1)))
             } else {

@@ -61,7 +61,7 @@ pub(crate) struct OpenArgs {
     /// Use this student's variant of the task
     #[arg(long, value_name = "NAME", value_parser = values::student)]
     pub(crate) student: Option<String>,
-    /// Play a lecture or a lesson
+    /// Play a lecture
     #[arg(long, value_name = "LECTURE", value_parser = values::lecture_name(), hide_possible_values = true)]
     pub(crate) lecture: Option<String>,
     /// Replay the run in a share code

@@ -88,7 +88,7 @@ impl ScriptText {
         if has_block(&self.text) && !is_ron(&self.text) {
             let name = neutralised(&name);
             return Err(CliError::Usage(format!(
-                "{name} is a lesson, not a script. Leave out --commands"
+                "{name} is a lecture, not a script. Leave out --commands"
             )));
         }
 

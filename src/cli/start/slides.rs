@@ -137,7 +137,7 @@ mod without_screen {
     use crate::save::Shelf;
 
     fn missing() -> CliError {
-        CliError::Usage("lessons, lectures and plain scripts need a build with the feature `tui`".to_owned())
+        CliError::Usage("lectures and plain scripts need a build with the feature `tui`".to_owned())
     }
 
     pub(crate) fn around<T>(

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use raft_play_files::__private::lessons::{INCLUDED_NAME, is_lesson_name, pack_lesson};
+use raft_play_files::__private::lessons::{is_lesson_name, lecture_names, pack_lesson};
 use raft_play_files::__private::{check_known, parse_piped, played_by, read_piped};
 use raft_play_files::possible::State;
 
@@ -15,7 +15,7 @@ use crate::save::script::SCRIPT_BYTES_MAX;
 use crate::save::text::{STDIN, read_text};
 use crate::save::{SaveError, SavedRun, Shelf};
 use crate::words::shell_word;
-use crate::{experiment, lecture, recording};
+use crate::{experiment, recording};
 
 /// The thing with which a run begins.
 #[derive(Clone, Debug)]
@@ -143,7 +143,7 @@ fn of_text(kind: Kind, file: String, text: String) -> Result<Option<Named>, CliE
         Kind::Unknown => {
             let (name, word) = (neutralised(&file), neutralised(&shell_word(&file)));
             return Err(CliError::Usage(format!(
-                "{name} is no save, script, lesson or other file of raft-play. If it is the log of another \
+                "{name} is no save, script, lecture or other file of raft-play. If it is the log of another \
                  implementation: raft-play replay {word}"
             )));
         }
@@ -154,7 +154,7 @@ fn of_text(kind: Kind, file: String, text: String) -> Result<Option<Named>, CliE
 fn without_file(shelf: &Shelf, name: &str) -> Result<Named, CliError> {
     // The list of saves writes this before an included task.
     let task = TaskText::included(name.strip_prefix("task ").unwrap_or(name));
-    let slides: Vec<&str> = lecture::shipped_names().chain([INCLUDED_NAME]).collect();
+    let slides: Vec<&str> = lecture_names().collect();
 
     let subject = if let Some(task) = task {
         Subject::Task(task)

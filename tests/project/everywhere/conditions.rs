@@ -197,7 +197,7 @@ type Place = fn(&Case, &Path) -> VirtualTime;
 const PLACES: [(&str, Place); 5] = [
     ("a note", in_a_note),
     ("a lecture", in_a_lecture),
-    ("a lesson", in_a_lesson),
+    ("a lecture", in_a_lesson),
     ("a task", in_a_task),
     ("an experiment", in_an_experiment),
 ];

@@ -1,4 +1,4 @@
-//! Lessons: lecture notes in Markdown, with blocks of typed commands.
+//! Lessons: lecture notes in Markdown, with blocks of typed commands. To users, a lesson is a "lecture".
 //!
 //! Reading a lesson [rehearses](crate::rehearsal) it. That finds each mistake, and gives [`Slide`]s whose
 //! commands have exact moments. The player of lectures shows them.
@@ -40,25 +40,31 @@ pub use self::picture::{PICTURE_BYTES_MAX, Picture, PictureError, PictureFile, d
 pub use self::recipe::{Origin, Recipe, reseeded};
 pub use self::slide::{Backdrop, Beginning, Heading, Part, Slide, Start};
 pub use self::write::{First, WriteError, Written, has_marks, write_lesson};
+use crate::lecture::{self, Lecture};
 use crate::playground::Snapshot;
 use crate::save::SavedRun;
 use crate::syntax::skip_blank;
 
-/// Maximum size of a lesson, in bytes.
+/// Maximum size of a lecture, in bytes.
 pub const LESSON_BYTES_MAX: u64 = 1 << 20;
 /// Maximum number of headings in lecture notes, or of slides in a deck.
 const PARTS_MAX: usize = 500;
-/// Maximum number of paragraphs in lecture notes, and of blocks in a lesson.
+/// Maximum number of paragraphs in lecture notes, and of blocks in a lecture.
 const SLIDES_MAX: usize = 1_000;
-/// Maximum number of lines in all blocks of a lesson.
+/// Maximum number of lines in all blocks of a lecture.
 const LINES_MAX: usize = 10_000;
 /// Reading stops after this number of mistakes, because later ones mostly follow from them.
 const MISTAKES_TOLD: usize = 20;
 
-/// The name of the lesson that is part of the program.
-pub const INCLUDED_NAME: &str = "log-repair";
-/// Its text.
-pub const INCLUDED_TEXT: &str = crate::included!("assets/lectures/log-repair.md");
+/// The lessons that are part of the program: the name and the text of each.
+pub const INCLUDED: [(&str, &str); 3] = [
+    ("raft-basics", crate::included!("assets/lectures/raft-basics.md")),
+    (
+        "raft-in-practice",
+        crate::included!("assets/lectures/raft-in-practice.md"),
+    ),
+    ("log-repair", crate::included!("assets/lectures/log-repair.md")),
+];
 
 /// A rehearsed lesson. It can be presented if no finding is a mistake.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -101,6 +107,30 @@ impl Lesson {
     /// Returns the findings that keep it from being presented.
     pub fn mistakes(&self) -> impl Iterator<Item = &Finding> {
         self.findings.iter().filter(|finding| finding.is_mistake)
+    }
+}
+
+/// Returns the text of an included lesson.
+pub fn included_text(name: &str) -> Option<&'static str> {
+    INCLUDED
+        .iter()
+        .find(|(own, _)| *own == name)
+        .map(|(_, text)| *text)
+}
+
+/// Returns the names of all included lectures. Those in Markdown come first.
+pub fn lecture_names() -> impl Iterator<Item = &'static str> {
+    INCLUDED
+        .iter()
+        .map(|(name, _)| *name)
+        .chain(lecture::shipped_names())
+}
+
+/// Returns the title of an included lecture, without rehearsing it.
+pub fn lecture_title(name: &str) -> Option<String> {
+    match included_text(name) {
+        Some(text) => Some(text.lines().next()?.strip_prefix("# ")?.to_owned()),
+        None => Some(Lecture::listed(name).ok()?.title),
     }
 }
 

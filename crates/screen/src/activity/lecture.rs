@@ -228,9 +228,15 @@ impl Lecturing {
 }
 
 impl Playback<Lecture> {
+    /// Returns the numbers by which a link names the slide at a position from 1.
+    fn numbers_of(&self, (part, slide): (usize, usize)) -> (usize, usize) {
+        self.source
+            .numbers_of((self.scenes[part - 1].number_at(part), slide))
+    }
+
     fn place(&self) -> Place {
         Place {
-            numbers: self.source.numbers_of((self.at.scene + 1, self.at.note + 1)),
+            numbers: self.numbers_of((self.at.scene + 1, self.at.note + 1)),
             is_played: self.at.is_played,
         }
     }

@@ -8,7 +8,7 @@ use crate::cluster::simulated::NarratedWorld;
 use crate::describe::request;
 use crate::export::handout::{Handout, Links};
 use crate::lecture::Lecture;
-use crate::lessons::pack_lesson;
+use crate::lessons::{included_text, pack_lesson};
 use crate::machine::KeyValue;
 use crate::save::shipped_text;
 use crate::state::frame::Frame;
@@ -42,12 +42,17 @@ pub fn handout<S: Store + 'static>(
         ..
     } = cx.files.find(opening)?
     else {
-        return Err("Only a lecture or a lesson has slides".to_owned().into());
+        return Err("Only a lecture has slides".to_owned().into());
     };
     cx.show(opened, None);
     cx.view.presents = true;
 
     let mut handout = Handout::new(&talk.lecture.title, links_of(&talk, page));
+    if let Some(lesson) = &talk.lesson {
+        handout.describes_pictures = lesson.reads_pictures;
+        handout.source = (lesson.opens_file.is_none() && !lesson.reads_pictures).then(|| lesson.text.clone());
+    }
+
     each_slide(&mut cx, *talk, |cx, slide, place| {
         cx.view.last_leader = cx.view.followed_leader(cx.session.snapshot());
         cx.view.requests = cx.session.requests(request::SHOWN);
@@ -70,6 +75,7 @@ fn links_of(talk: &Talk, page: &str) -> Links {
     let name = &talk.lecture.name;
     let fragment = match &talk.lesson {
         Some(lesson) if lesson.opens_file.is_some() => None,
+        Some(lesson) if included_text(name) == Some(&lesson.text) => Some(format!("lecture={name}")),
         Some(lesson) => pack_lesson(&lesson.text).ok().map(|code| format!("share={code}")),
         None => {
             let listed = Lecture::listed(name).is_ok_and(|listed| listed == talk.lecture);

@@ -36,7 +36,7 @@ impl<W: Playable> App<W> {
         // A recorded lesson has one part.
         let number = self.session.journey().bookmarks.len();
         self.tell(format!(
-            "Slide 1.{number}: {} · :save NAME.md writes the lesson",
+            "Slide 1.{number}: {} · :save NAME.md writes the lecture",
             brief(text)
         ));
     }
@@ -101,7 +101,9 @@ impl<W: Playable> App<W> {
             "share code"
         };
         Some(pack_lesson(&lesson.text).map_err(|error| match error {
-            ShareError::NoRoom(_) => format!("This lesson is too large for a {what}. Share its file instead"),
+            ShareError::NoRoom(_) => {
+                format!("This lecture is too large for a {what}. Share its file instead")
+            }
             error => error.to_string(),
         }))
     }

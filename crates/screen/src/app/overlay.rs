@@ -17,7 +17,7 @@ use crate::state::opening::Opening;
 use crate::state::overlay::Mode;
 use crate::state::prompt;
 use crate::state::sliders::Slider;
-use crate::state::view::{OpenDialog, Overlay, SaveDialog};
+use crate::state::view::{Host, OpenDialog, OpenRow, Overlay, SaveDialog};
 use crate::types::NodeId;
 
 /// Input for an overlay.
@@ -113,6 +113,15 @@ impl<W: Playable> App<W> {
             let _ = self.cx().flush();
         }
         self.shelf = self.list_saves();
+
+        // A page lists the lectures itself.
+        if self.view.host == Host::Terminal
+            && !self.played().is_own()
+            && let Some(first) = self.shelf.iter().position(|row| !row.is_own())
+        {
+            self.shelf.splice(first..first, OpenRow::lectures());
+        }
+
         self.previews.clear();
         let mut dialog = OpenDialog {
             rows: self.shelf.clone(),
@@ -125,6 +134,9 @@ impl<W: Playable> App<W> {
     /// Updates the preview of the selected save. Previews are cached while the dialog is open.
     fn preview(&mut self, dialog: &mut OpenDialog) {
         dialog.preview = match dialog.rows.get(dialog.chosen) {
+            Some(row) if row.is_lecture() => {
+                vec!["Slides with questions for a class. PgDn goes forward.".to_owned()]
+            }
             Some(row) => {
                 let files = self.files.get();
                 let known = self.previews.entry(row.name.clone());
@@ -411,6 +423,7 @@ impl<W: Playable> App<W> {
     fn open_chosen(&mut self, dialog: &OpenDialog) {
         let typed = dialog.filter.value().trim();
         match dialog.rows.get(dialog.chosen) {
+            Some(row) if row.is_lecture() => self.try_open(Opening::Lecture(row.name.clone(), (1, 1))),
             Some(row) => self.try_open(Opening::Name(row.name.clone())),
             // If no row matches, the typed text can be a path.
             None if !typed.is_empty() => self.try_open(Opening::Name(typed.to_owned())),

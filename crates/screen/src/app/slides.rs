@@ -17,7 +17,7 @@ use crate::state::slide::ShownSlide;
 /// Returns a message for the user if there is no such slide.
 pub fn show_place<W: Playable>(app: &mut App<W>, place: Place) -> Result<(), String> {
     let (Activity::Lecture(lecture), mut cx) = app.parts() else {
-        return Err("Only a lecture or a lesson has slides. Leave out `from`".to_owned());
+        return Err("Only a lecture has slides. Leave out `from`".to_owned());
     };
     lecture.go_to(&mut cx, place)?;
 

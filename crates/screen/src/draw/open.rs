@@ -73,7 +73,7 @@ pub fn draw(dialog: &OpenDialog, theme: &Theme, screen: Rect, buffer: &mut Buffe
         pen.write(&name, theme.strong).skip(names + 2 - width(&name));
         let (text, group) = match row.about() {
             Some(about) => (about.shows, about.topic),
-            None => (row.title.as_str(), row.origin.as_str()),
+            None => (row.title.as_str(), row.shown_origin()),
         };
         let room = pen.left().saturating_sub(width(group) + 2);
         pen.write(&fit(text, room), theme.base);

@@ -39,6 +39,10 @@ pub struct Handout {
     links: Links,
     sections: String,
     pictures: Vec<String>,
+    /// The Markdown of a lesson that needs no other file.
+    pub source: Option<String>,
+    /// True if slides have pictures, of which an SVG shows only the description.
+    pub describes_pictures: bool,
 }
 
 impl Handout {
@@ -48,6 +52,8 @@ impl Handout {
             links,
             sections: String::new(),
             pictures: Vec::new(),
+            source: None,
+            describes_pictures: false,
         }
     }
 

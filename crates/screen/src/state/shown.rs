@@ -182,14 +182,13 @@ impl<'a> Scene<'a> {
         server::deciding_vote(node, self.snapshot).filter(|_| !is_settled)
     }
 
-    /// Returns what a server does not know about its own role. A learner of the course must find that out,
-    /// and a note can ask who votes.
+    /// Returns what a server does not know about its own role.
     pub(crate) fn verdict_on_role(&self, node: &NodeView) -> Option<Verdict> {
-        if self.view.course.is_some() {
+        if !self.view.shows_verdicts() {
             return None;
         }
         let name = || self.story.names().of(node.id);
-        let of_member = Verdict::of_member(node, self.snapshot, name()).filter(|_| !self.view.notes.ask());
+        let of_member = Verdict::of_member(node, self.snapshot, name());
         Verdict::of_leader(node, self.snapshot, name()).or(of_member)
     }
 
@@ -270,10 +269,12 @@ impl<'a> Scene<'a> {
             .find(|own| own.at == at && request::is_same_write(own, bar))
     }
 
-    /// Returns what has become of a write. In the course and during a question, only its answer may tell.
+    /// Returns what has become of a write. In the course and before a question, only its answer may tell.
     pub(crate) fn status_of(&self, bar: &ClientBar) -> Option<Status> {
-        let is_shown = self.view.course.is_none() && !self.view.notes.ask();
-        self.write_of(bar).filter(|_| is_shown).map(Request::status)
+        if !self.view.shows_verdicts() {
+            return None;
+        }
+        self.write_of(bar).map(Request::status)
     }
 
     /// States the situation in one sentence.
@@ -281,7 +282,10 @@ impl<'a> Scene<'a> {
         let passed = self.journey.passed(self.story.len());
         situation::situation(self.snapshot, self.story, passed, &|position| {
             let has_it = |own: &&Request| own.entry.as_ref().is_some_and(|entry| entry.position == position);
-            self.told_requests().find(has_it).map(Request::status)
+            match self.told_requests().find(has_it)?.status() {
+                Status::Doomed if !self.view.shows_verdicts() => Some(Status::Waits),
+                status => Some(status),
+            }
         })
     }
 

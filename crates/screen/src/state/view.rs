@@ -18,6 +18,7 @@ use crate::cluster::story::Step;
 use crate::cluster::story::Story;
 use crate::describe::beginner::Vocabulary;
 use crate::lesson::CommandKind;
+use crate::lessons::{INCLUDED, lecture_title};
 use crate::playground::{ClientBar, ClientsView, DiskRecords, Snapshot};
 use crate::save::topic::{self, About};
 use crate::types::{LogIndex, NodeId};
@@ -284,9 +285,33 @@ pub struct OpenRow {
 }
 
 impl OpenRow {
+    const LECTURE: &str = "lecture";
+
+    /// Returns the rows of the included lectures in Markdown.
+    pub(crate) fn lectures() -> [Self; INCLUDED.len()] {
+        INCLUDED.map(|(name, _)| Self {
+            name: name.to_owned(),
+            title: lecture_title(name).unwrap_or_default(),
+            origin: Self::LECTURE.to_owned(),
+        })
+    }
+
+    pub(crate) fn is_lecture(&self) -> bool {
+        self.origin == Self::LECTURE
+    }
+
+    /// Returns its origin for the user. Programs know that of a task as `exercise`.
+    pub(crate) fn shown_origin(&self) -> &str {
+        if self.origin == "exercise" {
+            "task"
+        } else {
+            &self.origin
+        }
+    }
+
     /// True if it is the user's work, and no part of the program.
     pub(crate) fn is_own(&self) -> bool {
-        !["included", "exercise", "upload"].contains(&self.origin.as_str())
+        !["included", "exercise", "upload", Self::LECTURE].contains(&self.origin.as_str())
     }
 
     /// Returns the description of an included scene.
@@ -332,6 +357,12 @@ impl Notes {
     pub fn ask(&self) -> bool {
         let step = self.steps.get(self.current);
         step.is_some_and(crate::lesson::Step::is_question) && !self.is_answered && !self.hidden
+    }
+
+    /// True if a question is open, or a later step has one.
+    fn has_question_left(&self) -> bool {
+        let mut later = self.steps.iter().skip(self.current + 1);
+        self.ask() || (!self.hidden && later.any(crate::lesson::Step::is_question))
     }
 
     /// True if the picture must not show what is committed, because that can be the hidden answer.
@@ -443,6 +474,13 @@ impl View {
     /// Returns the words that the course has introduced. `None` outside of the course.
     pub(crate) fn vocabulary(&self) -> Option<&Vocabulary> {
         self.course.as_ref().map(|panel| &panel.knows)
+    }
+
+    /// True if the picture may say what no server knows, such as "x=8 will be lost". That can answer a question
+    /// which is still to come. The notes have only one part of a lecture, so a presented slide never says it.
+    pub(crate) fn shows_verdicts(&self) -> bool {
+        let is_presented = self.presents && !self.notes.hidden && !self.notes.steps.is_empty();
+        self.course.is_none() && !is_presented && !self.notes.has_question_left()
     }
 
     /// Returns the requests in the picture. Their answers would give a hidden answer away.

@@ -93,7 +93,7 @@ pub(crate) enum TaskError {
     NothingToAnswer,
     #[error("This is not a task, so it needs no name")]
     NeedsNoName,
-    #[error("A task can't become a lesson. Leave out `.md` to save your work, or type :hand-in")]
+    #[error("A task can't become a lecture. Leave out `.md` to save your work, or type :hand-in")]
     NoLesson,
     #[error("this program does not have its task")]
     Missing,
@@ -129,7 +129,7 @@ pub(crate) enum Unsupported {
     SharingPrograms,
     #[error("Runs with your own programs can't be recorded")]
     RecordingPrograms,
-    #[error("A lesson can't contain your own programs")]
+    #[error("A lecture can't contain your own programs")]
     LessonOfPrograms,
     #[error("this is the log of another program. The same command opens it again")]
     SavingLog,

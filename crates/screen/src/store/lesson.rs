@@ -14,9 +14,7 @@ use crate::draw::slide::Plan;
 use crate::explain::Played;
 use crate::input::palette::{self, Scope};
 use crate::language::Line;
-use crate::lessons::{
-    Finding, INCLUDED_NAME, INCLUDED_TEXT, Lesson, Loss, PictureError, Surroundings, Written,
-};
+use crate::lessons::{Finding, Lesson, Loss, PictureError, Surroundings, Written, included_text};
 use crate::playground::Snapshot;
 use crate::save::SavedRun;
 use crate::save::scalar::neutralised;
@@ -65,7 +63,7 @@ impl Surroundings for Screen<'_> {
     }
 
     fn check_view(&self, line: &str, snapshot: &Snapshot) -> Result<(), String> {
-        const NOT_ALLOWED: &str = "A lesson or a script can't do this. It has the commands for the cluster, `until` and `wait`, \
+        const NOT_ALLOWED: &str = "A lecture or a script can't do this. It has the commands for the cluster, `until` and `wait`, \
             and for the view `status`, `fields`, `zoom`, `node` and `speed`";
         const FOR_VIEW: [&str; 7] = ["status", "fields", "zoom", "node", "leader", "follow", "speed"];
 
@@ -110,8 +108,10 @@ pub(crate) fn change_view(view: &mut View, line: &str, snapshot: &Snapshot) -> R
 
 /// Returns the text of the lesson with this name, or `None` if the name means something else.
 pub fn text_of(store: &impl Store, name: &str) -> Option<Result<String, String>> {
-    let included =
-        || (name == INCLUDED_NAME && store.load(name).is_err()).then(|| Ok(INCLUDED_TEXT.to_owned()));
+    let included = || {
+        let text = included_text(name)?;
+        store.load(name).is_err().then(|| Ok(text.to_owned()))
+    };
     store.__private_lesson(name).or_else(included)
 }
 
@@ -167,7 +167,7 @@ fn load_beside(store: &impl Store, folder: &Path, save: &str) -> Result<SavedRun
 /// Rehearses the lesson in a share code. Its author must not read the files of its readers.
 pub fn read_shared(text: &str) -> Lesson {
     read(text, "lesson", &|_| {
-        Err("A lesson from a link can open only included scenes".to_owned())
+        Err("A lecture from a link can open only included scenes".to_owned())
     })
 }
 
@@ -183,7 +183,7 @@ pub fn read_written(written: &Written, name: &str) -> Result<Lesson, String> {
     let lesson = read(&written.text, name, &start);
     let mistake = lesson.mistakes().next().map(|mistake| mistake.text.clone());
     mistake.map_or(Ok(lesson), |mistake| {
-        Err(format!("This run can't become a lesson. {mistake}"))
+        Err(format!("This run can't become a lecture. {mistake}"))
     })
 }
 

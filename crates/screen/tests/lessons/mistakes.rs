@@ -86,7 +86,7 @@ fn a_lesson_at_a_limit_is_read_and_a_larger_one_is_refused() {
     for (text, most) in limits {
         assert_eq!(findings(&text(most)), [""; 0], "{most}");
         assert!(
-            findings(&text(most + 1))[0].contains("A lesson can have up to"),
+            findings(&text(most + 1))[0].contains("A lecture can have up to"),
             "{most}"
         );
     }
@@ -105,7 +105,7 @@ fn a_lesson_has_only_commands_for_the_cluster_and_the_view() {
         let argument = if name == "pause" { "" } else { "x" };
         let is_refused = findings(&format!("A\n```raft\n{name} {argument}\n```"))
             .concat()
-            .contains("A lesson or a script can't do this");
+            .contains("A lecture or a script can't do this");
         assert_eq!(is_refused, !is_allowed, "{name}");
     }
 }

@@ -251,7 +251,7 @@ pub fn words() -> String {
     for (example, meaning) in COMBINED {
         let _ = writeln!(text, "  {example:<wide$}  {meaning}");
     }
-    text += "\nCommands, for lessons and for `do` in other files. Each heading is a word for `permit` in tasks, and for\n\
+    text += "\nCommands, for lectures and for `do` in other files. Each heading is a word for `permit` in tasks, and for\n\
              conditions such as `you crash`. Any command below it can be that word, too:\n";
     let wide = verbs().map(|verb| verb.usage.len()).max().unwrap_or(0);
     for kind in CommandKind::ALL {

@@ -83,7 +83,10 @@ pub(super) fn compile(text: &str, name: &str, surroundings: &dyn Surroundings) -
         ..Lesson::default()
     };
     if text.len() as u64 > LESSON_BYTES_MAX {
-        let problem = format!("A lesson can have up to {} MiB. Split it", LESSON_BYTES_MAX >> 20);
+        let problem = format!(
+            "A lecture can have up to {} MiB. Split it",
+            LESSON_BYTES_MAX >> 20
+        );
         lesson.findings.push(Finding::mistake(1, problem));
         return lesson;
     }
@@ -131,7 +134,7 @@ fn beyond_limits(outline: &Outline) -> Option<Finding> {
         let (_, most, what) = limits.into_iter().find(|(count, most, _)| count > most)?;
         Some(Finding::mistake(
             *line,
-            format!("A lesson can have up to {most} {what}. Split it"),
+            format!("A lecture can have up to {most} {what}. Split it"),
         ))
     })
 }
@@ -158,6 +161,7 @@ impl<'a> Compiler<'a> {
         while let Some((line, element)) = elements.next() {
             match element {
                 Element::Rule => self.begin_part(line),
+                Element::Settings => self.skip_number(),
                 Element::Heading(level, text) => self.head(level, text, line),
                 Element::Paragraph(text) => self.add_paragraph(text, line),
                 Element::Content(block) => self.add_content(block, line),
@@ -178,7 +182,7 @@ impl<'a> Compiler<'a> {
 
         self.end_part();
         if self.lesson.parts.is_empty() && self.lesson.mistakes().next().is_none() {
-            self.refuse(1, "This lesson has no slide. Write a paragraph");
+            self.refuse(1, "This lecture has no slide. Write a paragraph");
         }
         self.lesson
     }

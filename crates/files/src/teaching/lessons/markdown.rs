@@ -36,6 +36,8 @@ const OPTIONS: Options = Options::ENABLE_TASKLISTS
 pub(super) enum Element {
     /// The end of a slide in a deck.
     Rule,
+    /// Slidev's settings of the next slide. They stand between two rules.
+    Settings,
     /// A heading with its level, from 1.
     Heading(u8, Text),
     /// A paragraph with words. Outside a deck, it begins a slide.
@@ -88,6 +90,16 @@ pub(super) fn outline(text: &str, read_file: ReadFile<'_>) -> Outline {
     };
 
     for piece in &deck.pieces {
+        if deck.has_slides
+            && let Some(losses) = piece.as_settings()
+        {
+            outline
+                .elements
+                .extend([(piece.line, Element::Rule), (piece.line, Element::Settings)]);
+            outline.findings.extend(losses);
+            continue;
+        }
+
         let parser = Parser::new_with_broken_link_callback(&piece.text, OPTIONS, Some(define));
         let inline = Inline::new(&piece.text, deck.has_slides, &mut album);
         Reader::new(piece, &deck, parser.into_offset_iter().collect(), inline).read(&mut outline);

@@ -10,7 +10,7 @@ use percent_encoding::percent_decode_str;
 
 /// Maximum size of a picture, in bytes.
 pub const PICTURE_BYTES_MAX: u64 = 8 << 20;
-/// Maximum size of all pictures on the slides of a lesson, in bytes.
+/// Maximum size of all pictures on the slides of a lecture, in bytes.
 const ALL_BYTES_MAX: usize = 64 << 20;
 
 /// A picture on a slide.
@@ -33,10 +33,10 @@ pub struct PictureFile {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PictureError {
     /// It has an address on the web.
-    #[error("a lesson fetches nothing from the web. Put the file beside the lesson")]
+    #[error("a lecture fetches nothing from the web. Put the file beside the lecture")]
     Remote,
     /// Its path leaves the folder of the lesson.
-    #[error("it is outside the lesson's folder. Copy it there")]
+    #[error("it is outside the lecture's folder. Copy it there")]
     Outside,
     /// The host has no such file.
     #[error("its file can't be read. Check its name")]
@@ -48,7 +48,7 @@ pub enum PictureError {
     #[error("it has more than {} MiB. Scale it down", PICTURE_BYTES_MAX >> 20)]
     TooLarge,
     /// The lesson has too many bytes of pictures.
-    #[error("the pictures of a lesson can have up to {} MiB. Scale them down", ALL_BYTES_MAX >> 20)]
+    #[error("the pictures of a lecture can have up to {} MiB. Scale them down", ALL_BYTES_MAX >> 20)]
     TooMany,
     /// Browsers can't show its format.
     #[error("it is not a PNG, JPEG, GIF, WebP or SVG file. Convert it")]

@@ -22,6 +22,9 @@ pub struct Part {
     pub slides: Vec<Slide>,
     /// The cluster at the first slide. `None` if the lecture or the course opens it.
     pub beginning: Option<Beginning>,
+    /// The count of earlier numbers that no part has. 0.1.6 showed Slidev's settings as slides, and its links
+    /// count them.
+    pub unused_numbers: usize,
 }
 
 /// The heading of a part.
@@ -112,7 +115,13 @@ impl Part {
             blocks: Vec::new(),
             slides: notes.into_iter().map(Slide::from).collect(),
             beginning: None,
+            unused_numbers: 0,
         }
+    }
+
+    /// Returns its number in links, if it is at this position from 1.
+    pub const fn number_at(&self, position: usize) -> usize {
+        position + self.unused_numbers
     }
 
     /// Returns the cluster as it last began within the first `played` slides.
@@ -135,8 +144,9 @@ impl Slide {
         let step = self.note.step();
         Step {
             answer: step.answer.or_else(|| self.answer.clone()),
-            // The answer to a question of a lesson lies in the future, so the present can be shown whole.
-            shows_commits: self.line > 0,
+            // If a block plays the answer, that lies in the future, so the present can be shown whole. The note of
+            // a scene hides it, as it does everywhere else.
+            shows_commits: self.blocks.is_some() && self.plays(),
             ..step
         }
     }

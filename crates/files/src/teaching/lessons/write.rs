@@ -44,10 +44,10 @@ pub enum First {
 #[non_exhaustive]
 pub enum WriteError {
     /// The run solves a task, or its past is unknown.
-    #[error("This run has no start that a lesson can open")]
+    #[error("This run has no start that a lecture can open")]
     NoStart,
     /// The run can't be repeated.
-    #[error("This run can't become a lesson. {0}")]
+    #[error("This run can't become a lecture. {0}")]
     Unrepeatable(String),
 }
 

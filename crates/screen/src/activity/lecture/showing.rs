@@ -71,7 +71,7 @@ impl Playback<Lecture> {
 
     fn shown(&self, is_deck: bool, chosen: Option<Chosen>) -> ShownSlide {
         let slides = self.slides(is_deck);
-        let label = |position| match self.source.numbers_of(position) {
+        let label = |position| match self.numbers_of(position) {
             (part, _) if is_deck => part.to_string(),
             numbers => Place::before(numbers).to_string(),
         };

@@ -177,12 +177,12 @@ pub(crate) fn window(frame: &Frame<'_>, out: &mut Printout) {
         Some(Overlay::Compare(comparison)) => compared(frame, comparison, out),
         Some(Overlay::Open(dialog)) => {
             out.say("`open NAME` opens one of these:");
-            out.table(
-                dialog
-                    .rows
-                    .iter()
-                    .map(|row| vec![row.name.clone(), format!("{} ({})", row.title, row.origin)]),
-            );
+            out.table(dialog.rows.iter().map(|row| {
+                vec![
+                    row.name.clone(),
+                    format!("{} ({})", row.title, row.shown_origin()),
+                ]
+            }));
         }
         Some(Overlay::Palette(palette)) => {
             out.table(

@@ -5,7 +5,7 @@ use crate::cluster::details::labels_of;
 use crate::cluster::session::Playable;
 use crate::lecture::{Lecture, LectureScene, notes_of};
 use crate::lesson::LectureNote;
-use crate::lessons::{Finding, First, Lesson, Loss, Part, has_marks, write_lesson};
+use crate::lessons::{Finding, First, Lesson, Loss, Part, has_marks, lecture_names, write_lesson};
 use crate::state::opening::Opening;
 use crate::store::error::FileError;
 use crate::store::files::{Files, Opened, Source};
@@ -105,7 +105,7 @@ impl<W: Playable> dyn Files<W> + '_ {
     pub(crate) fn talk_of(&self, file: LessonFile) -> Result<Talk, FileError> {
         let (name, lesson) = match &file.origin {
             Origin::Name(name) => (name.clone(), self.read_lesson(name, &file.text)),
-            Origin::Code(_) => ("this lesson".to_owned(), lesson::read_shared(&file.text)),
+            Origin::Code(_) => ("this lecture".to_owned(), lesson::read_shared(&file.text)),
         };
         lesson::check(&lesson, &name)?;
 
@@ -159,7 +159,13 @@ pub(crate) fn position_in(
     numbers: (usize, usize),
 ) -> Result<(usize, usize), FileError> {
     let (scene, note) = lecture.position_of(numbers);
-    let at = (scene.saturating_sub(1), note.saturating_sub(1));
+
+    // An unused number means the part after it.
+    let earlier = parts
+        .iter()
+        .zip(1..)
+        .take_while(|(part, place)| part.number_at(*place) < scene);
+    let at = (earlier.count(), note.saturating_sub(1));
 
     let Some(Part { title, slides, .. }) = parts.get(at.0) else {
         let count = parts.len();
@@ -190,7 +196,7 @@ fn with_lectures(error: FileError, lecture: &Lecture) -> FileError {
         return error;
     }
 
-    let known: Vec<&str> = crate::lecture::shipped_names().collect();
+    let known: Vec<&str> = lecture_names().collect();
     match crate::nearest::nearest(&scene.name, known.iter().copied()) {
         Some(near) => FileError::MistypedLecture(near.to_owned()),
         None => FileError::UnknownLecture {

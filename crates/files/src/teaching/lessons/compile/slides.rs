@@ -107,6 +107,10 @@ impl Compiler<'_> {
         self.draft.line = line;
     }
 
+    pub(super) const fn skip_number(&mut self) {
+        self.draft.part.unused_numbers += 1;
+    }
+
     pub(super) fn head(&mut self, level: u8, text: Text, line: usize) {
         // A picture before the heading is usually a background.
         let is_picture =
@@ -372,7 +376,10 @@ impl Compiler<'_> {
         }
         draft.is_headed = false;
 
-        let next = Part::of(self.lesson.title.clone(), []);
+        let next = Part {
+            unused_numbers: draft.part.unused_numbers,
+            ..Part::of(self.lesson.title.clone(), [])
+        };
         let mut part = std::mem::replace(&mut draft.part, next);
         if let Some(last) = part.slides.last_mut() {
             last.note.say.append(&mut draft.notes);

@@ -19,6 +19,10 @@ use crate::teaching::lessons::{Finding, Loss};
 const SETTINGS_OF_TOOLS: &str = "\
     drawings headingDivider highlighter highlightTheme paginate revealOptions separator slideOptions \
     transition verticalSeparator";
+/// Slidev's settings of a single slide.
+const SETTINGS_OF_SLIDES: &str = "\
+    background class clicks clicksStart disabled dragPos hide hideInToc image layout layoutClass level preload \
+    routeAlias src title transition zoom";
 /// The themes of Marp, reveal.js and Slidev. One such as `dark` could also be meant for raft-play.
 const THEMES_OF_TOOLS: &str = "\
     beige black blood dracula gaia league moon night serif seriph simple sky solarized uncover white";
@@ -161,6 +165,36 @@ impl<'a> Deck<'a> {
             let line = first_line + body[..range.start].matches('\n').count();
             self.findings.push(Finding::remark(line, DOUBT));
         }
+    }
+}
+
+impl Piece<'_> {
+    /// Returns what the audience misses, if this is no slide but Slidev's settings of the next one. They begin
+    /// directly below their rule.
+    pub(super) fn as_settings(&self) -> Option<Vec<Finding>> {
+        if self.is_notes || self.text.starts_with(char::is_whitespace) {
+            return None;
+        }
+
+        let mut is_known = false;
+        let mut losses = Vec::new();
+        for (line, number) in self.text.trim_end().lines().zip(self.line..) {
+            // An indented line belongs to the setting above it.
+            if line.starts_with(' ') {
+                continue;
+            }
+            let (name, _) = line.split_once(':')?;
+            if !name.starts_with(char::is_lowercase) || name.contains(' ') {
+                return None;
+            }
+
+            is_known |= is_among(name, SETTINGS_OF_SLIDES);
+            if is_among(name, "background disabled hide image src url") {
+                let problem = format!("The setting `{name}` has no effect here. Change the slide itself");
+                losses.push(Finding::of_loss(Loss::Unshown, number, problem));
+            }
+        }
+        is_known.then_some(losses)
     }
 }
 

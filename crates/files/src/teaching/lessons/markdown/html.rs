@@ -6,7 +6,7 @@ const BLOCKS: &str = "\
     header hr main nav ol p pre section summary table tr ul";
 /// Tags that change nothing that a slide can show.
 const NEUTRAL: &str = "\
-    a abbr big col colgroup font label link mark meta picture q small source span sub tbody tfoot thead \
+    a abbr big col colgroup font label link mark meta picture q small source span tbody tfoot thead \
     track u wbr";
 
 /// Settings of Marp and presenterm, which they take from comments.
@@ -35,8 +35,8 @@ pub(super) enum Effect {
     Line,
     Item,
     Cell,
-    /// A sign before raised text.
-    Power,
+    /// This sign comes before raised or lowered text.
+    Sign(&'static str),
     Picture,
     /// Its content is for the speaker.
     Notes,
@@ -75,7 +75,8 @@ impl<'a> Tag<'a> {
             "h1" | "h2" | "h3" | "h4" | "h5" | "h6" => Effect::Heading,
             "li" => Effect::Item,
             "td" | "th" => Effect::Cell,
-            "sup" => Effect::Power,
+            "sup" => Effect::Sign("^"),
+            "sub" => Effect::Sign("_"),
             "img" => Effect::Picture,
             "aside" if is_notes() => Effect::Notes,
             "style" => Effect::Hides(false),

@@ -291,7 +291,7 @@ impl<'a, 'p> Inline<'a, 'p> {
             Some(Effect::Cell) if self.text.last().is_some_and(|last| *last != Span::Break) => {
                 self.write(" | ");
             }
-            Some(Effect::Power) => self.write("^"),
+            Some(Effect::Sign(sign)) => self.write(sign),
             Some(Effect::Picture) => {
                 let source = tag.attribute("src").or_else(|| tag.attribute("data-src"));
                 self.add_picture(

@@ -5,8 +5,7 @@ use raft_play_files::__private::{all_stories, rule_of};
 use crate::consensus::__private::AnyRule;
 use crate::input::palette::Scope;
 use crate::language::LEADER;
-use crate::lecture::{self, Lecture};
-use crate::lessons::INCLUDED_NAME;
+use crate::lessons::{lecture_names, lecture_title};
 use crate::playground::{Condition, NodeView};
 use crate::state::view::Tab;
 use crate::without::Story;
@@ -16,14 +15,8 @@ pub(super) fn nothing(_: &Scope<'_>) -> Vec<(String, String)> {
 }
 
 pub(super) fn lectures(_: &Scope<'_>) -> Vec<(String, String)> {
-    let title =
-        |name: &str| Lecture::listed(name).map_or_else(|error| error.to_string(), |found| found.title);
-    lecture::shipped_names()
-        .map(|name| (name.to_owned(), title(name)))
-        .chain([(
-            INCLUDED_NAME.to_owned(),
-            "a lesson in Markdown, to copy".to_owned(),
-        )])
+    lecture_names()
+        .map(|name| (name.to_owned(), lecture_title(name).unwrap_or_default()))
         .collect()
 }
 

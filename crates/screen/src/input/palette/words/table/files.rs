@@ -21,7 +21,7 @@ fn of_files() -> Vec<Word> {
         word(
             "save",
             "save NAME",
-            "save the cluster; as a lesson: NAME.md",
+            "save the cluster; as a lecture: NAME.md",
             |text, _| required(text).map(Action::save),
         ),
         word("open", "open NAME", "open a save", |text, _| {

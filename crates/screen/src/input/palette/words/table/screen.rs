@@ -37,7 +37,7 @@ pub(super) fn words() -> Vec<Word> {
         word(
             "lecture",
             "lecture NAME",
-            "begin a lecture: 45-minutes, or election,figure-8",
+            "begin a lecture: raft-basics, or election,figure-8",
             |text, _| required(text).map(|name| Action::Lecture(name.to_owned())),
         )
         .with(lectures),
