@@ -8,6 +8,7 @@ use std::path::Path;
 
 use clap::{Arg, Command};
 use raft_play_files::__private::language::{Cluster, Disks, Naming, verb_in};
+use raft_play_files::__private::lessons::lecture_names;
 use raft_simulator::__private::{Names, Played};
 
 use super::start::NODES;
@@ -91,6 +92,9 @@ pub fn corrected(program: &Command, words: &[OsString]) -> Option<String> {
             draft.rest = ["--repl", "--paused", &format!("--do=help {topic}"), "--do=quit"]
                 .map(str::to_owned)
                 .into();
+        }
+        ["export" | "slides" | "print", name] if lecture_names().any(|own| own == name) => {
+            return Some(format!("raft-play check {name} --slides {name}-slides"));
         }
         // `replay` is for the logs of other programs. It does not find a save by its name.
         ["replay", name, ..] if draft.is_file(name) && !Path::new(name).exists() => {}

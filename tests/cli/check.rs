@@ -202,3 +202,28 @@ fn slides_become_pictures_and_a_page_with_links() {
     let page = fs::read_to_string(folder.path().join("lecture/index.html")).unwrap();
     assert!(page.contains("raft-play.html#lecture=15-minutes&amp;from=2.1"));
 }
+
+#[test]
+fn an_export_has_a_source_that_plays_and_keeps_the_edits_of_a_teacher() {
+    let folder = folder(&[]);
+    let hint = run(&folder, "export log-repair").error;
+    let export = hint.split_once("Try: raft-play ").unwrap().1.trim();
+    assert_eq!(run(&folder, export).code, 0);
+
+    let copy = run(&folder, "check log-repair-slides/lecture.md");
+    assert_eq!((copy.code, copy.out), (0, run(&folder, "check log-repair").out));
+
+    let source = folder.path().join("log-repair-slides/lecture.md");
+    fs::write(&source, "# Mine").unwrap();
+    assert!(run(&folder, export).out.contains("stays as it is"));
+    assert_eq!(fs::read_to_string(source).unwrap(), "# Mine");
+}
+
+#[test]
+fn an_export_says_that_its_svg_files_lack_the_pictures() {
+    let folder = folder(&[("a.md", "# A\n![A plot](a.png)"), ("b.md", "# B\nText")]);
+    fs::write(folder.path().join("a.png"), b"\x89PNG\r\n\x1a\n").unwrap();
+
+    let says_so = |line| run(&folder, line).out.contains("only the descriptions");
+    assert!(says_so("check a.md --slides a") && !says_so("check b.md --slides b"));
+}

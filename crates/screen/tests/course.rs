@@ -564,8 +564,8 @@ fn a_prediction_is_judged_and_back_restores_the_picture() {
     let mut learner = Learner::new(folder.path());
     let before = learner.command("learn core-partition.heal").screen();
     for (key, kind, answer) in [
-        ("1", ParagraphKind::Wrong, "It is put after x=9"),
-        ("2", ParagraphKind::Right, "It is deleted"),
+        ("2", ParagraphKind::Wrong, "It is put after x=9"),
+        ("1", ParagraphKind::Right, "It is deleted"),
     ] {
         assert_eq!(learner.press(key).watch().panel().paragraphs[1].kind, kind);
         learner.sees(&["What happens to x=8 when", answer]);
@@ -609,4 +609,18 @@ fn the_first_screen_says_what_raft_is_for_until_the_user_acts() {
         learner.screen()
     );
     assert!(!learner.press("n").words().contains("H teaches you"));
+}
+
+#[test]
+fn no_place_has_the_right_choice_in_most_questions() {
+    let course = Course::included();
+    let steps = course.chapters.iter().flat_map(|chapter| &chapter.steps);
+    let places: Vec<usize> = steps
+        .filter_map(|step| step.choices.iter().position(|choice| choice.mistake().is_none()))
+        .collect();
+
+    for place in 0..3 {
+        let count = places.iter().filter(|own| **own == place).count();
+        assert!((1..=places.len() / 2).contains(&count), "{places:?}");
+    }
 }

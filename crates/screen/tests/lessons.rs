@@ -3,6 +3,7 @@
 #[path = "common/actions.rs"]
 mod actions;
 mod decks;
+mod included;
 mod mistakes;
 mod showing;
 mod writing;
@@ -80,7 +81,7 @@ fn thursday_plays_as_it_stands() {
     assert!(!teacher.words().contains("vote first"));
 
     turn(&mut teacher, true);
-    teacher.sees(&["B) No. Two of five", "S1 ★ (stale)", "x=1 pending"]);
+    teacher.sees(&["B) No. Two of five", "S1 ★ leader", "x=1 pending"]);
     turn(&mut teacher, true);
     teacher.sees(&["It was never committed", "(x=1 is lost)"]);
     turn(&mut teacher, true);

@@ -159,8 +159,10 @@ fn a_task() {
 
 #[test]
 fn a_lecture() {
-    let mut camera = Camera::new(Opening::Lecture("45-minutes".to_owned(), (3, 2)), SMALL);
-    camera.wait(100).assert_shows("lecture", &["stale", "?"]);
+    let mut camera = Camera::new(Opening::Lecture("raft-basics".to_owned(), (17, 2)), SMALL);
+    camera
+        .wait(100)
+        .assert_shows("lecture", &["Two leaders", "C) x=9"]);
 }
 
 #[test]

@@ -4,6 +4,7 @@
 //! the time of the notes before. So the user can try anything, and the next `PgDn` continues as it was
 //! planned. `PgUp` restores the state of the previous position.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use serde::Serialize;
@@ -13,7 +14,7 @@ use crate::cluster::session::{Playable, Ticked};
 use crate::cluster::story::Step;
 use crate::language::WAIT_MAX;
 use crate::lesson::LectureNote;
-use crate::lessons::{Part, Slide};
+use crate::lessons::{Backdrop, Part, Slide};
 pub(super) use crate::state::slide::Position;
 use crate::state::view::{Notes, Pace, View};
 use crate::store::lesson::change_view;
@@ -303,6 +304,23 @@ impl<S: Starts> Playback<S> {
         self.left = self.left.filter(|_| is_planned);
     }
 
+    /// True if a later part continues the cluster of a position, and has a question.
+    fn is_asked_after(&self, at: Position) -> bool {
+        let Some(own) = self.scenes[at.scene].beginning_after(at.note + usize::from(at.is_played)) else {
+            return false;
+        };
+        let continues = |part: &&Part| {
+            part.beginning
+                .as_ref()
+                .is_some_and(|later| Arc::ptr_eq(&later.start, &own.start))
+        };
+
+        let later = self.scenes[at.scene + 1..].iter().take_while(continues);
+        later
+            .flat_map(|part| &part.slides)
+            .any(|slide| slide.backdrop != Backdrop::Hidden && slide.step().is_question())
+    }
+
     /// Shows the checker's message, unless the slides name the harm themselves.
     fn show_violation<W: Playable>(&self, cx: &mut Context<'_, W>, at: Position) {
         let beginning = self.scenes[at.scene].beginning_after(at.note + usize::from(at.is_played));
@@ -426,6 +444,7 @@ impl<S: Starts> Playback<S> {
         let played = self.scenes[at.scene].slides[..at.note + usize::from(at.is_played)].last();
         cx.session
             .point_at_answer(played.and_then(|slide| slide.run.as_ref()?.decider));
+        cx.session.expect_question(self.is_asked_after(at));
         cx.view.notes = Notes {
             steps: self.scene().slides.iter().map(Slide::step).collect(),
             current: at.note,

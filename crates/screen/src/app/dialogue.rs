@@ -300,7 +300,7 @@ impl<'a, W: Playable> Dialogue<'a, W> {
         {
             self.refused_save = Some(name.to_owned());
             app.complain(format!(
-                "{path} exists. Choose another name, or repeat the line to replace it. A pipe can't do that"
+                "{path} exists. Choose another name, or delete it. At a terminal, you can repeat the line"
             ));
         }
         let refusal = app.view.toast.take_if(|toast| toast.is_error);

@@ -32,6 +32,8 @@ pub struct Story {
     pub(crate) start: Option<Start>,
     /// That of the moment which the session shows. `None` if the cluster is not simulated.
     pub(crate) account: Option<Account>,
+    /// True if a later part of a lecture asks about this run. The notes have only the current part.
+    pub(crate) is_asked_in_later_part: bool,
 }
 
 /// The lines that match the filter.
@@ -62,6 +64,7 @@ impl Story {
             chosen: None,
             start: None,
             account: None,
+            is_asked_in_later_part: false,
         }
     }
 

@@ -201,6 +201,7 @@ impl<W: Playable> Prompt<'_, W> {
             return None;
         }
         complain(&format!("line {}: {problem}", self.lines));
+        complain("A mistake ends a piped run, so no later line was executed.");
         Some(Ending::Mistake)
     }
 

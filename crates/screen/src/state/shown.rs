@@ -182,9 +182,17 @@ impl<'a> Scene<'a> {
         server::deciding_vote(node, self.snapshot).filter(|_| !is_settled)
     }
 
+    /// True if the picture may say what no server knows, such as "x=8 will be lost". That would answer a
+    /// question about this cluster, also one that is still to come.
+    fn shows_verdicts(&self) -> bool {
+        let notes = &self.view.notes;
+        let is_asked_later = self.story.is_asked_in_later_part && !notes.hidden;
+        self.view.course.is_none() && !notes.has_question_left() && !is_asked_later
+    }
+
     /// Returns what a server does not know about its own role.
     pub(crate) fn verdict_on_role(&self, node: &NodeView) -> Option<Verdict> {
-        if !self.view.shows_verdicts() {
+        if !self.shows_verdicts() {
             return None;
         }
         let name = || self.story.names().of(node.id);
@@ -271,7 +279,7 @@ impl<'a> Scene<'a> {
 
     /// Returns what has become of a write. In the course and before a question, only its answer may tell.
     pub(crate) fn status_of(&self, bar: &ClientBar) -> Option<Status> {
-        if !self.view.shows_verdicts() {
+        if !self.shows_verdicts() {
             return None;
         }
         self.write_of(bar).map(Request::status)
@@ -283,7 +291,7 @@ impl<'a> Scene<'a> {
         situation::situation(self.snapshot, self.story, passed, &|position| {
             let has_it = |own: &&Request| own.entry.as_ref().is_some_and(|entry| entry.position == position);
             match self.told_requests().find(has_it)?.status() {
-                Status::Doomed if !self.view.shows_verdicts() => Some(Status::Waits),
+                Status::Doomed if !self.shows_verdicts() => Some(Status::Waits),
                 status => Some(status),
             }
         })

@@ -360,7 +360,7 @@ impl Notes {
     }
 
     /// True if a question is open, or a later step has one.
-    fn has_question_left(&self) -> bool {
+    pub(crate) fn has_question_left(&self) -> bool {
         let mut later = self.steps.iter().skip(self.current + 1);
         self.ask() || (!self.hidden && later.any(crate::lesson::Step::is_question))
     }
@@ -474,13 +474,6 @@ impl View {
     /// Returns the words that the course has introduced. `None` outside of the course.
     pub(crate) fn vocabulary(&self) -> Option<&Vocabulary> {
         self.course.as_ref().map(|panel| &panel.knows)
-    }
-
-    /// True if the picture may say what no server knows, such as "x=8 will be lost". That can answer a question
-    /// which is still to come. The notes have only one part of a lecture, so a presented slide never says it.
-    pub(crate) fn shows_verdicts(&self) -> bool {
-        let is_presented = self.presents && !self.notes.hidden && !self.notes.steps.is_empty();
-        self.course.is_none() && !is_presented && !self.notes.has_question_left()
     }
 
     /// Returns the requests in the picture. Their answers would give a hidden answer away.

@@ -10,6 +10,7 @@ use raft_play_screen::state::opening::Opening;
 use raft_simulator::playground::HostKind;
 
 use super::{presents, read};
+use crate::learner::Learner;
 
 const PNG: &[u8] = b"\x89PNG\r\n\x1a\n";
 
@@ -37,6 +38,21 @@ fn a_deck_for_marp_keeps_its_slides() {
 
     let divided = "---\nmarp: true\nheadingDivider: 2\n---\n# One\na\n## Two\nb\n### Below\nc\n";
     assert_eq!(parts(divided), ["One: a", "Two: b / Below / c"]);
+}
+
+#[test]
+fn the_settings_of_slidev_are_no_slide_and_printed_numbers_stay() {
+    let deck = "---\ntheme: seriph\n---\n# One\n\n---\nlayout: center\nclass: big\n---\n\n# Two\nC<sub>old</sub>\n\n\
+                ---\n\n# Three\nlayout: a word\n";
+    assert_eq!(parts(deck), ["One: ", "Two: C_old", "Three: layout: a word"]);
+
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("deck.md");
+    fs::write(&file, deck).unwrap();
+    for (number, title) in [(2, "Two"), (3, "Two"), (4, "Three")] {
+        let opening = Opening::Lecture(file.display().to_string(), (number, 1));
+        Learner::opens(folder.path(), opening, None).sees(&[title]);
+    }
 }
 
 #[test]

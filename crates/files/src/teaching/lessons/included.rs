@@ -51,7 +51,7 @@ impl Compiler<'_> {
                 self.play_note(&note, false)?;
             }
             if let Some(then) = &note.then {
-                self.say_note(&harmless(then), line);
+                self.answer_note(&harmless(then), line);
             }
         }
         Ok(())

@@ -131,6 +131,7 @@ fn a_large_window_has_larger_cards_and_cells() {
 #[test]
 fn the_term_the_command_and_the_sign_of_a_cell_are_apart() {
     let mut keyboard = Keyboard::opens("figure-8");
+    keyboard.app.view.notes.is_answered = true;
     for (width, height) in SIZES {
         let shown = screen(&mut keyboard, width, height);
         assert!(shown.contains(" 3│x=3 ≠"), "{shown}");

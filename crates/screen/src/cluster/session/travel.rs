@@ -191,6 +191,11 @@ impl<W: Playable> Session<W> {
         self.travels.cursor = decision.or(turn).or_else(|| shown().next_back());
     }
 
+    /// Says whether a later part of a lecture asks about this run, so that the picture keeps the answer back.
+    pub(crate) const fn expect_question(&mut self, is_asked: bool) {
+        self.story.is_asked_in_later_part = is_asked;
+    }
+
     /// Puts the cursor on the decision that a server has just answered, so that the logs mark its reason.
     pub(crate) fn point_at_answer(&mut self, server: Option<NodeId>) {
         // A server saves before it answers. An earlier decision than that is about another request.

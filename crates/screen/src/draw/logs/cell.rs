@@ -101,7 +101,9 @@ impl Cell {
             short,
             sign: match knows {
                 Some(_) => is_committed.then_some(glyph::CHECK),
-                None if model.is_some_and(|model| model != entry.term) => Some(glyph::CONFLICT),
+                None if model.is_some_and(|model| model != entry.term) && !scene.view.notes.ask() => {
+                    Some(glyph::CONFLICT)
+                }
                 None if last > node.durable => Some(glyph::PENDING),
                 None => (is_figure && is_committed).then_some(glyph::CHECK),
             },

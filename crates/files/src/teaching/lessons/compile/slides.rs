@@ -235,6 +235,12 @@ impl Compiler<'_> {
         };
     }
 
+    /// Adds the answer to the last note of a scene, which makes that note a question.
+    pub(in crate::teaching::lessons) fn answer_note(&mut self, text: &str, line: usize) {
+        self.draft.last().answer = Some(text.to_owned());
+        self.say_note(text, line);
+    }
+
     fn add_slide(&mut self, show: String, line: usize) -> &mut Slide {
         let draft = &mut self.draft;
         draft.reserved = None;
