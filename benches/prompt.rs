@@ -19,7 +19,8 @@ const ROUND: [&str; 10] = [
     "why",
     "status",
 ];
-/// The answer to this line marks the end of the one before. Unlike `status json`, it does not grow with the logs.
+/// The answer to this line marks the end of the one before. Unlike `status json`, it does not grow with the
+/// logs.
 const MARK: &str = "sliders";
 
 fn main() {

@@ -100,7 +100,7 @@ pub fn corrected(program: &Command, words: &[OsString]) -> Option<String> {
         ["replay", name, ..] if draft.is_file(name) && !Path::new(name).exists() => {}
         [first, ..] if first != "run" && program.find_subcommand(first).is_some() => return None,
         ["status" | "state" | "show" | "inspect"] if draft.is_file("last") => {
-            draft.rest.push_back("last".to_owned())
+            draft.rest.push_back("last".to_owned());
         }
         [only] => {
             if let Some(ours) = meaning_in(&LINES, only.trim_start_matches('-')) {
@@ -221,7 +221,8 @@ impl<'a> Draft<'a> {
         line
     }
 
-    /// Returns the name of a save or a scene that exists. The user can have added the ending of another format.
+    /// Returns the name of a save or a scene that exists. The user can have added the ending of another
+    /// format.
     fn existing(&self, name: &str) -> Option<String> {
         let stem = name.rsplit_once('.').map_or(name, |(stem, _)| stem);
         [name, stem]

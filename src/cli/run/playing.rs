@@ -86,8 +86,8 @@ impl<O: Write> Run<'_, O> {
         Ok(())
     }
 
-    /// Gives the commands that are not done yet, plays to the end, and prints what happens. Returns true if no
-    /// command is left.
+    /// Gives the commands that are not done yet, plays to the end, and prints what happens. Returns true if
+    /// no command is left.
     pub(super) fn play<M: Inspect + Default>(
         &mut self,
         world: &mut World<M>,

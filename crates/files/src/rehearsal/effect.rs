@@ -86,8 +86,8 @@ pub fn comes_first(command: &Command, next: CommandKind) -> bool {
     takes_time(command) && !is_series && !matches!(next, Drop | Hold | Deliver | Duplicate)
 }
 
-/// True if the election after a timeout belongs to the effect of these commands, as it does for a lost leader.
-/// After `elect`, a further election would be another story.
+/// True if the election after a timeout belongs to the effect of these commands, as it does for a lost
+/// leader. After `elect`, a further election would be another story.
 pub fn awaits_elections<'a>(mut commands: impl Iterator<Item = &'a Command>) -> bool {
     commands.all(|command| CommandKind::of(command) != CommandKind::Time)
 }
@@ -132,8 +132,8 @@ pub fn usual_effect(snapshot: &Snapshot) -> Duration {
     snapshot.settings.election_timeout.max() + snapshot.settings.link.latency.max()
 }
 
-/// Returns the moment of the last change that the latest commands cause. With `awaits_elections`, that includes
-/// elections after a timeout. Otherwise it is before the first timeout.
+/// Returns the moment of the last change that the latest commands cause. With `awaits_elections`, that
+/// includes elections after a timeout. Otherwise it is before the first timeout.
 ///
 /// Only the future tells which change is the last one, so `step` takes the cluster beyond that moment.
 pub fn end_of_effect<S: Simulation, E>(

@@ -73,7 +73,8 @@ pub(super) struct Pacing<'a, W: Playable> {
     pending: Option<Pending>,
     /// The latest leader before a command.
     leader: Option<NodeId>,
-    /// The number of lines of the run after the last command, and the place at which the cluster has then settled.
+    /// The number of lines of the run after the last command, and the place at which the cluster has then
+    /// settled.
     settled: Option<(u64, Place)>,
 }
 

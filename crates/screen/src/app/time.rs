@@ -203,7 +203,8 @@ impl<W: Playable> App<W> {
         ));
     }
 
-    /// Lets time run at once, as a line of a lesson does. `leader` is the latest one, which may be down by now.
+    /// Lets time run at once, as a line of a lesson does. `leader` is the latest one, which may be down by
+    /// now.
     pub(super) fn wait(&mut self, wait: &Wait, leader: Option<NodeId>) {
         if self.session.is_manual() {
             return self.tell_of_manual_mode();

@@ -60,8 +60,8 @@ struct Prompt<'a, W: Playable> {
     last_tick: Instant,
 }
 
-/// Answers lines until the input ends, and returns the exit code. In every case, also after a panic, saves the
-/// cluster as `last`.
+/// Answers lines until the input ends, and returns the exit code. In every case, also after a panic, saves
+/// the cluster as `last`.
 pub fn converse<W: Playable>(app: &mut App<W>, options: &PromptOptions<'_, W>) -> Result<u8, ScreenError> {
     let log = options.log.map(open_log).transpose()?;
     let signals = signals(if is_hang_up_ignored() {

@@ -184,7 +184,7 @@ impl<'a> Scene<'a> {
 
     /// True if the picture may say what no server knows, such as "x=8 will be lost". That would answer a
     /// question about this cluster, also one that is still to come.
-    fn shows_verdicts(&self) -> bool {
+    pub(crate) fn shows_verdicts(&self) -> bool {
         let notes = &self.view.notes;
         let is_asked_later = self.story.is_asked_in_later_part && !notes.hidden;
         self.view.course.is_none() && !notes.has_question_left() && !is_asked_later

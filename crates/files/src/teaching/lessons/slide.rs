@@ -144,8 +144,8 @@ impl Slide {
         let step = self.note.step();
         Step {
             answer: step.answer.or_else(|| self.answer.clone()),
-            // If a block plays the answer, that lies in the future, so the present can be shown whole. The note of
-            // a scene hides it, as it does everywhere else.
+            // If a block plays the answer, that lies in the future, so the present can be shown whole. The
+            // note of a scene hides it, as it does everywhere else.
             shows_commits: self.blocks.is_some() && self.plays(),
             ..step
         }

@@ -28,8 +28,8 @@ impl<W: Playable> Session<W> {
         self.look_ahead(|ahead| player.play_while(ahead, |_, _| has_time())) == Some(Stop::Limit)
     }
 
-    /// Returns the time at which a wait would have ended, if it had begun after this number of lines of the run.
-    /// Returns `None` if it would still go on. No command may have followed those lines.
+    /// Returns the time at which a wait would have ended, if it had begun after this number of lines of the
+    /// run. Returns `None` if it would still go on. No command may have followed those lines.
     pub(crate) fn end_of_earlier_wait(
         &mut self,
         told: u64,
@@ -55,13 +55,13 @@ impl<W: Playable> Session<W> {
                 .map(|own| own.request_counts())
                 .unwrap_or_default()
         };
-        let step = |ahead: &mut Ahead<'_, W>| {
+        let play_event = |ahead: &mut Ahead<'_, W>| {
             Player::events(1).play(ahead);
             if has_time() { Ok(()) } else { Err(Waited::Stopped) }
         };
 
         let (time, events) =
-            match self.look_ahead(|ahead| end_of_effect(ahead, awaits_elections, requests, step)) {
+            match self.look_ahead(|ahead| end_of_effect(ahead, awaits_elections, requests, play_event)) {
                 Some(Ok(end)) => end,
                 Some(Err(stopped)) => return stopped,
                 None => (self.snapshot.now.after(usual_effect(&self.snapshot)), 0),

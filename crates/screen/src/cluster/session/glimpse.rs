@@ -27,7 +27,8 @@ pub(crate) struct Glimpse {
 /// Lends a cluster that `work` can send to any checkpoint of this one, which ends up unchanged.
 ///
 /// A return restores each state machine from a snapshot, which a user's faulty one may not survive. So the
-/// cluster itself goes only if it has no spare, as with a student's programs or the observations of real servers.
+/// cluster itself goes only if it has no spare, as with a student's programs or the observations of real
+/// servers.
 pub(super) fn aside<W: Playable, T>(world: &mut W, work: impl FnOnce(&mut W) -> T) -> Option<T> {
     if let Some(mut spare) = world.__private_spare() {
         return Some(work(&mut spare));

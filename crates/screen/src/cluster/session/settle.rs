@@ -13,8 +13,8 @@ use crate::types::VirtualTime;
 const SETTLING_MAX: Duration = Duration::from_secs(2);
 
 impl<W: Playable> Session<W> {
-    /// Lets time run until something has happened, and a round of heartbeats has then passed without any news.
-    /// Stops early at a violation, and when the current note is over.
+    /// Lets time run until something has happened, and a round of heartbeats has then passed without any
+    /// news. Stops early at a violation, and when the current note is over.
     pub(crate) fn settle(&mut self, follows_command: bool) -> Waited {
         self.go_on();
         self.leave_undone();
@@ -34,8 +34,8 @@ impl<W: Playable> Session<W> {
         let settings = &self.snapshot.settings;
         let round = settings.heartbeat + 2 * settings.link.latency.max();
 
-        // The first round still gets messages from before the command. With CheckQuorum, a leader can need two
-        // timeouts to notice a fault.
+        // The first round still gets messages from before the command. With CheckQuorum, a leader can need
+        // two timeouts to notice a fault.
         let earliest = if settings.protections.check_quorum {
             start.after(2 * usual_effect(&self.snapshot))
         } else {

@@ -138,7 +138,7 @@ pub(crate) fn note(frame: &Frame<'_>) -> Printout {
         _ if frame.slide.is_some() => hints.push(GOES_ON.to_owned()),
         // The condition of a question would be its answer.
         Some(_) if step.is_question() => {
-            hints.push("`run` lets time pass, and `notes on` skips this note.".to_owned())
+            hints.push("`run` lets time pass, and `notes on` skips this note.".to_owned());
         }
         Some(until) if time_of(until).is_none() => {
             hints.push(format!(

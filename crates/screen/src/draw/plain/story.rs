@@ -37,8 +37,8 @@ pub(crate) fn whole(scene: &Scene<'_>, out: &mut Printout) {
     now(scene, out);
 }
 
-/// Prints the rows that have begun or changed after this number of lines of the run. With a filter, prints the
-/// events that match.
+/// Prints the rows that have begun or changed after this number of lines of the run. With a filter, prints
+/// the events that match.
 pub(crate) fn news(scene: &Scene<'_>, lines: u64, out: &mut Printout) {
     let story = scene.story;
     let before = story.chronicle().passed(lines);

@@ -399,7 +399,7 @@ fn count(node: &NodeView, scene: &Scene<'_>) -> Option<Counting> {
                 .is_of_earlier_term
                 .then(|| format!("but of term {}", entry.term));
             let real = prediction::copies(node, counted.index, snapshot);
-            let differs = knows.is_none() && real != counted.known;
+            let differs = scene.shows_verdicts() && real != counted.known;
             Some(Counting {
                 verdict: differs.then(|| Verdict::of_copies(&name, &real.with_noun("copy", "copies"))),
                 ..forms(counted.known, [long, copies], objection)

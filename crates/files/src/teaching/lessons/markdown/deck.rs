@@ -169,8 +169,8 @@ impl<'a> Deck<'a> {
 }
 
 impl Piece<'_> {
-    /// Returns what the audience misses, if this is no slide but Slidev's settings of the next one. They begin
-    /// directly below their rule.
+    /// Returns what the audience misses, if this is no slide but Slidev's settings of the next one. They
+    /// begin directly below their rule.
     pub(super) fn as_settings(&self) -> Option<Vec<Finding>> {
         if self.is_notes || self.text.starts_with(char::is_whitespace) {
             return None;
