@@ -30,6 +30,8 @@ async function play([glossary, solutions]) {
         const labels = all("#cluster [aria-label], #cluster [title]").map((element) => `${element.ariaLabel} ${element.title}`);
         const text = [document.body.innerText, ...labels, ...all("#cluster text").map(({ textContent }) => textContent)]
             .join(" ")
+            // The course introduces these names in quotes, and never relies on them.
+            .replaceAll(/“(RequestVote|AppendEntries)”/g, "")
             // A title announces what its chapter explains.
             .replace(now.title, "");
         const place = `${now.title}, step ${now.step[0]}`;
