@@ -147,7 +147,7 @@ pub fn end_of_effect<S: Simulation, E>(
     let quiet = (timeout * QUIET_TIMEOUTS).min(super::WAIT_MAX);
     let start = snapshot.now;
 
-    // A minority campaigns for ever, so single votes count only if no timeout is awaited.
+    // A minority campaigns forever, so single votes count only if no timeout is awaited.
     let visible = |snapshot: &Snapshot, cluster: &mut S| {
         let nodes = snapshot
             .nodes
