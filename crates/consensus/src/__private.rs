@@ -1,5 +1,9 @@
 //! Items for the other crates of raft-play. This module is no API: it can change in any release.
 
+#[cfg(feature = "simulation")]
+pub use crate::durable::simulation::{
+    peek_held_value, peek_sync_handle, restore_driver, restore_held_value, restore_pending_write,
+};
 pub use crate::extensions::safeguards::retention::compact_through_snapshot;
 pub use crate::extensions::safeguards::take_contradicting_leader;
 pub use crate::extensions::setbacks::take_failing_follower;

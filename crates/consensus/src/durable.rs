@@ -25,7 +25,9 @@
 //! do not compile.
 //!
 //! A simulator must save and restore a server in the middle of a write. The feature `simulation`
-//! adds functions for it, which bypass the rule. Applications must not enable this feature.
+//! adds functions for it, which bypass the rule. The crates `raft-play` and `raft-simulator` enable that
+//! feature, also for an application that depends on them. So each such function is either deprecated
+//! or in a module `__private`, and a program that compiles without warnings or such modules keeps the rule.
 //!
 //! A proof covers a *prefix*: all writes of this incarnation of this server up to a given one are
 //! durable. It refers to writes and not to log indices. Otherwise the completed write of an entry
@@ -38,7 +40,7 @@
 //! the lost data. So a sync that ends early waits until the earlier ones have succeeded.
 
 #[cfg(feature = "simulation")]
-mod simulation;
+pub(crate) mod simulation;
 
 use std::collections::BTreeMap;
 use std::fmt;

@@ -126,6 +126,8 @@ pub mod memory;
 mod progress;
 pub mod quorum;
 mod raft;
+#[cfg(feature = "simulation")]
+mod released;
 mod renamed;
 mod rule;
 mod settings;

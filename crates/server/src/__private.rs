@@ -6,4 +6,6 @@ pub use crate::machine::applying::{advance_time, apply_command};
 pub use crate::machine::progress::{Progress, RunningCall};
 pub use crate::machine::typed::parts::{Nested, Part, without_field_names};
 pub use crate::network::hosts::{is_same_socket, is_wildcard};
+#[cfg(feature = "simulation")]
+pub use crate::node::image::{export_node, restore_node, restore_sync};
 pub use crate::options::require_distinct_addresses;

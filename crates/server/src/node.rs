@@ -10,7 +10,7 @@ pub(crate) mod cache;
 mod callers;
 mod gossip;
 #[cfg(feature = "simulation")]
-mod image;
+pub(crate) mod image;
 mod io;
 mod log_room;
 mod proposals;

@@ -1,6 +1,9 @@
 //! The forms that a release has promised, and that newer ones have replaced. Each name is exported from the
 //! module that had it.
 
+#[cfg(feature = "simulation")]
+mod simulation;
+
 use crate::machine::{Machine, Typed, WHOLE_STATE, answered};
 use crate::{SessionClient, TypedError};
 

@@ -1,18 +1,27 @@
-//! The functions that bypass the durability rule exist only with the feature `simulation`.
+//! The functions that bypass the durability rule exist only with the feature `simulation`, and are deprecated.
 //!
 //! Cargo unifies features, so this crate's tests can be built with the feature. Therefore this test
 //! creates a package that depends on `raft-server` like an application. The same program must
-//! compile with the feature, and fail without it because each of the functions is missing.
+//! compile with the feature, with a warning for each function. Without the feature, each one must be missing.
 
 use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-/// The functions that the program calls.
-const BYPASSES: &[&str] = &["sealed", "reseal", "sync_handle", "resume", "resume_pending"];
+/// The functions that the program calls. Both `Driver` and `Node` have a `resume`.
+const BYPASSES: &[&str] = &[
+    "sealed",
+    "reseal",
+    "sync_handle",
+    "resume",
+    "resume_pending",
+    "image",
+    "resume",
+    "resume_sync",
+];
 
-/// Checks the program with these arguments for Cargo. Returns the errors, one per line.
-fn errors(package: &Path, arguments: &[&str]) -> Vec<String> {
+/// Checks the program with these arguments for Cargo. Returns the compiler's messages.
+fn check_program(package: &Path, arguments: &[&str]) -> String {
     let output = Command::new(env!("CARGO"))
         .args(["check", "--offline", "--quiet", "--message-format=short"])
         .args(arguments)
@@ -23,9 +32,8 @@ fn errors(package: &Path, arguments: &[&str]) -> Vec<String> {
         .output()
         .expect("Cargo runs the tests, so it can be started");
     let text = String::from_utf8_lossy(&output.stderr);
-    let errors: Vec<_> = text.lines().filter(|line| line.contains("error")).collect();
-    assert_eq!(output.status.success(), errors.is_empty(), "{text}");
-    errors.into_iter().map(str::to_owned).collect()
+    assert_eq!(output.status.success(), !text.contains("error"), "{text}");
+    text.into_owned()
 }
 
 #[test]
@@ -52,16 +60,23 @@ fn applications_can_not_bypass_the_durability_rule() {
         fs::write(package.join(file), text).expect("the target folder can be written");
     }
 
-    assert_eq!(errors(&package, &["--features", "simulation"]), [""; 0]);
-    let errors = errors(&package, &[]);
+    let with_feature = check_program(&package, &["--features", "simulation"]);
+    assert!(!with_feature.contains("error"), "{with_feature}");
+    let without_feature = check_program(&package, &[]);
+
     for function in BYPASSES {
-        let missing = |error: &&String| {
-            error.contains("error[E0599]") && error.contains(&format!(" named `{function}` found"))
-        };
+        let uses = BYPASSES.iter().filter(|other| *other == function).count();
+        let warning = format!("::{function}`: this bypasses the durability rule");
         assert_eq!(
-            errors.iter().filter(missing).count(),
-            1,
-            "{function}: {errors:#?}"
+            with_feature.matches(&warning).count(),
+            uses,
+            "{function}: {with_feature}"
+        );
+        let error = format!(" named `{function}` found");
+        assert_eq!(
+            without_feature.matches(&error).count(),
+            uses,
+            "{function}: {without_feature}"
         );
     }
 }

@@ -6,47 +6,45 @@
 use super::{Driver, DurabilityProof, Pending, PendingSend, Store};
 use crate::types::{Incarnation, NodeId, WriteSequence};
 
-impl<T> PendingSend<T> {
-    /// Returns the value for a save. A save stores it together with the write that it waits for.
-    pub fn sealed(&self) -> &T {
-        &self.value
-    }
-
-    /// Restores a held value from a save. Returns `None` if it waits for a write that this
-    /// incarnation has not started.
-    pub fn reseal(
-        node: NodeId,
-        incarnation: Incarnation,
-        waits_for: WriteSequence,
-        begun: WriteSequence,
-        value: T,
-    ) -> Option<Self> {
-        (waits_for <= begun).then(|| Self::new(node, incarnation, waits_for, value))
-    }
+/// Returns a held value for a save. A save stores it together with the write that it waits for.
+pub fn peek_held_value<T>(held: &PendingSend<T>) -> &T {
+    &held.value
 }
 
-impl<S: Store> Pending<S> {
-    /// Returns what the store needs for the sync, to be stored in a save.
-    pub fn sync_handle(&self) -> &S::Sync {
-        &self.sync
-    }
+/// Restores a held value from a save. Returns `None` if it waits for a write that this
+/// incarnation has not started.
+pub fn restore_held_value<T>(
+    node: NodeId,
+    incarnation: Incarnation,
+    waits_for: WriteSequence,
+    begun: WriteSequence,
+    value: T,
+) -> Option<PendingSend<T>> {
+    (waits_for <= begun).then(|| PendingSend::new(node, incarnation, waits_for, value))
 }
 
-impl<S: Store> Driver<S> {
-    /// Restores a driver from a save. `begun` is the last write that was started, and `proven` is
-    /// the last durable one.
-    pub fn resume(
-        store: S,
-        node: NodeId,
-        incarnation: Incarnation,
-        begun: WriteSequence,
-        proven: WriteSequence,
-    ) -> (Self, DurabilityProof) {
-        Self::starting_at(store, node, incarnation, begun, proven)
-    }
+/// Returns what the store needs for the sync of a write, to be stored in a save.
+pub fn peek_sync_handle<S: Store>(write: &Pending<S>) -> &S::Sync {
+    &write.sync
+}
 
-    /// Restores a write from a save that was not synced yet.
-    pub fn resume_pending(&self, sequence: WriteSequence, sync: S::Sync) -> Pending<S> {
-        self.pending(sequence, sync)
-    }
+/// Restores a driver from a save. `begun` is the last write that was started, and `proven` is
+/// the last durable one.
+pub fn restore_driver<S: Store>(
+    store: S,
+    node: NodeId,
+    incarnation: Incarnation,
+    begun: WriteSequence,
+    proven: WriteSequence,
+) -> (Driver<S>, DurabilityProof) {
+    Driver::starting_at(store, node, incarnation, begun, proven)
+}
+
+/// Restores a write from a save that was not synced yet.
+pub fn restore_pending_write<S: Store>(
+    driver: &Driver<S>,
+    sequence: WriteSequence,
+    sync: S::Sync,
+) -> Pending<S> {
+    driver.pending(sequence, sync)
 }

@@ -8,7 +8,10 @@ use super::proposals::Proposals;
 use super::snapshot::{self, Backlog, SnapshotInProgress};
 use super::work::{Applying, MachinePlace};
 use super::{Node, NodeSettings, StartError};
-use crate::consensus::durable::{Driver, Pending, PendingSend};
+use crate::consensus::__private::{
+    peek_held_value, restore_driver, restore_held_value, restore_pending_write,
+};
+use crate::consensus::durable::{Pending, Store};
 use crate::consensus::{Output, Persistent, Raft, Role, State};
 use crate::machine::{SerialCheck, Sessions, StateMachine};
 use crate::storage::wal::{Recovered, Wal, WalImage};
@@ -41,13 +44,35 @@ pub struct NodeImage {
     pub repeated: BTreeSet<ProposalId>,
 }
 
+/// Exports the memory of a node, with the messages that it still holds. Returns `None` if its disk has failed.
+pub fn export_node<M: StateMachine + Default, D: Disk>(node: &Node<M, Wal<D>>) -> Option<NodeImage> {
+    node.export()
+}
+
+/// Continues a node from a saved state. `disk` must be from the same save. Nothing is recovered or written.
+///
+/// # Errors
+///
+/// Returns an error if the parts do not match each other or the disk.
+pub fn restore_node<M: StateMachine + Default, D: Disk>(
+    settings: NodeSettings,
+    disk: D,
+    image: NodeImage,
+) -> Result<Node<M, Wal<D>>, StartError> {
+    Node::import(settings, disk, image)
+}
+
+/// Continues a sync that was running when the state was saved.
+pub fn restore_sync<M, S: Store>(node: &Node<M, S>, sequence: WriteSequence, sync: S::Sync) -> Pending<S> {
+    restore_pending_write(&node.driver, sequence, sync)
+}
+
 impl<M: StateMachine + Default, D: Disk> Node<M, Wal<D>> {
-    /// Exports the memory of the node. Returns `None` if its disk has failed.
-    pub fn image(&self) -> Option<NodeImage> {
+    fn export(&self) -> Option<NodeImage> {
         let held = self
             .held
             .iter()
-            .map(|held| (held.waits_for(), held.sealed().clone()))
+            .map(|held| (held.waits_for(), peek_held_value(held).clone()))
             .collect();
         let proposals = self
             .proposals
@@ -88,13 +113,7 @@ impl<M: StateMachine + Default, D: Disk> Node<M, Wal<D>> {
             .collect()
     }
 
-    /// Continues a node from a saved state. `disk` must be from the same save. Nothing is recovered
-    /// or written.
-    ///
-    /// # Errors
-    ///
-    /// Returns an error if the parts do not match each other or the disk.
-    pub fn resume(settings: NodeSettings, disk: D, image: NodeImage) -> Result<Self, StartError> {
+    fn import(settings: NodeSettings, disk: D, image: NodeImage) -> Result<Self, StartError> {
         let NodeImage {
             state,
             wal,
@@ -122,14 +141,14 @@ impl<M: StateMachine + Default, D: Disk> Node<M, Wal<D>> {
         let raft = Raft::resume(settings.raft.clone(), state)?;
         let held = held.into_iter().map(|(waits_for, envelope)| {
             let is_own = envelope.from == id && envelope.to != id;
-            let held = PendingSend::reseal(id, incarnation, waits_for, begun, envelope);
+            let held = restore_held_value(id, incarnation, waits_for, begun, envelope);
             held.filter(|_| is_own && waits_for > flushed)
         });
         let held = held.collect::<Option<Vec<_>>>();
         let held = held.ok_or(StartError::Image(
             "a held message has a wrong sender or receiver, or waits for a write that is not running",
         ))?;
-        let (driver, _) = Driver::resume(wal, id, incarnation, begun, flushed);
+        let (driver, _) = restore_driver(wal, id, incarnation, begun, flushed);
         let (machine, taking) = replayed(raft.state(), taking, &executed_again)?;
         let proposals = open_proposals(proposals, raft.state())?;
         check_reads(&reads, &proposals, raft.state())?;
@@ -165,15 +184,6 @@ impl<M: StateMachine + Default, D: Disk> Node<M, Wal<D>> {
             repeated,
             out: Output::default(),
         })
-    }
-
-    /// Continues a sync that was running when the state was saved.
-    pub fn resume_sync(
-        &self,
-        sequence: WriteSequence,
-        sync: <Wal<D> as crate::consensus::durable::Store>::Sync,
-    ) -> Pending<Wal<D>> {
-        self.driver.resume_pending(sequence, sync)
     }
 }
 

@@ -9,7 +9,8 @@ mod strategies;
 use bytes::Bytes;
 
 use super::{Decoder, Encoder, Hello, Limits, PROTOCOL_VERSION, Versions, WireError};
-use crate::consensus::durable::{Driver, Outbound, PendingSend};
+use crate::consensus::__private::restore_held_value;
+use crate::consensus::durable::{Driver, Outbound};
 use crate::storage::memory::MemoryStore;
 use crate::types::{ClusterId, Envelope, Incarnation, Message, NodeId, Term, WriteSequence};
 
@@ -29,7 +30,7 @@ const HELLO: Hello = Hello {
 fn outbound(envelope: Envelope) -> Outbound<Envelope> {
     let (node, incarnation, nothing) = (SENDER, Incarnation::new(1), WriteSequence::default());
     let (_, proof) = Driver::new(MemoryStore, node, incarnation);
-    let held = PendingSend::reseal(node, incarnation, nothing, nothing, envelope).unwrap();
+    let held = restore_held_value(node, incarnation, nothing, nothing, envelope).unwrap();
     held.release(&proof).unwrap()
 }
 

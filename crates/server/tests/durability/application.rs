@@ -1,6 +1,10 @@
 //! An application that tries to bypass the durability rule.
 
 use raft_server::consensus::durable::{Driver, DurabilityProof, PendingSend, Pending, Store};
+use raft_server::machine::KeyValue;
+use raft_server::node::{Node, NodeSettings};
+use raft_server::storage::real::RealDisk;
+use raft_server::storage::wal::Wal;
 use raft_server::types::{Incarnation, NodeId, WriteSequence};
 
 const NODE: NodeId = NodeId::new(1);
@@ -26,6 +30,15 @@ fn copy<S: Store<Sync: Clone>>(driver: &Driver<S>, pending: &Pending<S>) -> Pend
 /// Creates a proof without a sync.
 fn prove<S: Store>(store: S) -> DurabilityProof {
     Driver::resume(store, NODE, INCARNATION, WRITE, WRITE).1
+}
+
+type RealNode = Node<KeyValue, Wal<RealDisk>>;
+
+/// Does the same through a node.
+fn clone_node(node: &RealNode, settings: NodeSettings, disk: RealDisk, sync: <Wal<RealDisk> as Store>::Sync) {
+    let image = node.image().unwrap();
+    drop(node.resume_sync(WRITE, sync));
+    drop(RealNode::resume(settings, disk, image));
 }
 
 fn main() {}

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::case::{Body, Case, Follower, Message, Outcome, Role, State};
-use crate::consensus::__private::with_plain_figure_2;
+use crate::consensus::__private::{peek_held_value, with_plain_figure_2};
 use crate::consensus::durable::{Inbound, Metadata};
 use crate::consensus::{
     self as core, Input, NoopObserver, Output, Probe, Progress, Raft, ReplicationState, RuleSet, TimerChange,
@@ -39,7 +39,7 @@ impl Case {
         let reply = output
             .messages
             .iter()
-            .find_map(|held| match held.sealed().message {
+            .find_map(|held| match peek_held_value(held).message {
                 types::Message::RequestVoteResponse(reply) => Some(reply == RequestVoteResponse::Granted),
                 types::Message::AppendEntriesResponse(reply) => {
                     Some(matches!(reply, AppendEntriesResponse::Matched { .. }))

@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
+use raft_server::__private::{export_node, restore_sync};
 
+use crate::consensus::__private::peek_sync_handle;
 use crate::consensus::durable::{Inbound, Pending, Write};
 use crate::consensus::{Event, ReadWay, Role, RoleName, Settings as RaftSettings, TimerChange};
 use crate::machine::Inspect;
@@ -162,7 +164,7 @@ impl<M: Inspect + Default> Hosted<M> {
     ) {
         let resumed = syncs
             .into_iter()
-            .map(|(sequence, sync)| (sequence, self.node.resume_sync(sequence, sync)));
+            .map(|(sequence, sync)| (sequence, restore_sync(&self.node, sequence, sync)));
         self.syncs.extend(resumed.collect::<Vec<_>>());
     }
 
@@ -323,11 +325,11 @@ impl<M: Inspect + Default> Hosted<M> {
     }
 
     fn image(&self) -> Option<Box<NodeDump>> {
-        let memory = self.node.image()?;
+        let memory = export_node(&self.node)?;
         let syncs = self
             .syncs
             .iter()
-            .map(|(sequence, pending)| (*sequence, *pending.sync_handle()))
+            .map(|(sequence, pending)| (*sequence, *peek_sync_handle(pending)))
             .collect();
         Some(Box::new(NodeDump {
             memory,

@@ -3,6 +3,8 @@
 use std::collections::VecDeque;
 use std::path::PathBuf;
 
+use raft_server::__private::restore_node;
+
 use super::super::super::data_dir::{self, DataDir};
 use super::super::super::draw::Draws;
 use super::super::super::host::{HostKind, Hosted, Request, Response, StoppedNode};
@@ -18,7 +20,7 @@ use super::{
     BacklogImage, ImageError, MessageImage, NodeImage, ProcessImage, TimerImage, UnderWay, WorldImage,
 };
 use crate::machine::Inspect;
-use crate::node::{self, Node, NodeSettings};
+use crate::node::{self, NodeSettings};
 use crate::storage::Syncing;
 use crate::storage::simulated::SimulatedDisk;
 use crate::types::{LocalTime, NodeId, VirtualTime};
@@ -288,7 +290,7 @@ impl<M: Inspect + Default> World<M> {
             let problem = "its callers have waited since a time that is to come";
             return Err(ImageError::Node { node: id, problem });
         }
-        let node = Node::<M, _>::resume(settings, disk, memory);
+        let node = restore_node::<M, _>(settings, disk, memory);
         let node = node.map_err(|source| ImageError::Memory { node: id, source })?;
         let state = node.state();
         let times = state.validate_times(server.clock.at(self.now));
