@@ -25,6 +25,16 @@ fn strangers_change_nothing() {
     lab.write(1);
     let addresses =
         |lab: &Lab| [1, 2, 3].map(|id| std::fs::read_to_string(lab.folder(id).join("addresses")).unwrap());
+
+    // Each server stores the other two as soon as it has heard from them.
+    let has_both_peers = |file: &String| {
+        let (_, taking_part) = file.split_once("taking_part:").unwrap();
+        taking_part.matches(char::is_numeric).count() == 2
+    };
+    eventually("all know that the others take part", || {
+        addresses(&lab).iter().all(has_both_peers).then_some(())
+    });
+
     let before = (lab.common_state(), addresses(&lab));
     for victim in [1, 2, 3] {
         let strangers = lab.strangers(victim);
