@@ -9,6 +9,7 @@ mod edges;
 mod lab;
 mod machine;
 mod pressure;
+mod side_files;
 mod store;
 
 use std::sync::atomic::Ordering::SeqCst;

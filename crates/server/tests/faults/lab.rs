@@ -11,7 +11,7 @@ use std::{fs, thread};
 use raft_server::node::Sent;
 use raft_server::types::{Address, ClusterId, Configuration, JoinToken, NodeId};
 use raft_server::{
-    Begin, Client, Server, ServerError, ServerOptions, Status, TcpLinks, TcpTransport, Transport,
+    Begin, Client, Mailbox, Server, ServerError, ServerOptions, Status, TcpLinks, TcpTransport, Transport,
 };
 
 use super::machine::{OnDisk, State, Switches, Trouble};
@@ -100,6 +100,8 @@ pub struct Lab {
     pub servers: BTreeMap<u64, Server>,
     pub options: BTreeMap<u64, ServerOptions>,
     pub switches: Arc<Switches>,
+    /// The incarnation of the server that has started last.
+    pub last_incarnation: AtomicU64,
     template: ServerOptions,
     home: tempfile::TempDir,
 }
@@ -117,6 +119,7 @@ impl Lab {
             servers: BTreeMap::new(),
             options: BTreeMap::new(),
             switches: Arc::default(),
+            last_incarnation: AtomicU64::default(),
             template,
             home: tempfile::tempdir().unwrap(),
         }
@@ -146,7 +149,8 @@ impl Lab {
         let options = &self.options[&id];
         let links = eventually("the port is free", || TcpLinks::bind(options.address.text()).ok());
         let (folder, machine) = (self.folder(id), self.machine(id));
-        let connect = |mailbox| {
+        let connect = |mailbox: Mailbox| {
+            self.last_incarnation.store(mailbox.incarnation.number(), SeqCst);
             Pausing(
                 links.open(mailbox),
                 id,
