@@ -12,6 +12,7 @@
 //! - `newest-segment` names the newest segment of the log, and how much of it was synced when the log was
 //!   last closed. It is written before the first batch of a segment, so that a write needs no additional
 //!   sync. After a crash, damage to the last batches can still look like a torn write.
+//! - `alarm` exists if the server has learned of lost data, and must not start again.
 //! - `cluster`, in the directory of a `Cluster`, records that all its servers were founded.
 //!
 //! A server that joined does not vote before it knows a configuration. If its ID had belonged to a voter
@@ -19,6 +20,7 @@
 
 pub(crate) mod addresses;
 pub(crate) mod adoption;
+pub(crate) mod alarm;
 pub(crate) mod begin;
 pub(crate) mod founding;
 pub(crate) mod lost_folder;

@@ -63,6 +63,7 @@ mod options;
 mod released;
 mod reporting;
 mod server;
+mod stderr_log;
 #[doc(hidden)]
 pub mod storage;
 mod store_suite;

@@ -1,4 +1,5 @@
-//! Logging of a server with the crate `tracing`. Without the feature `tracing`, nothing is logged.
+//! Logging of a server with the crate `tracing`. Without a subscriber, only lasting trouble goes to
+//! [standard error](crate::stderr_log).
 
 use crate::consensus::{Event, Observer};
 use crate::network::links::LinkError;

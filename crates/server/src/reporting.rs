@@ -6,3 +6,4 @@ mod lag;
 pub(crate) mod metrics;
 pub(crate) mod report;
 pub(crate) mod status;
+mod trouble;

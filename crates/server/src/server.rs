@@ -35,7 +35,7 @@ use crate::engine::timers::Timers;
 use crate::identity::addresses::Addresses;
 use crate::identity::begin::{Begin, BeginError};
 use crate::identity::founding::{self, Founding};
-use crate::identity::{owner, starts};
+use crate::identity::{alarm, owner, starts};
 use crate::machine::{AnswerFile, StateMachine, message_of_panic};
 use crate::network::links::{ClosedLinks, Links, PeerVersions};
 use crate::network::transport::Transport;
@@ -44,14 +44,14 @@ use crate::node::{Effects, Node, StartError};
 use crate::observer::TracingObserver;
 use crate::options::ServerOptions;
 use crate::reporting::journal::Journal;
-use crate::reporting::report::{Reporter, SyncTime};
+use crate::reporting::report::{Reporter, SyncTime, report_end};
 use crate::reporting::status::{Health, Status};
 use crate::storage::memory::MemoryStore;
 use crate::storage::real::{DirectoryError, RealDisk};
 use crate::storage::space::Volume;
 use crate::storage::wal::TornTail;
 use crate::types::disk::Disk;
-use crate::types::{Incarnation, LogIndex, LogPosition};
+use crate::types::{Incarnation, LogIndex, LogPosition, NodeId};
 
 /// Reason why a server did not start.
 #[derive(Debug, thiserror::Error)]
@@ -161,10 +161,10 @@ impl<M: StateMachine, S: GroupSync + 'static> Storage<M, S> {
         let share = || self.disk.as_ref().and_then(Disk::share);
         let mut founding = Founding::open(share(), node.settings().cluster, &node.state().persistent.log)?;
         let addresses = Addresses::open(share(), node.routes_mut(), log)?;
-        if let Some(mut disk) = self.disk.take() {
+        if let Some(disk) = &mut self.disk {
             node.keep_answers_in(AnswerFile::open(disk.directory())?);
             founding.mark()?;
-            starts::record(&mut disk, node.settings().raft.incarnation)?;
+            starts::record(disk, node.settings().raft.incarnation)?;
         }
         Ok((founding, addresses))
     }
@@ -179,6 +179,13 @@ impl<M: StateMachine, S: GroupSync> Node<M, S> {
         self.enable_safeguards();
         self.set_budget(options.budget(), cache);
     }
+}
+
+/// Opens and locks the directory of the server `node`, unless it contains an [alarm].
+fn open_directory(directory: &Path, node: NodeId) -> Result<RealDisk, ServerError> {
+    let disk = RealDisk::open(directory)?;
+    alarm::check(&disk, node).map_err(|error| ServerError::begin(directory, error.into()))?;
+    Ok(disk)
 }
 
 /// Refuses a state machine that has applied entries of another log. It would skip as many new ones.
@@ -213,7 +220,8 @@ impl Server {
     /// # Errors
     ///
     /// Returns an error if an option is invalid, or if the directory is in use, can't be read or
-    /// written, or does not match `begin`.
+    /// written, or does not match `begin`. A server also refuses to start after it has learned that it has
+    /// lost its directory, or that a leader lacks committed entries.
     pub fn start<M: StateMachine, T: Transport>(
         options: &ServerOptions,
         begin: Begin,
@@ -222,7 +230,7 @@ impl Server {
         connect: impl FnOnce(Mailbox) -> T,
     ) -> Result<Self, ServerError> {
         options.check().map_err(ServerError::Options)?;
-        let disk = RealDisk::open(directory)?;
+        let disk = open_directory(directory, options.id)?;
         if begin != Begin::Continue && !starts::has_run(&disk) {
             check_machine(&machine, None, directory)?;
         }
@@ -264,7 +272,7 @@ impl Server {
     ) -> Result<Self, ServerError> {
         options.check().map_err(ServerError::Options)?;
         check_machine(&machine, Some(&content.log), directory)?;
-        let mut disk = RealDisk::open(directory)?;
+        let mut disk = open_directory(directory, options.id)?;
         owner::check(&disk, options.identity(), &content.log)
             .map_err(|error| ServerError::begin(directory, error.into()))?;
         let is_empty =
@@ -353,8 +361,8 @@ impl Server {
             syncer,
             finished_syncs,
             close,
+            disk,
             volume,
-            ..
         } = storage;
         let name = |work| format!("raft-{work}-{}", options.id.number());
         let (applier, apply_thread) = Applier::start(name("apply")).map_err(ServerError::Thread)?;
@@ -368,7 +376,7 @@ impl Server {
         let links = Links::new(&mailbox, options.election_timeout);
         let watch = Watch::new(Status::of(&node, 0, &links, timers.now()), health.clone());
         let engine = Engine {
-            peers: Peers::new(&node, options),
+            peers: Peers::new(&node, options, disk),
             node,
             effects,
             transport: connect(mailbox.clone()),
@@ -402,6 +410,7 @@ impl Server {
             is_finishing: false,
         };
         let name = format!("raft-{}", options.id.number());
+        let id = options.id;
         let end = EndOfThread(watch.clone());
         let work = move || {
             let end = end;
@@ -422,7 +431,7 @@ impl Server {
                 Err(panic) => Err(ServerFailure::of_panic(&*panic)),
             };
             let reason = ended.as_ref().err().map(ServerFailure::to_string);
-            observer.server_ended(reason.as_deref());
+            report_end(id, reason.as_deref(), observer);
             end.0.end(ended);
         };
         let thread = thread::Builder::new().name(name).spawn(work);
@@ -499,7 +508,7 @@ mod tests {
     use super::*;
     use crate::consensus::durable::{Store, Write};
     use crate::machine::KeyValue;
-    use crate::types::{Address, Configuration, NodeId};
+    use crate::types::{Address, Configuration};
 
     /// A store whose syncs panic.
     struct PanickingStore;

@@ -39,7 +39,7 @@ use crate::network::transport::Transport;
 use crate::node::{ClientAnswer, Effects, Node, NodeError, NodeInput, Query, ROUTES_MOST, Worked};
 use crate::observer::TracingObserver;
 use crate::reporting::journal::{Journal, JournalPage};
-use crate::reporting::report::{Alert, Reporter};
+use crate::reporting::report::Reporter;
 use crate::reporting::status::{Health, Status};
 use crate::types::{ClientRequest, Configuration, LocalTime, LogIndex, MembershipChange, NodeId};
 
@@ -549,11 +549,6 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         let open = self.open_requests.count();
         let mut status = Status::of(&self.node, open, &self.links, self.now);
         self.mark_emptied_peers(&mut status);
-        if let Some(leader) = self.node.take_contradicting_leader() {
-            self.health.contradicting_leader = Some(leader);
-            self.reporter
-                .alert(Alert::Contradiction(leader), self.now, self.observer);
-        }
         self.health.shortage = self.node.shortage(self.now);
         self.reporter.update(&status, self.now, self.observer);
         self.reporter
@@ -631,7 +626,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
             self.snapshots.write_piece(piece);
         }
         if let Some(reason) = self.effects.snapshot_failure.take() {
-            self.observer.snapshot_failed(&reason);
+            self.reporter.snapshot_failed(&reason, self.observer);
             self.health.snapshot_failures += 1;
             self.health.last_snapshot_failure = Some(reason.into());
         }

@@ -7,12 +7,14 @@
 //!    has sent both is never [blank](is_blank) again. Each server [stores](super::addresses) these voters.
 //! 2. It drops a blank message from such a voter, and answers with a [notice].
 //! 3. A server that gets a notice stops, if it is blank. So a stray one can't stop a healthy server.
+//!    It stores an [alarm](super::alarm) first, because no peer may be there to object to its next start.
 //! 4. A leader's first message would end that state. So a blank server [asks](Inquiry) before it takes one.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use crate::consensus::durable::Inbound;
+use crate::identity::alarm::Alarm;
 use crate::node::Routes;
 use crate::types::{
     ClusterId, Configuration, Envelope, Gossip, LocalTime, LogIndex, Message, NodeId, Route, RouteNews, Term,
@@ -25,14 +27,18 @@ const PATIENCE_MAX: Duration = Duration::from_secs(1);
 const HELD_MAX: usize = 4096;
 
 #[derive(Debug, thiserror::Error)]
-#[error(
-    "{witness} has seen {own} take part in this cluster, but this folder is new. So {own} has lost its votes and \
-     its entries, and must not run again. Remove {own} from the cluster, which needs a running majority. Then \
-     delete this folder, and let a new server join. To found a new cluster instead, stop all old servers first"
-)]
+#[error("{}", self.alarm().explain(self.own))]
 pub(crate) struct LostFolder {
     pub(crate) own: NodeId,
     pub(crate) witness: NodeId,
+}
+
+impl LostFolder {
+    pub(crate) fn alarm(&self) -> Alarm {
+        Alarm::LostFolder {
+            witness: self.witness,
+        }
+    }
 }
 
 /// True if a server with this term and this number has never taken part in `cluster`, but could.

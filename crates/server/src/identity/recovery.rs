@@ -8,7 +8,7 @@ use std::sync::Arc;
 use crate::consensus::Persistent;
 use crate::consensus::durable::{Metadata, Store, Write};
 use crate::identity::begin::{Begin, BeginError};
-use crate::identity::{addresses, founding};
+use crate::identity::{addresses, alarm, founding};
 use crate::machine::{SerialCheck, Sessions, StateMachine};
 use crate::node::{StartError, recovered_state, snapshot};
 use crate::options::ServerOptions;
@@ -34,6 +34,9 @@ const INDEX_GAP: u64 = 1 << 32;
 /// Of the servers that are left, take the one whose [`last`](Self::last) entry has the highest
 /// term, and of these the one with the highest index. Remove the data of the lost servers, and let
 /// new servers join under new IDs.
+///
+/// A recovery also ends the alarm of a server that has seen a
+/// [contradicting leader](crate::Health::contradicting_leader).
 ///
 /// ```no_run
 /// use raft_server::{Recovery, ServerOptions};
@@ -209,6 +212,9 @@ impl Recovery {
         let sync = self.wal.begin(&write).map_err(failed)?;
         let synced = Wal::<RealDisk>::sync(sync).map_err(failed)?;
         self.wal.settle(synced);
+
+        // This comes last, so that a recovery that is interrupted leaves the server stopped.
+        alarm::clear(self.wal.disk_mut()).map_err(ServerError::Io)?;
         drop(self.wal.close());
         Ok(())
     }

@@ -3,6 +3,7 @@
 //! Both follow from changes of the [`Status`]. Without the feature `metrics`, no metrics are kept.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::io::ErrorKind;
 use std::time::{Duration, Instant};
 
 use crate::network::links::LinkError;
@@ -12,7 +13,9 @@ use crate::reporting::lag::Lag;
 #[cfg(feature = "metrics")]
 use crate::reporting::metrics::Metrics;
 use crate::reporting::status::Status;
-use crate::types::{LocalTime, NodeId, Term};
+use crate::reporting::trouble::{Topic, TroubleLog};
+use crate::stderr_log;
+use crate::types::{LocalTime, LogIndex, NodeId, Term};
 
 /// While a link keeps failing, its error is logged once in this time.
 const LINK_ERROR_INTERVAL: Duration = Duration::from_secs(60);
@@ -40,12 +43,18 @@ pub(crate) enum Alert {
          copy their folders. Then recover the cluster from one server"
     )]
     Contradiction(NodeId),
+    #[error(
+        "can't write the file `alarm` ({0}), so a restart would forget the lost data. Do not start this server again"
+    )]
+    AlarmNotStored(ErrorKind),
 }
 
 /// Reports the changes of one server.
 pub(crate) struct Reporter {
     term: Term,
     leader: Option<NodeId>,
+    /// The last entry of the latest snapshot.
+    snapshot: LogIndex,
     /// Followers whose loss of data was reported in this term.
     damaged: BTreeSet<NodeId>,
     /// The followers that lack committed entries of this term's leader.
@@ -56,6 +65,7 @@ pub(crate) struct Reporter {
     alerts: BTreeMap<Alert, LocalTime>,
     /// The link errors that were logged last, oldest first.
     link_errors: VecDeque<(Instant, LinkError)>,
+    trouble: TroubleLog,
     #[cfg(feature = "metrics")]
     metrics: Metrics,
     sync_time: SyncTime,
@@ -66,11 +76,13 @@ impl Reporter {
         Self {
             term: Term::default(),
             leader: None,
+            snapshot: LogIndex::GENESIS,
             damaged: BTreeSet::new(),
             lags: BTreeMap::new(),
             shortage: None,
             alerts: BTreeMap::new(),
             link_errors: VecDeque::new(),
+            trouble: TroubleLog::new(node),
             #[cfg(feature = "metrics")]
             metrics: Metrics::new(node),
             sync_time: SyncTime::of(node),
@@ -93,6 +105,13 @@ impl Reporter {
         for peer in &status.peers {
             if let Some(acknowledged) = peer.lost_data.filter(|_| self.damaged.insert(peer.id)) {
                 log.data_lost(peer.id, acknowledged);
+                self.trouble.print_once(
+                    Topic::DataLost(peer.id),
+                    format_args!(
+                        "{} has lost data that it had acknowledged. Remove it, and add a new server",
+                        peer.id
+                    ),
+                );
             }
             if peer.matched >= status.commit {
                 self.lags.remove(&peer.id);
@@ -103,13 +122,62 @@ impl Reporter {
                 .is_growing(peer, status.snapshot, now)
             {
                 log.follower_behind(peer.id, peer.lag);
+                self.trouble.print_once(
+                    Topic::FollowerBehind(peer.id),
+                    format_args!(
+                        "{} can't catch up. Check its link, its disk and its state machine",
+                        peer.id
+                    ),
+                );
             }
         }
+        self.snapshot = status.snapshot;
+        self.report_lost_contact(status, now);
+    }
+
+    /// Prints a lasting lack of a leader, and the members that stay unreachable.
+    fn report_lost_contact(&mut self, status: &Status, now: LocalTime) {
+        let needs_leader = status.leader.is_none() && status.configuration.is_member(status.id);
+        self.trouble.forget_ended(|topic| match topic {
+            Topic::NoLeader => !needs_leader,
+            Topic::Unreachable(peer) => !status.unreachable.contains_key(&peer),
+            _ => false,
+        });
+
+        if needs_leader {
+            let message = "knows no leader. Check that a majority of the voters run and reach each other";
+            self.trouble.print_if_lasting(Topic::NoLeader, now, message);
+        }
+        for (&peer, reason) in &status.unreachable {
+            if status.configuration.is_member(peer) {
+                self.trouble.print_if_lasting(
+                    Topic::Unreachable(peer),
+                    now,
+                    format_args!("can't send to {peer}: {reason}. Start that server, or replace it"),
+                );
+            }
+        }
+    }
+
+    pub(crate) fn snapshot_failed(&mut self, reason: &str, log: TracingObserver) {
+        log.snapshot_failed(reason);
+        self.trouble.print_once(
+            Topic::SnapshotFailure(self.snapshot),
+            format_args!("a snapshot has failed, and the log grows until one succeeds: {reason}"),
+        );
     }
 
     pub(crate) fn note_shortage(&mut self, shortage: Option<Shortage>, now: LocalTime, log: TracingObserver) {
         #[cfg(feature = "metrics")]
         self.metrics.note_shortage(shortage);
+
+        match shortage {
+            Some(shortage @ Shortage::Disk) => self.trouble.print_once(Topic::FullDisk, shortage),
+            Some(shortage @ (Shortage::Memory | Shortage::Majority)) => {
+                self.trouble.print_if_lasting(Topic::NoRoom, now, shortage);
+            }
+            None => self.trouble.forget_ended(|topic| topic == Topic::NoRoom),
+        }
 
         let Some(shortage) = shortage else {
             // Under load, memory is short for moments. These must not fill the log.
@@ -129,6 +197,7 @@ impl Reporter {
     }
 
     pub(crate) fn alert(&mut self, alert: Alert, now: LocalTime, log: TracingObserver) {
+        self.trouble.print_once(Topic::Alert(alert), alert);
         self.alerts
             .retain(|_, logged| now.since(*logged) < TROUBLE_INTERVAL);
         self.alerts.entry(alert).or_insert_with(|| {
@@ -147,6 +216,10 @@ impl Reporter {
             return;
         }
         log.link_closed(&error);
+        self.trouble.print_once(
+            Topic::RefusedLink,
+            format_args!("closed a link from another server: {}", error.error),
+        );
         if self.link_errors.len() == MAX_LINK_ERRORS {
             self.link_errors.pop_front();
         }
@@ -155,6 +228,14 @@ impl Reporter {
 
     pub(crate) fn sync_time(&self) -> &SyncTime {
         &self.sync_time
+    }
+}
+
+/// Reports that the server `node` has stopped, by itself if there is a `failure`.
+pub(crate) fn report_end(node: NodeId, failure: Option<&str>, log: TracingObserver) {
+    log.server_ended(failure);
+    if let Some(reason) = failure {
+        stderr_log::print_unless_traced(format_args!("{node} has stopped: {reason}"));
     }
 }
 

@@ -66,7 +66,8 @@ pub struct Health {
     /// The reason why the server can't take writes, now or soon.
     pub shortage: Option<Shortage>,
     /// A leader whose log has contradicted an entry that this server knows to be committed. Acknowledged
-    /// writes are then lost, or the servers differ. Copy this server's directory before it starts again.
+    /// writes are then lost, or the servers differ. The server takes no snapshot from a leader any more, and
+    /// refuses to start again until it is [recovered](crate::Recovery).
     pub contradicting_leader: Option<NodeId>,
 }
 

@@ -1,11 +1,14 @@
 //! A voter loses its folder, and repeats its first start.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use raft_server::consensus::Compaction;
 use raft_server::machine::KeyValue;
-use raft_server::types::{Address, ClusterId, Configuration, Gossip, JoinToken, Message, NodeId};
-use raft_server::{Begin, LocalNetwork, Recovery, Sent, Server, ServerOptions, Status, Transport};
+use raft_server::types::{Address, ClusterId, Configuration, Gossip, JoinToken, LogIndex, Message, NodeId};
+use raft_server::{
+    Begin, LocalNetwork, Recovery, ReplicationStatus, Sent, Server, ServerError, ServerOptions, Status,
+    Transport,
+};
 
 use super::PATIENCE;
 use super::identity::{founders, patiently};
@@ -71,6 +74,15 @@ impl Three {
     }
 
     fn start_with(&self, options: &ServerOptions, begin: Begin) -> Server {
+        self.try_start(options, begin).unwrap()
+    }
+
+    /// Returns the reason why the server does not start.
+    fn refusal(&self, id: NodeId, begin: Begin) -> String {
+        self.try_start(&self.options(id), begin).unwrap_err().to_string()
+    }
+
+    fn try_start(&self, options: &ServerOptions, begin: Begin) -> Result<Server, ServerError> {
         let connect = |mailbox| {
             self.links.network.connect(options.address.clone(), mailbox);
             self.links.clone()
@@ -82,7 +94,6 @@ impl Three {
             KeyValue::default(),
             connect,
         )
-        .unwrap()
     }
 
     fn found_again(&self, id: NodeId) -> Server {
@@ -129,7 +140,7 @@ fn assert_stops(server: Server) {
 }
 
 #[test]
-fn it_stops_at_every_start_whether_its_witness_has_led_or_followed() {
+fn it_stops_whether_its_witness_has_led_or_followed() {
     for (cluster, rotation) in CLUSTERS
         .into_iter()
         .flat_map(|cluster| [(cluster, 0), (cluster, 1)])
@@ -139,7 +150,11 @@ fn it_stops_at_every_start_whether_its_witness_has_led_or_followed() {
 
         let behind = three.start(behind, Begin::Continue);
         assert_stops(three.found_again(emptied));
-        assert_stops(three.start(emptied, Begin::Continue));
+        let refusal = three.refusal(emptied, Begin::Continue);
+        assert!(
+            refusal.contains(&format!("Remove {emptied} from the cluster")),
+            "{refusal}"
+        );
 
         let complete = three.start(complete, Begin::Continue);
         assert_eq!([read(&behind), read(&complete)], ["new", "new"]);
@@ -208,8 +223,31 @@ fn a_late_founder_votes() {
 }
 
 #[test]
-fn a_leader_without_a_committed_entry_is_reported() {
-    let three = Three::new(0);
+fn emptied_founders_do_not_start_after_their_witness_has_stopped() {
+    for cluster in CLUSTERS {
+        let three = Three::new(cluster);
+        let [witness, second, third] = three.found().map(|server| server.id());
+
+        let running = three.start(witness, Begin::Continue);
+        for emptied in [second, third] {
+            assert_stops(three.found_again(emptied));
+        }
+        drop(running);
+
+        for emptied in [second, third] {
+            for begin in [Begin::Continue, founders(3), Begin::Join] {
+                let refusal = three.refusal(emptied, begin);
+                assert!(
+                    refusal.contains(&format!("{witness} has seen {emptied}")),
+                    "{refusal}"
+                );
+            }
+        }
+    }
+}
+
+/// Returns a server with x=new, and a running leader that lacks this committed write.
+fn contradict_a_commit(three: &Three) -> [Server; 2] {
     let [complete, behind, other] = three.found();
     let id = behind.id();
     drop(behind);
@@ -226,9 +264,60 @@ fn a_leader_without_a_committed_entry_is_reported() {
         let recovery = Recovery::open(&three.options(id), &three.folder(id)).unwrap();
         recovery.continue_with(members.clone()).unwrap();
     }
-    let _behind = three.start(id, Begin::Continue);
+    let behind = three.start(id, Begin::Continue);
     let is_reported = |_: &Status| complete.health().contradicting_leader == Some(id);
     assert!(complete.watch().wait_for(is_reported, PATIENCE).is_some());
+    [complete, behind]
+}
+
+#[test]
+fn a_contradicted_server_starts_only_after_a_recovery() {
+    let three = Three::new(0);
+    let [complete, leader] = contradict_a_commit(&three);
+    let id = complete.id();
+    drop(complete);
+
+    let open_recovery = || Recovery::open(&three.options(id), &three.folder(id)).unwrap();
+    for _ in 0..3 {
+        let refusal = three.refusal(id, Begin::Continue);
+        let cause = format!("the leader {} has contradicted", leader.id());
+        assert!(
+            refusal.contains(&cause) && refusal.contains("--recover"),
+            "{refusal}"
+        );
+
+        // A look at the folder is no recovery.
+        drop(open_recovery());
+    }
+
+    let recovery = open_recovery();
+    recovery
+        .found_new_cluster(KeyValue::default(), LogIndex::GENESIS)
+        .unwrap();
+    assert_eq!(read(&three.start(id, Begin::Continue)), "new");
+}
+
+#[test]
+fn a_contradicted_server_takes_no_snapshot_from_the_leader() {
+    let three = Three::new(0);
+    let [complete, leader] = contradict_a_commit(&three);
+    for _ in 0..50 {
+        write(&leader, "x=other");
+    }
+
+    // The leader keeps entries only for a follower that answers.
+    let last = leader.status().unwrap().last;
+    let is_sending = |status: &Status| matches!(status.peers[0].flow, ReplicationStatus::Snapshot { .. });
+    let has_installed = |status: &Status| status.snapshot >= last;
+    let start = Instant::now();
+    while !is_sending(&leader.status().unwrap()) && !has_installed(&complete.status().unwrap()) {
+        assert!(start.elapsed() < PATIENCE, "{:?}", leader.status());
+        write(&leader, "x=other");
+        leader.take_snapshot();
+    }
+
+    assert_eq!(complete.watch().wait_for(has_installed, 5 * TIMEOUT), None);
+    assert_eq!(complete.read_local("x").wait().unwrap().answer, "new");
 }
 
 #[test]

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::{Engine, Failure};
 use crate::consensus::durable::{GroupSync, Inbound};
+use crate::identity::alarm::{self, Alarm};
 use crate::identity::lost_folder::{self, Inquiry, LostFolder};
 use crate::identity::newcomers::Newcomers;
 use crate::machine::StateMachine;
@@ -12,10 +13,11 @@ use crate::node::{Node, NodeInput};
 use crate::options::ServerOptions;
 use crate::reporting::report::Alert;
 use crate::reporting::status::Status;
+use crate::storage::real::RealDisk;
 use crate::types::{ClusterId, Envelope, LogIndex, Message, NodeId, Term};
 use crate::wire::{HelloFault, WireError};
 
-/// A server's knowledge of the others. A restart loses it.
+/// A server's knowledge of the others. A restart loses all of it but an [alarm].
 pub(crate) struct Peers {
     pub(super) newcomers: Newcomers,
     inquiry: Inquiry,
@@ -24,10 +26,16 @@ pub(crate) struct Peers {
     /// The index of the configuration whose voters have been greeted.
     greeted: Option<LogIndex>,
     needs_distinct_addresses: bool,
+    /// The directory for an alarm. `None` for a server in memory, and once an alarm is stored.
+    alarm_disk: Option<RealDisk>,
 }
 
 impl Peers {
-    pub(crate) fn new<M: StateMachine, S: GroupSync>(node: &Node<M, S>, options: &ServerOptions) -> Self {
+    pub(crate) fn new<M: StateMachine, S: GroupSync>(
+        node: &Node<M, S>,
+        options: &ServerOptions,
+        disk: Option<RealDisk>,
+    ) -> Self {
         Self {
             newcomers: Newcomers::new(options.election_timeout),
             inquiry: Inquiry::new(
@@ -38,6 +46,7 @@ impl Peers {
             emptied: BTreeSet::new(),
             greeted: None,
             needs_distinct_addresses: options.needs_distinct_addresses,
+            alarm_disk: disk,
         }
     }
 }
@@ -53,6 +62,12 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         let Some(mut message) = self.check_own_folder(found, message)? else {
             return Ok(None);
         };
+
+        // A later snapshot of the contradicting leader would replace the committed entries unnoticed.
+        let is_snapshot = matches!(message.get().message, Message::InstallSnapshot(_));
+        if is_snapshot && self.health.contradicting_leader.is_some() {
+            return Ok(None);
+        }
 
         let log = &self.node.state().persistent.log;
         if !self.founding.admit(found, &message.get().message, log)? {
@@ -76,6 +91,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         }
         let cluster = self.node.settings().cluster;
         self.on_peer_message(NodeInput::Receive { cluster, message })?;
+        self.check_for_contradiction();
         Ok(None)
     }
 
@@ -100,6 +116,34 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         Ok(())
     }
 
+    /// Raises the alarm if the node has seen a leader contradict a committed entry.
+    fn check_for_contradiction(&mut self) {
+        let Some(leader) = self.node.take_contradicting_leader() else {
+            return;
+        };
+
+        // The file comes first, because an operator who sees the alarm may restart the server at once.
+        self.store_alarm(Alarm::ContradictedCommit { leader });
+        self.health.contradicting_leader = Some(leader);
+        self.reporter
+            .alert(Alert::Contradiction(leader), self.now, self.observer);
+    }
+
+    /// A failure must not stop the server, because a restart would then erase the alarm. The leader's next
+    /// message causes another attempt.
+    fn store_alarm(&mut self, alarm: Alarm) {
+        let Some(disk) = &mut self.peers.alarm_disk else {
+            return;
+        };
+        match alarm::record(disk, alarm) {
+            Ok(()) => self.peers.alarm_disk = None,
+            Err(error) => {
+                let alert = Alert::AlarmNotStored(error.kind());
+                self.reporter.alert(alert, self.now, self.observer);
+            }
+        }
+    }
+
     pub(super) fn cluster(&self) -> ClusterId {
         self.founding.cluster(&self.node.state().persistent.log)
     }
@@ -122,10 +166,10 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
         if lost_folder::is_notice(envelope) {
             if lost_folder::is_blank(self.term(), self.cluster(), found) {
-                return Err(LostFolder {
-                    own,
-                    witness: envelope.from,
-                });
+                let witness = envelope.from;
+                let failure = LostFolder { own, witness };
+                self.store_alarm(failure.alarm());
+                return Err(failure);
             }
             return Ok(None);
         }
