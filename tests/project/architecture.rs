@@ -98,7 +98,7 @@ const CRATES: &[Crate] = &[
             },
             Layer {
                 module: "machine",
-                may_use: &["types", "consensus::durable"],
+                may_use: &["types", "consensus::durable", "stderr_log"],
                 never: CLOCKS,
             },
             Layer {

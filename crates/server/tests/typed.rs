@@ -3,10 +3,12 @@
 mod encoding;
 mod failures;
 mod handle;
+mod ordinary;
 mod shapes;
 mod tcp_cluster;
 mod time;
 mod upgrade;
+mod warnings;
 
 use std::path::Path;
 use std::time::Duration;

@@ -2,14 +2,16 @@
 
 mod compact;
 mod context;
-mod discard;
+mod difference;
 mod encoding;
 mod fields;
 mod fingerprint;
 mod ignored;
-mod ordered;
 pub(crate) mod parts;
+mod round_trip;
+mod unsorted;
 mod verified;
+mod writer;
 
 use std::collections::BTreeSet;
 use std::error::Error;
@@ -25,6 +27,7 @@ use serde::de::DeserializeOwned;
 pub use self::context::Context;
 pub use self::encoding::EncodingError;
 use self::encoding::{Mismatch, Unsent, decoded, decoded_whole, encoded, encoded_for_storage, text_of};
+use self::round_trip::Doubt;
 use self::verified::VerifiedState;
 use super::{Inspect, MachineSnapshot, RestoreError, SnapshotTask, StateMachine};
 use super::{message_of_panic, plain, read_all, readable};
@@ -150,7 +153,8 @@ pub trait Machine: Debug + Default + Serialize + DeserializeOwned + Send + 'stat
 pub struct Typed<T> {
     state: T,
     snapshot: Option<(LogIndex, VerifiedState)>,
-    /// True in a real server, which has a thread for snapshots, and an operator who needs advice.
+    /// True in a real server, which has a thread for snapshots, and an operator who needs advice. The
+    /// playground must not print warnings, because it may own the terminal.
     is_hosted: bool,
     /// The entries that need not be decodable, and may panic.
     skipped: BTreeSet<LogIndex>,
@@ -194,8 +198,18 @@ impl<T: Machine> Typed<T> {
         self
     }
 
-    /// Encodes a command, for any method that proposes bytes. Fails if it would not come back equal.
+    /// Encodes a command, for any method that proposes bytes. Fails if it is known to come back changed.
+    ///
+    /// If serde can't tell, the command is accepted, and the first one of its type logs a warning.
     pub fn encode(command: &T::Command) -> Result<Bytes, EncodingError> {
+        let (bytes, doubt) = Self::encode_without_warning(command)?;
+        if let Some(doubt) = doubt {
+            doubt.warn_once();
+        }
+        Ok(bytes)
+    }
+
+    fn encode_without_warning(command: &T::Command) -> Result<(Bytes, Option<Doubt>), EncodingError> {
         encoded_for_storage(command).map_err(|mismatch| EncodingError::Value(Unsent(mismatch).into()))
     }
 
@@ -225,12 +239,20 @@ impl<T: Machine> Typed<T> {
         }
 
         let answer = self.state.apply_with(decoded_whole(command)?, &context);
-        let unsent = |mismatch| {
-            refusal(format_args!(
+        Ok(self.encode_answer(&answer))
+    }
+
+    fn encode_answer(&self, answer: &T::Answer) -> Bytes {
+        match encoded_for_storage(answer) {
+            Ok((bytes, Some(doubt))) if self.is_hosted => {
+                doubt.warn_once();
+                bytes
+            }
+            Ok((bytes, _)) => bytes,
+            Err(mismatch) => refusal(format_args!(
                 "the command was executed, but its answer {mismatch}"
-            ))
-        };
-        Ok(encoded_for_storage(&answer).unwrap_or_else(unsent))
+            )),
+        }
     }
 
     /// A command that panics halfway must leave no trace, so this keeps a copy of the state.
@@ -238,13 +260,14 @@ impl<T: Machine> Typed<T> {
     fn execute_or_skip(&mut self, index: LogIndex, command: &[u8]) -> Result<Bytes, Mismatch> {
         let before = encoded_for_storage(&self.state);
         catch_unwind(AssertUnwindSafe(|| self.apply_at(index, command))).or_else(|_| {
-            self.state = decoded(&before?)?;
+            let (state, _) = before?;
+            self.state = decoded(&state)?;
             Ok(refusal("the command was skipped, because it panics"))
         })
     }
 
-    fn keep_snapshot(&mut self, index: LogIndex) -> io::Result<()> {
-        let mut state = VerifiedState::of(&self.state)?;
+    fn keep_snapshot(&mut self, index: LogIndex) -> Result<(), Mismatch> {
+        let mut state = VerifiedState::encode(&self.state)?;
         if !self.is_hosted {
             state.verify()?;
         }
@@ -322,7 +345,8 @@ impl<T: Machine> StateMachine for Typed<T> {
     }
 
     fn perform_snapshot(&mut self, index: LogIndex) -> SnapshotTask {
-        SnapshotTask::ready(self.keep_snapshot(index).map_err(Into::into))
+        let result = self.keep_snapshot(index);
+        SnapshotTask::ready(result.map_err(|mismatch| io::Error::other(mismatch).into()))
     }
 
     fn release_snapshot(&mut self) {
@@ -373,7 +397,8 @@ impl<T: Machine> Inspect for Typed<T> {
     }
 
     fn parse_command(line: &str) -> Result<Bytes, Box<dyn Error>> {
-        Ok(Self::encode(&T::parse_command(line)?)?)
+        let (bytes, _) = Self::encode_without_warning(&T::parse_command(line)?)?;
+        Ok(bytes)
     }
 
     fn describe_answer(answer: &[u8]) -> String {

@@ -4,6 +4,7 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::fmt::Debug;
+use std::time::{Duration, Instant};
 
 use raft_server::TypedError;
 use raft_server::machine::{Machine, StateMachine, Typed};
@@ -38,7 +39,7 @@ impl<V: Value> Machine for Cell<V> {
     }
 }
 
-fn snapshot_of(machine: &mut impl StateMachine) -> Result<Vec<u8>, String> {
+pub(super) fn snapshot_of(machine: &mut impl StateMachine) -> Result<Vec<u8>, String> {
     let task = machine.perform_snapshot(LogIndex::new(1));
     task.wait().map_err(|error| error.to_string())?;
     Ok(machine.snapshot().unwrap().into_bytes().unwrap().into())
@@ -220,6 +221,69 @@ fn equal_maps_and_sets_have_equal_bytes() {
         round_trip(&(map, vec![2, 1])).unwrap()
     };
     assert_eq!(bytes(), bytes());
+}
+
+#[test]
+fn sorts_nested_hash_tables_by_the_text_of_their_keys() {
+    let inner = |keys: [u8; 3]| HashSet::from(keys);
+    let map = HashMap::from([
+        (10, inner([9, 10, 1])),
+        (1, inner([3, 20, 2])),
+        (9, HashSet::new()),
+    ]);
+    let snapshot = round_trip(&(map, HashSet::from(["ä", "a\"", "a"].map(String::from)))).unwrap();
+    let expected = r#"Some(({1:[2,20,3],10:[1,10,9],9:[]},["a","a\"","ä"]))"#;
+    assert_eq!(String::from_utf8(snapshot).unwrap(), expected);
+}
+
+#[test]
+fn writes_unusual_names_and_raw_values_as_ron_does() {
+    #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+    enum Größe {
+        None,
+        Some(u8),
+        #[serde(rename = "inf")]
+        Infinite,
+        #[serde(rename = "1.5")]
+        Number {
+            info: u8,
+            _true: u8,
+        },
+    }
+
+    #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+    #[serde(rename = "two words")]
+    struct Invalid {}
+
+    let number = Größe::Number { info: 1, _true: 2 };
+    let raw = ron::value::RawValue::from_ron("(a:[1])").unwrap().to_owned();
+    let value = ([Größe::None, Größe::Some(1), Größe::Infinite, number], raw);
+    let released = ron::to_string(&Some(&value)).unwrap();
+    assert_eq!(round_trip(&value), Ok(released.into_bytes()));
+
+    let refusal = round_trip(&Invalid {}).unwrap_err();
+    assert!(refusal.contains("can't be encoded"), "{refusal}");
+}
+
+#[test]
+fn accepts_the_deeper_values_that_ron_allows_after_a_closed_list() {
+    let mut tree = Tree::Leaf;
+    for _ in 0..140 {
+        tree = Tree::Newtype(tree.into());
+    }
+    let value = (vec![Vec::<u8>::new(); 20], tree);
+    let released = ron::to_string(&Some(&value)).unwrap();
+    assert_eq!(round_trip(&value), Ok(released.into_bytes()));
+}
+
+/// In quadratic time, this takes minutes.
+#[test]
+fn reads_a_text_with_many_escapes_quickly() {
+    let table = "12,345,67\n".repeat(400_000);
+    let start = Instant::now();
+    let command = Typed::<Cell<String>>::encode(&table).unwrap();
+    assert_eq!(Typed::<Cell<String>>::decode(&command).unwrap(), table);
+    assert!(start.elapsed() < Duration::from_secs(20));
 }
 
 #[test]

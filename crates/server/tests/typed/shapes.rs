@@ -145,6 +145,12 @@ proptest! {
     }
 
     #[test]
+    fn any_text_is_escaped_as_ron_escapes_it(characters in vec(any::<char>(), 0..20)) {
+        let text = String::from_iter(characters);
+        prop_assert_eq!(round_trip(&text), Ok(ron::to_string(&Some(&text)).unwrap().into_bytes()));
+    }
+
+    #[test]
     fn a_value_is_refused_exactly_if_it_would_change(shape in shapes()) {
         let is_stable = ron::from_str(&ron::to_string(&shape).unwrap()).ok().as_ref() == Some(&shape);
         match round_trip(&shape) {

@@ -14,7 +14,7 @@ use ron::{Error, Result};
 use serde::de::value::BorrowedStrDeserializer;
 use serde::de::{DeserializeSeed, Deserializer, EnumAccess, MapAccess, SeqAccess, VariantAccess, Visitor};
 
-use super::encoding::{LEVELS_PER_BRACKET, LEVELS_READ};
+use super::writer::{LEVELS_PER_BRACKET, LEVELS_READ};
 
 /// Deeper values go to RON, which guards the stack.
 const DEPTH_MAX: usize = 8;

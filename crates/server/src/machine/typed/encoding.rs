@@ -12,19 +12,10 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::compact::Compact;
-use super::discard::Discard;
-use super::fingerprint::{Fingerprint, OUTSIDE, Recorder};
+use super::fingerprint::OUTSIDE;
 use super::ignored::{self, Ignored};
-use super::ordered::{Ordered, Pass};
-
-/// Most commands and answers fit into this number of bytes.
-const USUAL_LENGTH: usize = 56;
-
-/// The levels of nesting that are written. More could overflow the stack of a server's thread.
-const LEVELS_WRITTEN: usize = 128;
-/// RON's reader counts up to three levels for one of its writer.
-pub(super) const LEVELS_PER_BRACKET: usize = 3;
-pub(super) const LEVELS_READ: usize = LEVELS_PER_BRACKET * (LEVELS_WRITTEN + 1);
+use super::round_trip::{Doubt, check_round_trip};
+use super::writer::{LEVELS_READ, write_text, write_text_and_fingerprint};
 
 const ADVICE: &str = "Check its serde attributes: RON can't read newtypes, empty structs or similar variants \
     inside `tag`, `untagged` and `flatten`. If such a type is stored already, add a new one instead of changing it";
@@ -73,12 +64,18 @@ pub(super) enum Mismatch {
     Lossy(&'static str, &'static str),
     #[error(
         "`{0}` would come back changed{place}. {ADVICE}",
-        place = place_of(.1)
+        place = describe_field(.1)
     )]
     Changed(&'static str, &'static str),
+    #[error(
+        "`{0}` would come back changed, as an earlier variant with the same encoding. Remove `untagged`, or \
+         give the variants different fields. If the type is stored already, add a new one instead"
+    )]
+    OtherVariant(&'static str),
 }
 
-fn place_of(field: &str) -> String {
+/// Returns the end of a sentence that names `field`.
+pub(super) fn describe_field(field: &str) -> String {
     match field {
         OUTSIDE => String::new(),
         field => format!(", in the field `{field}`"),
@@ -93,90 +90,39 @@ impl From<Mismatch> for EncodingError {
 
 /// Encodes a value. Equal values get equal bytes.
 pub(super) fn text_of<V: Serialize + ?Sized>(value: &V) -> Result<String, Mismatch> {
-    write(value, Pass::TEXT)
-}
-
-fn write<V: Serialize + ?Sized>(value: &V, pass: Pass<'_>) -> Result<String, Mismatch> {
-    let options = ron::Options::default().with_recursion_limit(LEVELS_WRITTEN);
-    let mut text = String::with_capacity(USUAL_LENGTH);
-    match options.to_writer(&mut text, &Ordered(value, pass)) {
-        Ok(()) => Ok(text),
-        Err(ron::Error::ExceededRecursionLimit) => Err(Mismatch::TooDeep(type_name::<V>())),
-        Err(error) => Err(Mismatch::Unwritable(type_name::<V>(), error)),
-    }
+    let text = write_text(value).map_err(unwritable::<V>)?;
+    Ok(text.into_sorted())
 }
 
 pub(super) fn encoded(value: &impl Serialize) -> Result<Bytes, Mismatch> {
     text_of(value).map(Bytes::from)
 }
 
-/// Encodes a value, unless it would not come back equal.
-pub(super) fn encoded_for_storage<V: Serialize + DeserializeOwned>(value: &V) -> Result<Bytes, Mismatch> {
-    let (bytes, fingerprint) = encoded_unverified(value)?;
-    verify::<V>(&bytes, &fingerprint)?;
-    Ok(bytes)
-}
-
-/// The first half of [`encoded_for_storage`]. It passes over the value once.
-pub(super) fn encoded_unverified<V: Serialize>(value: &V) -> Result<(Bytes, Fingerprint), Mismatch> {
-    let recorder = Recorder::default();
-    let text = write(value, recording(value, &recorder))?;
-    Ok((text.into(), recorder.finish()))
-}
-
-/// The second half, which does not need the value.
-pub(super) fn verify<V: Serialize + DeserializeOwned>(
-    bytes: &[u8],
-    original: &Fingerprint,
-) -> Result<(), Mismatch> {
-    let name = type_name::<V>();
-    let (again, ignored) = read::<V>(bytes).map_err(|error| Mismatch::OneWay(name, error))?;
-
-    let recorder = Recorder::default();
-    let pass = Pass {
-        sorts: false,
-        ..recording(&again, &recorder)
-    };
-    Ordered(&again, pass)
-        .serialize(Discard)
-        .map_err(|error| Mismatch::Unwritable(name, error))?;
-    let again = recorder.finish();
-
-    // A type can write a field that it ignores on purpose, for example with `skip_deserializing`.
-    let Some(changed) = original.difference(&again, &ignored.all) else {
-        return Ok(());
-    };
-    Err(match original.lost_in(&again, &ignored.all) {
-        Some(lost) => Mismatch::Lossy(name, lost),
-        None => Mismatch::Changed(name, changed),
-    })
-}
-
-fn recording<'a, V>(value: &V, recorder: &'a Recorder) -> Pass<'a> {
-    // Serde does not say which variant of an `untagged` enum it writes. For the whole value, Rust can tell.
-    let field = recorder.field(OUTSIDE);
-    field.add(std::mem::discriminant(value));
-    Pass {
-        field: Some(field),
-        ..Pass::TEXT
-    }
+/// Encodes a value, unless it is known to come back changed.
+pub(super) fn encoded_for_storage<V: Serialize + DeserializeOwned>(
+    value: &V,
+) -> Result<(Bytes, Option<Doubt>), Mismatch> {
+    let (text, fingerprint) = write_text_and_fingerprint(value).map_err(unwritable::<V>)?;
+    let text = text.into_sorted();
+    let doubt = check_round_trip::<V>(&text, &fingerprint)?;
+    Ok((text.into(), doubt))
 }
 
 /// Decodes a value for a reader that may leave out fields.
 pub(super) fn decoded<V: DeserializeOwned>(bytes: &[u8]) -> Result<V, Mismatch> {
-    let (value, _) = read(bytes).map_err(unreadable::<V>)?;
+    let (value, _) = read_bytes(bytes).map_err(unreadable::<V>)?;
     Ok(value)
 }
 
 /// Decodes a value, unless the bytes have a value in a field that its type lacks.
 pub(super) fn decoded_whole<V: Serialize + DeserializeOwned>(bytes: &[u8]) -> Result<V, Mismatch> {
-    let (value, ignored) = read::<V>(bytes).map_err(unreadable::<V>)?;
+    let (value, ignored) = read_bytes::<V>(bytes).map_err(unreadable::<V>)?;
     if ignored.lost.is_empty() {
         return Ok(value);
     }
 
     // Nothing is lost in a field that the type itself writes, and ignores on purpose.
-    let (_, own) = read::<V>(&encoded(&value)?).map_err(unreadable::<V>)?;
+    let (_, own) = read::<V>(&text_of(&value)?).map_err(unreadable::<V>)?;
     match ignored
         .lost
         .iter()
@@ -187,9 +133,12 @@ pub(super) fn decoded_whole<V: Serialize + DeserializeOwned>(bytes: &[u8]) -> Re
     }
 }
 
+fn read_bytes<V: DeserializeOwned>(bytes: &[u8]) -> Result<(V, Ignored), ron::Error> {
+    read(std::str::from_utf8(bytes)?)
+}
+
 /// Returns a value, and the names of the fields that its type has ignored.
-fn read<V: DeserializeOwned>(bytes: &[u8]) -> Result<(V, Ignored), ron::Error> {
-    let text = std::str::from_utf8(bytes)?;
+pub(super) fn read<V: DeserializeOwned>(text: &str) -> Result<(V, Ignored), ron::Error> {
     let mut compact = Compact::new(text);
     if let Ok(read) = ignored::deserialize(&mut compact)
         && compact.has_read_all()
@@ -203,6 +152,13 @@ fn read<V: DeserializeOwned>(bytes: &[u8]) -> Result<(V, Ignored), ron::Error> {
     let (value, ignored) = ignored::deserialize(&mut reader)?;
     reader.end()?;
     Ok((value, ignored))
+}
+
+pub(super) fn unwritable<V: ?Sized>(error: ron::Error) -> Mismatch {
+    match error {
+        ron::Error::ExceededRecursionLimit => Mismatch::TooDeep(type_name::<V>()),
+        error => Mismatch::Unwritable(type_name::<V>(), error),
+    }
 }
 
 fn unreadable<V>(error: ron::Error) -> Mismatch {

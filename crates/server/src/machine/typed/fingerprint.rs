@@ -5,7 +5,6 @@
 //! types. A sum has no order, so a set may come back in another one. Each name of a field has its own sum, so
 //! an error can name it.
 
-use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::hash::{BuildHasher, Hash};
 
@@ -15,85 +14,93 @@ use smallvec::SmallVec;
 /// Stands for the part of a value that is in no field.
 pub(super) const OUTSIDE: &str = "*";
 
-type Sums = SmallVec<[(&'static str, u64); 8]>;
+type FieldSums = SmallVec<[(&'static str, u64); 8]>;
 
-#[derive(Clone, Debug, Default)]
-pub(super) struct Fingerprint(Sums);
+#[derive(Clone, Debug)]
+pub(super) struct Fingerprint {
+    field_sums: FieldSums,
+    /// The hash of the whole value's discriminant. Serde does not name the variant of an `untagged` enum.
+    variant: u64,
+}
 
 /// A fingerprint that is being taken.
 #[derive(Default)]
-pub(super) struct Recorder(RefCell<Sums>);
-
-/// The place of one field in a [`Recorder`].
-#[derive(Clone, Copy)]
-pub(super) struct Field<'a> {
-    recorder: &'a Recorder,
-    place: usize,
+pub(super) struct Recorder {
+    field_sums: FieldSums,
+    /// The sum of the innermost open field.
+    current_sum: u64,
 }
 
 impl Recorder {
     #[inline]
-    pub(super) fn field(&self, name: &'static str) -> Field<'_> {
-        let mut sums = self.0.borrow_mut();
-        let place = sums.iter().position(|(own, _)| *own == name).unwrap_or_else(|| {
-            sums.push((name, 0));
-            sums.len() - 1
-        });
-        Field {
-            recorder: self,
-            place,
-        }
-    }
-
-    pub(super) fn finish(self) -> Fingerprint {
-        Fingerprint(self.0.into_inner())
-    }
-}
-
-impl Field<'_> {
-    pub(super) fn add(self, fact: impl Hash) {
-        let (_, sum) = &mut self.recorder.0.borrow_mut()[self.place];
-        *sum = sum.wrapping_add(FixedState::default().hash_one(fact));
+    pub(super) fn add(&mut self, fact: impl Hash) {
+        let hash = FixedState::default().hash_one(fact);
+        self.current_sum = self.current_sum.wrapping_add(hash);
     }
 
     /// A type can write a set or a map as one text, so the order of the words does not count.
-    pub(super) fn add_text(self, text: &str) {
+    pub(super) fn add_text(&mut self, text: &str) {
         self.add(("text", text.bytes().map(u64::from).sum::<u64>()));
-        for word in text
-            .as_bytes()
-            .split(|byte| byte.is_ascii() && !byte.is_ascii_alphanumeric())
-        {
+
+        let is_separator = |byte: &u8| byte.is_ascii() && !byte.is_ascii_alphanumeric();
+        for word in text.as_bytes().split(is_separator) {
             self.add(word);
         }
     }
 
+    /// Returns the sum of the surrounding field, which [`end_field`](Self::end_field) needs.
     #[inline]
-    pub(super) fn inner(self, name: &'static str) -> Self {
-        self.recorder.field(name)
+    pub(super) fn begin_field(&mut self) -> u64 {
+        std::mem::take(&mut self.current_sum)
+    }
+
+    pub(super) fn end_field(&mut self, name: &'static str, outer_sum: u64) {
+        let field_sum = std::mem::replace(&mut self.current_sum, outer_sum);
+        match self.field_sums.iter_mut().find(|(field, _)| *field == name) {
+            Some((_, sum)) => *sum = sum.wrapping_add(field_sum),
+            None => self.field_sums.push((name, field_sum)),
+        }
+    }
+
+    pub(super) fn finish<V>(mut self, value: &V) -> Fingerprint {
+        self.end_field(OUTSIDE, 0);
+        Fingerprint {
+            field_sums: self.field_sums,
+            variant: FixedState::default().hash_one(std::mem::discriminant(value)),
+        }
     }
 }
 
 impl Fingerprint {
-    /// Returns the first field that this value has, and the other lacks.
-    pub(super) fn lost_in(&self, other: &Self, ignored: &BTreeSet<String>) -> Option<&'static str> {
-        self.names()
-            .find(|name| other.sum_of(name).is_none() && !ignored.contains(*name))
+    pub(super) fn has_same_variant(&self, other: &Self) -> bool {
+        self.variant == other.variant
     }
 
-    /// Returns the first field in which the values differ.
-    pub(super) fn difference(&self, other: &Self, ignored: &BTreeSet<String>) -> Option<&'static str> {
-        if self.0 == other.0 {
+    /// Returns a field that this value has and the other lacks, apart from the `excused` ones.
+    pub(super) fn find_lost_field(&self, other: &Self, excused: &BTreeSet<String>) -> Option<&'static str> {
+        self.names()
+            .find(|name| other.sum_of(name).is_none() && !excused.contains(*name))
+    }
+
+    /// Returns a field in which the values differ, apart from the `excused` ones. Inner fields come first.
+    pub(super) fn find_changed_field(
+        &self,
+        other: &Self,
+        excused: &BTreeSet<String>,
+    ) -> Option<&'static str> {
+        if self.field_sums == other.field_sums {
             return None;
         }
         let mut names = self.names().chain(other.names());
-        names.find(|name| self.sum_of(name) != other.sum_of(name) && !ignored.contains(*name))
+        names.find(|name| self.sum_of(name) != other.sum_of(name) && !excused.contains(*name))
     }
 
     fn names(&self) -> impl Iterator<Item = &'static str> {
-        self.0.iter().map(|(name, _)| *name)
+        self.field_sums.iter().map(|(name, _)| *name)
     }
 
     fn sum_of(&self, name: &str) -> Option<u64> {
-        self.0.iter().find(|(own, _)| *own == name).map(|(_, sum)| *sum)
+        let (_, sum) = self.field_sums.iter().find(|(field, _)| *field == name)?;
+        Some(*sum)
     }
 }

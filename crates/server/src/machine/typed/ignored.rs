@@ -19,6 +19,9 @@ pub(super) struct Ignored {
     pub(super) lost: BTreeSet<String>,
     /// All of them, and the fields inside them.
     pub(super) all: BTreeSet<String>,
+    /// True if a value was read before its type was known, as for `tag`, `untagged` and `flatten`. Fields that
+    /// are ignored inside such a value are not in the sets.
+    pub(super) has_untyped_values: bool,
 }
 
 pub(super) fn deserialize<'de, V: Deserialize<'de>, D: Deserializer<'de>>(
@@ -74,7 +77,7 @@ impl<'de, X: Deserializer<'de>> Deserializer<'de> for Watched<'_, 'de, X> {
     type Error = X::Error;
 
     forward_visitor! {
-        deserialize_any() deserialize_identifier() deserialize_bool() deserialize_char()
+        deserialize_identifier() deserialize_bool() deserialize_char()
         deserialize_i8() deserialize_i16() deserialize_i32() deserialize_i64() deserialize_i128()
         deserialize_u8() deserialize_u16() deserialize_u32() deserialize_u64() deserialize_u128()
         deserialize_f32() deserialize_f64()
@@ -86,6 +89,11 @@ impl<'de, X: Deserializer<'de>> Deserializer<'de> for Watched<'_, 'de, X> {
         deserialize_tuple_struct(name: Name, length: usize)
         deserialize_struct(name: Name, fields: Names)
         deserialize_enum(name: Name, variants: Names)
+    }
+
+    fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, X::Error> {
+        self.1.ignored.borrow_mut().has_untyped_values = true;
+        self.0.deserialize_any(Watched(visitor, self.1))
     }
 
     fn deserialize_ignored_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, X::Error> {

@@ -1,0 +1,187 @@
+//! Locates the differences between the RON of a value and the RON of its decoded copy.
+
+use std::collections::BTreeSet;
+
+use super::fingerprint::OUTSIDE;
+use super::parts::{Nested, Part};
+
+/// No ordinary type can be decoded from this value.
+const UNDECODABLE: &str = "[[()]]";
+
+/// A value inside the original whose copy has another text.
+pub(super) struct Difference<'a> {
+    pub(super) kind: DifferenceKind,
+    pub(super) place: Place<'a>,
+    original: &'a str,
+    copy: &'a str,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum DifferenceKind {
+    /// A list or a text has the same characters in another order.
+    Reordered,
+    /// A field or an entry of a map has another value.
+    Replaced,
+}
+
+#[derive(Clone, Copy)]
+pub(super) struct Place<'a> {
+    /// The innermost field or key, for messages.
+    pub(super) label: &'a str,
+    /// The innermost field of a struct. Fingerprints count the value there, because serde writes the fields
+    /// of a struct with `flatten` as entries of a map.
+    field: &'a str,
+}
+
+impl Difference<'_> {
+    /// Adds the name of each field whose fingerprint this difference can change.
+    pub(super) fn add_affected_fields(&self, names: &mut BTreeSet<String>) {
+        add_name(self.place.field, names);
+        add_inner_fields(self.original, names);
+        add_inner_fields(self.copy, names);
+    }
+}
+
+/// Returns the innermost values that differ, apart from those in the `ignored` fields.
+///
+/// Returns `None` if the outermost value itself has changed, for example to another variant.
+pub(super) fn find_differences<'a>(
+    original: &'a str,
+    copy: &'a str,
+    ignored: &BTreeSet<String>,
+) -> Option<Vec<Difference<'a>>> {
+    let outside = Place {
+        label: OUTSIDE,
+        field: OUTSIDE,
+    };
+    compare_values(original, copy, outside, ignored)
+}
+
+/// Returns `original` with an undecodable value in place of each replaced one.
+pub(super) fn spoil_replaced_values(original: &str, differences: &[Difference<'_>]) -> String {
+    let mut replaced_ranges = Vec::new();
+    for difference in differences {
+        if difference.kind == DifferenceKind::Replaced {
+            // The value is a slice of `original`.
+            let start = difference.original.as_ptr().addr() - original.as_ptr().addr();
+            replaced_ranges.push(start..start + difference.original.len());
+        }
+    }
+    replaced_ranges.sort_unstable_by_key(|range| range.start);
+
+    let mut spoiled = String::with_capacity(original.len());
+    let mut copied_until = 0;
+    for range in replaced_ranges {
+        spoiled.push_str(&original[copied_until..range.start]);
+        spoiled.push_str(UNDECODABLE);
+        copied_until = range.end;
+    }
+    spoiled.push_str(&original[copied_until..]);
+    spoiled
+}
+
+/// Returns `None` if the two values have different shapes. The field around them then counts as replaced.
+fn compare_values<'a>(
+    original: &'a str,
+    copy: &'a str,
+    place: Place<'a>,
+    ignored: &BTreeSet<String>,
+) -> Option<Vec<Difference<'a>>> {
+    if original == copy {
+        return Some(Vec::new());
+    }
+
+    let is_list_or_text = original.ends_with([']', '"']);
+    if is_list_or_text && count_bytes(original) == count_bytes(copy) {
+        let kind = DifferenceKind::Reordered;
+        return Some(vec![Difference {
+            kind,
+            place,
+            original,
+            copy,
+        }]);
+    }
+
+    let original = Nested::of(original)?;
+    let copy = Nested::of(copy)?;
+    if original.opening != copy.opening {
+        return None;
+    }
+
+    let original_parts = comparable_parts(&original, ignored);
+    let copy_parts = comparable_parts(&copy, ignored);
+    let original_labels = original_parts.iter().map(|part| part.label);
+    if !original_labels.eq(copy_parts.iter().map(|part| part.label)) {
+        return None;
+    }
+
+    let mut differences = Vec::new();
+    for (part, copy_part) in original_parts.iter().zip(&copy_parts) {
+        let mut place = place;
+        if !part.label.is_empty() {
+            place.label = name_of(part);
+        }
+        if is_field(&original, part) {
+            place.field = name_of(part);
+        }
+
+        match compare_values(part.value, copy_part.value, place, ignored) {
+            Some(inner_differences) => differences.extend(inner_differences),
+            None if part.label.is_empty() => return None,
+            None => differences.push(Difference {
+                kind: DifferenceKind::Replaced,
+                place,
+                original: part.value,
+                copy: copy_part.value,
+            }),
+        }
+    }
+    Some(differences)
+}
+
+/// Returns the parts that are not ignored, ordered by their labels. The items of a list keep their order.
+fn comparable_parts<'a>(nested: &Nested<'a>, ignored: &BTreeSet<String>) -> Vec<Part<'a>> {
+    let mut parts = nested.parts.clone();
+    parts.retain(|part| !(is_field(nested, part) && ignored.contains(name_of(part))));
+    parts.sort_by_key(|part| part.label);
+    parts
+}
+
+fn add_inner_fields(value: &str, names: &mut BTreeSet<String>) {
+    let Some(nested) = Nested::of(value) else {
+        return;
+    };
+    for part in &nested.parts {
+        if is_field(&nested, part) {
+            add_name(name_of(part), names);
+        }
+        add_inner_fields(part.value, names);
+    }
+}
+
+/// A large state repeats few names many times, so this allocates only for a new one.
+fn add_name(name: &str, names: &mut BTreeSet<String>) {
+    if !names.contains(name) {
+        names.insert(name.to_owned());
+    }
+}
+
+/// Returns true for a field of a struct, and false for an item or an entry of a map.
+fn is_field(nested: &Nested<'_>, part: &Part<'_>) -> bool {
+    nested.closing == ")" && !part.label.is_empty()
+}
+
+/// Returns `name` for the labels `name:`, `r#name:` and `"name":`.
+fn name_of<'a>(part: &Part<'a>) -> &'a str {
+    let label = part.label.trim_end_matches(':');
+    label.trim_start_matches("r#").trim_matches('"')
+}
+
+/// Returns how often each byte occurs.
+fn count_bytes(text: &str) -> [usize; 256] {
+    let mut counts = [0; 256];
+    for byte in text.bytes() {
+        counts[usize::from(byte)] += 1;
+    }
+    counts
+}

@@ -1,0 +1,514 @@
+//! Writes a value as compact RON, and takes its [fingerprint](super::fingerprint) in the same pass.
+//!
+//! Commands wait while a state is written. RON's own serializer escapes one character at a time, and
+//! can't say where a key begins, so sorting would encode each key twice. This serializer writes
+//! brackets, integers, plain names and texts itself, and passes all other tokens to RON.
+//!
+//! Invariant: apart from the order of hash tables, the text equals that of `ron::to_string`.
+
+use std::any::type_name;
+use std::fmt::{Display, Write};
+use std::hash::Hash;
+
+use ron::{Error, Result};
+use serde::ser::{
+    Serialize, SerializeMap, SerializeSeq, SerializeStruct, SerializeStructVariant, SerializeTuple,
+    SerializeTupleStruct, SerializeTupleVariant, Serializer,
+};
+
+use super::fingerprint::{Fingerprint, Recorder};
+use super::unsorted::{EntrySpan, UnsortedText};
+
+/// The levels of nesting that are always written.
+pub(super) const LEVELS_WRITTEN: usize = 128;
+/// RON's reader counts up to three levels for one of its writer.
+pub(super) const LEVELS_PER_BRACKET: usize = 3;
+/// The levels of nesting that are read. More could overflow the stack of a server's thread.
+pub(super) const LEVELS_READ: usize = LEVELS_PER_BRACKET * (LEVELS_WRITTEN + 1);
+
+/// The name of a type, a variant or a field.
+type Name = &'static str;
+
+pub(super) fn write_text(value: &(impl Serialize + ?Sized)) -> Result<UnsortedText> {
+    let mut writer = Writer::new(Outputs::Text);
+    value.serialize(&mut writer)?;
+    Ok(writer.output)
+}
+
+pub(super) fn write_text_and_fingerprint<V: Serialize>(value: &V) -> Result<(UnsortedText, Fingerprint)> {
+    let mut writer = Writer::new(Outputs::Both);
+    value.serialize(&mut writer)?;
+    Ok((writer.output, writer.recorder.finish(value)))
+}
+
+pub(super) fn take_fingerprint<V: Serialize>(value: &V) -> Result<Fingerprint> {
+    let mut writer = Writer::new(Outputs::Fingerprint);
+    writer.depth_limit = LEVELS_READ;
+    value.serialize(&mut writer)?;
+    Ok(writer.recorder.finish(value))
+}
+
+/// What a pass over a value produces.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Outputs {
+    Text,
+    Fingerprint,
+    Both,
+}
+
+struct Writer {
+    outputs: Outputs,
+    output: UnsortedText,
+    recorder: Recorder,
+    depth: usize,
+    /// RON's serializer allows one more level after each list, map or struct that it has closed.
+    /// Releases have stored such values, so this limit grows in the same way, up to [`LEVELS_READ`].
+    depth_limit: usize,
+}
+
+/// An open list, map, tuple or struct.
+struct Compound<'a> {
+    writer: &'a mut Writer,
+    closing: &'static str,
+    is_empty: bool,
+}
+
+impl Writer {
+    fn new(outputs: Outputs) -> Self {
+        Self {
+            outputs,
+            output: UnsortedText::default(),
+            recorder: Recorder::default(),
+            depth: 0,
+            depth_limit: LEVELS_WRITTEN,
+        }
+    }
+
+    #[inline]
+    fn writes_text(&self) -> bool {
+        self.outputs != Outputs::Fingerprint
+    }
+
+    #[inline]
+    fn takes_fingerprint(&self) -> bool {
+        self.outputs != Outputs::Text
+    }
+
+    #[inline]
+    fn record(&mut self, fact: impl Hash) {
+        if self.takes_fingerprint() {
+            self.recorder.add(fact);
+        }
+    }
+
+    #[inline]
+    fn push(&mut self, token: &str) {
+        if self.writes_text() {
+            self.output.text.push_str(token);
+        }
+    }
+
+    fn write_display(&mut self, value: impl Display) -> Result<()> {
+        if self.writes_text() {
+            write!(self.output.text, "{value}")?;
+        }
+        Ok(())
+    }
+
+    fn write_with_ron(
+        &mut self,
+        write: impl FnOnce(&mut ron::Serializer<&mut String>) -> Result<()>,
+    ) -> Result<()> {
+        if self.writes_text() {
+            write(&mut ron::Serializer::new(&mut self.output.text, None)?)?;
+        }
+        Ok(())
+    }
+
+    fn write_string(&mut self, string: &str) {
+        if self.takes_fingerprint() {
+            self.recorder.add_text(string);
+        }
+        if self.writes_text() {
+            push_quoted(&mut self.output.text, string);
+        }
+    }
+
+    /// Writes the name of a field or a variant.
+    fn write_name(&mut self, name: Name) -> Result<()> {
+        if is_plain_name(name) {
+            self.push(name);
+            return Ok(());
+        }
+        self.write_with_ron(|ron| ron.serialize_unit_variant("Enum", 0, name))
+    }
+
+    fn write_variant(&mut self, enum_name: Name, index: u32, variant: Name) -> Result<()> {
+        check_type_name(enum_name)?;
+        self.record((enum_name, index, variant));
+        self.write_name(variant)
+    }
+
+    /// Writes a value inside another one.
+    fn write_nested(&mut self, value: &(impl Serialize + ?Sized)) -> Result<()> {
+        if self.depth >= self.depth_limit {
+            return Err(Error::ExceededRecursionLimit);
+        }
+
+        self.depth += 1;
+        let result = value.serialize(&mut *self);
+        self.depth -= 1;
+        result
+    }
+
+    fn write_in_parentheses(&mut self, value: &(impl Serialize + ?Sized)) -> Result<()> {
+        self.push("(");
+        self.write_nested(value)?;
+        self.push(")");
+        Ok(())
+    }
+
+    #[inline]
+    fn open(&mut self, opening: &'static str, closing: &'static str) -> Compound<'_> {
+        self.push(opening);
+        Compound {
+            writer: self,
+            closing,
+            is_empty: true,
+        }
+    }
+
+    /// Returns true if the entries of this collection must be sorted afterwards.
+    ///
+    /// The order of a hash table differs from server to server. All other collections keep their order,
+    /// because it can have a meaning. Serde does not name the kind of a collection, so only its type can tell.
+    fn begin_collection(&mut self, collection_type: &str) -> bool {
+        let (path, _) = collection_type.split_once('<').unwrap_or_default();
+        let is_hash_table = path.ends_with("::HashMap") || path.ends_with("::HashSet");
+
+        // The limit must not depend on the order in which this server visits the entries.
+        if is_hash_table {
+            self.depth_limit = LEVELS_READ;
+        }
+        is_hash_table && self.writes_text()
+    }
+}
+
+impl Compound<'_> {
+    /// Returns the offset at which the entry begins.
+    #[inline]
+    fn begin_entry(&mut self) -> usize {
+        if !self.is_empty {
+            self.writer.push(",");
+        }
+        self.is_empty = false;
+        self.offset()
+    }
+
+    #[inline]
+    fn offset(&self) -> usize {
+        self.writer.output.text.len()
+    }
+
+    fn write_item(&mut self, item: &(impl Serialize + ?Sized)) -> Result<()> {
+        self.begin_entry();
+        self.writer.write_nested(item)
+    }
+
+    fn write_value(&mut self, value: &(impl Serialize + ?Sized)) -> Result<()> {
+        self.writer.push(":");
+        self.writer.write_nested(value)
+    }
+
+    fn write_field(&mut self, name: Name, value: &(impl Serialize + ?Sized)) -> Result<()> {
+        self.begin_entry();
+        self.writer.write_name(name)?;
+        if !self.writer.takes_fingerprint() {
+            return self.write_value(value);
+        }
+
+        let outer_sum = self.writer.recorder.begin_field();
+        self.write_value(value)?;
+        self.writer.recorder.end_field(name, outer_sum);
+        Ok(())
+    }
+
+    #[inline]
+    fn close(self) {
+        self.writer.push(self.closing);
+        self.writer.depth_limit = LEVELS_READ.min(self.writer.depth_limit + 1);
+    }
+}
+
+/// Appends `string` in quotes, with the escapes that RON uses.
+fn push_quoted(text: &mut String, string: &str) {
+    let may_need_escape = |byte: u8| !matches!(byte, b' '..=b'~') || matches!(byte, b'"' | b'\'' | b'\\');
+
+    text.push('"');
+    let mut rest = string;
+    while let Some(plain_length) = rest.bytes().position(may_need_escape) {
+        text.push_str(&rest[..plain_length]);
+
+        let mut characters = rest[plain_length..].chars();
+        if let Some(character) = characters.next() {
+            text.extend(character.escape_debug());
+        }
+        rest = characters.as_str();
+    }
+    text.push_str(rest);
+    text.push('"');
+}
+
+/// Returns true if RON certainly writes `name` as it is, without the prefix `r#`.
+fn is_plain_name(name: &str) -> bool {
+    let is_identifier = name.starts_with(|first: char| first.is_ascii_alphabetic())
+        && name
+            .bytes()
+            .all(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
+    let may_be_keyword = matches!(name, "true" | "false" | "Some" | "None")
+        || name.starts_with("inf")
+        || name.starts_with("NaN");
+    is_identifier && !may_be_keyword
+}
+
+/// The name of a type is not written, but RON's reader refuses a type with an invalid one.
+fn check_type_name(name: Name) -> Result<()> {
+    if is_plain_name(name) {
+        return Ok(());
+    }
+    ron::Serializer::new(String::new(), None)?.serialize_unit_struct(name)
+}
+
+/// Returns the bits of a number, or `None` for a NaN, whose text does not have them.
+fn comparable_bits(number: f64) -> Option<u64> {
+    (!number.is_nan()).then(|| number.to_bits())
+}
+
+/// Implements the methods for values whose text is that of `Display`.
+macro_rules! serialize_with_display {
+    ($($method:ident($type:ty))*) => {
+        $(fn $method(self, value: $type) -> Result<()> {
+            self.record((stringify!($type), value));
+            self.write_display(value)
+        })*
+    };
+}
+
+impl<'a> Serializer for &'a mut Writer {
+    type Ok = ();
+    type Error = Error;
+    type SerializeSeq = Compound<'a>;
+    type SerializeMap = Compound<'a>;
+    type SerializeTuple = Compound<'a>;
+    type SerializeTupleStruct = Compound<'a>;
+    type SerializeTupleVariant = Compound<'a>;
+    type SerializeStruct = Compound<'a>;
+    type SerializeStructVariant = Compound<'a>;
+
+    serialize_with_display! {
+        serialize_bool(bool)
+        serialize_i8(i8) serialize_i16(i16) serialize_i32(i32) serialize_i64(i64) serialize_i128(i128)
+        serialize_u8(u8) serialize_u16(u16) serialize_u32(u32) serialize_u64(u64) serialize_u128(u128)
+    }
+
+    fn serialize_f32(self, value: f32) -> Result<()> {
+        self.record(("f32", comparable_bits(value.into())));
+        self.write_with_ron(|ron| ron.serialize_f32(value))
+    }
+
+    fn serialize_f64(self, value: f64) -> Result<()> {
+        self.record(("f64", comparable_bits(value)));
+        self.write_with_ron(|ron| ron.serialize_f64(value))
+    }
+
+    fn serialize_char(self, value: char) -> Result<()> {
+        self.record(("char", value));
+        self.write_with_ron(|ron| ron.serialize_char(value))
+    }
+
+    fn serialize_bytes(self, value: &[u8]) -> Result<()> {
+        self.record(("bytes", value));
+        self.write_with_ron(|ron| ron.serialize_bytes(value))
+    }
+
+    fn serialize_str(self, value: &str) -> Result<()> {
+        self.write_string(value);
+        Ok(())
+    }
+
+    fn serialize_none(self) -> Result<()> {
+        self.record("none");
+        self.push("None");
+        Ok(())
+    }
+
+    fn serialize_some<V: Serialize + ?Sized>(self, value: &V) -> Result<()> {
+        self.record("some");
+        self.push("Some");
+        self.write_in_parentheses(value)
+    }
+
+    fn serialize_unit(self) -> Result<()> {
+        self.record("unit");
+        self.push("()");
+        Ok(())
+    }
+
+    fn serialize_unit_struct(self, name: Name) -> Result<()> {
+        check_type_name(name)?;
+        self.record(("unit", name));
+        self.push("()");
+        Ok(())
+    }
+
+    fn serialize_unit_variant(self, name: Name, index: u32, variant: Name) -> Result<()> {
+        self.write_variant(name, index, variant)
+    }
+
+    fn serialize_newtype_struct<V: Serialize + ?Sized>(self, name: Name, value: &V) -> Result<()> {
+        // RON marks its `RawValue` with such a name.
+        if name.starts_with('$') {
+            return self.write_with_ron(|ron| ron.serialize_newtype_struct(name, value));
+        }
+
+        check_type_name(name)?;
+        self.record(("newtype", name));
+        self.write_in_parentheses(value)
+    }
+
+    fn serialize_newtype_variant<V: Serialize + ?Sized>(
+        self,
+        name: Name,
+        index: u32,
+        variant: Name,
+        value: &V,
+    ) -> Result<()> {
+        self.write_variant(name, index, variant)?;
+        self.write_in_parentheses(value)
+    }
+
+    fn serialize_seq(self, _: Option<usize>) -> Result<Compound<'a>> {
+        self.record("list");
+        Ok(self.open("[", "]"))
+    }
+
+    fn serialize_map(self, _: Option<usize>) -> Result<Compound<'a>> {
+        self.record("map");
+        Ok(self.open("{", "}"))
+    }
+
+    fn serialize_tuple(self, _: usize) -> Result<Compound<'a>> {
+        self.record("tuple");
+        Ok(self.open("(", ")"))
+    }
+
+    fn serialize_tuple_struct(self, name: Name, _: usize) -> Result<Compound<'a>> {
+        check_type_name(name)?;
+        self.record(("tuple", name));
+        Ok(self.open("(", ")"))
+    }
+
+    fn serialize_tuple_variant(
+        self,
+        name: Name,
+        index: u32,
+        variant: Name,
+        _: usize,
+    ) -> Result<Compound<'a>> {
+        self.write_variant(name, index, variant)?;
+        Ok(self.open("(", ")"))
+    }
+
+    fn serialize_struct(self, name: Name, _: usize) -> Result<Compound<'a>> {
+        check_type_name(name)?;
+        self.record(("struct", name));
+        Ok(self.open("(", ")"))
+    }
+
+    fn serialize_struct_variant(
+        self,
+        name: Name,
+        index: u32,
+        variant: Name,
+        _: usize,
+    ) -> Result<Compound<'a>> {
+        self.write_variant(name, index, variant)?;
+        Ok(self.open("(", ")"))
+    }
+
+    fn collect_seq<I: IntoIterator<Item: Serialize>>(self, items: I) -> Result<()> {
+        let needs_sorting = self.begin_collection(type_name::<I>());
+        let mut list = self.serialize_seq(None)?;
+        let mut spans = Vec::new();
+
+        for item in items {
+            let start = list.begin_entry();
+            list.writer.write_nested(&item)?;
+            if needs_sorting {
+                let end = list.offset();
+                spans.push(EntrySpan {
+                    start,
+                    key_end: end,
+                    end,
+                });
+            }
+        }
+
+        list.writer.output.add_hash_table(spans);
+        list.close();
+        Ok(())
+    }
+
+    fn collect_map<K: Serialize, V: Serialize, I: IntoIterator<Item = (K, V)>>(
+        self,
+        entries: I,
+    ) -> Result<()> {
+        let needs_sorting = self.begin_collection(type_name::<I>());
+        let mut map = self.serialize_map(None)?;
+        let mut spans = Vec::new();
+
+        for (key, value) in entries {
+            let start = map.begin_entry();
+            map.writer.write_nested(&key)?;
+            let key_end = map.offset();
+            map.write_value(&value)?;
+            if needs_sorting {
+                let end = map.offset();
+                spans.push(EntrySpan { start, key_end, end });
+            }
+        }
+
+        map.writer.output.add_hash_table(spans);
+        map.close();
+        Ok(())
+    }
+}
+
+/// Implements serde's traits for compound values. Each method forwards to one of [`Compound`].
+macro_rules! implement_compound {
+    ($($trait:ident { $($method:ident($($name:ident)?) => $target:ident;)* })*) => {
+        $(impl $trait for Compound<'_> {
+            type Ok = ();
+            type Error = Error;
+
+            $(fn $method<V: Serialize + ?Sized>(&mut self, $($name: Name,)? value: &V) -> Result<()> {
+                self.$target($($name,)? value)
+            })*
+
+            fn end(self) -> Result<()> {
+                self.close();
+                Ok(())
+            }
+        })*
+    };
+}
+
+implement_compound! {
+    SerializeSeq { serialize_element() => write_item; }
+    SerializeMap { serialize_key() => write_item; serialize_value() => write_value; }
+    SerializeTuple { serialize_element() => write_item; }
+    SerializeTupleStruct { serialize_field() => write_item; }
+    SerializeTupleVariant { serialize_field() => write_item; }
+    SerializeStruct { serialize_field(name) => write_field; }
+    SerializeStructVariant { serialize_field(name) => write_field; }
+}

@@ -1,0 +1,142 @@
+//! Without `tracing`, a server writes lasting trouble to standard error, once.
+//!
+//! Each test runs its scenario in a child process, and reads the standard error of that process.
+
+use std::borrow::Cow;
+use std::process::Command;
+use std::time::Duration;
+
+use raft_server::{Cluster, Machine, Server, Typed};
+use serde::{Deserialize, Serialize};
+
+use super::handle_of;
+
+const PATIENCE: Duration = Duration::from_secs(60);
+
+/// This variable is set in the child process.
+const IS_CHILD: &str = "RAFT_TEST_IS_CHILD";
+
+/// Runs `scenario` in a child process, and passes the lines that its servers have printed to `check`.
+fn check_printed_lines(scenario: fn(), check: fn(&[&str])) {
+    if std::env::var_os(IS_CHILD).is_some() {
+        return scenario();
+    }
+
+    // The test harness gives each thread the name of its test.
+    let thread = std::thread::current();
+    let output = Command::new(std::env::current_exe().unwrap())
+        .args(["--nocapture", "--exact", thread.name().unwrap()])
+        .env(IS_CHILD, "1")
+        .output()
+        .unwrap();
+    let report = String::from_utf8_lossy(&output.stdout);
+    assert!(report.contains("1 passed"), "{report}");
+
+    let printed = String::from_utf8(output.stderr).unwrap();
+    let lines = printed.lines().filter(|line| line.starts_with("raft-server: "));
+    check(&lines.collect::<Vec<_>>());
+}
+
+/// Requests snapshots until `is_done` returns true.
+fn take_snapshots_until(server: &Server, is_done: impl Fn() -> bool) {
+    let start = std::time::Instant::now();
+    while !is_done() {
+        assert!(start.elapsed() < PATIENCE, "{:?}", server.health());
+        server.take_snapshot();
+        std::thread::sleep(Duration::from_millis(5));
+    }
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+struct UserId(u64);
+
+/// RON can't read a newtype inside `tag`.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(tag = "type")]
+enum Job {
+    Running { by: UserId },
+}
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+struct Jobs(Vec<Job>);
+
+impl Machine for Jobs {
+    type Command = u64;
+    type Answer = ();
+
+    fn apply(&mut self, user: u64) {
+        assert!(user > 0, "there is no such user");
+        self.0.push(Job::Running { by: UserId(user) });
+    }
+}
+
+#[test]
+fn prints_failing_snapshots_once() {
+    let scenario = || {
+        let cluster = Cluster::local(1, Typed::<Jobs>::default).unwrap();
+        let server = cluster.wait_for_leader();
+        handle_of::<Jobs>(server).execute(7).wait().unwrap();
+        take_snapshots_until(server, || server.health().snapshot_failures >= 2);
+    };
+    check_printed_lines(scenario, |lines| {
+        assert_eq!(lines.len(), 1, "{lines:?}");
+        assert!(lines[0].starts_with("raft-server: S1: a snapshot has failed"));
+        assert!(lines[0].contains("Jobs` can't be decoded"), "{lines:?}");
+    });
+}
+
+#[test]
+fn prints_why_a_server_has_stopped() {
+    let scenario = || {
+        let cluster = Cluster::local(1, Typed::<Jobs>::default).unwrap();
+        cluster.wait_for_leader().propose_command("0").wait().unwrap_err();
+    };
+    check_printed_lines(scenario, |lines| {
+        assert!(lines[0].starts_with("raft-server: S1 has stopped"), "{lines:?}");
+        assert!(lines[0].contains("no such user") && lines[0].contains("skipping"));
+    });
+}
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+struct Bookings {
+    #[serde(flatten)]
+    statistics: Statistics,
+}
+
+#[derive(Debug, Default, Serialize, Deserialize)]
+struct Statistics {
+    #[serde(skip_deserializing)]
+    requests: u64,
+}
+
+impl Machine for Bookings {
+    type Command = Cow<'static, str>;
+    type Answer = Cow<'static, str>;
+
+    fn apply(&mut self, _: Self::Command) -> Self::Answer {
+        self.statistics.requests += 1;
+        "booked".into()
+    }
+}
+
+#[test]
+fn warns_once_about_an_unread_field_and_never_about_a_cow() {
+    let scenario = || {
+        let cluster = Cluster::local(1, Typed::<Bookings>::default).unwrap();
+        let server = cluster.wait_for_leader();
+        for _ in 0..2 {
+            let answer = handle_of::<Bookings>(server).execute("ann".into()).wait();
+            assert_eq!(answer.unwrap(), "booked");
+
+            let applied = server.status().unwrap().applied;
+            take_snapshots_until(server, || server.status().unwrap().snapshot >= applied);
+        }
+    };
+    check_printed_lines(scenario, |lines| {
+        assert_eq!(lines.len(), 1, "{lines:?}");
+        assert!(
+            lines[0].contains("Bookings` writes the field `requests`"),
+            "{lines:?}"
+        );
+    });
+}
