@@ -1,70 +1,112 @@
 //! Sorts the entries of hash tables in an encoded value, so that equal values get equal bytes.
 //!
-//! Sorting needs only the text. So for a snapshot, it runs on the snapshot's thread.
+//! Sorting needs only the text, so for a snapshot it runs on the snapshot's thread. Until then, two bytes that
+//! never occur in UTF-8 stand for a table's commas and colons. They mark the entries without extra memory.
+
+use std::fmt;
+use std::ops::Range;
 
 /// Most commands and answers fit into this number of bytes.
 const USUAL_LENGTH: usize = 56;
 
+/// Stands for the comma between two entries of a hash table.
+const ENTRY_MARK: u8 = 0xff;
+/// Stands for the colon after a key of a hash table.
+const KEY_MARK: u8 = 0xfe;
+
 /// RON whose hash tables are still in the order in which they were visited.
 #[derive(Clone, Debug)]
 pub(super) struct UnsortedText {
-    pub(super) text: String,
-    /// The entries of each hash table. Invariant: a table comes after the tables inside it.
-    hash_tables: Vec<Vec<EntrySpan>>,
-}
-
-/// The byte offsets of one entry of a hash table. In a set, the key is the whole entry.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct EntrySpan {
-    pub(super) start: usize,
-    pub(super) key_end: usize,
-    pub(super) end: usize,
-}
-
-impl Default for UnsortedText {
-    fn default() -> Self {
-        Self {
-            text: String::with_capacity(USUAL_LENGTH),
-            hash_tables: Vec::new(),
-        }
-    }
+    bytes: Vec<u8>,
+    /// The bytes between the brackets of each hash table. Invariant: a table comes after the tables inside it.
+    hash_tables: Vec<Range<usize>>,
 }
 
 impl UnsortedText {
-    /// Remembers a table that has just been written. Commas must separate its entries.
+    pub(super) fn new() -> Self {
+        Self {
+            bytes: Vec::with_capacity(USUAL_LENGTH),
+            hash_tables: Vec::new(),
+        }
+    }
+
     #[inline]
-    pub(super) fn add_hash_table(&mut self, entries: Vec<EntrySpan>) {
-        if entries.len() > 1 {
-            self.hash_tables.push(entries);
+    pub(super) fn len(&self) -> usize {
+        self.bytes.len()
+    }
+
+    #[inline]
+    pub(super) fn push(&mut self, text: &str) {
+        self.bytes.extend_from_slice(text.as_bytes());
+    }
+
+    /// Appends the comma between two entries of a hash table.
+    #[inline]
+    pub(super) fn push_entry_mark(&mut self) {
+        self.bytes.push(ENTRY_MARK);
+    }
+
+    /// Appends the colon after a key of a hash table.
+    #[inline]
+    pub(super) fn push_key_mark(&mut self) {
+        self.bytes.push(KEY_MARK);
+    }
+
+    /// Records that the text from the offset `start` on has the entries of one hash table.
+    pub(super) fn end_hash_table(&mut self, start: usize) {
+        if start < self.len() {
+            self.hash_tables.push(start..self.len());
         }
     }
 
     /// Returns the text, with the entries of each hash table ordered by the text of their keys.
-    pub(super) fn into_sorted(self) -> String {
-        if self.hash_tables.is_empty() {
-            return self.text;
+    pub(super) fn into_sorted(mut self) -> String {
+        // Sorting removes the marks of a table and keeps its length. So the table around it has only its own
+        // marks, and its offsets stay valid.
+        for table in self.hash_tables {
+            sort_table(&mut self.bytes[table]);
         }
 
-        // Sorting keeps the length of a table, so the offsets of the tables around it stay valid.
-        let mut bytes = self.text.into_bytes();
-        for entries in self.hash_tables {
-            sort_table(&mut bytes, entries);
-        }
-        String::from_utf8(bytes).expect("whole entries were moved, and each is UTF-8")
+        // Marks remain only if a type has ignored an error in the middle of a table. Its text is invalid anyway.
+        String::from_utf8(self.bytes)
+            .unwrap_or_else(|error| String::from_utf8_lossy(error.as_bytes()).into_owned())
     }
 }
 
-fn sort_table(text: &mut [u8], mut entries: Vec<EntrySpan>) {
-    let table = entries[0].start..entries[entries.len() - 1].end;
+impl fmt::Write for UnsortedText {
+    #[inline]
+    fn write_str(&mut self, text: &str) -> fmt::Result {
+        self.push(text);
+        Ok(())
+    }
+}
 
-    let key_of = |entry: &EntrySpan| &text[entry.start..entry.key_end];
-    entries.sort_unstable_by_key(key_of);
+/// An entry of a hash table. In a set, the key is the whole entry.
+struct Entry<'a> {
+    bytes: &'a [u8],
+    key_length: usize,
+}
+
+fn sort_table(table: &mut [u8]) {
+    let mut entries = Vec::new();
+    for bytes in table.split(|byte| *byte == ENTRY_MARK) {
+        let key_length = bytes
+            .iter()
+            .position(|byte| *byte == KEY_MARK)
+            .unwrap_or(bytes.len());
+        entries.push(Entry { bytes, key_length });
+    }
+    entries.sort_unstable_by_key(|entry| &entry.bytes[..entry.key_length]);
 
     let mut sorted = Vec::with_capacity(table.len() + 1);
     for entry in entries {
-        sorted.extend_from_slice(&text[entry.start..entry.end]);
+        let key_end = sorted.len() + entry.key_length;
+        sorted.extend_from_slice(entry.bytes);
+        if let Some(key_mark) = sorted.get_mut(key_end) {
+            *key_mark = b':';
+        }
         sorted.push(b',');
     }
     sorted.pop();
-    text[table].copy_from_slice(&sorted);
+    table.copy_from_slice(&sorted);
 }

@@ -17,7 +17,7 @@ use serde::ser::{
 };
 
 use super::fingerprint::{Fingerprint, Recorder};
-use super::unsorted::{EntrySpan, UnsortedText};
+use super::unsorted::UnsortedText;
 
 /// The levels of nesting that are always written.
 pub(super) const LEVELS_WRITTEN: usize = 128;
@@ -71,13 +71,15 @@ struct Compound<'a> {
     writer: &'a mut Writer,
     closing: &'static str,
     is_empty: bool,
+    /// For a hash table that is written as text: the offset of its first entry.
+    table_start: Option<usize>,
 }
 
 impl Writer {
     fn new(outputs: Outputs) -> Self {
         Self {
             outputs,
-            output: UnsortedText::default(),
+            output: UnsortedText::new(),
             recorder: Recorder::default(),
             depth: 0,
             depth_limit: LEVELS_WRITTEN,
@@ -104,23 +106,23 @@ impl Writer {
     #[inline]
     fn push(&mut self, token: &str) {
         if self.writes_text() {
-            self.output.text.push_str(token);
+            self.output.push(token);
         }
     }
 
     fn write_display(&mut self, value: impl Display) -> Result<()> {
         if self.writes_text() {
-            write!(self.output.text, "{value}")?;
+            write!(self.output, "{value}")?;
         }
         Ok(())
     }
 
     fn write_with_ron(
         &mut self,
-        write: impl FnOnce(&mut ron::Serializer<&mut String>) -> Result<()>,
+        write: impl FnOnce(&mut ron::Serializer<&mut UnsortedText>) -> Result<()>,
     ) -> Result<()> {
         if self.writes_text() {
-            write(&mut ron::Serializer::new(&mut self.output.text, None)?)?;
+            write(&mut ron::Serializer::new(&mut self.output, None)?)?;
         }
         Ok(())
     }
@@ -130,7 +132,7 @@ impl Writer {
             self.recorder.add_text(string);
         }
         if self.writes_text() {
-            push_quoted(&mut self.output.text, string);
+            push_quoted(&mut self.output, string);
         }
     }
 
@@ -175,39 +177,36 @@ impl Writer {
             writer: self,
             closing,
             is_empty: true,
+            table_start: None,
         }
-    }
-
-    /// Returns true if the entries of this collection must be sorted afterwards.
-    ///
-    /// The order of a hash table differs from server to server. All other collections keep their order,
-    /// because it can have a meaning. Serde does not name the kind of a collection, so only its type can tell.
-    fn begin_collection(&mut self, collection_type: &str) -> bool {
-        let (path, _) = collection_type.split_once('<').unwrap_or_default();
-        let is_hash_table = path.ends_with("::HashMap") || path.ends_with("::HashSet");
-
-        // The limit must not depend on the order in which this server visits the entries.
-        if is_hash_table {
-            self.depth_limit = LEVELS_READ;
-        }
-        is_hash_table && self.writes_text()
     }
 }
 
 impl Compound<'_> {
-    /// Returns the offset at which the entry begins.
-    #[inline]
-    fn begin_entry(&mut self) -> usize {
-        if !self.is_empty {
-            self.writer.push(",");
+    /// Arranges for the entries to be sorted if they come from a hash table.
+    ///
+    /// The order of a hash table differs from server to server. All other collections keep their order,
+    /// because it can have a meaning. Serde does not name the kind of a collection, so only its type can tell.
+    fn sort_if_hash_table(&mut self, collection_type: &str) {
+        let (path, _) = collection_type.split_once('<').unwrap_or_default();
+        let is_hash_table = path.ends_with("::HashMap") || path.ends_with("::HashSet");
+
+        if is_hash_table && self.writer.writes_text() {
+            self.table_start = Some(self.writer.output.len());
+            // The limit must not depend on the order in which this server visits the entries.
+            self.writer.depth_limit = LEVELS_READ;
         }
-        self.is_empty = false;
-        self.offset()
     }
 
     #[inline]
-    fn offset(&self) -> usize {
-        self.writer.output.text.len()
+    fn begin_entry(&mut self) {
+        if self.is_empty {
+            self.is_empty = false;
+        } else if self.table_start.is_some() {
+            self.writer.output.push_entry_mark();
+        } else {
+            self.writer.push(",");
+        }
     }
 
     fn write_item(&mut self, item: &(impl Serialize + ?Sized)) -> Result<()> {
@@ -216,7 +215,11 @@ impl Compound<'_> {
     }
 
     fn write_value(&mut self, value: &(impl Serialize + ?Sized)) -> Result<()> {
-        self.writer.push(":");
+        if self.table_start.is_some() {
+            self.writer.output.push_key_mark();
+        } else {
+            self.writer.push(":");
+        }
         self.writer.write_nested(value)
     }
 
@@ -235,28 +238,50 @@ impl Compound<'_> {
 
     #[inline]
     fn close(self) {
+        if let Some(start) = self.table_start {
+            self.writer.output.end_hash_table(start);
+        }
         self.writer.push(self.closing);
         self.writer.depth_limit = LEVELS_READ.min(self.writer.depth_limit + 1);
     }
 }
 
 /// Appends `string` in quotes, with the escapes that RON uses.
-fn push_quoted(text: &mut String, string: &str) {
-    let may_need_escape = |byte: u8| !matches!(byte, b' '..=b'~') || matches!(byte, b'"' | b'\'' | b'\\');
+fn push_quoted(text: &mut UnsortedText, string: &str) {
+    text.push("\"");
 
-    text.push('"');
+    // Without an early exit, the compiler checks many bytes at once.
+    let has_escapes = string
+        .bytes()
+        .fold(false, |found, byte| found | may_need_escape(byte));
+    if has_escapes {
+        push_escaped(text, string);
+    } else {
+        text.push(string);
+    }
+
+    text.push("\"");
+}
+
+fn push_escaped(text: &mut UnsortedText, string: &str) {
     let mut rest = string;
     while let Some(plain_length) = rest.bytes().position(may_need_escape) {
-        text.push_str(&rest[..plain_length]);
+        text.push(&rest[..plain_length]);
 
         let mut characters = rest[plain_length..].chars();
         if let Some(character) = characters.next() {
-            text.extend(character.escape_debug());
+            for escaped in character.escape_debug() {
+                text.push(escaped.encode_utf8(&mut [0; 4]));
+            }
         }
         rest = characters.as_str();
     }
-    text.push_str(rest);
-    text.push('"');
+    text.push(rest);
+}
+
+#[inline]
+fn may_need_escape(byte: u8) -> bool {
+    !matches!(byte, b' '..=b'~') || matches!(byte, b'"' | b'\'' | b'\\')
 }
 
 /// Returns true if RON certainly writes `name` as it is, without the prefix `r#`.
@@ -437,24 +462,11 @@ impl<'a> Serializer for &'a mut Writer {
     }
 
     fn collect_seq<I: IntoIterator<Item: Serialize>>(self, items: I) -> Result<()> {
-        let needs_sorting = self.begin_collection(type_name::<I>());
         let mut list = self.serialize_seq(None)?;
-        let mut spans = Vec::new();
-
+        list.sort_if_hash_table(type_name::<I>());
         for item in items {
-            let start = list.begin_entry();
-            list.writer.write_nested(&item)?;
-            if needs_sorting {
-                let end = list.offset();
-                spans.push(EntrySpan {
-                    start,
-                    key_end: end,
-                    end,
-                });
-            }
+            list.write_item(&item)?;
         }
-
-        list.writer.output.add_hash_table(spans);
         list.close();
         Ok(())
     }
@@ -463,22 +475,12 @@ impl<'a> Serializer for &'a mut Writer {
         self,
         entries: I,
     ) -> Result<()> {
-        let needs_sorting = self.begin_collection(type_name::<I>());
         let mut map = self.serialize_map(None)?;
-        let mut spans = Vec::new();
-
+        map.sort_if_hash_table(type_name::<I>());
         for (key, value) in entries {
-            let start = map.begin_entry();
-            map.writer.write_nested(&key)?;
-            let key_end = map.offset();
+            map.write_item(&key)?;
             map.write_value(&value)?;
-            if needs_sorting {
-                let end = map.offset();
-                spans.push(EntrySpan { start, key_end, end });
-            }
         }
-
-        map.writer.output.add_hash_table(spans);
         map.close();
         Ok(())
     }
