@@ -175,3 +175,66 @@ fn what_a_run_s_clients_saw_can_be_judged() {
     assert!(seen.contains(r#"do: Set("x", "1"), until: "#), "{seen}");
     assert!(seen.contains(r#"do: Get("x"), until: "#), "{seen}");
 }
+
+/// Checks calls of one client, such as `put ""`. A `get` is followed by the value that it returns.
+/// `form` is a line, with `T` for the type, `F` for the function and `V` for the value.
+fn check_calls(form: &str, calls: &[&str], options: &str) -> Option<i32> {
+    let mut history = String::new();
+    for call in calls {
+        let (function, value) = call.split_once(' ').expect("a function and a value");
+        let argument = if function == "get" { "nil" } else { value };
+        for (kind, value) in [("invoke", argument), ("ok", value)] {
+            history += &form.replace('T', kind).replace('F', function).replace('V', value);
+        }
+    }
+
+    let folder = crate::common::program::folder_with(&[("h", history)]);
+    raft_play(folder.path(), &format!("check-history h {options}")).code
+}
+
+/// Porcupine's form, and those of Jepsen.
+const KEY_VALUE_FORMS: [&str; 4] = [
+    "{:process 0, :type :T, :f :F, :key \"x\", :value V}\n",
+    "{:process 0, :type :T, :f :F, :key \"x\", :value V, :time 17}\n",
+    "{:process 0, :type :T, :f :F, :value [7 V], :time 17}\n",
+    "INFO  jepsen.util - 0 :T :F V\n",
+];
+
+#[test]
+fn empty_value_means_the_same_in_writes_and_reads() {
+    for form in KEY_VALUE_FORMS {
+        for (calls, code) in [
+            (&[r#"put """#, r#"get """#][..], 0),
+            (&[r#"append """#, r#"get """#], 0),
+            (&[r#"get """#, r#"put "a""#, r#"put """#, r#"get """#], 0),
+            (&[r#"put "a""#, r#"get """#], 1),
+            (&[r#"put "a""#, r#"put """#, r#"get "a""#], 1),
+        ] {
+            assert_eq!(check_calls(form, calls, ""), Some(code), "{form}{calls:?}");
+        }
+    }
+}
+
+#[test]
+fn empty_value_differs_from_nil_once_it_is_written() {
+    for (calls, code) in [
+        (&["get nil", r#"get """#, r#"put """#, r#"get """#][..], 0),
+        (&[r#"cas [nil ""]"#, r#"get """#, r#"cas ["" "a"]"#], 0),
+        (&[r#"put "a""#, r#"cas ["a" ""]"#, r#"get """#], 0),
+        (&[r#"put """#, r#"get """#, "get nil"], 1),
+    ] {
+        assert_eq!(
+            check_calls(KEY_VALUE_FORMS[1], calls, ""),
+            Some(code),
+            "{calls:?}"
+        );
+    }
+}
+
+#[test]
+fn empty_first_value_can_be_read() {
+    assert_eq!(
+        check_calls(KEY_VALUE_FORMS[1], &[r#"get """#], "--first-value="),
+        Some(0)
+    );
+}

@@ -46,7 +46,7 @@
 //!
 //! Lines like `{:process 0, :type :invoke, :f :append, :key "0", :value "x 0 0 y"}`, with the same
 //! types, and the functions `:get`, `:put` and `:append`. A key that was never written contains the
-//! empty text.
+//! empty text. With further fields, such as `:time`, the lines are read as Jepsen's, and mean the same.
 
 mod events;
 mod jepsen;

@@ -40,6 +40,8 @@ struct Reader {
     has_nil: bool,
     /// True if a call appends, or has the text "nil". Then `nil` can't be a value.
     forbids_nil: bool,
+    /// True if a :get returned `""`. In Porcupine's stores, that can mean that the key has no value.
+    has_empty_get: bool,
 }
 
 impl Reader {
@@ -109,6 +111,18 @@ impl Reader {
 
     fn finish(self) -> History {
         let mut history = self.events.finish();
+        if self.has_empty_get {
+            let has_nil_read = history
+                .operations
+                .iter()
+                .any(|operation| operation.answer() == Some(&Answer::Value(None)));
+            if self.has_nil || has_nil_read {
+                clear_reads_before_empty_writes(&mut history);
+            } else {
+                history.unwritten = Some(String::new());
+            }
+        }
+
         if self.has_nil {
             history.unwritten = Some(NIL_TEXT.to_owned());
             for operation in &mut history.operations {
@@ -134,9 +148,8 @@ impl Reader {
                 let (named, value) = pair(read).ok_or(ONE_VALUE)?;
                 (key, read) = (atom(named)?, value);
             }
-            // In Porcupine's stores, a key that was never written has the empty text.
-            let is_missing = *read == Edn::Nil || function == "get" && *read == Edn::Str("".into());
-            value = (!is_missing).then(|| atom(read)).transpose()?;
+            value = (*read != Edn::Nil).then(|| atom(read)).transpose()?;
+            self.has_empty_get |= function == "get" && value.as_deref() == Some("");
         }
         let ended = Ended { function, key, value };
         Ok(match line.kind {
@@ -144,6 +157,41 @@ impl Reader {
             "fail" => Event::Fail(ended),
             _info => Event::Info(ended),
         })
+    }
+}
+
+/// Changes each read of `""` to "no value" if it ended before any client began to write `""` to its key.
+///
+/// This is for a history that has both `nil` and `""`. It distinguishes a missing value from an empty
+/// one, so `""` can't be the initial value. That would hide the loss of an empty write.
+fn clear_reads_before_empty_writes(history: &mut History) {
+    let mut first_empty_writes = BTreeMap::new();
+    for operation in &history.operations {
+        let is_empty_write = match &operation.action {
+            Action::Set(text) | Action::Append(text) | Action::CompareAndSet { new: text, .. } => {
+                text.is_empty()
+            }
+            Action::Get | Action::Delete => false,
+        };
+        if is_empty_write {
+            let first = first_empty_writes
+                .entry(operation.key.clone())
+                .or_insert(operation.called);
+            *first = operation.called.min(*first);
+        }
+    }
+
+    for operation in &mut history.operations {
+        let first_empty_write = first_empty_writes.get(&operation.key);
+        if let Outcome::Answered {
+            at,
+            answer: Answer::Value(read),
+        } = &mut operation.outcome
+            && read.as_deref() == Some("")
+            && first_empty_write.is_none_or(|called| *at < *called)
+        {
+            *read = None;
+        }
     }
 }
 
