@@ -47,6 +47,7 @@ mod cli {
     #[cfg(feature = "tui")]
     mod refusals;
     mod replay;
+    mod replay_runs;
     mod run;
     #[cfg(feature = "tui")]
     mod saved_runs;

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::{Arc, LazyLock};
 
-use raft_play_labs::__private::replay::{Evidence, Logs, Run, Suspicion, read_all};
+use raft_play_labs::__private::replay::{Dispute, Logs, Run, Suspicion, read_all};
 use raft_simulator::__private::Played;
 use regex::{Captures, Regex};
 use serde::Serialize;
@@ -155,6 +155,9 @@ struct Reading<'a> {
     compared_with_figure_2: bool,
     /// The run ends before it.
     suspicion: Option<Suspicion>,
+    /// Why the files leave open which events belong to the run, if that affects the verdict.
+    #[serde(skip)]
+    dispute: Option<Dispute>,
     /// True if the text log of a library says too little for "no violation" to mean something.
     #[serde(skip)]
     is_thin: bool,
@@ -164,8 +167,13 @@ impl<'a> Reading<'a> {
     fn of((run, runs): (usize, usize), mut read: Run, logs: &'a Logs) -> Result<Self, CliError> {
         let events = read.recording.steps.len();
         let with_term = read.recording.steps.iter().filter(|step| !step.unknown.term);
-        let is_thin = !read.sources.is_empty() && with_term.count() < TERMS_MIN;
+        let is_thin = read.is_text && with_term.count() < TERMS_MIN;
         let suspicion = end_at_suspicion(&mut read)?;
+        // A run that goes on past a stray title lacks no event, so it can't hide a violation.
+        let dispute = read.dispute.take().filter(|dispute| match dispute {
+            Dispute::Boundaries { .. } => true,
+            Dispute::StrayTitle { .. } => suspicion.is_some(),
+        });
 
         let Run {
             title,
@@ -236,13 +244,16 @@ impl<'a> Reading<'a> {
             recording,
             goes_on,
             suspicion,
+            dispute,
             is_thin,
         })
     }
 
     /// Says why a run without a violation still has no verdict.
     fn uncertainty(&self) -> Option<String> {
-        if let Some(suspicion) = &self.suspicion {
+        if let Some(dispute) = &self.dispute {
+            Some(dispute.to_string())
+        } else if let Some(suspicion) = &self.suspicion {
             Some(suspicion.doubt.to_string())
         } else if self.disabled_checks.len() == CHECKS.len() {
             Some("no check could run".to_owned())
@@ -323,7 +334,7 @@ impl<'a> Reading<'a> {
 
 /// If the first violation in a run is not certain, ends the run before it, and tells the suspicion there.
 fn end_at_suspicion(run: &mut Run) -> Result<Option<Suspicion>, CliError> {
-    if run.sources.is_empty() {
+    if !run.is_text && run.dispute.is_none() {
         return Ok(None);
     }
     let copy = Recording {
@@ -336,13 +347,9 @@ fn end_at_suspicion(run: &mut Run) -> Result<Option<Suspicion>, CliError> {
     world.keep_no_records();
     world.run_until(servers.end);
 
-    let evidence = Evidence {
-        steps: &run.recording.steps,
-        sources: &run.sources,
-    };
     let Some(suspicion) = world
         .violation()
-        .and_then(|found| evidence.suspicion(found, world.now()))
+        .and_then(|found| run.find_suspicion(found, world.now()))
     else {
         return Ok(None);
     };
@@ -516,6 +523,7 @@ fn show((again, seed): (&str, u64), runs: &[Reading<'_>], notes: &[String]) -> R
         .then(|| names.join(", "))
         .into_iter()
         .chain(heading)
+        .chain(run.dispute.as_ref().map(ToString::to_string))
         .chain(run.remarks());
     let count = run.recording.servers.to_string();
     let options =

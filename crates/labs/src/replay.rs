@@ -10,6 +10,9 @@ mod libraries;
 pub(crate) mod logs;
 mod mapping;
 mod names;
+mod order;
+mod outline;
+mod pairing;
 #[expect(missing_docs, reason = "only the command line uses it")]
 pub(crate) mod suspicion;
 mod time;

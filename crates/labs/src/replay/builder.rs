@@ -206,6 +206,9 @@ pub(super) fn build(name: &str, events: Vec<Placed>, names: &Names) -> Result<Ru
     let servers = making.ids.len() as u64;
     Ok(Run {
         title: None,
+        is_text,
+        dispute: None,
+        undisputed_steps: steps.len(),
         sources,
         prints,
         goes_on: false,

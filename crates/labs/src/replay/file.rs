@@ -1,21 +1,43 @@
-//! Finds the events and the runs in a file, and merges those of several files.
+//! Finds the events and the titles of tests in a file.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::BTreeSet;
 
-use super::builder::{Event, Placed, WrongLine};
+use super::builder::{Event, WrongLine};
 use super::names::Names;
-use super::{Mapping, beginning, etcd, libraries, time, words};
-use crate::consensus::RoleName;
+use super::{Mapping, beginning, etcd, libraries, words};
 
-/// Times in different threads and on different computers differ a little. A larger step back in time,
-/// in seconds, begins another run, or the log of other servers.
-pub(super) const STEP_BACK_MAX: f64 = 1.0;
+/// A line that announces a test.
+#[derive(Clone)]
+pub(super) struct Title {
+    pub(super) text: String,
+    pub(super) line: usize,
+}
 
-/// The events of a run in one file, and the line that announces it.
-type Section = (Option<String>, VecDeque<Placed>);
+impl Title {
+    /// True if no test runner writes this form, so that a server may have printed the line. An example is
+    /// `Testing connection...`.
+    pub(super) fn is_informal(&self) -> bool {
+        let text = &self.text;
+        let is_longer_word = text
+            .strip_prefix("Test")
+            .is_some_and(|rest| rest.starts_with(char::is_lowercase));
+        let is_formal = text.starts_with("=== RUN")
+            || text.starts_with("Test (")
+            || text.ends_with(" ...") && !is_longer_word;
+        !is_formal
+    }
+}
+
+/// A title, and the events up to the next title, each with the number of its line.
+pub(super) struct Section {
+    /// `None` for the first section of a file, and only for that one.
+    pub(super) title: Option<Title>,
+    pub(super) events: Vec<(usize, Event)>,
+}
 
 pub(super) struct LogFile {
-    runs: VecDeque<Section>,
+    /// A section can be without events.
+    pub(super) sections: Vec<Section>,
     /// Numbers of the lines without an event.
     pub(super) skipped: Vec<usize>,
 }
@@ -23,19 +45,18 @@ pub(super) struct LogFile {
 impl LogFile {
     /// `own` is the server of lines that name none.
     pub(super) fn read(
-        (place, own): (usize, Option<u64>),
+        own: Option<u64>,
         text: &str,
         mapping: Option<&Mapping>,
         (names, unknown_fields): (&mut Names, &mut BTreeSet<String>),
     ) -> Result<Self, WrongLine> {
         let mut file = Self {
-            runs: VecDeque::new(),
+            sections: Vec::new(),
             skipped: Vec::new(),
         };
         let (mut traces, mut plain) = (etcd::Reader::default(), libraries::Reader::new(own, text, names));
         let (mut title, mut events) = (None, Vec::new());
         let mut has_own_words = false;
-        let unit = mapping.and_then(|mapping| mapping.unit_us);
         for (number, whole) in (1..)
             .zip(text.split_inclusive('\n'))
             .filter(|(_, line)| !line.trim().is_empty())
@@ -45,12 +66,14 @@ impl LogFile {
             let line = translated.as_deref().unwrap_or(whole).trim();
             if translated.is_none() && is_title(line) {
                 events.extend(std::mem::take(&mut traces).finish());
-                file.add_runs(
-                    place,
-                    title.replace(beginning(line)),
-                    std::mem::take(&mut events),
-                    unit,
-                );
+                let next_title = Title {
+                    text: beginning(line),
+                    line: number,
+                };
+                file.sections.push(Section {
+                    title: title.replace(next_title),
+                    events: std::mem::take(&mut events),
+                });
                 continue;
             }
             // Loggers and test runners write before and after the object.
@@ -102,75 +125,8 @@ impl LogFile {
             file.skipped.sort_unstable();
         }
         events.extend(traces.finish());
-        file.add_runs(place, title, events, unit);
+        file.sections.push(Section { title, events });
         Ok(file)
-    }
-
-    /// Gives each event a time in seconds. An event without one has that of its predecessor.
-    fn add_runs(
-        &mut self,
-        file: usize,
-        title: Option<String>,
-        events: Vec<(usize, Event)>,
-        unit_us: Option<f64>,
-    ) {
-        let seconds = |event: &Event| {
-            event.seconds.map(|time| match unit_us {
-                _ if event.has_own_unit => time,
-                Some(unit) => time * unit / 1e6,
-                None => time::epoch_seconds(time),
-            })
-        };
-        let mut latest = events
-            .iter()
-            .find_map(|(_, event)| seconds(event))
-            .unwrap_or_default();
-        // The events between two steps back in time.
-        let (mut parts, mut seen) = (vec![Vec::new()], BTreeSet::new());
-        for (line, event) in events {
-            let at = seconds(&event).unwrap_or(latest);
-            // A short log of a library can be pasted after another one, too.
-            let is_pasted = seen.insert(event.server)
-                && event.sent.is_empty()
-                && event.state.log.is_none()
-                && event.has_own_unit;
-            if at < latest - if is_pasted { 0.0 } else { STEP_BACK_MAX } {
-                parts.push(Vec::new());
-                latest = at;
-            }
-            latest = latest.max(at);
-            let part = parts.len() - 1;
-            parts[part].push(Placed {
-                file,
-                part,
-                line,
-                seconds: latest,
-                event,
-            });
-        }
-        // A part belongs to the same run, unless the time of one of its servers goes back.
-        let (mut run, mut reached) = (Vec::new(), BTreeMap::new());
-        for part in parts {
-            let goes_back = |placed: &Placed| {
-                reached
-                    .get(&placed.event.server)
-                    .is_some_and(|at| placed.seconds < at - STEP_BACK_MAX)
-            };
-            if part.iter().any(goes_back) {
-                self.add_run(title.clone(), std::mem::take(&mut run));
-                reached.clear();
-            }
-            reached.extend(part.iter().map(|placed| (placed.event.server, placed.seconds)));
-            run.extend(part);
-        }
-        self.add_run(title, run);
-    }
-
-    fn add_run(&mut self, title: Option<String>, mut events: Vec<Placed>) {
-        events.sort_by(|left, right| left.seconds.total_cmp(&right.seconds));
-        if !events.is_empty() {
-            self.runs.push_back((title, events.into()));
-        }
     }
 }
 
@@ -179,42 +135,4 @@ fn is_title(line: &str) -> bool {
     line.starts_with("=== RUN")
         || line.starts_with("Test (")
         || (line.starts_with("test ") || line.starts_with("Test")) && line.ends_with("...")
-}
-
-/// Takes the next run of each file, and orders its events. Each file keeps its own order.
-pub(super) fn next_run(files: &mut [LogFile]) -> Option<(Option<String>, Vec<Placed>)> {
-    let mut sections: Vec<Section> = files
-        .iter_mut()
-        .filter_map(|file| file.runs.pop_front())
-        .collect();
-    let title = sections.first_mut()?.0.take();
-    if let [(_, only)] = &mut sections[..] {
-        return Some((title, std::mem::take(only).into()));
-    }
-    // Some logs have only whole seconds. Then an election has its usual order.
-    let order = |placed: &Placed| {
-        let state = &placed.event.state;
-        (
-            state.term,
-            state.role == Some(RoleName::Leader),
-            state.role != Some(RoleName::Candidate),
-        )
-    };
-    let mut events = Vec::new();
-    loop {
-        let waiting = sections
-            .iter_mut()
-            .map(|(_, events)| events)
-            .filter(|events| !events.is_empty());
-        let next = waiting.min_by(|left, right| {
-            left[0]
-                .seconds
-                .total_cmp(&right[0].seconds)
-                .then_with(|| order(&left[0]).cmp(&order(&right[0])))
-        });
-        match next {
-            Some(next) => events.extend(next.pop_front()),
-            None => return Some((title, events)),
-        }
-    }
 }

@@ -7,8 +7,8 @@ use regex::{Captures, Regex};
 use serde_json::Value;
 
 use super::builder::{Event, KnownState, Told, What};
-use super::file::STEP_BACK_MAX;
 use super::names::Names;
+use super::order::STEP_BACK_MAX;
 use super::suspicion::Source;
 use super::{beginning, time};
 use crate::consensus::RoleName;

@@ -1,11 +1,16 @@
 //! Reads the logs of a cluster, and splits them into runs.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use super::file::{self, LogFile};
+use super::builder::Placed;
+use super::file::LogFile;
 use super::names::Names;
-use super::{Mapping, ReplayError, beginning, builder, suspicion};
+use super::outline::outline_files;
+use super::pairing::pair_runs;
+use super::suspicion::{Dispute, Source};
+use super::{Mapping, ReplayError, beginning, builder};
 use crate::output;
 use crate::playground::{RecordedPrint, Recording};
 
@@ -32,8 +37,14 @@ pub struct Run {
     pub recording: Recording,
     /// The names of S1, S2 and so on in the log. Empty if they are 1, 2 and so on.
     pub names: Vec<String>,
-    /// The source of each step. Empty unless some line is from the text log of a library.
-    pub sources: Vec<suspicion::Source>,
+    /// True if some line is from the text log of a library.
+    pub is_text: bool,
+    /// Why the files leave open which events belong to this run.
+    pub dispute: Option<Dispute>,
+    /// Number of steps at the beginning that certainly belong to one run.
+    pub(super) undisputed_steps: usize,
+    /// The source of each step. Empty unless `is_text` is true or there is a dispute.
+    pub(super) sources: Vec<Source>,
     /// Lines for the Story.
     pub prints: Vec<RecordedPrint>,
     /// True if the text goes on after a violation, because the prints say how the run ended.
@@ -84,22 +95,46 @@ pub fn parse_all(texts: &[(&str, &str)], mapping: Option<&Mapping>) -> Result<Lo
     for (place, (name, text)) in texts.iter().enumerate() {
         // If each server has a file, its lines need not name it.
         let own = (texts.len() > 1).then(|| names.number(name));
-        let file = LogFile::read((place, own), text, mapping, (&mut names, &mut unknown_fields));
+        let file = LogFile::read(own, text, mapping, (&mut names, &mut unknown_fields));
         files.push(file.map_err(|line| wrong(place, line))?);
     }
-    let name = texts.iter().map(|(name, _)| *name).collect::<Vec<_>>().join(", ");
+
+    let file_names: Vec<&str> = texts.iter().map(|(name, _)| *name).collect();
+    let name = file_names.join(", ");
+    let outlines = outline_files(&mut files, mapping.and_then(|mapping| mapping.unit_us));
+    let lines_by_file = LazyCell::new(|| {
+        let lines = texts.iter().map(|(_, text)| text.lines().collect());
+        lines.collect::<Vec<Vec<&str>>>()
+    });
+
     let mut runs = Vec::new();
-    while let Some((title, events)) = file::next_run(&mut files) {
+    for paired in pair_runs(outlines, &file_names) {
         let mut groups = BTreeMap::<_, Vec<_>>::new();
-        for mut placed in events {
+        for mut placed in paired.events {
             groups.entry(placed.event.group.take()).or_default().push(placed);
         }
+
         for (group, events) in groups {
-            let run = builder::build(&name, events, &names).map_err(|(file, line)| wrong(file, line))?;
-            runs.push(Run {
-                title: group.or_else(|| title.clone()),
-                ..run
-            });
+            let undisputed_steps = match &paired.dispute {
+                None => events.len(),
+                Some(Dispute::Boundaries { .. }) => 0,
+                Some(Dispute::StrayTitle { seconds, .. }) => {
+                    events.partition_point(|placed| placed.seconds < *seconds)
+                }
+            };
+            let quoted_lines = paired
+                .dispute
+                .is_some()
+                .then(|| quote_lines(&events, &lines_by_file));
+
+            let mut run = builder::build(&name, events, &names).map_err(|(file, line)| wrong(file, line))?;
+            run.title = group.or_else(|| paired.title.clone());
+            run.dispute.clone_from(&paired.dispute);
+            run.undisputed_steps = undisputed_steps;
+            if !run.is_text {
+                run.sources = quoted_lines.unwrap_or_default();
+            }
+            runs.push(run);
         }
     }
     if runs.is_empty() {
@@ -121,6 +156,16 @@ pub fn parse_all(texts: &[(&str, &str)], mapping: Option<&Mapping>) -> Result<Lo
         unknown_fields,
         seed: 0,
     })
+}
+
+/// Returns the line of each event, so that a suspicion can quote it.
+fn quote_lines(events: &[Placed], lines_by_file: &[Vec<&str>]) -> Vec<Source> {
+    let quote_line = |placed: &Placed| Source {
+        text: beginning(lines_by_file[placed.file][placed.line - 1]),
+        has_state: true,
+        ..Source::default()
+    };
+    events.iter().map(quote_line).collect()
 }
 
 impl Logs {

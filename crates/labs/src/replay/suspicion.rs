@@ -1,7 +1,8 @@
-//! Decides if a violation in the text log of a library is certain.
+//! Decides if a violation in a log is certain. It is not if the files disagree about its run.
 //!
-//! Such a file can be in any order, and can mix clusters in ways that no list of spellings covers. So a
-//! violation needs evidence for the order and the cluster of its two lines. Without that, it is a suspicion.
+//! The text log of a library can also be in any order, and can mix clusters in ways that no list of spellings
+//! covers. So a violation needs evidence for the order and the cluster of its two lines. Without that, it is
+//! a suspicion.
 //!
 //! Two lines prove a violation only if all of this is true:
 //!
@@ -15,6 +16,7 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 
+use super::logs::Run;
 use crate::check::{Property, Violation};
 use crate::consensus::RoleName;
 use crate::playground::{Cause, RecordedStep};
@@ -49,6 +51,22 @@ pub enum Doubt {
     Cluster,
 }
 
+/// Why it is not certain which events belong to a run.
+#[derive(Clone, Debug, thiserror::Error)]
+pub enum Dispute {
+    /// The run may have events of another run, and may lack some of its own.
+    #[error(
+        "{} and {} disagree about where runs begin. Begin each run with the same title in all files, such as \
+         `=== RUN TestA`",
+        files[0],
+        files[1]
+    )]
+    Boundaries { files: [String; 2] },
+    /// The run lacks no event. But another run may begin with the event at `seconds`, a time in the log.
+    #[error("line {line} of {file} may begin another run. Delete that line, or add it to the other files")]
+    StrayTitle { file: String, line: usize, seconds: f64 },
+}
+
 /// A violation that may come from reading the log wrongly.
 #[derive(Serialize)]
 pub struct Suspicion {
@@ -68,14 +86,34 @@ pub struct Quote {
 }
 
 /// The steps of a run, each with its source.
-pub struct Evidence<'a> {
-    pub steps: &'a [RecordedStep],
-    pub sources: &'a [Source],
+struct Evidence<'a> {
+    steps: &'a [RecordedStep],
+    sources: &'a [Source],
+}
+
+impl Run {
+    /// Returns `None` if the violation, which was found at this time, is certain.
+    pub fn find_suspicion(&self, violation: &Violation, at: VirtualTime) -> Option<Suspicion> {
+        let steps = &self.recording.steps;
+        let evidence = Evidence {
+            steps,
+            sources: &self.sources,
+        };
+
+        let first_disputed = steps.get(self.undisputed_steps);
+        if first_disputed.is_some_and(|step| step.at <= at) {
+            Some(evidence.suspect_mixed_runs(violation, at))
+        } else if self.is_text {
+            evidence.suspicion(violation, at)
+        } else {
+            None
+        }
+    }
 }
 
 impl Evidence<'_> {
     /// Returns `None` if the violation, which was found at this time, is certain.
-    pub fn suspicion(&self, violation: &Violation, at: VirtualTime) -> Option<Suspicion> {
+    fn suspicion(&self, violation: &Violation, at: VirtualTime) -> Option<Suspicion> {
         let pair = self.pair(violation);
         let found = self.steps.iter().position(|step| step.at == at)?;
         let doubt = match pair {
@@ -89,12 +127,33 @@ impl Evidence<'_> {
             property: violation.property,
             detail: violation.detail.clone(),
             doubt,
-            lines: pair.map(|place| Quote {
-                line: self.steps[place].line,
-                text: self.sources[place].text.clone(),
-            }),
+            lines: pair.map(|place| self.quote(place)),
             step: pair[1],
         })
+    }
+
+    /// Returns the suspicion for a violation whose lines may come from different runs.
+    fn suspect_mixed_runs(&self, violation: &Violation, at: VirtualTime) -> Suspicion {
+        // Several steps can have this time, and any of them can be the cause. So all of them are cut off.
+        let first_step = self.steps.partition_point(|step| step.at < at);
+        let last_step = self.steps.partition_point(|step| step.at <= at).saturating_sub(1);
+        let pair = self.pair(violation).filter(|pair| pair[1] <= last_step);
+        let pair = pair.unwrap_or([last_step.saturating_sub(1), last_step]);
+
+        Suspicion {
+            property: violation.property,
+            detail: violation.detail.clone(),
+            doubt: Doubt::Cluster,
+            lines: pair.map(|place| self.quote(place)),
+            step: first_step.max(1),
+        }
+    }
+
+    fn quote(&self, place: usize) -> Quote {
+        Quote {
+            line: self.steps[place].line,
+            text: self.sources[place].text.clone(),
+        }
     }
 
     /// Returns the steps of a server whose lines say something about its state.
