@@ -34,6 +34,7 @@ mod cli {
     mod edits;
     mod experiment;
     mod grade;
+    mod grade_several_tasks;
     mod gradebook;
     #[cfg(feature = "tui")]
     mod hints;

@@ -167,7 +167,7 @@ pub(super) fn grade(
 
     let empty = Roster::default();
     let roster = gradebook.as_ref().map_or(&empty, |book| &book.roster);
-    let mut found = submissions::find(&args.submissions, roster);
+    let mut found = submissions::find(&args.submissions, &text, roster);
     if args.format == GradeFormat::Gradescope {
         found.submissions = Vec::from_iter(students::choose(found.submissions, &mut found.skipped));
     }

@@ -12,7 +12,7 @@ use crate::common::program::{folder_with, run, utf16};
 const RIGHT: &str = include_str!("../cases/two-down-right.ron");
 const WRONG: &str = include_str!("../cases/two-down-wrong.ron");
 
-fn zip(files: &[(impl AsRef<str>, impl AsRef<[u8]>)]) -> Vec<u8> {
+pub(super) fn zip(files: &[(impl AsRef<str>, impl AsRef<[u8]>)]) -> Vec<u8> {
     let mut archive = ZipWriter::new(Cursor::new(Vec::new()));
     for (name, content) in files {
         archive

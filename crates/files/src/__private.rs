@@ -9,6 +9,7 @@ pub use crate::homework::permit::Attempt;
 pub use crate::homework::question::asks_for_number;
 pub use crate::homework::referee::Referee;
 pub use crate::homework::score::{Scale, Score, ScoreError};
+pub use crate::homework::solution::fit::{TaskFit, compare_with_task};
 pub use crate::homework::task::labels_of_task;
 pub use crate::language::any_rule_named;
 pub use crate::language::board::{Labels, Names};

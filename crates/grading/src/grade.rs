@@ -6,6 +6,7 @@ mod error;
 pub mod gradebook;
 pub mod graded;
 pub mod marks;
+mod other_tasks;
 pub mod roster;
 mod spreadsheet;
 pub mod students;

@@ -50,7 +50,7 @@ pub(crate) mod question;
 pub(crate) mod referee;
 pub(crate) mod score;
 mod shipped;
-mod solution;
+pub(crate) mod solution;
 pub(crate) mod task;
 mod variant;
 mod words;

@@ -4,9 +4,11 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::LazyLock;
 
+use raft_play_files::__private::TaskFit;
 use regex::Regex;
 
-use super::roster::{Roster, Signature};
+use super::other_tasks::{describe_skipped, find_worse_fits, may_fit};
+use super::roster::Roster;
 use super::submissions::Submission;
 
 /// Follows the name and the number in each path of Moodle.
@@ -81,10 +83,6 @@ impl Owner {
     }
 }
 
-fn is_foreign(file: &Submission) -> bool {
-    file.signature != Signature::Own && !file.owner.as_ref().is_some_and(|owner| owner.is_anonymous)
-}
-
 /// Leaves one submission for each student, in the place of the first. `skipped` gets the other files.
 pub(crate) fn one_each(all: Vec<Submission>, skipped: &mut Vec<String>) -> Vec<Submission> {
     let (mut groups, mut places) = (Vec::<Vec<Submission>>::new(), BTreeMap::new());
@@ -102,17 +100,25 @@ pub(crate) fn one_each(all: Vec<Submission>, skipped: &mut Vec<String>) -> Vec<S
         .collect()
 }
 
-/// Returns the one solution among the files of a student, or else the most telling error.
-pub fn choose(mut files: Vec<Submission>, skipped: &mut Vec<String>) -> Option<Submission> {
-    files.sort_by_key(|file| {
+/// Returns the one solution of this task among the files of a student, or else the most telling error.
+pub fn choose(files: Vec<Submission>, skipped: &mut Vec<String>) -> Option<Submission> {
+    let worse_fits = find_worse_fits(&files.iter().collect::<Vec<_>>());
+    let mut files: Vec<(bool, Submission)> = files
+        .into_iter()
+        .enumerate()
+        .map(|(position, file)| (worse_fits.binary_search(&position).is_ok(), file))
+        .collect();
+    files.sort_by_key(|(is_worse_fit, file)| {
         (
             file.script.is_err(),
-            is_foreign(file),
+            *is_worse_fit,
+            file.is_foreign(),
             !file.is_meant_as_solution(),
         )
     });
+
     let mut files = files.into_iter();
-    let mut chosen = files.next()?;
+    let (_, mut chosen) = files.next()?;
     let named = |file: &Submission| {
         format!(
             "{} names the student `{}`",
@@ -120,26 +126,41 @@ pub fn choose(mut files: Vec<Submission>, skipped: &mut Vec<String>) -> Option<S
             file.student().unwrap_or_default()
         )
     };
-    if is_foreign(&chosen) {
+    if chosen.is_foreign() {
         chosen.doubts.push(named(&chosen));
     }
+
     let mut rivals = Vec::new();
-    for other in files {
+    for (is_worse_fit, other) in files {
         match (&chosen.script, &other.script) {
-            (_, Ok(_)) if is_foreign(&other) && !is_foreign(&chosen) => chosen.doubts.push(named(&other)),
-            (Ok(first), Ok(second)) if first.script != second.script => rivals.push(other.file.clone()),
+            (_, Ok(_)) if other.is_foreign() && !chosen.is_foreign() => chosen.doubts.push(named(&other)),
+            (_, Ok(_)) if is_worse_fit && other.fit >= Some(TaskFit::SameContent) => {
+                let doubt = format!("{} may be a solution of this task, too", other.file);
+                chosen.doubts.push(doubt);
+            }
+            (Ok(first), Ok(second)) if !is_worse_fit && first.script != second.script => {
+                rivals.push(other.file.clone());
+            }
             (Ok(_), Err(error)) if other.is_meant_as_solution() => {
                 chosen.doubts.push(format!("another file can't be read: {error}"));
             }
             _ => {}
         }
-        skipped.push(format!("{}: its student has another row", other.file));
+
+        if is_worse_fit {
+            skipped.push(describe_skipped(&other));
+        } else {
+            skipped.push(format!("{}: its student has another row", other.file));
+        }
     }
+
     if let Some(rival) = rivals.first() {
-        chosen.script = Err(format!(
-            "{}: {rival} is another solution of the same student. Keep one of them",
-            chosen.file
-        ));
+        let problem = if may_fit(&chosen) {
+            format!("{rival} is another solution of the same student. Keep one of them")
+        } else {
+            "all readable solutions of this student are for other tasks. Ask for the right file".to_owned()
+        };
+        chosen.script = Err(format!("{}: {problem}", chosen.file));
     }
     Some(chosen)
 }

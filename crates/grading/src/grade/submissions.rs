@@ -5,11 +5,13 @@ use std::fs;
 use std::io::{Cursor, Read, Seek};
 use std::path::{Path, PathBuf};
 
+use raft_play_files::__private::{TaskFit, compare_with_task};
 use zip::ZipArchive;
 
+use super::other_tasks;
 use super::roster::{Roster, Signature};
 use super::students::{self, Owner};
-use crate::homework::{SUBMISSION_BYTES_MAX, Solution, is_task};
+use crate::homework::{SUBMISSION_BYTES_MAX, Solution, TaskText, is_task};
 use crate::save::text::{bytes_of, read_bytes, text_of};
 
 /// Maximum number of zip archives inside each other.
@@ -33,12 +35,21 @@ pub struct Submission {
     pub doubts: Vec<String>,
     /// True if it has the fields of a solution, even if it can't be read.
     has_fields: bool,
+    /// `None` if the file can't be read, or does not say which task it solves.
+    pub(crate) fit: Option<TaskFit>,
+    /// Position of the command line argument in which it was found.
+    argument: usize,
 }
 
 impl Submission {
     /// Returns the name in the solution.
     pub fn student(&self) -> Option<&str> {
         self.script.as_ref().ok()?.script.student.as_deref()
+    }
+
+    /// True if the name in the solution is not that of the student who handed it in.
+    pub(crate) fn is_foreign(&self) -> bool {
+        self.signature != Signature::Own && !self.owner.as_ref().is_some_and(|owner| owner.is_anonymous)
     }
 
     /// In anonymous marking, removes the name of the file.
@@ -69,7 +80,7 @@ pub struct Found<'a> {
 }
 
 /// Returns the submissions in the order of the arguments, and in each of them by name.
-pub fn find<'a>(named: &[PathBuf], roster: &'a Roster) -> Found<'a> {
+pub fn find<'a>(named: &[PathBuf], task: &TaskText, roster: &'a Roster) -> Found<'a> {
     let mut found = Found {
         roster,
         submissions: Vec::new(),
@@ -77,7 +88,7 @@ pub fn find<'a>(named: &[PathBuf], roster: &'a Roster) -> Found<'a> {
         unpacked: BTreeMap::new(),
         above: PathBuf::new(),
     };
-    for path in named {
+    for (argument, path) in named.iter().enumerate() {
         let before = found.submissions.len();
         let is_in_student = path
             .parent()
@@ -91,11 +102,28 @@ pub fn find<'a>(named: &[PathBuf], roster: &'a Roster) -> Found<'a> {
             found.add_file(path);
         }
         found.submissions[before..].sort_by(|left, right| left.file.cmp(&right.file));
-        found.submissions[before..]
-            .iter_mut()
-            .for_each(Submission::hide_name);
-        found.skip_attachments(before, path);
+        for submission in &mut found.submissions[before..] {
+            submission.hide_name();
+            submission.argument = argument;
+            if let Ok(solution) = &submission.script {
+                submission.fit = compare_with_task(solution, task);
+            }
+        }
     }
+
+    // This comes first, because attachments are only recognised beside a single solution.
+    other_tasks::skip_in_plain_folders(&mut found.submissions, &mut found.skipped);
+    let mut by_argument = BTreeMap::<_, Vec<_>>::new();
+    for submission in std::mem::take(&mut found.submissions) {
+        by_argument
+            .entry(submission.argument)
+            .or_default()
+            .push(submission);
+    }
+    for (argument, submissions) in by_argument {
+        found.add_without_attachments(submissions, &named[argument]);
+    }
+
     found.submissions = students::one_each(found.submissions, &mut found.skipped);
     found
 }
@@ -145,6 +173,8 @@ impl Found<'_> {
             signature: signature.unwrap_or(Signature::Own),
             doubts: Vec::new(),
             has_fields: false,
+            fit: None,
+            argument: 0,
         });
     }
 
@@ -310,9 +340,9 @@ impl Found<'_> {
         bytes.map_err(|error| error.to_string())
     }
 
-    /// Takes the rows from other files beside the only solution in a student's folder.
-    fn skip_attachments(&mut self, from: usize, named: &Path) {
-        let found = self.submissions.split_off(from);
+    /// Adds the files that were found in `named`. Skips extra files, such as a PDF, beside the only solution
+    /// in a student's folder.
+    fn add_without_attachments(&mut self, found: Vec<Submission>, named: &Path) {
         let folder_of = |found: &Submission| Path::new(&found.file).parent().map(Path::to_owned);
         let mut solutions = BTreeMap::new();
         for solution in found.iter().filter(|found| found.script.is_ok()) {

@@ -10,6 +10,8 @@
 //! Its past begins at the start of the task. If that past can't be repeated, the state opens without the
 //! task, because grading could not repeat it either.
 
+pub(crate) mod fit;
+
 use std::collections::BTreeMap;
 use std::path::Path;
 

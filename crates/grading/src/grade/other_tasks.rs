@@ -1,0 +1,144 @@
+//! Skips the solutions of other tasks that a student hands in beside the solution of this task.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+use raft_play_files::__private::TaskFit;
+
+use super::submissions::Submission;
+use crate::homework::plain_name;
+
+/// True if the file is a solution that may belong to this task.
+pub(super) fn may_fit(file: &Submission) -> bool {
+    file.script.is_ok() && file.fit != Some(TaskFit::Other)
+}
+
+/// Returns the positions of the solutions that fit the task worse than another file of the same student.
+///
+/// A solution that names no task is never among them, because it could be another attempt at this task.
+pub(super) fn find_worse_fits(files: &[&Submission]) -> Vec<usize> {
+    // A file with a classmate's name must not displace the student's own solution of an edited task.
+    let own_files = files.iter().filter(|file| !file.is_foreign());
+    let own_fit = own_files.filter_map(|file| file.fit).max();
+    let best_fit = match own_fit {
+        Some(fit) if fit >= TaskFit::SameName => own_fit,
+        Some(_) | None => files.iter().filter_map(|file| file.fit).max(),
+    };
+    let has_candidate = files.iter().any(|file| may_fit(file));
+
+    let is_worse = |file: &Submission| match file.fit {
+        Some(TaskFit::Other) => has_candidate,
+        Some(fit) => Some(fit) < best_fit,
+        None => false,
+    };
+    (0..files.len())
+        .filter(|position| is_worse(files[*position]))
+        .collect()
+}
+
+/// Returns the line that tells the teacher why a file has no row.
+pub(super) fn describe_skipped(file: &Submission) -> String {
+    let reason = if file.fit == Some(TaskFit::Other) {
+        "it is a solution of another task"
+    } else {
+        "another solution of its student fits the task better"
+    };
+    format!("{}: {reason}", file.file)
+}
+
+/// Identifies a student without Moodle or Canvas.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Student {
+    Named(String),
+    Folder(PathBuf),
+}
+
+/// Skips the solutions of other tasks among the files that don't come from Moodle or Canvas.
+///
+/// The name in a solution identifies its student. Without a name, a folder or an archive can do so.
+pub(super) fn skip_in_plain_folders(submissions: &mut Vec<Submission>, skipped: &mut Vec<String>) {
+    let mut is_skipped = vec![false; submissions.len()];
+    for positions in group_by_student(submissions).into_values() {
+        let files: Vec<&Submission> = positions.iter().map(|position| &submissions[*position]).collect();
+        for worse in find_worse_fits(&files) {
+            // A solution that could be another attempt at this task keeps its row.
+            is_skipped[positions[worse]] = files[worse].fit < Some(TaskFit::SameContent);
+        }
+    }
+
+    for (submission, is_skipped) in std::mem::take(submissions).into_iter().zip(is_skipped) {
+        if is_skipped {
+            skipped.push(describe_skipped(&submission));
+        } else {
+            submissions.push(submission);
+        }
+    }
+}
+
+/// Returns the positions of each student's solutions.
+fn group_by_student(submissions: &[Submission]) -> BTreeMap<Student, Vec<usize>> {
+    let folders = group_by_top_folder(submissions);
+
+    // Assume one folder per student if most folders, and at least two, have one solution of this task.
+    // Otherwise, a folder may be a shared one, such as `late/`.
+    let has_one_best_fit = |positions: &[usize]| {
+        let files: Vec<&Submission> = positions.iter().map(|position| &submissions[*position]).collect();
+        files.len() - find_worse_fits(&files).len() == 1
+    };
+    let single_count = folders
+        .iter()
+        .filter(|(folder, positions)| folder.is_some() && has_one_best_fit(positions))
+        .count();
+    let loose_count = folders.get(&None).map_or(0, Vec::len);
+    let has_folder_per_student = single_count >= 2 && 2 * single_count > folders.len() + loose_count;
+
+    let mut students = BTreeMap::<_, Vec<usize>>::new();
+    for (folder, positions) in &folders {
+        // The only solution in a folder keeps its row, even if it has the name of a classmate.
+        if let [only] = positions[..]
+            && folder.is_some()
+            && !may_fit(&submissions[only])
+        {
+            continue;
+        }
+
+        // Some tasks ask for no name. Such solutions belong to the only name in the student's folder.
+        let name_at = |position: &usize| submissions[*position].student().map(plain_name);
+        let names: BTreeSet<String> = positions.iter().filter_map(name_at).collect();
+        let is_personal = has_folder_per_student && names.len() <= 1 && has_one_best_fit(positions);
+
+        for position in positions {
+            let student = match folder {
+                Some(folder) if is_personal => Some(Student::Folder(folder.clone())),
+                Some(_) | None => name_at(position).map(Student::Named),
+            };
+            if let Some(student) = student {
+                students.entry(student).or_default().push(*position);
+            }
+        }
+    }
+    students
+}
+
+/// Groups the solutions without an owner by the folder or archive directly below their common folder.
+/// The files in the common folder itself have the key `None`.
+fn group_by_top_folder(submissions: &[Submission]) -> BTreeMap<Option<PathBuf>, Vec<usize>> {
+    let parents: Vec<(usize, &Path)> = submissions
+        .iter()
+        .enumerate()
+        .filter(|(_, file)| file.owner.is_none() && file.script.is_ok())
+        .filter_map(|(position, file)| Some((position, Path::new(&file.file).parent()?)))
+        .collect();
+    let is_common = |folder: &&Path| parents.iter().all(|(_, parent)| parent.starts_with(folder));
+    let common_folder = parents
+        .first()
+        .and_then(|(_, parent)| parent.ancestors().find(is_common));
+    let depth = common_folder.map_or(0, |folder| folder.iter().count());
+
+    let mut folders = BTreeMap::<_, Vec<usize>>::new();
+    for (position, parent) in &parents {
+        let folder = parent.iter().nth(depth).map(PathBuf::from);
+        folders.entry(folder).or_default().push(*position);
+    }
+    folders
+}
