@@ -108,6 +108,7 @@ fn each_acknowledged_write_is_there_or_the_server_says_why_it_has_stopped() {
             .current_dir(&folder)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
+            .stderr(Stdio::null())
             .spawn()
             .unwrap();
         let output = BufReader::new(child.stdout.take().unwrap()).lines();
