@@ -149,3 +149,33 @@ fn a_story_is_printed_as_the_manual_has_it_and_saved_as_a_scene() {
         (33, Some(2))
     );
 }
+
+#[test]
+fn leader_without_a_name_does_not_collide_with_follower_1() {
+    let ask = |logs: &str| {
+        let folder = tempfile::tempdir().unwrap();
+        let mut command = Command::new(program());
+        let output = command
+            .args(["possible", "--logs", logs])
+            .current_dir(&folder)
+            .output()
+            .unwrap();
+        String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
+    };
+
+    for (logs, expected) in [
+        (
+            "Leader Log: 1 1 2\nFollower 1: 1 1\nFollower 2: 1",
+            "Leader: 1 1 2 t2 leader / S1: 1 1",
+        ),
+        (
+            "Follower 2: 1 / Leader's log: 1 1 / Follower 1: 1",
+            "Leader: 1 1 t1 leader",
+        ),
+        ("Follower log: 1 1 / Follower 1: 1", "Log 1 has no name"),
+        ("Node 1: 1 1 / Follower 1: 1", "`Follower 1` mean S1"),
+    ] {
+        let answer = ask(logs);
+        assert!(answer.contains(expected), "{logs}: {answer}");
+    }
+}

@@ -107,6 +107,14 @@ pub(crate) enum BoardError {
     NoSpaces,
     #[error("Two logs have the name `{0}`. Write each log once, with a name of its own, as in `S1: 1 1 2`")]
     SameName(String),
+    #[error(
+        "Two logs have the name `S{0}`. The labels `Node {0}` and `Follower {0}` mean S{0}, too. Give each log its own number"
+    )]
+    SameNumber(u64),
+    #[error(
+        "Log {0} has no name, so it would be S{0}, but the label of another log means S{0}. Name each log, as in `A: 1 1 2`"
+    )]
+    TakenPosition(u64),
 }
 
 impl BoardError {
@@ -147,6 +155,7 @@ impl FromStr for Board {
         let only_a_name =
             (has_no_leader && rows.iter().any(is_named_leader)).then_some(Doubt::LeaderIsOnlyAName);
 
+        name_unnamed_rows(&mut rows)?;
         let names = settle_names(&mut rows)?;
         for row in &mut rows {
             row.entries.splice(..0, unwritten_entries(header.unwritten));
@@ -227,6 +236,29 @@ fn lacks_spaces(rows: &[Row]) -> bool {
     rows.iter().all(is_one_number) && rows.iter().any(|row| row.last().0 > 9)
 }
 
+/// Handles a row without a name whose position is the number in another row's label.
+///
+/// In `Leader Log: 1 2 / Follower 1: 1`, both rows would be S1. The first one is then called `Leader`.
+fn name_unnamed_rows(rows: &mut [Row]) -> Result<(), BoardError> {
+    let has_one_leader = rows.iter().filter(|row| row.leads).count() == 1;
+    let taken: BTreeSet<String> = rows
+        .iter()
+        .flat_map(|row| &row.name)
+        .map(|name| name.to_lowercase())
+        .collect();
+
+    for (row, position) in rows.iter_mut().zip(1..) {
+        if row.name.is_some() || !taken.contains(&format!("s{position}")) {
+            continue;
+        }
+        if !row.leads || !has_one_leader || taken.contains("leader") {
+            return Err(BoardError::TakenPosition(position));
+        }
+        row.name = Some("Leader".to_owned());
+    }
+    Ok(())
+}
+
 /// Sorts servers that are numbered from 1, and returns the names that differ from the usual ones.
 fn settle_names(rows: &mut Vec<Row>) -> Result<Names, BoardError> {
     let name_of = |(row, id): (&Row, u64)| row.name.clone().unwrap_or_else(|| format!("S{id}"));
@@ -234,7 +266,10 @@ fn settle_names(rows: &mut Vec<Row>) -> Result<Names, BoardError> {
     let mut seen = BTreeSet::new();
     for name in &all {
         if !seen.insert(name.to_lowercase()) {
-            return Err(BoardError::SameName(name.clone()));
+            return Err(match number_in(name) {
+                Some(number) if *name == format!("S{number}") => BoardError::SameNumber(number),
+                Some(_) | None => BoardError::SameName(name.clone()),
+            });
         }
     }
 
