@@ -10,7 +10,7 @@ use raft_play::ui::action::{Action, Question};
 use raft_play::ui::view::Overlay;
 use raft_play_files::__private::labels_in;
 
-use crate::common::program::{folder_with, run};
+use crate::common::program::{folder_with, piped, run};
 use crate::common::screen::Screen;
 
 const STRICT: &str =
@@ -291,4 +291,40 @@ fn a_value_that_inherits_a_setting_gets_a_remark() {
             );
         }
     }
+}
+
+/// Returns the output of the prompt for some lines, in a task with one question.
+fn answer_question(question: &str, lines: &str) -> String {
+    let task = format!("(title: \"T\", start: (nodes: 3), goals: [\"a leader\"], questions: [{question}])");
+    let folder = folder_with(&[("t.ron", task)]);
+    let ran = piped(&folder, &["--repl", "t.ron", "--student", "ada"], lines);
+    ran.out + &ran.error
+}
+
+#[test]
+fn choices_have_no_letters_if_one_is_a_letter() {
+    for (choices, offered) in [
+        (r#"["B", "C", "A"]"#, "one of B, C, A"),
+        (r#"["none", "(a)"]"#, "one of none, (a)"),
+        (r#"["S1", "S2"]"#, "one of a) S1, b) S2"),
+    ] {
+        let output = answer_question(
+            &format!("(text: \"Who?\", choices: {choices})"),
+            "answer 1 nobody",
+        );
+        assert!(output.contains(offered), "{output}");
+    }
+}
+
+#[test]
+fn choices_that_differ_only_in_signs_are_told_apart() {
+    let question = r#"(text: "Which?", choices: ["<", ">"], right: ">")"#;
+    let grade = |letter: &str| {
+        let task =
+            format!("(title: \"T\", start: (nodes: 3), goals: [\"a leader\"], questions: [{question}])");
+        let solution = format!("(answers: [\"{letter}\"], until: 1.0, commands: [])");
+        let folder = folder_with(&[("t.ron", task), ("s.ron", solution)]);
+        run(&folder, "grade t.ron s.ron").code
+    };
+    assert_eq!([grade("a"), grade("b")], [1, 0]);
 }

@@ -11,7 +11,7 @@ export type Members = { voters: number[]; outgoing: number[] | null; learners: n
 export type Request = { sent: string; to: number | null; at: number; state: string; outcome: string };
 export type Button = { key: string; label: string };
 export type Verb = Button & { presses: string; refusal: string | null };
-export type Question = { text: string; expects: string; choices: string[]; is_number: boolean; answer: string };
+export type Question = { text: string; expects: string; choices: string[]; has_letters: boolean; is_number: boolean; answer: string };
 export type Piece = { text: string; tone: string; term?: number; isCommitted?: boolean };
 /** A fact that only the user can see, in three lengths. The last one lacks its subject. */
 export type Verdict = [string, string, string];

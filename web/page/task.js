@@ -168,7 +168,7 @@ export class TaskPanel {
         for (const field of fields) {
             const value = this.#drafts.get(field.name) ?? this.#task?.questions[Number(field.name) - 1]?.answer ?? "";
             if (field.type === "radio") {
-                field.checked = field.value === value.toLowerCase();
+                field.checked = field.value.toLowerCase() === value.toLowerCase();
             } else if (field.value !== value) {
                 field.value = value;
             }
@@ -236,9 +236,9 @@ export class TaskPanel {
      * @param {Question} question
      * @param {string} name
      */
-    #question({ text, expects, choices, is_number: isNumber }, name) {
+    #question({ text, expects, choices, has_letters: hasLetters, is_number: isNumber }, name) {
         const option = (/** @type {string} */ choice, /** @type {number} */ place) =>
-            make("label", {}, make("input", { type: "radio", name, value: String.fromCharCode(97 + place) }), ` ${choice}`);
+            make("label", {}, make("input", { type: "radio", name, value: hasLetters ? String.fromCharCode(97 + place) : choice }), ` ${choice}`);
         const field = { name, placeholder: expects, "aria-label": text, "aria-describedby": `refusal-${name}` };
         const typed = isNumber ? make("input", { ...field, inputmode: "decimal" }) : make("textarea", { ...field, rows: 2 });
         return make(

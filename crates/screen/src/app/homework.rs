@@ -100,9 +100,13 @@ impl<W: Playable> App<W> {
                 explanation: explanation.clone(),
                 key: None,
             };
-            let choices = ('a'..='z')
-                .zip(&asked.choices)
-                .map(|(letter, choice)| row(&letter.to_string(), choice));
+            let choices = ('a'..='z').zip(&asked.choices).map(|(letter, choice)| {
+                if asked.has_letters {
+                    row(&letter.to_string(), choice)
+                } else {
+                    row(choice, choice)
+                }
+            });
             palette.candidates = if asked.choices.is_empty() {
                 vec![row("ANSWER", &asked.expects)]
             } else {

@@ -32,12 +32,15 @@ pub struct Asked {
     pub text: String,
     /// The kind of answer that it needs.
     pub expects: String,
-    /// The possible answers, which have the letters `a`, `b` and so on. Empty for a free answer.
+    /// The possible answers. They have the letters `a`, `b` and so on, unless one is itself a letter. Empty
+    /// for a free answer.
     pub choices: Vec<String>,
     /// The user's answer. It can be empty.
     pub answer: String,
     /// True if the answer must be a number.
     pub(crate) is_number: bool,
+    /// True if the user names a choice by its letter, and not by its text.
+    pub(crate) has_letters: bool,
     #[serde(skip)]
     pub(crate) question: Question,
 }

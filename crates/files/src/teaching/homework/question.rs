@@ -15,7 +15,8 @@ pub struct Question {
     /// The correct answer, if the program can check it. Its form does not matter: `3 servers` and
     /// `Three.` are equal to `3`.
     pub right: Option<String>,
-    /// The possible answers, which have the letters `a`, `b` and so on. Empty for a free answer.
+    /// The possible answers. They have the letters `a`, `b` and so on, unless one is itself a letter. Empty
+    /// for a free answer.
     pub choices: Vec<String>,
     /// Points for a right answer, rounded up.
     pub points: u32,
@@ -33,7 +34,8 @@ impl Question {
             .zip(&self.choices)
             .map(|(letter, choice)| format!("{letter}) {choice}"));
         match self.is_number {
-            _ if !self.choices.is_empty() => choices.collect::<Vec<_>>().join(", "),
+            _ if offers_letters(self) => choices.collect::<Vec<_>>().join(", "),
+            _ if !self.choices.is_empty() => self.choices.join(", "),
             Some(true) => "A number".to_owned(),
             Some(false) => "A name or a word".to_owned(),
             None => "In your own words".to_owned(),
@@ -78,10 +80,11 @@ impl Question {
 
     /// Returns the choice that an answer names by its text or its letter.
     pub(super) fn chosen(&self, given: &str) -> Option<usize> {
-        let by_text = self
-            .choices
-            .iter()
-            .position(|choice| answer::is_same(choice, given));
+        // `is_same` ignores case and signs, so only an exact match tells `<` from `>`, or `-1` from `1`.
+        let choices = || self.choices.iter();
+        let by_text = choices()
+            .position(|choice| choice.trim() == given.trim())
+            .or_else(|| choices().position(|choice| answer::is_same(choice, given)));
         by_text.or_else(|| {
             let mut choices = ('a'..='z').zip(&self.choices);
             choices.position(|(letter, choice)| {
@@ -95,6 +98,15 @@ impl Question {
 /// True if the answer to a question must be a number.
 pub fn asks_for_number(question: &Question) -> bool {
     question.choices.is_empty() && question.is_number == Some(true)
+}
+
+/// True if the choices of a question are shown with letters.
+///
+/// An answer that is the text of a choice means that choice. So with the choices `B`, `C` and `A`, a student
+/// who reads "c) A" and types `c` would choose `C`.
+pub fn offers_letters(question: &Question) -> bool {
+    let is_letter = |choice: &String| ('a'..='z').any(|letter| answer::is_same(choice, &letter.to_string()));
+    !question.choices.is_empty() && !question.choices.iter().any(is_letter)
 }
 
 /// Structure of a question with fields.

@@ -239,6 +239,7 @@ impl Homework {
                     choices: question.choices.clone(),
                     answer: answer.trim().to_owned(),
                     is_number: raft_play_files::__private::asks_for_number(question),
+                    has_letters: raft_play_files::__private::offers_letters(question),
                     question: question.clone(),
                 })
                 .collect(),
