@@ -29,6 +29,8 @@ mod cli {
     #[cfg(feature = "tui")]
     mod check;
     mod check_history;
+    #[cfg(feature = "tui")]
+    mod decks;
     mod drill;
     #[cfg(feature = "tui")]
     mod edits;

@@ -302,7 +302,11 @@ fn report(checked: &[Checked], out: &mut impl Write) -> Result<ExitCode, CliErro
     let is_too_long = findings
         .clone()
         .any(|finding| finding.loss == Some(Loss::TooLong));
+    let changes_text = findings
+        .clone()
+        .any(|finding| finding.loss.is_some_and(Loss::changes_text));
     let verdict = match mistakes {
+        0 if changes_text => "No command fails.".to_owned(),
         0 => "Everything plays.".to_owned(),
         1 => "1 mistake.".to_owned(),
         count => format!("{count} mistakes."),

@@ -12,7 +12,7 @@ use self::block::Played;
 pub(super) use self::block::Tale;
 pub use self::script::{Performance, PlainScript, Status, StatusForm};
 use self::slides::Draft;
-use super::markdown::{Element, Line, Outline, outline, plain};
+use super::markdown::{Element, Line, Outline, Placeholder, outline, plain};
 use super::recipe::Recipe;
 use super::slide::{Beginning, Start};
 use super::stamp::{Stamp, Transcript};
@@ -117,8 +117,12 @@ fn beyond_limits(outline: &Outline) -> Option<Finding> {
     outline.elements.iter().find_map(|(line, element)| {
         match element {
             Element::Rule => parts += 1,
-            Element::Heading(..) if !outline.is_deck => parts += 1,
-            Element::Paragraph(_) if !outline.is_deck => paragraphs += 1,
+            Element::Heading(..) | Element::Placeholder(Placeholder::Heading) if !outline.is_deck => {
+                parts += 1
+            }
+            Element::Paragraph(_) | Element::Placeholder(Placeholder::Paragraph) if !outline.is_deck => {
+                paragraphs += 1
+            }
             Element::Commands(block, _) => {
                 blocks += 1;
                 lines += block.len();
@@ -171,6 +175,7 @@ impl<'a> Compiler<'a> {
                     self.reserve_slide(line);
                     self.prompt(notes);
                 }
+                Element::Placeholder(kind) => self.keep_number(kind, line),
                 Element::Commands(..) if self.gives_up() => break,
                 Element::Commands(lines, stamp) => {
                     let ends_part = elements.peek().is_none_or(|(_, next)| self.ends_part(next));

@@ -22,6 +22,10 @@ pub struct Finding {
 pub enum Loss {
     /// Something is left out, or appears as its source.
     Unshown,
+    /// The audience sees something that the author has hidden.
+    Exposed,
+    /// A save comes from another folder, or hides something with its name.
+    OtherFile,
     /// A terminal shows only the description of a picture.
     Picture,
     /// A slide needs more than one small screen.
@@ -65,7 +69,19 @@ impl fmt::Display for Finding {
 }
 
 impl Loss {
-    const ALL: [Self; 4] = [Self::Shifted, Self::Unshown, Self::TooLong, Self::Picture];
+    const ALL: [Self; 6] = [
+        Self::Shifted,
+        Self::Exposed,
+        Self::Unshown,
+        Self::OtherFile,
+        Self::TooLong,
+        Self::Picture,
+    ];
+
+    /// True if the audience misses text, or sees text that it should not.
+    pub const fn changes_text(self) -> bool {
+        matches!(self, Self::Unshown | Self::Exposed)
+    }
 
     /// Returns a sentence for each kind of loss among the findings, or `None` if nothing is lost.
     pub fn summary<'a>(findings: &(impl Iterator<Item = &'a Finding> + Clone)) -> Option<String> {
@@ -80,6 +96,11 @@ impl Loss {
     fn sentence(self, count: usize) -> String {
         let (one, several) = match self {
             Self::Unshown => ("item can't be shown", "items can't be shown"),
+            Self::Exposed => ("hidden item is shown", "hidden items are shown"),
+            Self::OtherFile => (
+                "save may not be the one that you mean",
+                "saves may not be the ones that you mean",
+            ),
             Self::Picture => (
                 "picture is only described in a terminal",
                 "pictures are only described in a terminal",

@@ -3,14 +3,20 @@
 //! | module | its step |
 //! |---|---|
 //! | `deck` | cuts the text at the ends of slides, as the tool of its author does |
+//! | `divs` | finds the speaker notes of Pandoc and Quarto in the `source` |
 //! | `reader` | from each piece to headings, blocks and commands |
 //! | `inline` | from running text to spans |
 //! | `html` | the meaning of tags and comments |
+//! | `lost`, `marks` | remarks on text that vanishes, and on text that another tool would hide |
 
 mod deck;
+mod divs;
 mod html;
 mod inline;
+mod lost;
+mod marks;
 mod reader;
+mod source;
 
 use pulldown_cmark::{BrokenLink, Options, Parser};
 use unicode_normalization::UnicodeNormalization as _;
@@ -49,8 +55,18 @@ pub(super) enum Element {
     SpeakerNotes(Vec<String>),
     /// Speaker notes that 0.1.6 showed. Its links count the slides that had nothing else.
     FormerQuotation(Vec<String>),
+    /// The place of an element that 0.1.7 showed, and that is among the speaker notes now.
+    Placeholder(Placeholder),
     /// The lines of a block marked `raft`, and its stamp with that line.
     Commands(Vec<Line>, Option<(usize, Stamp)>),
+}
+
+/// The kind of an element that is no longer shown. Printed links still count the slides that it began.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Placeholder {
+    Heading,
+    Paragraph,
+    Content,
 }
 
 /// A command in a block, without `:` and its comment.
@@ -89,19 +105,23 @@ pub(super) fn outline(text: &str, read_file: ReadFile<'_>) -> Outline {
         Some((definition.dest.to_string().into(), "".into()))
     };
 
+    let definitions = lost::check_link_definitions(text, whole.reference_definitions());
+    outline.findings.extend(definitions);
+
     for piece in &deck.pieces {
-        if deck.has_slides
-            && let Some(losses) = piece.as_settings()
-        {
+        if deck.has_slides && piece.is_settings() {
             outline
                 .elements
                 .extend([(piece.line, Element::Rule), (piece.line, Element::Settings)]);
-            outline.findings.extend(losses);
+            outline.findings.extend(lost::check_settings(piece, &deck));
             continue;
+        }
+        if piece.is_notes {
+            outline.findings.extend(lost::check_notes(piece, &deck));
         }
 
         let parser = Parser::new_with_broken_link_callback(&piece.text, OPTIONS, Some(define));
-        let inline = Inline::new(&piece.text, deck.has_slides, &mut album);
+        let inline = Inline::new(&piece.text, &deck, &mut album);
         Reader::new(piece, &deck, parser.into_offset_iter().collect(), inline).read(&mut outline);
     }
     outline

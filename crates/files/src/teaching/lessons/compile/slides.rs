@@ -7,7 +7,7 @@
 use super::Compiler;
 use crate::rehearsal::Run;
 use crate::teaching::lessons::content::{Block, Span, Text, words_of};
-use crate::teaching::lessons::markdown::Element;
+use crate::teaching::lessons::markdown::{Element, Placeholder};
 use crate::teaching::lessons::slide::{Backdrop, Beginning, Heading, Part, Slide, lettered};
 
 /// The lowest level of a heading that begins a section. A section has its own view, and no cluster at first.
@@ -281,9 +281,13 @@ impl Compiler<'_> {
 
     /// Makes sure that the last slide is open. If it is not, its text gets a second slide.
     fn open_slide(&mut self, line: usize) {
-        if self.draft.is_open() {
-            return;
+        if !self.draft.is_open() {
+            self.repeat_slide(line);
         }
+    }
+
+    /// Adds a slide with the text of the last one, or with the title if the part has no slide yet.
+    fn repeat_slide(&mut self, line: usize) {
         let Some(last) = self.draft.part.slides.last().cloned() else {
             self.add_slide(self.draft.part.title.clone(), line);
             return;
@@ -298,6 +302,24 @@ impl Compiler<'_> {
     pub(super) fn reserve_slide(&mut self, line: usize) {
         if !self.draft.is_open() {
             self.draft.reserved = Some(line);
+        }
+    }
+
+    /// Adds the slide that an element began before it became a speaker note, so that no later number changes.
+    pub(super) fn keep_number(&mut self, kind: Placeholder, line: usize) {
+        if self.lesson.is_deck {
+            return self.reserve_slide(line);
+        }
+
+        match kind {
+            Placeholder::Heading => {
+                self.begin_part(line);
+                self.draft.is_headed = true;
+            }
+            Placeholder::Content if self.draft.is_open() => {}
+            // The next slide after a question shows its answer.
+            _ if self.draft.answer.is_some() => self.begin_with(Block::Paragraph(Vec::new()), line),
+            Placeholder::Paragraph | Placeholder::Content => self.repeat_slide(line),
         }
     }
 

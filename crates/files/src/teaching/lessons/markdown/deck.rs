@@ -12,7 +12,11 @@ use std::ops::Range;
 use pulldown_cmark::{CodeBlockKind, Event, Options, Parser, Tag};
 
 use super::OPTIONS;
+use super::divs::NoteDivs;
 use super::html::{is_among, lost_setting};
+use super::lost::check_front_matter;
+use super::marks::check_marks;
+use super::source::Source;
 use crate::teaching::lessons::{Finding, Loss};
 
 /// Settings in the front matter that only tools for slides have. Any document can have a `title`.
@@ -20,7 +24,7 @@ const SETTINGS_OF_TOOLS: &str = "\
     drawings headingDivider highlighter highlightTheme paginate revealOptions separator slideOptions \
     transition verticalSeparator";
 /// Slidev's settings of a single slide.
-const SETTINGS_OF_SLIDES: &str = "\
+pub(super) const SETTINGS_OF_SLIDES: &str = "\
     background class clicks clicksStart disabled dragPos hide hideInToc image layout layoutClass level preload \
     routeAlias src title transition zoom";
 /// The themes of Marp, reveal.js and Slidev. One such as `dark` could also be meant for raft-play.
@@ -38,10 +42,21 @@ pub(super) enum Quotations {
 }
 
 /// A lesson in pieces.
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "a file can have the marks of several tools"
+)]
 pub(super) struct Deck<'a> {
     /// False for lecture notes, which are one piece.
     pub(super) has_slides: bool,
     pub(super) quotations: Quotations,
+    /// True if a comment or a setting is for reveal.js.
+    pub(super) is_for_reveal: bool,
+    /// True if the front matter or a `layout` suggests Slidev.
+    pub(super) may_be_slidev: bool,
+    /// True if the file has a mark of Slidev, Pandoc or Quarto. These show lines with `Note:` or `>`.
+    pub(super) shows_note_lines: bool,
+    pub(super) note_divs: NoteDivs,
     pub(super) title: Option<String>,
     pub(super) pieces: Vec<Piece<'a>>,
     pub(super) findings: Vec<Finding>,
@@ -57,8 +72,8 @@ pub(super) struct Piece<'a> {
 
 /// The settings between two `---` at the very top.
 #[derive(Default)]
-struct FrontMatter<'a> {
-    text: &'a str,
+pub(super) struct FrontMatter<'a> {
+    pub(super) text: &'a str,
 }
 
 /// The places of a text that decide where it is cut, as ranges of bytes in their order.
@@ -113,12 +128,20 @@ impl<'a> Deck<'a> {
             Some(Tool::Reveal) | None => Quotations::SpeakerNotes,
         };
 
+        let source = Source::new(body, first_line);
+        let mut findings = [front.losses(), check_front_matter(&front)].concat();
+        let note_divs = NoteDivs::find(&source, &mut findings);
+
         let mut deck = Self {
             has_slides: tool.is_some(),
             quotations,
+            is_for_reveal: landmarks.has_attributes || front.text.contains("revealOptions:"),
+            may_be_slidev: false,
+            shows_note_lines: false,
+            note_divs,
             title: front.get("title").map(str::to_owned),
             pieces: Vec::new(),
-            findings: front.losses(),
+            findings,
         };
 
         if tool == Some(Tool::Presenterm) {
@@ -128,7 +151,41 @@ impl<'a> Deck<'a> {
             deck.doubt_headings(body, &landmarks, first_line);
         }
         deck.cut(body, &cuts, first_line);
+        if tool != Some(Tool::Marp) && tool != Some(Tool::Presenterm) {
+            deck.guess_tool(&front);
+        }
+
+        deck.add_marks(check_marks(&source));
         deck
+    }
+
+    /// Looks for the marks of the tools that have no rule of their own for the end of a slide.
+    fn guess_tool(&mut self, front: &FrontMatter<'_>) {
+        let mut settings = self
+            .pieces
+            .iter()
+            .filter(|piece| self.has_slides && piece.is_settings());
+        let has_layout = settings.any(|piece| piece.text.lines().any(|line| line.starts_with("layout:")));
+        self.may_be_slidev = has_layout || front.is_for_slides() || front.get("theme").is_some();
+
+        let is_for_slidev = has_layout || front.get("theme") == Some("seriph");
+        let has_format = front.text.lines().any(|line| line.starts_with("format:"));
+        let is_for_pandoc = self.note_divs.has_div || has_format && front.is_for_slides();
+        self.shows_note_lines = is_for_slidev || is_for_pandoc;
+    }
+
+    /// Adds the remarks on marks, except for those within speaker notes or settings.
+    fn add_marks(&mut self, marks: Vec<Finding>) {
+        let is_hidden = |piece: &Piece<'_>| piece.is_notes || self.has_slides && piece.is_settings();
+        let are_hidden: Vec<bool> = self.pieces.iter().map(is_hidden).collect();
+
+        for mark in marks {
+            let begun = self.pieces.partition_point(|piece| piece.line <= mark.line);
+            let is_in_hidden_piece = are_hidden[..begun].last() == Some(&true);
+            if !is_in_hidden_piece && !self.note_divs.hides(mark.line) {
+                self.findings.push(mark);
+            }
+        }
     }
 
     fn cut(&mut self, body: &'a str, cuts: &[Cut], mut line: usize) {
@@ -169,32 +226,24 @@ impl<'a> Deck<'a> {
 }
 
 impl Piece<'_> {
-    /// Returns what the audience misses, if this is no slide but Slidev's settings of the next one. They
-    /// begin directly below their rule.
-    pub(super) fn as_settings(&self) -> Option<Vec<Finding>> {
+    /// True if this is no slide, but Slidev's settings of the next one. They begin directly below their rule.
+    pub(super) fn is_settings(&self) -> bool {
         if self.is_notes || self.text.starts_with(char::is_whitespace) {
-            return None;
+            return false;
         }
 
         let mut is_known = false;
-        let mut losses = Vec::new();
-        for (line, number) in self.text.trim_end().lines().zip(self.line..) {
-            // An indented line belongs to the setting above it.
-            if line.starts_with(' ') {
-                continue;
-            }
-            let (name, _) = line.split_once(':')?;
+        // An indented line belongs to the setting above it.
+        for line in self.text.trim_end().lines().filter(|line| !line.starts_with(' ')) {
+            let Some((name, _)) = line.split_once(':') else {
+                return false;
+            };
             if !name.starts_with(char::is_lowercase) || name.contains(' ') {
-                return None;
+                return false;
             }
-
             is_known |= is_among(name, SETTINGS_OF_SLIDES);
-            if is_among(name, "background disabled hide image src url") {
-                let problem = format!("The setting `{name}` has no effect here. Change the slide itself");
-                losses.push(Finding::of_loss(Loss::Unshown, number, problem));
-            }
         }
-        is_known.then_some(losses)
+        is_known
     }
 }
 
@@ -223,7 +272,7 @@ impl<'a> FrontMatter<'a> {
     }
 
     /// True if a setting belongs to a tool for slides, or asks Quarto, R Markdown or `HackMD` for slides.
-    fn is_for_slides(&self) -> bool {
+    pub(super) fn is_for_slides(&self) -> bool {
         const FORMATS: [&str; 6] = ["beamer", "ioslides", "revealjs", "slide", "slidy", "xaringan"];
 
         // An indented line belongs to the setting above it.

@@ -1,5 +1,7 @@
 //! The meaning of HTML in a lesson. No tag ever reaches a screen or a page: it gives a style, or nothing.
 
+use std::collections::BTreeSet;
+
 /// Tags that put their content on its own lines.
 const BLOCKS: &str = "\
     address article aside blockquote br caption center dd details div dl dt figcaption figure footer \
@@ -108,6 +110,12 @@ impl<'a> Tag<'a> {
     }
 }
 
+/// Returns the names of all tags that a text closes somewhere, in lower case.
+pub(super) fn find_closed_tags(source: &str) -> BTreeSet<String> {
+    let name = |rest: &str| Some(rest.split_once('>')?.0.trim().to_ascii_lowercase());
+    source.split("</").skip(1).filter_map(name).collect()
+}
+
 pub(super) fn is_among(word: &str, words: &str) -> bool {
     words.split_whitespace().any(|own| own == word)
 }
@@ -125,7 +133,7 @@ pub(super) fn is_setting(comment: &str) -> bool {
 /// Returns a remark if a line of settings gives the slides something that they don't show.
 pub(super) fn lost_setting(line: &str) -> Option<String> {
     let (name, value) = line.split_once(':')?;
-    let name = name.trim_start_matches('_');
+    let name = name.trim_start().trim_start_matches('_');
     let has_value = !value.trim().trim_matches(['"', '\'']).is_empty();
     let is_content = ["header", "footer", "include", "backgroundImage"].contains(&name);
     (is_content && has_value)

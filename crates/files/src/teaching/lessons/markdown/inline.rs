@@ -5,8 +5,10 @@ use std::sync::Arc;
 
 use pulldown_cmark::{Event, Tag, TagEnd};
 
+use super::deck::Deck;
+use super::divs::{LineRole, NoteDivs};
 use super::html::{self, Effect};
-use super::{plain, printable};
+use super::{Placeholder, plain, printable};
 use crate::save::scalar::brief;
 use crate::teaching::lessons::content::{Look, Span, Text};
 use crate::teaching::lessons::picture::{Album, Picture};
@@ -28,6 +30,11 @@ pub(super) struct Inline<'a, 'p> {
     styles: BTreeMap<Style, usize>,
     address: Option<Arc<str>>,
     diversion: Option<Diversion>,
+    note_divs: &'a NoteDivs,
+    /// The words from a div with speaker notes since the last block.
+    div_words: String,
+    /// Set if a part of the current element has gone to the speaker notes, although 0.1.7 showed it.
+    pub(super) moved: Option<Placeholder>,
     /// The line of the current event.
     pub(super) line: usize,
     /// The box at the beginning of the current item of a list.
@@ -68,16 +75,18 @@ pub(super) fn is_inline(event: &Event<'_>) -> bool {
 }
 
 impl<'a, 'p> Inline<'a, 'p> {
-    pub(super) fn new(source: &str, keeps_lines: bool, album: &'a mut Album<'p>) -> Self {
-        let name = |rest: &str| Some(rest.split_once('>')?.0.trim().to_ascii_lowercase());
+    pub(super) fn new(source: &str, deck: &'a Deck<'_>, album: &'a mut Album<'p>) -> Self {
         Self {
             album,
-            keeps_lines,
-            closed: source.split("</").skip(1).filter_map(name).collect(),
+            keeps_lines: deck.has_slides,
+            closed: html::find_closed_tags(source),
             text: Vec::new(),
             styles: BTreeMap::new(),
             address: None,
             diversion: None,
+            note_divs: &deck.note_divs,
+            div_words: String::new(),
+            moved: None,
             line: 1,
             is_crossed: None,
             notes: Vec::new(),
@@ -90,7 +99,42 @@ impl<'a, 'p> Inline<'a, 'p> {
         self.styles.clear();
         self.break_line();
         self.text.pop();
+
+        let note = plain(&std::mem::take(&mut self.div_words));
+        if !note.is_empty() {
+            self.notes.push(note);
+        }
         std::mem::take(&mut self.text)
+    }
+
+    /// True if the current line is in a div or an `<aside>` with speaker notes.
+    pub(super) fn is_in_notes(&self) -> bool {
+        self.note_divs.hides(self.line) || matches!(self.diversion, Some(Diversion::Notes(_)))
+    }
+
+    /// Adds code or the description of a picture to the speaker notes that it stands in.
+    pub(super) fn move_to_notes(&mut self, words: &str) {
+        let notes = match &mut self.diversion {
+            Some(Diversion::Notes(notes)) => notes,
+            _ => &mut self.div_words,
+        };
+        notes.extend([" ", words, " "]);
+        self.moved.get_or_insert(Placeholder::Content);
+    }
+
+    /// Ends the piece. An element that is still open has hidden the rest of it.
+    pub(super) fn finish(&mut self) {
+        let name = match self.diversion.take() {
+            Some(Diversion::Notes(words)) => {
+                self.notes.push(plain(&words));
+                "aside".to_owned()
+            }
+            Some(Diversion::Hidden(name)) => name,
+            Some(Diversion::Description { .. }) | None => return,
+        };
+        self.lose(format!(
+            "A `<{name}>` before this line has no end, so it hides the text. Add `</{name}>`"
+        ));
     }
 
     pub(super) fn add(&mut self, event: Event<'_>) {
@@ -129,7 +173,7 @@ impl<'a, 'p> Inline<'a, 'p> {
 
     pub(super) fn lose(&mut self, problem: impl std::fmt::Display) {
         let finding = Finding::of_loss(Loss::Unshown, self.line, problem);
-        if self.findings.last() != Some(&finding) {
+        if self.findings.last() != Some(&finding) && !self.note_divs.hides(self.line) {
             self.findings.push(finding);
         }
     }
@@ -143,7 +187,17 @@ impl<'a, 'p> Inline<'a, 'p> {
         match &mut self.diversion {
             Some(Diversion::Description { words: all, .. } | Diversion::Notes(all)) => all.push_str(words),
             Some(Diversion::Hidden(_)) => {}
+            None if self.note_divs.hides(self.line) => self.write_div_note(words),
             None => self.show(words),
+        }
+    }
+
+    fn write_div_note(&mut self, words: &str) {
+        if self.note_divs.role_of(self.line) == LineRole::Note {
+            self.div_words.push_str(words);
+        }
+        if !words.trim().is_empty() {
+            self.moved = Some(Placeholder::Paragraph);
         }
     }
 
@@ -203,6 +257,7 @@ impl<'a, 'p> Inline<'a, 'p> {
         if self.diversion.is_some() {
             self.write(" ");
         }
+        self.div_words.push(' ');
         if self.text.last().is_some_and(|last| *last != Span::Break) {
             self.text.push(Span::Break);
         }
@@ -215,6 +270,10 @@ impl<'a, 'p> Inline<'a, 'p> {
         };
         let description = Some(without_layout(description)).filter(|words| !words.is_empty());
         let description = description.unwrap_or(name);
+
+        if self.is_in_notes() {
+            return self.move_to_notes(&description);
+        }
 
         let file = self.album.load(source);
         self.findings.push(match &file {

@@ -6,8 +6,9 @@ use std::ops::Range;
 use pulldown_cmark::{CodeBlockKind, Event, Parser, Tag};
 
 use super::deck::{Deck, Piece, Quotations};
+use super::divs::LineRole;
 use super::inline::{HTML_BREAK, Inline, is_inline};
-use super::{Element, Outline, lines_of, printable};
+use super::{Element, Outline, Placeholder, lines_of, printable};
 use crate::teaching::lessons::content::{Alignment, Block, Item, Span, Text};
 use crate::teaching::lessons::stamp::Stamp;
 use crate::teaching::lessons::{Finding, Loss};
@@ -25,6 +26,8 @@ pub(super) struct Reader<'a, 'p> {
     line_ends: Vec<usize>,
     events: Peekable<<Events<'a> as IntoIterator>::IntoIter>,
     inline: Inline<'a, 'p>,
+    /// The remarks on quotations that are hidden as speaker notes.
+    quotation_remarks: Vec<Finding>,
 }
 
 impl<'a, 'p> Reader<'a, 'p> {
@@ -40,6 +43,7 @@ impl<'a, 'p> Reader<'a, 'p> {
             line_ends: piece.text.match_indices('\n').map(|(place, _)| place).collect(),
             events: events.into_iter().peekable(),
             inline,
+            quotation_remarks: Vec::new(),
         }
     }
 
@@ -48,23 +52,59 @@ impl<'a, 'p> Reader<'a, 'p> {
             outline.elements.push((self.piece.line, Element::Rule));
         }
 
+        // They wait for the end of the notes, so that all notes belong to the slide before them.
+        let mut placeholders = Vec::new();
+
         while let Some((event, range)) = self.events.peek().cloned() {
             let line = self.line_at(range.start);
             let element = self.element(&event, &range);
 
             // The audience misses nothing in the speaker notes.
-            if matches!(
+            let is_notes = matches!(
                 element,
                 Some(Element::SpeakerNotes(_) | Element::FormerQuotation(_))
-            ) {
+            );
+            if is_notes {
                 self.inline.findings.retain(|finding| finding.loss.is_none());
             }
-            outline.elements.extend(element.map(|element| (line, element)));
-            outline.findings.append(&mut self.inline.findings);
-            if !self.inline.notes.is_empty() {
-                let notes = std::mem::take(&mut self.inline.notes);
-                outline.elements.push((line, Element::SpeakerNotes(notes)));
+
+            let placeholder = self.take_placeholder(&event, element.as_ref());
+            placeholders.extend(placeholder.map(|kind| (line, Element::Placeholder(kind))));
+            if let Some(element) = element {
+                outline.elements.append(&mut placeholders);
+                outline.elements.push((line, element));
             }
+            self.flush_notes(line, outline);
+        }
+
+        self.inline.finish();
+        self.flush_notes(self.inline.line, outline);
+        outline.elements.append(&mut placeholders);
+    }
+
+    fn flush_notes(&mut self, line: usize, outline: &mut Outline) {
+        outline.findings.append(&mut self.inline.findings);
+        outline.findings.append(&mut self.quotation_remarks);
+        if !self.inline.notes.is_empty() {
+            let notes = std::mem::take(&mut self.inline.notes);
+            outline.elements.push((line, Element::SpeakerNotes(notes)));
+        }
+    }
+
+    /// Returns what 0.1.7 made of the element that began with `event`, if too little of it is left for that.
+    fn take_placeholder(&mut self, event: &Event<'_>, element: Option<&Element>) -> Option<Placeholder> {
+        let moved = self.inline.moved.take()?;
+        if self.piece.is_notes {
+            return None;
+        }
+
+        match (event, element) {
+            (_, Some(Element::Heading(..) | Element::Paragraph(_))) => None,
+            (Event::Start(Tag::Heading { .. }), _) => Some(Placeholder::Heading),
+            (Event::Start(Tag::Paragraph | Tag::FootnoteDefinition(_)), _) => Some(moved),
+            (Event::Start(Tag::BlockQuote(_)), _) if self.deck.quotations == Quotations::SpeakerNotes => None,
+            (_, Some(_)) => None,
+            (_, None) => Some(Placeholder::Content),
         }
     }
 
@@ -88,16 +128,19 @@ impl<'a, 'p> Reader<'a, 'p> {
         match (self.deck.quotations, &block) {
             (Quotations::Shown, _) => {}
             (Quotations::SpeakerNotes, Block::Quotation(_)) => {
+                if self.deck.shows_note_lines {
+                    self.remark_on_quotation(range);
+                }
                 return Some(Element::SpeakerNotes(block.lines()));
             }
             (Quotations::FormerlyShown, Block::Quotation(_)) => {
-                self.remark_on_former_quotation(range);
+                self.remark_on_quotation(range);
                 return Some(Element::FormerQuotation(block.lines()));
             }
             (Quotations::SpeakerNotes | Quotations::FormerlyShown, _) => {
                 let notes = take_quotations(&mut block);
                 if !notes.is_empty() {
-                    self.remark_on_former_quotation(range);
+                    self.remark_on_quotation(range);
                 }
                 self.inline.notes.extend(notes);
             }
@@ -117,12 +160,18 @@ impl<'a, 'p> Reader<'a, 'p> {
         })
     }
 
-    fn remark_on_former_quotation(&mut self, range: &Range<usize>) {
+    fn remark_on_quotation(&mut self, range: &Range<usize>) {
         const SHOWN: &str = "The text after `>` is a speaker note, but raft-play 0.1.6 showed it to the audience. \
             To show it, remove the `>`. To hide it in 0.1.6 too, write it as <!-- a comment -->";
+        const LOST: &str = "The text after `>` is a speaker note here, so the audience does not see it. \
+            To show it, remove the `>`";
 
-        let remark = Finding::remark(self.line_at(range.start), SHOWN);
-        self.inline.findings.push(remark);
+        let line = self.line_at(range.start);
+        self.quotation_remarks.push(if self.deck.shows_note_lines {
+            Finding::of_loss(Loss::Unshown, line, LOST)
+        } else {
+            Finding::remark(line, SHOWN)
+        });
     }
 
     fn list_or_choices(&mut self, start: Option<u64>, items: Vec<Item>, range: &Range<usize>) -> Element {
@@ -151,15 +200,24 @@ impl<'a, 'p> Reader<'a, 'p> {
         };
         self.inline.line = self.line_at(range.start);
         match tag {
-            Tag::Heading { .. } => Some(Block::Heading(self.text())),
+            Tag::Heading { .. } => {
+                let text = self.text();
+                let is_only_notes = text.is_empty() && self.inline.moved.is_some();
+                (!is_only_notes).then_some(Block::Heading(text))
+            }
+            Tag::CodeBlock(_) if self.inline.is_in_notes() => {
+                let code = self.source();
+                self.inline.move_to_notes(&code);
+                filled(self.inline.take()).map(Block::Paragraph)
+            }
             Tag::CodeBlock(kind) => Some(self.code(&kind)),
             Tag::HtmlBlock => self.html(),
-            Tag::Table(columns) => Some(self.table(&columns)),
+            Tag::Table(columns) => self.table(&columns),
             Tag::List(start) if depth < DEPTH_MAX => self.list(start, depth),
             Tag::BlockQuote(_) if depth < DEPTH_MAX => filled(self.blocks(depth)).map(Block::Quotation),
             Tag::FootnoteDefinition(label) => {
                 self.inline.write(&format!("[{label}] "));
-                Some(Block::Paragraph(self.text()))
+                filled(self.text()).map(Block::Paragraph)
             }
             _ => filled(self.text()).map(Block::Paragraph),
         }
@@ -216,7 +274,8 @@ impl<'a, 'p> Reader<'a, 'p> {
     fn list(&mut self, start: Option<u64>, depth: usize) -> Option<Block> {
         let mut items = Vec::new();
         while !self.has_ended() {
-            self.events.next();
+            let line = self.events.next().map(|(_, range)| self.line_at(range.start));
+            let is_in_notes = line.is_some_and(|line| self.deck.note_divs.hides(line));
 
             // The box is in the first block, and a nested list has its own.
             let mut blocks = Vec::new();
@@ -226,14 +285,14 @@ impl<'a, 'p> Reader<'a, 'p> {
                 is_crossed = is_crossed.or(self.inline.is_crossed.take());
             }
             // An empty item keeps its number.
-            if start.is_some() || !blocks.is_empty() {
+            if start.is_some() && !is_in_notes || !blocks.is_empty() {
                 items.push(Item { is_crossed, blocks });
             }
         }
         filled(items).map(|items| Block::List { start, items })
     }
 
-    fn table(&mut self, alignments: &[pulldown_cmark::Alignment]) -> Block {
+    fn table(&mut self, alignments: &[pulldown_cmark::Alignment]) -> Option<Block> {
         let mut rows = Vec::new();
         while !self.has_ended() {
             let line = self
@@ -246,6 +305,12 @@ impl<'a, 'p> Reader<'a, 'p> {
                 cells.push(self.text());
             }
 
+            if line
+                .as_ref()
+                .is_some_and(|(line, _)| self.deck.note_divs.hides(*line))
+            {
+                continue;
+            }
             if let Some((line, range)) = line
                 && cells_in(&self.piece.text[range]) > alignments.len()
             {
@@ -264,10 +329,10 @@ impl<'a, 'p> Reader<'a, 'p> {
             pulldown_cmark::Alignment::Right => Alignment::Right,
             pulldown_cmark::Alignment::Left | pulldown_cmark::Alignment::None => Alignment::Left,
         });
-        Block::Table {
+        Some(Block::Table {
             columns: columns.collect(),
-            rows,
-        }
+            rows: filled(rows)?,
+        })
     }
 
     fn code(&mut self, kind: &CodeBlockKind<'_>) -> Block {
@@ -298,6 +363,7 @@ impl<'a, 'p> Reader<'a, 'p> {
                 .push(Finding::mistake(self.inline.line, problem));
         }
 
+        let source = self.remove_div_notes(&source);
         let is_code = source.trim_start().starts_with("<pre");
         let mut paragraph = LEAD.to_owned();
         for letter in source.trim_end().chars().filter(|letter| *letter != '\r') {
@@ -320,10 +386,33 @@ impl<'a, 'p> Reader<'a, 'p> {
             }
         }
 
-        if is_code {
+        if is_code && self.inline.is_in_notes() {
+            self.inline.move_to_notes(&code);
+        } else if is_code {
             return Some(code_of(code.trim_matches('\n')));
         }
         filled(self.inline.take()).map(Block::Paragraph)
+    }
+
+    /// Returns a block of HTML without the lines that are in a div with speaker notes. Such a block ends only
+    /// at an empty line, so it can reach into that div, or out of it.
+    fn remove_div_notes(&mut self, html: &str) -> String {
+        let mut shown = String::new();
+        let mut first_shown_line = None;
+        let first_line = self.inline.line;
+
+        for (text, line) in html.split_inclusive('\n').zip(first_line..) {
+            match self.deck.note_divs.role_of(line) {
+                LineRole::Slide => {
+                    shown.push_str(text);
+                    first_shown_line.get_or_insert(line);
+                }
+                LineRole::Note => self.inline.move_to_notes(text),
+                LineRole::Fence => self.inline.move_to_notes(""),
+            }
+        }
+        self.inline.line = first_shown_line.unwrap_or(first_line);
+        shown
     }
 
     /// Reads the block of commands that begins with the next event.

@@ -1,0 +1,167 @@
+//! `check` names each place where a deck loses text, or shows what its author has hidden.
+
+use crate::common::program::{Ran, folder_with, piped, run};
+
+fn check(deck: &str) -> Ran {
+    let ran = run(folder_with(&[("deck.md", deck)]), "check deck.md");
+    assert_eq!(ran.code, 0, "{deck}\n{}{}", ran.out, ran.error);
+    ran
+}
+
+/// Returns the number of each slide, such as `2.1`.
+fn list_numbers(deck: &str) -> Vec<String> {
+    let listing = check(deck).out;
+    let rows = listing
+        .lines()
+        .filter(|row| row.starts_with(|first: char| first.is_ascii_digit()));
+    rows.map(|row| row[..3].to_owned()).collect()
+}
+
+/// Returns all that a student sees of a deck at the prompt.
+fn read_as_student(deck: &str) -> String {
+    let folder = folder_with(&[("deck.md", deck)]);
+    let steps = "next\n".repeat(list_numbers(deck).len());
+    piped(&folder, &["--repl", "deck.md"], steps).out
+}
+
+/// Fails with all decks for which `check` does not name the line.
+fn assert_remarks(decks: &[(impl AsRef<str>, usize)]) {
+    let mut missed = Vec::new();
+    for (deck, line) in decks {
+        let report = check(deck.as_ref()).out;
+        if !report.contains(&format!("line {line}: remark")) || report.contains("Everything plays") {
+            missed.push(format!("{}\n{report}", deck.as_ref()));
+        }
+    }
+    assert!(
+        missed.is_empty(),
+        "{} missed:\n{}",
+        missed.len(),
+        missed.join("\n")
+    );
+}
+
+#[test]
+fn div_with_notes_is_hidden_and_slide_numbers_stay() {
+    for notes in [
+        "::: {.notes}\nsecret\n:::\n",
+        ":::notes\n\nsecret\n\nsecret\n\n:::\n",
+        ":::: {#a .notes} ::::\n::: incremental\n1. secret\n2. secret\n:::\n::::\n",
+        "::: notes\n```\n:::\nsecret\n```\n\n| secret |\n|-|\n| secret |\n\n![secret](a.png)\n:::\n",
+        "::: notes\n### secret\n- [x] secret\n:::\n",
+        "- item\n::: notes\nsecret\n:::\n",
+        "<div>item</div>\n::: notes\nsecret\n:::\n",
+        "::: {.content-hidden}\nsecret\n:::\n",
+    ] {
+        // A deck has rules, but Pandoc also cuts at headings.
+        for (before, end) in [("", "\n---\n"), ("```raft\nelect 1\n```\n", "\n---\n"), ("", "")] {
+            let deck = format!("## One\n\nfirst\n\n{before}{notes}after\n\nlater\n{end}\n## Two\n\nlast\n");
+            let seen = read_as_student(&deck);
+            assert!(
+                !seen.contains("secret") && !seen.contains(":::"),
+                "{deck}\n{seen}"
+            );
+            for word in ["first", "after", "later", "last"] {
+                assert!(seen.contains(word), "{deck}\n{seen}");
+            }
+
+            // With another class, the div is shown as in 0.1.7.
+            let shown = deck.replace("notes", "other").replace("content-hidden", "other");
+            assert_eq!(list_numbers(&deck), list_numbers(&shown), "{deck}");
+        }
+    }
+
+    let report = check("A\n\n::: notes\nsecret\n:::\n\n---\n\n::: notes\nalone\n:::\n\n---\n\nB\n").out;
+    assert!(
+        report.contains("notes: secret") && report.contains("3.1   B"),
+        "{report}"
+    );
+    assert!(report.contains("Everything plays"), "{report}");
+}
+
+#[test]
+fn aside_with_notes_hides_its_code_and_pictures() {
+    let deck =
+        "A\n\n<aside class=\"notes\">\n\n```\nsecret\n```\n\n![secret](a.png)\n\n</aside>\n\n---\n\nB\n";
+    assert!(!read_as_student(deck).contains("secret"));
+}
+
+#[test]
+fn check_names_text_that_a_deck_loses() {
+    assert_remarks(&[
+        (
+            "# A\n\nNote: terms never decrease.\n\n## B\n\nb\n\n---\n\nEnd\n",
+            3,
+        ),
+        ("A\n\n???\n\n- [x] Yes\n\n---\n\nEnd\n", 3),
+        (
+            "---\nformat: revealjs\n---\nA\n\nNote: terms grow.\n\n---\n\nB\n",
+            6,
+        ),
+        ("A\n\n---\nlayout: center\n---\n\nNote: terms grow.\n", 7),
+        ("A\n\n---\nlayout: center\n---\n\nB\n\n> A quotation\n", 9),
+        ("A\n\n---\nlevel: leader\nterm: 3\n\n---\n\nB\n", 4),
+        ("A\n\n---\nclass: follower\n---\n\nB\n", 4),
+        ("---\nmarp: true\n---\nA\n\n---\ntitle: Raft\n", 7),
+        ("A\n\n---\nlayout: quote\nauthor: Lamport\n---\n\nB\n", 5),
+        ("---\nQuestion: who leads?\n---\n\nB\n", 2),
+        ("---\ntitle: Raft\nWho leads now?\n---\n\nB\n", 3),
+        ("---\nformat: revealjs\nsubtitle: Week 9\n---\nA\n", 3),
+        ("---\nformat:\n  revealjs:\n    footer: Week 9\n---\nA\n", 4),
+        ("A\n\n::: notes\nsay\n\nB\n\n---\n\nC\n", 3),
+        ("A\n\n[S1]: leader\n", 3),
+        ("A\n\nThe log is a Vec<S>.\n", 3),
+        ("A\n\n{{< include more.qmd >}}\n", 3),
+        ("A\n\n<<< @/snippets/raft.go\n", 3),
+        ("A\n\n<!-- .slide: data-background-image=\"a.png\" -->\n", 3),
+        (
+            "A <aside class=\"notes\">a</aside>\n\n<aside class=\"notes\">b\n",
+            3,
+        ),
+    ]);
+}
+
+#[test]
+fn check_names_hidden_text_that_a_deck_shows() {
+    let marks = [
+        "## Answer {visibility=\"hidden\"}",
+        "It is [42]{.hidden}.",
+        "::: {.content-visible when-format=\"pdf\"}\n42\n:::",
+        "::: notes 42 :::",
+        "\\note{42}",
+        "<!-- .slide: data-visibility=\"hidden\" -->\n42",
+        "42 <!-- .element: style=\"display: none\" -->",
+        "<!-- _class: hidden -->\n42",
+        "<div hidden>42</div>",
+        "<div class=\"notes\">42</div>",
+        "It is <span style=\"visibility: hidden\">42</span>.",
+        "<p v-if=\"false\">42</p>",
+        "<details><summary>Answer</summary>42</details>",
+        "<style scoped>p { display: none }</style>\n\n42",
+        "```{python}\n#| echo: false\nprint(42)\n```",
+        "```{r, include=FALSE}\n42\n```",
+        "exclude: true\n\n42",
+        "B <!-- 42\n\nis the answer -->",
+        "<!-- 42",
+    ];
+    let mut decks = marks.map(|mark| (format!("A\n\n---\n\n{mark}\n"), 5)).to_vec();
+    decks.push(("A\n\n---\nhide: true\n---\n\n42\n".to_owned(), 4));
+    decks.push(("---\ntheme: seriph\ndisabled: true\n---\n\n42\n".to_owned(), 3));
+    assert_remarks(&decks);
+}
+
+#[test]
+fn ordinary_decks_get_no_remark() {
+    for deck in [
+        "A\n\nNote: say this.\n\nAnd this: <div hidden>x</div>\n\n---\n\nB\n",
+        "---\ntheme: seriph\n# a comment\nfonts:\n  sans: Inter\n---\nA\n\n---\nlayout: center\nlevel: 2\n---\n\nB\n",
+        "---\nmarp: true\n---\n<style>section::after { display: none }</style>\n\nA <b>b</b><br>\n",
+        "Write `{.hidden}` or `<!--`.\n\n```md\n::: notes\n<div hidden>\n```\n\n[//]: # (say)\n[a]: https://example.org\n",
+    ] {
+        let report = check(deck).out;
+        assert!(
+            report.ends_with("Everything plays, and all texts fit.\n"),
+            "{deck}\n{report}"
+        );
+    }
+}
