@@ -41,6 +41,8 @@ mod cli {
     #[cfg(feature = "tui")]
     mod hints;
     mod logs;
+    #[cfg(feature = "tui")]
+    mod lookup;
     mod names;
     #[cfg(feature = "tui")]
     mod own_saves;

@@ -11,6 +11,7 @@ use raft_play_files::__private::labels_in;
 use raft_play_files::__private::language::ambiguities_in;
 use raft_play_files::__private::lessons::{Finding, check_scene, check_script, has_marks, line_of_note};
 use raft_play_files::__private::lessons::{First, Loss, write_lesson};
+use raft_play_files::__private::lookup::check_scene_files;
 use raft_play_screen::__private::lesson;
 use raft_simulator::__private::Played;
 
@@ -150,10 +151,20 @@ fn of_slides(shelf: &Shelf, name: &str, out: &mut impl Write) -> Result<Vec<Chec
     }
 
     let lecture = Lecture::named(name)?;
-    let names = lecture.scenes.iter().map(|scene| lecture.source_of(scene));
-    names
-        .map(|name| of_scene(&shelf.load_run(&name)?, &text_of(shelf, &name), &name, true))
-        .collect()
+    let mut checked = vec![Checked {
+        name: name.to_owned(),
+        findings: check_scene_files(shelf, &lecture),
+    }];
+    for scene in &lecture.scenes {
+        let name = lecture.source_of(scene);
+        checked.push(of_scene(
+            &shelf.load_run(&name)?,
+            &text_of(shelf, &name),
+            &name,
+            true,
+        )?);
+    }
+    Ok(checked)
 }
 
 fn of_lesson(shelf: &Shelf, name: &str, text: &str, out: &mut impl Write) -> Result<Checked, CliError> {

@@ -1,5 +1,7 @@
 //! `raft-play possible`: answers a question about a save or about typed logs.
 
+mod opening;
+
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -12,6 +14,7 @@ use raft_play_files::__private::{Labels, labelled, labels_in};
 use raft_play_files::possible::{Answer, Question, State, Verdict, ask, ask_of_logs};
 use raft_simulator::__private::Played;
 
+use self::opening::{Cluster, open_cluster, refuse_task};
 use super::progress::ProgressLine;
 use super::{Format, start};
 use crate::error::CliError;
@@ -77,14 +80,18 @@ pub(super) fn possible(args: &PossibleArgs, out: &mut impl Write) -> Result<Exit
         start::shelf(Played::key_value(), BYTES_MAX >> 20),
         args.save_name(),
     );
-    let run = name.as_ref().map(|name| shelf.load_run(name)).transpose()?;
-    let state: State = match (&args.logs, &run) {
-        (Some(logs), _) => logs.parse().map_err(CliError::Usage)?,
-        (None, run) => {
-            let labels = run.as_ref().and_then(|run| labels_in(run).cloned());
-            with_labels(State::default(), labels.unwrap_or_default())
+    let subject = match (&args.logs, &name) {
+        (Some(logs), _) => Cluster::Logs(logs.parse().map_err(CliError::Usage)?),
+        (None, name) => open_cluster(&shelf, name.as_deref().unwrap_or_default())?,
+    };
+    let (state, run) = match subject {
+        Cluster::Logs(state) => (state, None),
+        Cluster::Saved(run) => {
+            let labels = labels_in(&run).cloned().unwrap_or_default();
+            (with_labels(State::default(), labels), Some(*run))
         }
     };
+    let is_typed = run.is_none();
     let labels = match &run {
         Some(run) => labels_in(run).cloned().unwrap_or_default(),
         None => labels_of(&state),
@@ -92,11 +99,7 @@ pub(super) fn possible(args: &PossibleArgs, out: &mut impl Write) -> Result<Exit
     let asked = question_of(args, &state).map_err(CliError::Usage)?;
     let question = asked.question;
 
-    let mut remarks = if run.is_none() {
-        remarks_on(&state)
-    } else {
-        Vec::new()
-    };
+    let mut remarks = if is_typed { remarks_on(&state) } else { Vec::new() };
     remarks.extend(asked.remark().map(str::to_owned));
 
     let mut line = ProgressLine::new(true);
@@ -109,9 +112,7 @@ pub(super) fn possible(args: &PossibleArgs, out: &mut impl Write) -> Result<Exit
     let mut cluster_size = state.servers.len();
     let answer = if let Some((name, SavedRun { save, .. })) = name.zip(run) {
         if save.solution.is_some() {
-            return Err(CliError::Usage(format!(
-                "{name} is a task. Its answers are for you to find"
-            )));
+            return Err(refuse_task(&name));
         }
         cluster_size = save.image.nodes.len();
         let answer = ask(&save, question, &mut goes_on).map_err(|error| state.named(&error));
@@ -143,7 +144,7 @@ pub(super) fn possible(args: &PossibleArgs, out: &mut impl Write) -> Result<Exit
             write!(out, "{text}")?;
             remarks.iter().try_for_each(|remark| writeln!(out, "{remark}"))?;
             write!(out, "{}", in_words(&answer, question, &state))?;
-            let more = if args.logs.is_some() && !answer.is_survey() {
+            let more = if is_typed && !answer.is_survey() {
                 " Add `/ ?` for each additional server."
             } else {
                 ""

@@ -148,10 +148,15 @@ pub(super) fn screen<M: Inspect + Default>(
         .map(|recording| Replayed::new(recording, Vec::new()));
 
     let usual_nodes = config::read(args.config.as_deref())?.nodes;
-    let first = First {
+    let file_warnings = start.file_warnings.clone();
+    let mut first = First {
         is_prompt,
         ..First::of::<M>(start, &shelf, args, usual_nodes)?
     };
+    if !is_prompt {
+        // The full screen covers standard error.
+        first.remarks.extend(file_warnings);
+    }
 
     let mut shown = screen_of::<M>(shelf, args, first, replayed.as_ref());
     if let Err(CliError::Screen(ScreenError::NoTerminal { headless, .. })) = &mut shown {

@@ -19,7 +19,8 @@ mod world;
 
 use std::path::{Path, PathBuf};
 
-use raft_play_files::__private::lessons::{Head, Origin, Place, PlainScript};
+use raft_play_files::__private::lessons::{Head, Loss, Origin, Place, PlainScript};
+use raft_play_files::__private::lookup::warning_about_save;
 use raft_play_files::__private::played_by;
 
 pub(super) use self::args::Options;
@@ -27,11 +28,12 @@ pub(crate) use self::args::{OpenArgs, RuleArgs, Written};
 pub(super) use self::cluster::Cluster;
 use self::script::ScriptText;
 pub(super) use self::script::{Commands, Form, is_scheduled};
-use self::subject::{Named, named};
+use self::subject::{Named, named, warning_about};
 pub(super) use self::subject::{Reader, Subject};
 pub(super) use self::world::{Begun, Scene, Source, begin, save, shelf};
 use crate::error::CliError;
 use crate::homework::{Solution, TaskText};
+use crate::lecture::Lecture;
 use crate::save::Shelf;
 use crate::save::scalar::neutralised;
 
@@ -66,7 +68,9 @@ pub(super) struct Start {
     pub(super) from: Option<Place>,
     /// The lines of `--do`, unless they have become a part of `commands`.
     pub(super) first_lines: Vec<String>,
-    /// Warnings for the user.
+    /// The warnings about its files, which are on standard error already.
+    pub(super) file_warnings: Vec<String>,
+    /// Other warnings for the user.
     pub(super) remarks: Vec<String>,
 }
 
@@ -77,8 +81,17 @@ impl Start {
         let mut script = options.commands.map(ScriptText::read).transpose()?;
         let (mut is_solution, mut is_named) = (false, false);
 
+        // A file with a lecture can have the name of an included one.
+        let lecture_file = options
+            .open
+            .lecture
+            .as_deref()
+            .filter(|name| Lecture::in_file(name).is_some());
+        let mut file_warnings = Vec::from_iter(lecture_file.and_then(|name| warning_about_save(shelf, name)));
+
         for name in options.file.into_iter().chain(options.open.load.as_deref()) {
             let found = named(shelf, name)?;
+            file_warnings.extend(warning_about(shelf, name, &found));
             is_solution |= matches!(found, Named::Solution(_));
             match found {
                 Named::Other(reader) => return Ok(Err(reader)),
@@ -115,6 +128,7 @@ impl Start {
                 .flat_map(|text| text.lines())
                 .map(str::to_owned)
                 .collect(),
+            file_warnings,
             remarks: Vec::new(),
         };
         let has_task = subjects
@@ -142,6 +156,10 @@ impl Start {
                 "{} was recorded on a cluster that it does not contain. Add its --nodes and --seed, or --load",
                 path.display()
             )));
+        }
+
+        for warning in &start.file_warnings {
+            super::warn(warning);
         }
 
         start.choose(subjects)?;
@@ -240,6 +258,11 @@ impl Start {
             self.commands = Some(commands);
             return Ok(());
         };
+
+        let about_files = plain
+            .findings
+            .extract_if(.., |it| it.loss == Some(Loss::OtherFile));
+        self.file_warnings.extend(about_files.map(|it| it.text));
 
         let Head {
             origin,

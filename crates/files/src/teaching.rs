@@ -6,6 +6,7 @@ pub(crate) mod drill;
 pub mod homework;
 pub mod lecture;
 pub(crate) mod lessons;
+pub(crate) mod lookup;
 #[doc(hidden)]
 pub mod possible;
 #[doc(hidden)]

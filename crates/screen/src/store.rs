@@ -10,6 +10,7 @@ pub mod history;
 pub(crate) mod host;
 pub(crate) mod keeper;
 pub(crate) mod lesson;
+mod lookup;
 #[cfg(feature = "terminal")]
 pub mod observed;
 pub mod open;

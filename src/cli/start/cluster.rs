@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use raft_play_files::__private::language::{OrderError, Rehearsal};
-use raft_play_files::__private::lessons::{Origin, Recipe, unpack_lesson};
+use raft_play_files::__private::lessons::{Loss, Origin, Recipe, unpack_lesson};
 use raft_play_files::__private::typed::remarks_on;
 use raft_play_files::__private::{
     Joined, Referee, joined_in, labelled, labels_in, labels_of_task, played_by, with_plain_figure_2,
@@ -75,6 +75,11 @@ impl Start {
             Subject::Slides(name) => {
                 let mut clusters = Vec::new();
                 for lesson in slides::lessons_named(saves, &name)? {
+                    let about_files = lesson
+                        .findings
+                        .iter()
+                        .filter(|it| it.loss == Some(Loss::OtherFile));
+                    self.remarks.extend(about_files.map(|it| it.text.clone()));
                     clusters.extend(slides::clusters_of(lesson, &name)?);
                 }
                 clusters

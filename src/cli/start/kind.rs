@@ -1,8 +1,7 @@
 //! Tells our files apart by their content.
 
 use raft_play_files::__private::lessons::{PlainScript, is_lesson};
-use raft_play_files::__private::typed::has_numbered_rows;
-use raft_play_files::possible::State;
+use raft_play_files::__private::typed::{has_numbered_rows, is_logs};
 
 use super::slides::around;
 use crate::linear;
@@ -109,17 +108,6 @@ pub(super) fn is_ron(text: &str) -> bool {
     // The rows of Figure 7 begin with a bracket, too: `(a) 1 1 1 4`.
     let after_word = fields.trim_start_matches(char::is_alphanumeric);
     after_word == fields || !after_word.starts_with(')')
-}
-
-/// True for the logs of several servers. Their reader takes any word for a name, even one in a broken save.
-fn is_logs(text: &str) -> bool {
-    let has_log = |row: &str| row.contains(|sign: char| sign.is_ascii_digit() || "-?".contains(sign));
-    let mut rows = text
-        .lines()
-        .filter(|row| !row.trim().trim_matches('`').is_empty());
-    rows.all(|row| has_log(row) || row.trim_end().ends_with([':', ')']))
-        && !text.contains("nodes:")
-        && text.parse::<State>().is_ok_and(|state| state.servers.len() > 1)
 }
 
 /// True if a text has a share code of any version, alone or in a link.

@@ -71,6 +71,7 @@ mod with_screen {
     use raft_play_files::__private::lessons::{
         First, Lesson, Surroundings, Written, has_marks, write_lesson,
     };
+    use raft_play_files::__private::lookup::check_scene_files;
     use raft_play_screen::__private::lesson;
 
     use crate::error::CliError;
@@ -104,7 +105,12 @@ mod with_screen {
 
         let lecture = Lecture::named(name)?;
         let names = lecture.scenes.iter().map(|scene| lecture.source_of(scene));
-        names.map(|scene| lesson_of_scene(shelf, &scene)).collect()
+        let lessons = names.map(|scene| lesson_of_scene(shelf, &scene));
+        let mut lessons: Vec<Lesson> = lessons.collect::<Result<_, _>>()?;
+        if let Some(first) = lessons.first_mut() {
+            first.findings.extend(check_scene_files(shelf, &lecture));
+        }
+        Ok(lessons)
     }
 
     fn lesson_of_scene(shelf: &Shelf, name: &str) -> Result<Lesson, CliError> {

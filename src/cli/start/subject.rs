@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use raft_play_files::__private::lessons::{is_lesson_name, lecture_names, pack_lesson};
+use raft_play_files::__private::lookup::{find_included_task, means_included, warning_about_name};
 use raft_play_files::__private::{check_known, parse_piped, played_by, read_piped};
 use raft_play_files::possible::State;
 
@@ -74,6 +75,9 @@ pub(super) fn named(shelf: &Shelf, name: &str) -> Result<Named, CliError> {
         return piped(shelf, name);
     }
 
+    if means_included(shelf, name) {
+        return without_file(shelf, name);
+    }
     let Some(found) = shelf.file_of(name) else {
         return without_file(shelf, name);
     };
@@ -99,6 +103,17 @@ pub(super) fn named(shelf: &Shelf, name: &str) -> Result<Named, CliError> {
         Kind::Lesson | Kind::Lecture => Ok(Named::Subject(Subject::Slides(file))),
         kind => Ok(of_text(kind, file, text)?.unwrap_or(Named::Subject(save))),
     }
+}
+
+/// Returns a warning if a name, whose meaning is `found`, may not open what the user expects.
+pub(super) fn warning_about(shelf: &Shelf, name: &str, found: &Named) -> Option<String> {
+    let is_included_task = matches!(found, Named::Subject(Subject::Task(task)) if task.own_text().is_none());
+
+    // A solution with the name of its task hides nothing.
+    if is_included_task && !means_included(shelf, name) {
+        return None;
+    }
+    warning_about_name(shelf, name)
 }
 
 fn piped(shelf: &Shelf, name: &str) -> Result<Named, CliError> {
@@ -152,8 +167,7 @@ fn of_text(kind: Kind, file: String, text: String) -> Result<Option<Named>, CliE
 }
 
 fn without_file(shelf: &Shelf, name: &str) -> Result<Named, CliError> {
-    // The list of saves writes this before an included task.
-    let task = TaskText::included(name.strip_prefix("task ").unwrap_or(name));
+    let task = find_included_task(name);
     let slides: Vec<&str> = lecture_names().collect();
 
     let subject = if let Some(task) = task {

@@ -206,30 +206,54 @@ impl Shelf {
 
     /// Returns the file that [`load`](Self::load) reads for this name, or `None` if it reads none.
     pub fn file_of(&self, name: &str) -> Option<PathBuf> {
+        self.nearby_file(name).or_else(|| self.distant_file(name))
+    }
+
+    /// Returns the file that a name or a path means without the list of recent files.
+    pub(crate) fn nearby_file(&self, name: &str) -> Option<PathBuf> {
         if is_automatic(name) || self.earlier_work(name).is_some() {
             return None;
         }
         if is_path(name) {
-            // The screen shows the name of a file with its ending.
-            let is_called_so = |path: &PathBuf| {
-                is_same_name(path.file_name().and_then(OsStr::to_str), name) && path.is_file()
-            };
-            let here = Some(self.folder.join(name)).filter(|path| path.exists());
-            let found = here.or_else(|| self.known().into_iter().find(is_called_so));
-            return found.filter(|path| path.is_file());
+            return Some(self.folder.join(name)).filter(|path| path.is_file());
         }
-        let here = self.candidates(name).into_iter().find(|path| path.is_file());
+        let here = self.files_named(name).next();
         if here.is_some() || shipped_text(name).is_some() {
             return here;
         }
 
         let folders = [self.folder.join(FOLDER), self.folder.clone()];
-        let near = folders
-            .iter()
-            .flat_map(|folder| ron_files_in(folder))
-            .map(|(_, path)| path);
-        near.chain(self.known())
+        let files = folders.iter().flat_map(|folder| ron_files_in(folder));
+        files
+            .map(|(_, path)| path)
             .find(|path| is_same_name(name_of(path), name) && path.is_file())
+    }
+
+    /// Returns the file for this name, if only the list of recent files has one.
+    pub(crate) fn distant_file(&self, name: &str) -> Option<PathBuf> {
+        if is_automatic(name) || self.earlier_work(name).is_some() {
+            return None;
+        }
+
+        let has_ending = is_path(name);
+        let is_taken = if has_ending {
+            self.folder.join(name).exists()
+        } else {
+            shipped_text(name).is_some() || self.nearby_file(name).is_some()
+        };
+        if is_taken {
+            return None;
+        }
+
+        // The screen shows the name of a file with its ending, so users type it with or without.
+        self.known().into_iter().find(|path| {
+            let own_name = if has_ending {
+                path.file_name()
+            } else {
+                path.file_stem()
+            };
+            is_same_name(own_name.and_then(OsStr::to_str), name) && path.is_file()
+        })
     }
 
     /// Returns the file to which a save with this name is written. A path is used as it is.
@@ -453,13 +477,15 @@ impl Shelf {
         Ok(run)
     }
 
-    fn candidates(&self, name: &str) -> Vec<PathBuf> {
+    /// Returns the files in the shelf's folders that a plain name can mean, in the order of their priority.
+    pub(crate) fn files_named(&self, name: &str) -> impl Iterator<Item = PathBuf> {
         let file = format!("{name}.{EXTENSION}");
-        vec![
+        let paths = [
             self.folder.join(FOLDER).join(&file),
             self.folder.join(&file),
             self.folder.join(name),
-        ]
+        ];
+        paths.into_iter().filter(|path| path.is_file())
     }
 
     /// Returns the names of the user's saves.
@@ -699,7 +725,7 @@ fn is_unfinished(name: &str) -> bool {
 }
 
 /// True if the text is a path, not a plain name.
-fn is_path(name: &str) -> bool {
+pub(crate) fn is_path(name: &str) -> bool {
     let has_extension = Path::new(name)
         .extension()
         .is_some_and(|extension| extension == EXTENSION);

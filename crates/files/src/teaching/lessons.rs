@@ -95,6 +95,11 @@ pub trait Surroundings {
     /// Loads a save that lies beside the lesson.
     fn load(&self, name: &str) -> Result<SavedRun, String>;
 
+    /// Returns a warning if [`load`](Self::load) takes this save from another folder.
+    fn warning_about_save(&self, _name: &str) -> Option<String> {
+        None
+    }
+
     /// Reads a picture by its path within the lesson's folder.
     fn picture(&self, _path: &Path) -> Result<Vec<u8>, PictureError> {
         Err(PictureError::Missing)

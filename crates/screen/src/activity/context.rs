@@ -41,6 +41,8 @@ pub(crate) struct Messages {
     pub(crate) misses_leader: bool,
     /// True if the user can only type lines, and has no keys.
     pub(crate) is_at_prompt: bool,
+    /// Warnings about the files of the last opening. The prompt prints them, and they never fail its line.
+    pub(crate) file_warnings: Vec<String>,
     /// The number of clusters that have replaced the first one.
     pub(crate) openings: u64,
 }

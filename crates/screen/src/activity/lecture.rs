@@ -64,6 +64,9 @@ impl Lecturing {
 
     /// Tells the lecturer what the audience will miss. A page shows pictures, and makes long texts fit.
     fn tell_of_losses<W: Playable>(&self, cx: &mut Context<'_, W>) {
+        let about_files = self.warnings.iter().filter(|it| it.loss == Some(Loss::OtherFile));
+        cx.messages.file_warnings = about_files.map(|it| it.text.clone()).collect();
+
         let is_terminal = cx.view.host == Host::Terminal;
         let is_missed =
             |it: &&Finding| is_terminal || !matches!(it.loss, Some(Loss::Picture | Loss::TooLong));

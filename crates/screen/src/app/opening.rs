@@ -123,7 +123,30 @@ impl<W: Playable> App<W> {
             }
             opening => opening,
         };
-        self.replace(|files| files.find(opening), None)
+        let warning = match &opening {
+            Opening::Name(name) => self.files.get().warning_about_name(name),
+            _ => None,
+        };
+
+        self.replace(|files| files.find(opening), None)?;
+        if let Some(warning) = warning {
+            self.show_file_warning(warning);
+        }
+        Ok(())
+    }
+
+    /// Shows a warning about the file that was just opened, and keeps the message about the opening.
+    fn show_file_warning(&mut self, warning: String) {
+        if self.messages.is_at_prompt {
+            self.messages.file_warnings.push(warning);
+            return;
+        }
+
+        match &mut self.view.toast {
+            Some(toast) => toast.text = format!("{warning}. {}", toast.text),
+            None => self.tell(warning),
+        }
+        self.cx().prolong();
     }
 
     /// Like [`open`](Self::open), and shows an error.

@@ -124,6 +124,14 @@ impl<'a, W: Playable> Pacing<'a, W> {
 
     /// Keeps the application's message, which the next one would replace.
     pub(super) fn collect(&mut self) {
+        for text in self.app.messages.file_warnings.drain(..) {
+            self.said.push(Toast {
+                text,
+                for_buttons: None,
+                is_error: true,
+            });
+        }
+
         let Some(mut toast) = self.app.view.toast.take() else {
             return;
         };

@@ -206,6 +206,10 @@ impl Store for Shelf {
         }
     }
 
+    fn __private_shelf(&self) -> Option<&Shelf> {
+        Some(self)
+    }
+
     fn __private_played(&self) -> &'static Played {
         played_by(self)
     }

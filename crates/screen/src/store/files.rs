@@ -19,7 +19,7 @@ use crate::export::animation::Shot;
 use crate::homework::TaskText;
 use crate::lecture::{Lecture, SpeakerNotes};
 use crate::lesson::{CommandKind, Step};
-use crate::lessons::{Lesson, Written};
+use crate::lessons::{Finding, Lesson, Written};
 use crate::playground::TimedCommand;
 /// Owns the files of a screen, and lends them as `dyn Files`.
 pub(crate) use crate::released::owner::Owner;
@@ -28,6 +28,7 @@ use crate::save::share::Begun;
 use crate::save::{Fingerprint, Past, Save, SavedRun};
 use crate::state::action::Size;
 use crate::state::assignment::Assignment;
+use crate::state::opening::Opening;
 use crate::state::overlay::TaskProgress;
 use crate::state::slide::ShownSlide;
 use crate::state::view::{OpenRow, Scene};
@@ -117,6 +118,21 @@ pub(crate) trait Saves<W> {
 
     /// Returns the sentence for the user who has left the screen.
     fn farewell(&self) -> String;
+
+    /// Returns the opening for a name that means an included task or lecture, or a file with typed logs.
+    fn resolve_name(&self, _name: &str) -> Option<Opening> {
+        None
+    }
+
+    /// Returns a warning if a name opens a file of another folder, or one that hides something.
+    fn warning_about_name(&self, _name: &str) -> Option<String> {
+        None
+    }
+
+    /// Returns such warnings for the scenes of a lecture.
+    fn check_scene_files(&self, _lecture: &Lecture) -> Vec<Finding> {
+        Vec::new()
+    }
 
     /// Returns the lecture in this file, or `None` if it is something else.
     fn lecture(&self, _name: &str) -> Option<Result<Lecture, FileError>> {

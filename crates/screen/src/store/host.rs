@@ -12,7 +12,7 @@ use crate::lecture::{Lecture, SpeakerNotes};
 use crate::lessons::PictureError;
 use crate::save::script::Script;
 use crate::save::shelf::{LAST, PREVIOUS};
-use crate::save::{self, DocumentError, Save, SavedRun};
+use crate::save::{self, DocumentError, Save, SavedRun, Shelf};
 use crate::state::view::OpenRow;
 
 /// File storage of a host. A terminal stores files on disk, a web page in the browser.
@@ -118,6 +118,12 @@ pub trait Store {
     #[doc(hidden)]
     fn __private_leaves(&self, _folder: &Path, _path: &Path) -> bool {
         false
+    }
+
+    /// Returns the folders of the saves, if they are on a disk. This is no API.
+    #[doc(hidden)]
+    fn __private_shelf(&self) -> Option<&Shelf> {
+        None
     }
 
     /// Returns the state machine that the saves belong to. This is no API.

@@ -3,10 +3,12 @@
 use std::path::{Path, PathBuf};
 
 use raft_play_files::__private::Names;
+use raft_play_files::__private::lookup::warning_about_distant_save;
 use ratatui::layout::Rect;
 
 use super::error::FileError;
 use super::host::Store;
+use super::lookup::means_included;
 use crate::cluster::position::PRESENT;
 use crate::cluster::progress::Watcher;
 use crate::draw::notes;
@@ -55,6 +57,8 @@ type ReadPicture<'a> = &'a dyn Fn(&Path) -> Result<Vec<u8>, PictureError>;
 struct Screen<'a> {
     load: Load<'a>,
     picture: ReadPicture<'a>,
+    /// Returns the warning about a save from another folder.
+    warning: &'a dyn Fn(&str) -> Option<String>,
 }
 
 impl Surroundings for Screen<'_> {
@@ -75,6 +79,10 @@ impl Surroundings for Screen<'_> {
 
     fn load(&self, name: &str) -> Result<SavedRun, String> {
         (self.load)(name)
+    }
+
+    fn warning_about_save(&self, name: &str) -> Option<String> {
+        (self.warning)(name)
     }
 
     fn picture(&self, path: &Path) -> Result<Vec<u8>, PictureError> {
@@ -110,7 +118,8 @@ pub(crate) fn change_view(view: &mut View, line: &str, snapshot: &Snapshot) -> R
 pub fn text_of(store: &impl Store, name: &str) -> Option<Result<String, String>> {
     let included = || {
         let text = included_text(name)?;
-        store.load(name).is_err().then(|| Ok(text.to_owned()))
+        let is_hidden = !means_included(store, name) && store.load(name).is_ok();
+        (!is_hidden).then(|| Ok(text.to_owned()))
     };
     store.__private_lesson(name).or_else(included)
 }
@@ -130,6 +139,7 @@ pub fn read_file(store: &impl Store, name: &str, text: &str) -> Lesson {
     let screen = Screen {
         load: &load,
         picture: &picture,
+        warning: &|save| warning_about_save(store, &folder, save),
     };
     read_in(text, name, &screen)
 }
@@ -140,6 +150,7 @@ pub fn around_file<T>(store: &impl Store, name: &str, work: impl FnOnce(&dyn Sur
     work(&Screen {
         load: &|save| load_beside(store, &folder, save),
         picture: &|_| Err(PictureError::Missing),
+        warning: &|save| warning_about_save(store, &folder, save),
     })
 }
 
@@ -151,9 +162,18 @@ fn folder_of(store: &impl Store, name: &str) -> PathBuf {
         .unwrap_or_default()
 }
 
+/// Returns the path of a save that a lesson in `folder` opens.
+fn path_beside(store: &impl Store, folder: &Path, save: &str) -> String {
+    let path = store.path(&folder.join(save).to_string_lossy(), "ron");
+    path.to_string_lossy().into_owned()
+}
+
+fn warning_about_save(store: &impl Store, folder: &Path, save: &str) -> Option<String> {
+    warning_about_distant_save(store.__private_shelf()?, &path_beside(store, folder, save))
+}
+
 fn load_beside(store: &impl Store, folder: &Path, save: &str) -> Result<SavedRun, String> {
-    let beside = store.path(&folder.join(save).to_string_lossy(), "ron");
-    let beside = beside.to_string_lossy();
+    let beside = path_beside(store, folder, save);
     store.check_ready(&beside)?;
 
     // Without an ending, the author may have mistyped an included scene.
@@ -188,8 +208,12 @@ pub fn read_written(written: &Written, name: &str) -> Result<Lesson, String> {
 }
 
 fn read(text: &str, name: &str, load: Load<'_>) -> Lesson {
-    let picture = &|_: &Path| Err(PictureError::Missing);
-    read_in(text, name, &Screen { load, picture })
+    let screen = Screen {
+        load,
+        picture: &|_| Err(PictureError::Missing),
+        warning: &|_| None,
+    };
+    read_in(text, name, &screen)
 }
 
 fn read_in(text: &str, name: &str, around: &dyn Surroundings) -> Lesson {

@@ -139,10 +139,15 @@ impl<W: Playable> dyn Files<W> + '_ {
 
         let source = match &opening {
             &Opening::New(nodes, seed) => return self.find_new(nodes.unwrap_or(NODES), seed),
-            Opening::Name(name) => match self.lecture(name) {
-                Some(lecture) => return self.find_lecture(lecture?, (1, 1)),
-                None => Source::Name(name.clone()),
-            },
+            Opening::Name(name) => {
+                if let Some(lecture) = self.lecture(name) {
+                    return self.find_lecture(lecture?, (1, 1));
+                }
+                if let Some(resolved) = self.resolve_name(name) {
+                    return self.find(resolved);
+                }
+                Source::Name(name.clone())
+            }
             Opening::Run(run) => Source::Run(run.clone()),
             Opening::Code(code) => match Code::parse(code)? {
                 Code::Run(run) => Source::Run(run),

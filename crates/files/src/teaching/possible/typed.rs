@@ -8,6 +8,17 @@ use crate::language::board::{Labels, Names};
 use crate::save::Save;
 use crate::types::NodeId;
 
+/// True for the logs of several servers. Their reader takes any word for a name, even one in a broken save.
+pub fn is_logs(text: &str) -> bool {
+    let has_log = |row: &str| row.contains(|sign: char| sign.is_ascii_digit() || "-?".contains(sign));
+    let mut rows = text
+        .lines()
+        .filter(|row| !row.trim().trim_matches('`').is_empty());
+    rows.all(|row| has_log(row) || row.trim_end().ends_with([':', ')']))
+        && !text.contains("nodes:")
+        && text.parse::<State>().is_ok_and(|state| state.servers.len() > 1)
+}
+
 /// Returns the labels of typed logs.
 pub fn labels_of(state: &State) -> Labels {
     Labels {

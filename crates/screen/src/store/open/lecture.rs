@@ -51,11 +51,11 @@ impl<W: Playable> dyn Files<W> + '_ {
         let parts = lecture.scenes.iter().map(|scene| self.part_of(&lecture, scene));
         let talk = Talk {
             parts: parts.collect::<Result<_, _>>()?,
+            warnings: self.check_scene_files(&lecture),
             lecture,
             is_deck: false,
             at: (0, 0),
             lesson: None,
-            warnings: Vec::new(),
         };
         let opening = Opening::Lecture(talk.lecture.name.clone(), from);
         self.find_talk(talk, opening)

@@ -16,6 +16,7 @@ use crate::save::{DocumentError, Save, UNFINISHED};
 use crate::state::assignment::{Asked, Assignment};
 use crate::store::error::TaskError;
 use crate::store::files::Repeat;
+use crate::store::lookup::unambiguous_save_name;
 
 /// Maximum number of automatic saves for the same task and student.
 const ATTEMPTS_MOST: u32 = 9;
@@ -122,6 +123,7 @@ impl Homework {
     #[must_use]
     pub fn with_reminder(self, store: &impl Store) -> Self {
         let earlier = self.names().find(|name| store.load(name).is_ok());
+        let earlier = earlier.map(|name| unambiguous_save_name(store, name));
         Self { earlier, ..self }
     }
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use raft_play_files::__private::lookup::{check_scene_files, warning_about_name};
 use raft_play_files::__private::{AnyRule, story_in};
 
 use super::homework::briefing;
@@ -14,20 +15,21 @@ use crate::explain::Played;
 use crate::homework as tasks;
 use crate::lecture::Lecture;
 use crate::lesson::Step;
-use crate::lessons::Lesson;
+use crate::lessons::{Finding, Lesson};
 use crate::machine::Inspect;
 use crate::playground::HostKind;
 use crate::save::past::Pose;
 use crate::save::share::Begun;
 use crate::save::shelf::LAST;
 use crate::save::{Past, Save, SavedRun};
-use crate::state::opening::TASK;
+use crate::state::opening::{Opening, TASK};
 use crate::state::view::OpenRow;
 use crate::store::begin::{begin_with, headless_of};
 use crate::store::error::{FileError, TaskError, Unsupported};
 use crate::store::files::{Opened, OwnSave, Saves, Source};
 use crate::store::host::Overwrite;
 use crate::store::lesson;
+use crate::store::lookup::{resolve_name, unambiguous_save_name};
 use crate::store::preview::preview_of;
 
 impl<M: Inspect + Default, S: Store> Saves<NarratedWorld<M>> for Desk<S> {
@@ -192,6 +194,19 @@ impl<M: Inspect + Default, S: Store> Saves<NarratedWorld<M>> for Desk<S> {
         }
     }
 
+    fn resolve_name(&self, name: &str) -> Option<Opening> {
+        resolve_name(&self.store, name)
+    }
+
+    fn warning_about_name(&self, name: &str) -> Option<String> {
+        warning_about_name(self.store.__private_shelf()?, name)
+    }
+
+    fn check_scene_files(&self, lecture: &Lecture) -> Vec<Finding> {
+        let shelf = self.store.__private_shelf();
+        shelf.map_or_else(Vec::new, |shelf| check_scene_files(shelf, lecture))
+    }
+
     fn lecture(&self, name: &str) -> Option<Result<Lecture, FileError>> {
         Some(self.store.lecture(name)?.map_err(FileError::from))
     }
@@ -249,6 +264,7 @@ impl<S: Store> Desk<S> {
             let save = self.store.load(name);
             save.is_ok_and(|save| save.solution.as_deref() == Some(solution))
         };
-        Some(homework.names().find(has_it).unwrap_or_else(|| LAST.to_owned()))
+        let name = homework.names().find(has_it).unwrap_or_else(|| LAST.to_owned());
+        Some(unambiguous_save_name(&self.store, name))
     }
 }

@@ -14,6 +14,7 @@ use crate::teaching::lessons::included::story_start;
 use crate::teaching::lessons::markdown::Line;
 use crate::teaching::lessons::recipe::{Origin, Recipe};
 use crate::teaching::lessons::slide::Beginning;
+use crate::teaching::lessons::{Finding, Loss};
 
 /// The result of a block.
 pub(super) struct Played {
@@ -158,6 +159,10 @@ impl Compiler<'_> {
 
         self.lesson.opens_file.get_or_insert(line);
         let run = self.surroundings.load(name)?;
+        if let Some(warning) = self.surroundings.warning_about_save(name) {
+            let finding = Finding::of_loss(Loss::OtherFile, line, warning);
+            self.lesson.findings.push(finding);
+        }
         Ok(Origin::File(name.to_owned(), Box::new(run)))
     }
 

@@ -1,0 +1,78 @@
+//! Opens the file that a question is about, in the same way as `run`.
+
+use raft_play_files::__private::lessons::lecture_names;
+use raft_play_files::__private::lookup::{means_included, warning_about_save};
+use raft_play_files::possible::State;
+
+use crate::cli::start::{Options, Start, Subject};
+use crate::cli::warn;
+use crate::error::CliError;
+use crate::save::scalar::neutralised;
+use crate::save::share::Code;
+use crate::save::{SavedRun, Shelf, shipped};
+use crate::words::shell_word;
+
+/// The cluster that a question is about.
+pub(super) enum Cluster {
+    Logs(State),
+    Saved(Box<SavedRun>),
+}
+
+/// Opens a save, a scene, a share code or a file with typed logs.
+pub(super) fn open_cluster(shelf: &Shelf, name: &str) -> Result<Cluster, CliError> {
+    let load = |name: &str| Ok(Cluster::Saved(Box::new(shelf.load_run(name)?)));
+
+    // No question is about a lecture or a task, so a save with such a name hides nothing here.
+    let has_file = shelf.file_of(name).is_some();
+    if has_file && means_included(shelf, name) {
+        if let Some(warning) = warning_about_save(shelf, name) {
+            warn(&warning);
+        }
+        return load(name);
+    }
+
+    let options = Options {
+        file: Some(name),
+        ..Options::default()
+    };
+    let start = Start::read(shelf, options)??;
+    if !start.is_plain() {
+        return Err(refuse_run(name));
+    }
+
+    match start.subject {
+        Subject::Logs(state) => Ok(Cluster::Logs(state)),
+        Subject::Save(name) => load(&name),
+        Subject::Scene(name) => {
+            let scene = shipped(&name).expect("the reader of the script has found it")?;
+            Ok(Cluster::Saved(Box::new(scene.into())))
+        }
+        Subject::Loaded(run) => Ok(Cluster::Saved(run)),
+        Subject::Code(code) => match Code::parse(&code) {
+            Ok(Code::Run(run)) => Ok(Cluster::Saved(run)),
+            Ok(_) | Err(_) => Err(refuse_run(name)),
+        },
+        Subject::Task(_) => Err(refuse_task(name)),
+        // Any name with a comma counts as a list of scenes. The shelf says that no such save exists.
+        Subject::Slides(_) if !has_file && lecture_names().all(|own| own != name) => load(name),
+        Subject::Slides(_) | Subject::New => Err(refuse_run(name)),
+        Subject::Recording(_) => Err(CliError::Usage(format!(
+            "{} is a recording of real servers. Type the logs that you want to ask about after --logs",
+            neutralised(name)
+        ))),
+    }
+}
+
+pub(super) fn refuse_task(name: &str) -> CliError {
+    let name = neutralised(name);
+    CliError::Usage(format!("{name} is a task. Its answers are for you to find"))
+}
+
+/// Returns the error for a file that must be played before it has a state to ask about.
+fn refuse_run(name: &str) -> CliError {
+    let word = neutralised(&shell_word(name));
+    CliError::Usage(format!(
+        "a question needs a save or typed logs. Save the end of this run, and ask about that file: \
+         raft-play run {word} --save FILE.ron"
+    ))
+}
