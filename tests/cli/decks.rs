@@ -20,7 +20,7 @@ fn list_numbers(deck: &str) -> Vec<String> {
 /// Returns all that a student sees of a deck at the prompt.
 fn read_as_student(deck: &str) -> String {
     let folder = folder_with(&[("deck.md", deck)]);
-    let steps = "next\n".repeat(list_numbers(deck).len());
+    let steps = "notes on\n".repeat(2 * list_numbers(deck).len());
     piped(&folder, &["--repl", "deck.md"], steps).out
 }
 

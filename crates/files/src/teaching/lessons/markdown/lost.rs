@@ -76,9 +76,11 @@ pub(super) fn check_settings(piece: &Piece<'_>, deck: &Deck<'_>) -> Vec<Finding>
     let mut findings = Vec::new();
     let mut first_doubt = None;
     for (line, number) in piece.text.lines().zip(piece.line..) {
-        let Some((name, value)) = line.split_once(':').filter(|_| !line.starts_with(' ')) else {
+        // An indented line belongs to the setting above it.
+        if line.trim().is_empty() || line.starts_with(' ') {
             continue;
-        };
+        }
+        let (name, value) = line.split_once(':').unwrap_or((line, ""));
 
         if is_hiding_setting(line) {
             findings.push(report_exposed(number, line));

@@ -127,7 +127,9 @@ fn check_line(number: usize, line: &str) -> Option<Finding> {
         let mut classes = attributes
             .split_whitespace()
             .filter_map(|word| word.strip_prefix('.'));
-        if classes.any(|class| is_among(class, HIDING_CLASSES)) || has_hiding_style(attributes) {
+        // A rule of CSS has braces too, but no `=`.
+        let is_hidden_by_value = attributes.contains('=') && has_hiding_style(attributes);
+        if is_hidden_by_value || classes.any(|class| is_among(class, HIDING_CLASSES)) {
             return Some(report_exposed(number, &format!("{{{attributes}}}")));
         }
         if has_content_attribute(attributes) {
