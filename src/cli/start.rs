@@ -20,7 +20,6 @@ mod world;
 use std::path::{Path, PathBuf};
 
 use raft_play_files::__private::lessons::{Head, Loss, Origin, Place, PlainScript};
-use raft_play_files::__private::lookup::warning_about_save;
 use raft_play_files::__private::played_by;
 
 pub(super) use self::args::Options;
@@ -28,12 +27,11 @@ pub(crate) use self::args::{OpenArgs, RuleArgs, Written};
 pub(super) use self::cluster::Cluster;
 use self::script::ScriptText;
 pub(super) use self::script::{Commands, Form, is_scheduled};
-use self::subject::{Named, named, warning_about};
+use self::subject::{Named, named, warning_about, warning_about_lecture};
 pub(super) use self::subject::{Reader, Subject};
 pub(super) use self::world::{Begun, Scene, Source, begin, save, shelf};
 use crate::error::CliError;
 use crate::homework::{Solution, TaskText};
-use crate::lecture::Lecture;
 use crate::save::Shelf;
 use crate::save::scalar::neutralised;
 
@@ -81,13 +79,8 @@ impl Start {
         let mut script = options.commands.map(ScriptText::read).transpose()?;
         let (mut is_solution, mut is_named) = (false, false);
 
-        // A file with a lecture can have the name of an included one.
-        let lecture_file = options
-            .open
-            .lecture
-            .as_deref()
-            .filter(|name| Lecture::in_file(name).is_some());
-        let mut file_warnings = Vec::from_iter(lecture_file.and_then(|name| warning_about_save(shelf, name)));
+        let lecture = options.open.lecture.as_deref();
+        let mut file_warnings = Vec::from_iter(lecture.and_then(|name| warning_about_lecture(shelf, name)));
 
         for name in options.file.into_iter().chain(options.open.load.as_deref()) {
             let found = named(shelf, name)?;

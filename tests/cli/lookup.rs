@@ -118,8 +118,8 @@ fn file_that_hides_another_wins_with_a_warning() {
     let home = home_with(&[], &files);
 
     for name in ["election", "lost-value", "raft-basics", "a"] {
-        let ran = run_in(&home, &format!("run {name} --for 0s"), "");
-        assert!(ran.out.contains("Mine"), "{name}: {}", ran.out);
+        let ran = run_in(&home, &format!("possible {name}"), "");
+        assert!(ran.out.contains("cluster of 2 servers"), "{name}: {}", ran.out);
         assert!(
             ran.error.contains(&format!("{name}.ron hides")),
             "{name}: {}",

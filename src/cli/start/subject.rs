@@ -11,6 +11,7 @@ use super::kind::{Kind, is_code};
 use super::script::ScriptText;
 use crate::error::CliError;
 use crate::homework::{self, TaskText};
+use crate::lecture::Lecture;
 use crate::save::scalar::neutralised;
 use crate::save::script::SCRIPT_BYTES_MAX;
 use crate::save::text::{STDIN, read_text};
@@ -114,6 +115,13 @@ pub(super) fn warning_about(shelf: &Shelf, name: &str, found: &Named) -> Option<
         return None;
     }
     warning_about_name(shelf, name)
+}
+
+/// Returns a warning if `--lecture` names a file with a list of scenes that hides an included lecture.
+pub(super) fn warning_about_lecture(shelf: &Shelf, name: &str) -> Option<String> {
+    // A pipe has no warning, so it is never read here.
+    let warning = warning_about_name(shelf, name)?;
+    Lecture::in_file(name).is_some().then_some(warning)
 }
 
 fn piped(shelf: &Shelf, name: &str) -> Result<Named, CliError> {

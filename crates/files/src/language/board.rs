@@ -243,8 +243,8 @@ fn name_unnamed_rows(rows: &mut [Row]) -> Result<(), BoardError> {
     let has_one_leader = rows.iter().filter(|row| row.leads).count() == 1;
     let taken: BTreeSet<String> = rows
         .iter()
-        .flat_map(|row| &row.name)
-        .map(|name| name.to_lowercase())
+        .filter_map(|row| row.name.as_deref())
+        .map(str::to_lowercase)
         .collect();
 
     for (row, position) in rows.iter_mut().zip(1..) {

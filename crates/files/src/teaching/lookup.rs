@@ -7,14 +7,14 @@ use std::path::Path;
 
 use super::homework::TaskText;
 use super::lecture::Lecture;
-use super::lessons::{Finding, Loss, lecture_names};
+use super::lessons::{Finding, LESSON_BYTES_MAX, Loss, lecture_names};
 use crate::save::document::path_named;
 use crate::save::locate::{Place, locate};
 use crate::save::run::played_by;
 use crate::save::scalar::neutralised;
 use crate::save::shelf::is_path;
 use crate::save::text::read_text;
-use crate::save::{BYTES_MAX, Shelf, shipped_text};
+use crate::save::{Shelf, shipped_text};
 
 /// Returns the included task with this name. The list of saves writes `task ` before the name.
 pub fn find_included_task(name: &str) -> Option<TaskText> {
@@ -107,8 +107,10 @@ fn describe_missing_neighbour(name: &str, path: &Path) -> String {
 /// Returns a remark for each scene of a lecture that comes from another folder, or hides something.
 pub fn check_scene_files(shelf: &Shelf, lecture: &Lecture) -> Vec<Finding> {
     // A scene beside the lecture's file has a path by now, so only the text still has its name.
-    let file = path_named(&lecture.name, Path::is_file);
-    let text = file.as_ref().and_then(|file| read_text(file, BYTES_MAX).ok());
+    let file = path_named(&lecture.name, Path::is_file).filter(|file| file.is_file());
+    let text = file
+        .as_ref()
+        .and_then(|file| read_text(file, LESSON_BYTES_MAX).ok());
     let text = text.unwrap_or_default();
     let written = Lecture::in_text(&text, &lecture.name).and_then(Result::ok);
 
@@ -129,7 +131,11 @@ pub fn check_scene_files(shelf: &Shelf, lecture: &Lecture) -> Vec<Finding> {
 
 /// `name` is what the lecture's file calls the scene, and `source` is what the shelf loads for it.
 fn warning_about_scene(shelf: &Shelf, lecture_file: &Path, name: &str, source: &str) -> Option<String> {
-    let path = shelf.file_of(source)?;
+    if shelf.distant_file(source).is_some() {
+        return warning_about_distant_save(shelf, source);
+    }
+
+    let path = shelf.nearby_file(source)?;
     if let Some(hidden) = describe_hidden_included(shelf, name, &path) {
         return Some(format!(
             "{} hides {hidden}. To show that, rename the file",

@@ -49,7 +49,7 @@ fn read_logs(store: &impl Store, name: &str) -> Option<Opening> {
 
     // `crash 2` is also the log of a server called `crash`.
     let is_script = || around_file(store, name, |around| PlainScript::has_command(&text, around));
-    if !is_logs(&text) || is_script() {
+    if !is_logs(&text) || is_script() || store.load(name).is_ok() {
         return None;
     }
     Some(Opening::Logs(text.parse().ok()?, None))
