@@ -4,6 +4,7 @@ mod answers;
 mod handle;
 mod interfaces;
 mod own_store;
+mod prompts;
 mod teaching;
 
 use std::fs;
@@ -419,6 +420,36 @@ fn data_folders_continue() {
         let saved = fs::read_to_string(folder.path().join("end.ron")).unwrap();
         for text in each(&expected["keeps"]).filter_map(Value::as_str) {
             assert!(saved.contains(text), "{text}");
+        }
+
+        // In Figure 2, a new leader appends no no-op. So an election leaves the logs as they are.
+        if expected["figure_2"] == true {
+            let later = report(&folder, &["run", "--data-dir", "cluster", "--for", "2s"]);
+            assert!(later["leader"].is_u64(), "{later}");
+            for (place, node) in each(&expected["shows"]["nodes"]).enumerate() {
+                assert_eq!(later["nodes"][place]["log"], node["log"]);
+            }
+        }
+    }
+}
+
+#[test]
+fn saves_open_by_composed_and_decomposed_names() {
+    for (file, expected) in stored("named-saves", "tar.gz") {
+        let folder = unpacked(file);
+        for save in expected["saves"].as_array().unwrap() {
+            // No other letter of the stored names has a decomposed form.
+            let composed = save["load"].as_str().unwrap();
+            let decomposed = composed.replace('ü', "u\u{308}");
+
+            // The sample counts the requests of the run that wrote the save. `run` counts only its own.
+            let mut shows = save["shows"].clone();
+            shows.as_object_mut().unwrap().remove("clients");
+
+            for name in [composed, &decomposed] {
+                let found = report(&folder, &["run", name, "--for", "0s"]);
+                assert_shows(&found, &shows, "");
+            }
         }
     }
 }

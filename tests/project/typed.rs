@@ -140,7 +140,7 @@ fn each_name_and_alias_has_its_effect() {
 fn the_new_commands_of_each_release_can_be_typed() {
     // The lists of the first releases also have names without their arguments.
     let is_whole = |path: &Path| {
-        ["7a663fb6", "794a0aa5", "6b9bcba0", "a705a8cf"]
+        ["7a663fb6", "794a0aa5", "6b9bcba0", "a705a8cf", "4b3db4ca"]
             .iter()
             .any(|name| path.ends_with(format!("{name}/help/palette.txt")))
     };

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::mem::discriminant;
+use std::path::Path;
 
 use super::*;
 use crate::common::stored::{files, stored, unpacked};
@@ -66,6 +67,10 @@ fn folders_keep_values_tags_sessions_and_members() {
                     let found = json(&format!("{server}/kv"));
                     assert_eq!(found["keys"].as_array().unwrap().len(), *count);
                 }
+                if let Some(cluster) = expected["raft_cluster"].as_str() {
+                    let found = header_of(&format!("{server}/kv/x"), "raft-cluster");
+                    assert_eq!(found, number_in(cluster));
+                }
                 if let Some(members) = expected.get("members") {
                     let found = json(&format!("{server}/members"));
                     for field in ["cluster", "members"] {
@@ -74,16 +79,54 @@ fn folders_keep_values_tags_sessions_and_members() {
                 }
             }
 
-            // The write changes the tag, so it comes last.
-            if day == 1
-                && let Some(key) = expected["tag_still_matches"].as_str()
-            {
-                let url = format!("http://127.0.0.1:{}/kv/{key}", expected["http_ports"][0]);
+            // The remaining checks change the values and the folders, so they come last.
+            if day == 0 {
+                continue;
+            }
+            let server = format!("http://127.0.0.1:{}", expected["http_ports"][0]);
+            if let Some(key) = expected["tag_still_matches"].as_str() {
+                let url = format!("{server}/kv/{key}");
                 let tag = expected["values"][key]["etag"].as_str().unwrap();
                 assert_eq!(patiently("PUT", &url, &[("If-Match", tag)], "new").0, 204);
             }
+            if expected["tags_are_indices"] == true {
+                assert_new_tag_is_an_index(&server, &expected);
+            }
+            if let Some(founder) = expected.get("returns_empty") {
+                assert_empty_founder_stops(folder.path(), founder);
+            }
         }
     }
+}
+
+/// Writes a new key. Its tag must be above all stored tags, and the next read must have applied it.
+fn assert_new_tag_is_an_index(server: &str, expected: &Value) {
+    let url = format!("{server}/kv/added");
+    let new_tag = number_in(&patiently("PUT", &url, &[], "1").1.unwrap());
+
+    for value in expected["values"].as_object().unwrap().values() {
+        let stored_tag = number_in(value["etag"].as_str().unwrap());
+        assert!(new_tag > stored_tag, "{stored_tag}, then {new_tag}");
+    }
+    let applied_index = header_of(&url, "raft-applied");
+    assert!(applied_index >= new_tag, "{applied_index} is below {new_tag}");
+}
+
+/// Starts a founder that has lost its folder. The running servers must refuse it.
+fn assert_empty_founder_stops(folder: &Path, founder: &Value) {
+    let mut arguments = vec!["serve"];
+    let stored_arguments = founder["arguments"].as_array().unwrap();
+    arguments.extend(stored_arguments.iter().filter_map(Value::as_str));
+
+    // The sample names the data folder relative to those of the other servers.
+    let place = arguments.iter().position(|word| *word == "--data-dir").unwrap() + 1;
+    let data_dir = folder.join(arguments[place]);
+    arguments[place] = data_dir.to_str().unwrap();
+
+    let mut server = Program::start(&arguments);
+    eventually(|| server.process.try_wait().unwrap().is_some());
+    let exit_code = server.process.wait().unwrap().code().unwrap();
+    assert_eq!(exit_code, founder["exit_code"]);
 }
 
 #[test]
@@ -96,6 +139,9 @@ fn backups_are_restored() {
         assert_values("http://127.0.0.1:17199", &expected);
         let keys = json("http://127.0.0.1:17199/kv");
         assert_eq!(keys["keys"].as_array().unwrap().len(), expected["keys"]);
+        if expected["tags_are_indices"] == true {
+            assert_new_tag_is_an_index("http://127.0.0.1:17199", &expected);
+        }
         assert_tags_rise("http://127.0.0.1:17199", &expected);
     }
 }
@@ -181,14 +227,17 @@ fn routes_and_metrics_stay() {
         for route in serde_json::from_slice::<Vec<Value>>(&std::fs::read(routes).unwrap()).unwrap() {
             assert_route(follower, &route, &mut tags);
         }
+
+        // A release without a new metric has no list.
+        let released_metrics = routes.with_file_name("metrics.txt");
+        if !released_metrics.exists() {
+            continue;
+        }
         let metrics: String = servers
             .iter()
             .map(|(server, _)| patiently("GET", &format!("{server}/metrics"), &[], "").2)
             .collect();
-        assert_metrics(
-            &metrics,
-            &std::fs::read_to_string(routes.with_file_name("metrics.txt")).unwrap(),
-        );
+        assert_metrics(&metrics, &std::fs::read_to_string(released_metrics).unwrap());
     }
 }
 

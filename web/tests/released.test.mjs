@@ -16,6 +16,7 @@ const read = (path) => readFile(new URL(path, RELEASED), "utf8");
 const MOVED = Object.entries(JSON.parse(await read("moved.json")));
 /** Returns the words of the place that teaches the same point today. */
 const today = (text) => MOVED.find(([old]) => text.startsWith(old))?.[1] ?? text;
+const toOneLine = (text) => text.replace(/\s+/g, " ");
 const run = (person, lines) => person.lab((lab, lines) => lines.map((line) => lab.command(line)), lines);
 
 /** Returns the files of all releases that match, each with what it must show. */
@@ -58,9 +59,9 @@ test("links open their step, their cluster and its past", async () => {
             await person.page.locator(".hint", { hasText: REWORDED[expected.headline] ?? expected.headline }).waitFor();
         }
         if (expected.text) {
-            const text = await textOf(person);
+            const text = toOneLine(await textOf(person));
             // The stored sentence is not always the first one, as in a quiz.
-            assert.ok(text.includes(today(expected.text)), `${path}: ${text}`);
+            assert.ok(text.includes(toOneLine(today(expected.text))), `${path}: ${text}`);
         }
         if (expected.after_1s) {
             // A new cluster has already begun to run.

@@ -140,18 +140,46 @@ fn lessons_keep_their_slides() {
     }
 }
 
+#[test]
+#[ignore = "slow; ./check runs it"]
+fn slide_numbers_of_included_lectures_open_the_same_slides() {
+    for (_, expected) in stored("slide-numbers", "json") {
+        // Opening a lecture plays all its slides, so one screen visits every number.
+        let lecture = expected["lecture"].as_str().unwrap().to_owned();
+        let folder = tempfile::tempdir().unwrap();
+        let mut screen = Screen::new(folder.path(), 1);
+        screen.0.open(Opening::Lecture(lecture, (1, 1))).unwrap();
+
+        for slide in expected["slides"].as_array().unwrap() {
+            let link = format!("&from={}", slide["from"].as_str().unwrap());
+            show_place(&mut screen.0, Place::in_link(&link).unwrap()).unwrap();
+            screen.0.catch_up();
+
+            let notes = &screen.0.scene().view.notes;
+            let text = notes.steps[notes.current].shown(notes.is_answered);
+            println!("{link}: {text:?}");
+            assert_has_words(text, slide["text"].as_str().unwrap());
+        }
+    }
+}
+
+/// Checks that a text has these words, in order. Bullets and the lines of a table can stand between them.
+#[track_caller]
+fn assert_has_words(text: &str, words: &str) {
+    let mut rest = text;
+    for word in words.split(' ') {
+        (_, rest) = rest
+            .split_once(word)
+            .unwrap_or_else(|| panic!("no {word} in\n{text}"));
+    }
+}
+
 /// Checks the words that the audience sees on a slide, and its cluster.
 fn assert_audience_sees(screen: &mut Screen, folder: &Path, slide: &Value, hidden: &[&str]) {
     screen.0.catch_up();
     let drawn = screen.drawn();
 
-    // Bullets and the lines of a table can stand between the words.
-    let mut rest = drawn.as_str();
-    for word in slide["text"].as_str().unwrap().split(' ') {
-        (_, rest) = rest
-            .split_once(word)
-            .unwrap_or_else(|| panic!("no {word} in\n{drawn}"));
-    }
+    assert_has_words(&drawn, slide["text"].as_str().unwrap());
     for word in hidden {
         assert!(!drawn.contains(word), "{word} in\n{drawn}");
     }

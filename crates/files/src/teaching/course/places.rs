@@ -105,6 +105,7 @@ mod tests {
             include_str!("../../../tests/course_steps_794a0aa5.txt"),
             include_str!("../../../tests/course_steps_6b9bcba0.txt"),
             include_str!("../../../tests/course_steps_a705a8cf.txt"),
+            include_str!("../../../tests/course_steps_4b3db4ca.txt"),
         ];
         for line in releases.into_iter().flat_map(str::lines) {
             let (chapter, steps) = line.split_once(' ').unwrap();
@@ -122,7 +123,7 @@ mod tests {
                 count += 1;
             }
         }
-        assert_eq!(count, 142 + 50 + 5 + 33);
+        assert_eq!(count, 142 + 50 + 5 + 33 + 1);
         assert_eq!(
             name_at(&course, course.find("core-safety.late-commit").unwrap()),
             "hard-late.late-commit"
