@@ -9,7 +9,7 @@
 //! After the faults comes a recovery phase, which checks that the cluster makes progress. In
 //! practice most failures are missing answers, not wrong ones.
 //!
-//! The fuzzer works with any state machine. Implement [`Workload`] for yours, and call [`run`].
+//! The fuzzer works with any state machine. Implement [`Workload`] for yours, and call [`run()`].
 
 pub(crate) mod brink;
 mod campaign;

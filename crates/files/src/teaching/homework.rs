@@ -35,7 +35,7 @@
 //! - `variants` contains values for placeholders: with `variants: {"n": ["1", "2"]}`, the text `S{n}`
 //!   becomes `S1` for some students, and `S2` for the others. Each student also has another seed.
 //!
-//! A solution is a [`Script`](crate::save::script::Script). It can come from anyone, so [`grade`]
+//! A solution is a [`Script`](crate::save::script::Script). It can come from anyone, so [`grade()`]
 //! starts from the *task's* state, ignores commands that the task does not permit, and checks the
 //! goals after every event. Apart from its commands and answers, nothing in the script can improve
 //! the grade.

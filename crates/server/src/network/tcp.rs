@@ -1,7 +1,7 @@
 //! Links between servers in different processes, over TCP.
 //!
 //! Each link carries the messages of one server to one other server, so two servers have two
-//! connections. A link begins with a [`Hello`], and then carries frames (see
+//! connections. A link begins with a `Hello`, and then carries frames (see
 //! [`wire`](crate::wire)). The receiver sends nothing, unless it refuses the link: then it sends
 //! the reason as text and closes the connection.
 

@@ -1,6 +1,6 @@
 //! Checkpoints: copies of a world to which time travel can return exactly.
 //!
-//! A checkpoint contains a [`WorldImage`](super::WorldImage), as a save does. In addition it
+//! A checkpoint contains a [`WorldImage`], as a save does. In addition it
 //! contains the memory of the checks, and the number of events executed at its time.
 
 use super::calls::Calls;
