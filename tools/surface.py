@@ -1,13 +1,24 @@
 #!/usr/bin/env python3
-"""Compares the public items of a release with today's.
+"""Lists the public items of a release, and compares such a list with today's items.
 
-Usage: surface.py RELEASE TODAY ADDITIONS
+Usage: surface.py list FOLDER
+       surface.py compare LIST FOLDER ADDITIONS
 
-RELEASE and TODAY are folders with rustdoc's JSON for each crate. ADDITIONS lists the new items.
+FOLDER has rustdoc's JSON for each crate. ADDITIONS lists the new items.
 Unlike cargo-semver-checks, this follows re-exports to other crates, and compares types and all
 implemented traits. Items whose names begin with `__private` are no API, so they do not count.
+
+The list has a line for each public path, with its kind and a digest of its type or signature:
+
+    raft_consensus::Role enum 5f0c1a2b parts=Follower,Leader traits=Clone,From<77aa01c3>:0e12d4b9
+    raft_server::Role = raft_consensus::Role
+
+Only an exhaustive item has `parts`. A trait has one digest for its type arguments and one for its
+bounds and associated types, if it has any. The second line means that both paths, and all paths
+below them, are alike.
 """
 
+import hashlib
 import json
 import sys
 from collections import defaultdict
@@ -21,7 +32,7 @@ Json = Any
 PRIVATE = "__private"
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, order=True)
 class Item:
     """An item of rustdoc, in the crate that defines it."""
 
@@ -34,10 +45,30 @@ class Entry:
     """What a public path leads to."""
 
     item: Item
-    #: Everything that a program can rely on. If it changes, a program can break.
+    #: The kind of item in rustdoc's words, such as `struct` or `function`.
+    kind: str
+    #: A digest of the type or signature. If it changes, a program can break.
     shape: str
     #: The fields, variants or required methods, if a program can list them all.
     parts: tuple[str, ...] | None
+
+
+@dataclass(frozen=True)
+class ReleasedEntry:
+    """What a release guarantees for a public path. The first three fields are those of `Entry`."""
+
+    kind: str
+    shape: str
+    parts: tuple[str, ...] | None
+    #: The implemented traits, as `Surface.implementations` returns them.
+    traits: dict[str, str]
+
+
+Release = dict[str, ReleasedEntry]
+
+
+def compute_digest(value: Json) -> str:
+    return hashlib.sha256(json.dumps(value, sort_keys=True).encode()).hexdigest()[:8]
 
 
 def has_default(member: Json) -> bool:
@@ -65,24 +96,29 @@ class Surface:
             self.add(name, Item(name, crate["root"]), ())
         # A program can use a type from a signature, even if it has no path to name it.
         while unnamed := self.mentioned - {entry.item for entry in self.paths.values()}:
-            for item in unnamed:
+            # Two such types can have the same name. The order decides which one is listed.
+            for item in sorted(unnamed):
                 self.add(f"{item.crate}::_::{self.json(item)['name']}", item, ())
             self.mentioned -= unnamed
 
-    def implementations(self) -> dict[str, str]:
-        """Returns each implementation of a trait that a program can use, with its associated types."""
+    def implementations(self) -> dict[str, dict[str, str]]:
+        """Returns the implementations of traits that a program can use, for each path that they mention.
+
+        The key of an implementation is `Clone`, or `From<DIGEST>` if it has type arguments. Its value is a
+        digest of its bounds and associated types, and is empty if it has none.
+        """
         paths_of: dict[Item, list[str]] = defaultdict(list)
         for path, entry in self.paths.items():
             paths_of[entry.item].append(path)
 
-        found = {}
+        found: dict[str, dict[str, str]] = defaultdict(dict)
         for item, block in self.items_of_kind("impl"):
             # cargo-semver-checks compares `Send` and `Sync`. Blanket ones follow from the others.
             if block["trait"] is None or block["is_synthetic"] or block["blanket_impl"]:
                 continue
 
             self.mentioned = set()
-            head = json.dumps(self.plain(item.crate, [block["trait"], block["for"]]))
+            head = self.plain(item.crate, [block["trait"], block["for"]])
             owners = self.mentioned.copy()
             if not owners <= paths_of.keys():
                 continue
@@ -93,12 +129,16 @@ class Surface:
                 for member in members
                 if "assoc_type" in member["inner"]
             }
-            shape = json.dumps([self.plain(item.crate, block["generics"]), types], sort_keys=True)
+            generics = self.plain(item.crate, block["generics"])
+            shape = compute_digest([generics, types]) if types or any(generics.values()) else ""
 
-            # Two types can have the same name, so the key has a path as well.
+            trait = head[0][0]
             for owner in owners:
+                # Most implementations are as simple as `impl Clone for Term`, and need no digest.
+                simple_head = [[trait, None], {"resolved_path": [self.json(owner)["name"], None]}]
+                key = trait if head == simple_head else f"{trait}<{compute_digest(head)}>"
                 for path in paths_of[owner]:
-                    found[f"{path}: {head}"] = shape
+                    found[path][key] = shape
         return found
 
     def items_of_kind(self, kind: str) -> Iterator[tuple[Item, Json]]:
@@ -183,8 +223,8 @@ class Surface:
             if isinstance(inner, dict)
             else None
         )
-        shape = json.dumps([kind, self.plain(item.crate, relied_on)])
-        self.paths[path] = Entry(item, shape, self.parts(item))
+        shape = compute_digest(self.plain(item.crate, relied_on))
+        self.paths[path] = Entry(item, kind, shape, self.parts(item))
         if item in outer or kind not in ("module", "struct", "enum", "variant", "trait"):
             return
         for name, member in self.named(item, outer):
@@ -201,13 +241,106 @@ class Surface:
                     self.add(f"{path}::{own['name']}", member, ())
 
 
-def breaks(release: Surface, today: Surface) -> Iterator[str]:
-    for path, old in release.paths.items():
+def to_release(surface: Surface) -> Release:
+    traits = surface.implementations()
+    return {
+        path: ReleasedEntry(entry.kind, entry.shape, entry.parts, traits.get(path, {}))
+        for path, entry in surface.paths.items()
+    }
+
+
+def render_entry(path: str, entry: ReleasedEntry) -> str:
+    words = [path, entry.kind, entry.shape]
+    if entry.parts is not None:
+        words.append("parts=" + ",".join(entry.parts))
+    if entry.traits:
+        traits = [f"{key}:{shape}" if shape else key for key, shape in sorted(entry.traits.items())]
+        words.append("traits=" + ",".join(traits))
+    return " ".join(words)
+
+
+def parse_entry(words: list[str]) -> ReleasedEntry:
+    """Parses the words after the path, such as `["enum", "5f0c1a2b", "parts=Follower,Leader"]`."""
+    kind, shape, *optional_words = words
+    lists = {}
+    for word in optional_words:
+        name, _, elements = word.partition("=")
+        lists[name] = tuple(elements.split(",")) if elements else ()
+
+    traits = {}
+    for trait in lists.get("traits", ()):
+        key, _, trait_shape = trait.partition(":")
+        traits[key] = trait_shape
+    return ReleasedEntry(kind, shape, lists.get("parts"), traits)
+
+
+def select_subtree(release: Release, root: str) -> Release:
+    """Returns the entries of `root` and of the paths below it. Their keys lack the prefix `root`."""
+    prefix = f"{root}::"
+    below = {path.removeprefix(root): entry for path, entry in release.items() if path.startswith(prefix)}
+    return {"": release[root], **below}
+
+
+def render_release(surface: Surface) -> str:
+    """Returns the list of a surface. Most items have several paths, but only one of them is spelled out."""
+    release = to_release(surface)
+    lines = {}
+    first_paths: dict[Item, str] = {}
+    covered: set[str] = set()
+
+    # A path in the item's own crate comes first, so that the re-exports become the aliases.
+    def rank_path(path: str) -> tuple[bool, int, str]:
+        is_reexport = path.partition("::")[0] != surface.paths[path].item.crate
+        return is_reexport, path.count("::"), path
+
+    for path in sorted(release, key=rank_path):
+        if path in covered:
+            continue
+
+        entry = release[path]
+        first_path = first_paths.setdefault(surface.paths[path].item, path)
+        lines[path] = render_entry(path, entry)
+
+        # The members of a module can be aliases themselves, and `parse_release` follows no chains.
+        if first_path != path and entry.kind in ("struct", "enum", "trait"):
+            subtree = select_subtree(release, path)
+            if subtree == select_subtree(release, first_path):
+                lines[path] = f"{path} = {first_path}"
+                covered.update(path + suffix for suffix in subtree)
+
+    text = "".join(f"{lines[path]}\n" for path in sorted(lines))
+    assert parse_release(text) == release, "the list must lose nothing"
+    return text
+
+
+def parse_release(text: str) -> Release:
+    spelled_out = {}
+    aliases = {}
+    for line in text.splitlines():
+        if line.startswith("#"):
+            continue
+        path, *words = line.split()
+        if words[0] == "=":
+            aliases[path] = words[1]
+        else:
+            spelled_out[path] = parse_entry(words)
+
+    release = dict(spelled_out)
+    for alias, first_path in aliases.items():
+        for suffix, entry in select_subtree(spelled_out, first_path).items():
+            release[alias + suffix] = entry
+    return release
+
+
+def breaks(release: Release, today: Surface) -> Iterator[str]:
+    for path, old in release.items():
         new = today.paths.get(path)
         if new is None:
-            if path.rpartition("::")[0] in today.paths:
+            # Only the outermost missing path is reported. A crate has no parent.
+            parent = path.rpartition("::")[0]
+            if not parent or parent in today.paths:
                 yield f"{path} is gone"
-        elif new.shape != old.shape:
+        elif (new.kind, new.shape) != (old.kind, old.shape):
             yield f"{path} has another type or signature"
         elif old.parts is not None and new.parts is None:
             yield f"{path} is no longer exhaustive"
@@ -215,17 +348,17 @@ def breaks(release: Surface, today: Surface) -> Iterator[str]:
             yield f"{path} is exhaustive, but has gained {', '.join(sorted(added))}"
 
 
-def lost_traits(release: Surface, today: Surface) -> Iterator[str]:
-    current = today.implementations()
-    for key, shape in release.implementations().items():
-        path, _, head = key.partition(": ")
-        trait = json.loads(head)[0][0]
+def lost_traits(release: Release, today: Surface) -> Iterator[str]:
+    implementations = today.implementations()
+    for path, old in release.items():
         if path not in today.paths:
             continue
-        if key not in current:
-            yield f"{path} has lost an implementation of {trait}: {head}"
-        elif current[key] != shape:
-            yield f"{path} has other associated types or bounds for {trait}"
+        current = implementations.get(path, {})
+        for trait, shape in old.traits.items():
+            if trait not in current:
+                yield f"{path} has lost an implementation of {trait}"
+            elif current[trait] != shape:
+                yield f"{path} has other associated types or bounds for {trait}"
 
 
 def unmarked_private_modules(today: Surface) -> Iterator[str]:
@@ -236,33 +369,32 @@ def unmarked_private_modules(today: Surface) -> Iterator[str]:
             yield f"{item.crate}::{own['name']} must be #[doc(hidden)], and its comment must say that it is no API"
 
 
-def released_items(release: Surface, today: Surface) -> set[Item]:
-    return {entry.item for path, entry in today.paths.items() if path in release.paths}
+def released_items(release: Release, today: Surface) -> set[Item]:
+    return {entry.item for path, entry in today.paths.items() if path in release}
 
 
-def additions(release: Surface, today: Surface) -> set[str]:
+def additions(release: Release, today: Surface) -> set[str]:
     """Returns one path for each new item, and each new path to a released item."""
     released = released_items(release, today)
     found: dict[Item, str] = {}
     aliases = set()
-    for path in sorted(today.paths.keys() - release.paths.keys(), key=lambda path: (path.count("::"), path)):
+    for path in sorted(today.paths.keys() - release.keys(), key=lambda path: (path.count("::"), path)):
         item = today.paths[path].item
         if item not in released:
             if path.startswith(f"{item.crate}::"):
                 found.setdefault(item, path)
-        elif path.rpartition("::")[0] in release.paths:
+        elif path.rpartition("::")[0] in release:
             aliases.add(path)
     return {*found.values(), *aliases}
 
 
-def main() -> int:
-    release, today, listing = Surface(Path(sys.argv[1])), Surface(Path(sys.argv[2])), Path(sys.argv[3])
+def compare_surfaces(release: Release, today: Surface, listing: Path) -> int:
+    """Prints each break of the release and each mistake in the list of additions. Returns the exit code."""
     lines = [line.partition("#") for line in listing.read_text(encoding="utf-8").splitlines()]
     reasons = {path.strip(): reason.strip() for path, _, reason in lines if path.strip()}
     listed = set(reasons)
     added = additions(release, today)
-    faults = [f"{name} is gone" for name in release.crates.keys() - today.crates.keys()]
-    faults += breaks(release, today)
+    faults = list(breaks(release, today))
     faults += lost_traits(release, today)
     faults += unmarked_private_modules(today)
     for path in sorted(added - listed):
@@ -273,10 +405,23 @@ def main() -> int:
     for path in sorted(added):
         entry = today.paths[path]
         # A released type must stay exhaustive, also under a new path.
-        if entry.item not in released and entry.parts is not None and json.loads(entry.shape)[0] in ("struct", "enum"):
+        if entry.item not in released and entry.parts is not None and entry.kind in ("struct", "enum"):
             faults.append(f"{path} is new, so it must be #[non_exhaustive]")
-    print(*faults, f"{len(release.paths)} released paths, {len(added)} new items, {len(faults)} faults", sep="\n")
+    print(*faults, f"{len(release)} released paths, {len(added)} new items, {len(faults)} faults", sep="\n")
     return 1 if faults else 0
+
+
+def main() -> int:
+    match sys.argv[1:]:
+        case ["list", folder]:
+            print(render_release(Surface(Path(folder))), end="")
+            return 0
+        case ["compare", stored, folder, listing]:
+            release = parse_release(Path(stored).read_text(encoding="utf-8"))
+            return compare_surfaces(release, Surface(Path(folder)), Path(listing))
+        case _:
+            print(__doc__, file=sys.stderr)
+            return 2
 
 
 if __name__ == "__main__":

@@ -1,5 +1,6 @@
 """Changes a small crate, and checks what surface.py says. RUSTDOC names a rustdoc that writes JSON."""
 
+import functools
 import os
 import subprocess
 import sys
@@ -23,16 +24,28 @@ impl From<u8> for Term {{ fn from(_: u8) -> Self {{ todo!() }} }}
 PRIVATE = "/// This is no API.\n#[doc(hidden)] pub mod __private { pub struct Row { pub term: crate::Term } }"
 
 
+@functools.cache
+def run_rustdoc(source: str) -> bytes:
+    """Returns the JSON for a crate. The result is cached, because most tests share their release."""
+    with tempfile.TemporaryDirectory() as folder:
+        root = Path(folder)
+        (root / "small.rs").write_text(source)
+        options = ["--edition=2024", "--cap-lints=allow", "-o", root]
+        subprocess.run([os.environ["RUSTDOC"], root / "small.rs", *options], check=True)
+        return (root / "small.json").read_bytes()
+
+
 def report(today, additions="", release=RELEASE):
     with tempfile.TemporaryDirectory() as folder:
         root = Path(folder)
         for name, source in [("release", release), ("today", today)]:
-            (root / "small.rs").write_text(source)
-            subprocess.run([os.environ["RUSTDOC"], "--edition=2024", root / "small.rs", "-o", root / name], check=True)
+            (root / name).mkdir()
+            (root / name / "small.json").write_bytes(run_rustdoc(source))
         (root / "additions").write_text(additions)
         tool = Path(__file__).parents[1] / "surface.py"
-        paths = [root / name for name in ["release", "today", "additions"]]
-        return subprocess.run([sys.executable, tool, *paths], capture_output=True, text=True, check=False)
+        (root / "list").write_bytes(subprocess.check_output([sys.executable, tool, "list", root / "release"]))
+        paths = [root / name for name in ["list", "today", "additions"]]
+        return subprocess.run([sys.executable, tool, "compare", *paths], capture_output=True, text=True, check=False)
 
 
 class SurfaceTest(unittest.TestCase):
@@ -68,6 +81,19 @@ class SurfaceTest(unittest.TestCase):
         listed = "small::Store::SYNCS  # for stores"
         self.assert_fault("has gained SYNCS", "pub trait Store { const SYNCS: bool; }", listed, release)
         self.assert_passes("pub trait Store { const SYNCS: bool = false; }", listed, release)
+
+    def test_a_second_path_to_a_type_is_protected_with_its_members(self) -> None:
+        module = "pub mod node { #[derive(Clone)] pub struct Vote { pub term: u64 } }"
+        release = module + "pub use node::Vote;"
+        self.assert_passes(release, "", release)
+        self.assert_fault("small::Vote is gone", module, "", release)
+        for path in ["small::Vote", "small::node::Vote"]:
+            self.assert_fault(f"{path}::term has another type", release.replace("u64", "u32"), "", release)
+            self.assert_fault(f"{path} has lost an implementation of Clone", release.replace("Clone", ""), "", release)
+
+    def test_a_type_without_fields_stays_exhaustive(self) -> None:
+        release = "pub struct Vote {}"
+        self.assert_fault("small::Vote is no longer exhaustive", "pub struct Vote { term: u64 }", "", release)
 
     def test_only_a_new_type_must_be_able_to_grow(self):
         release = "pub mod node { pub enum Role { Leader } }"
