@@ -8,7 +8,7 @@ use serde_json::Value;
 
 pub const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 
-/// Returns the path of the program to test. `tools/acceptance` names an installed one in `RAFT_PLAY`.
+/// Returns the path of the program to test. CI and `tools/acceptance` set `RAFT_PLAY` to an installed one.
 ///
 /// The program that `cargo test` builds is not the one that users get: the dependencies of the tests
 /// switch on features of its own dependencies.
