@@ -2,6 +2,7 @@
 
 use std::fs;
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use raft_consensus::Log;
 use raft_consensus::types::{Configuration, LogIndex, LogPosition, NodeId, Snapshot, Term, VirtualTime};
@@ -23,6 +24,16 @@ fn assert_refused<const COUNT: usize>(cases: [(&str, &str); COUNT]) {
             "{error}"
         );
     }
+}
+
+/// In quadratic time, this takes minutes.
+#[test]
+fn reads_a_save_with_many_escapes_quickly() {
+    let text = format!("(nodes: 3, title: \"{}\", unknown: 1)", "1,2\\n".repeat(700_000));
+    let start = Instant::now();
+    let error = save::parse(&text, "x.ron").unwrap_err().to_string();
+    assert!(start.elapsed() < Duration::from_secs(20));
+    assert!(error.contains("unknown"), "{error}");
 }
 
 #[test]
