@@ -430,8 +430,7 @@ impl Server {
                 Ok(Err(error)) => Err(ServerFailure::Failed(error.to_string())),
                 Err(panic) => Err(ServerFailure::of_panic(&*panic)),
             };
-            let reason = ended.as_ref().err().map(ServerFailure::to_string);
-            report_end(id, reason.as_deref(), observer);
+            report_end(id, ended.as_ref().err(), observer);
             end.0.end(ended);
         };
         let thread = thread::Builder::new().name(name).spawn(work);

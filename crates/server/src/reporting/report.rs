@@ -3,6 +3,7 @@
 //! Both follow from changes of the [`Status`]. Without the feature `metrics`, no metrics are kept.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::error::Error;
 use std::io::ErrorKind;
 use std::time::{Duration, Instant};
 
@@ -232,9 +233,10 @@ impl Reporter {
 }
 
 /// Reports that the server `node` has stopped, by itself if there is a `failure`.
-pub(crate) fn report_end(node: NodeId, failure: Option<&str>, log: TracingObserver) {
-    log.server_ended(failure);
-    if let Some(reason) = failure {
+pub(crate) fn report_end(node: NodeId, failure: Option<&impl Error>, log: TracingObserver) {
+    let reason = failure.map(ToString::to_string);
+    log.server_ended(reason.as_deref());
+    if let Some(reason) = reason {
         stderr_log::print_unless_traced(format_args!("{node} has stopped: {reason}"));
     }
 }

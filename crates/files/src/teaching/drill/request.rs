@@ -4,8 +4,8 @@ use serde::Serialize;
 
 use super::card::{Card, body_card};
 use super::case::{Append, Body, Case};
+use crate::consensus::__private::peek_held_value;
 use crate::consensus::RuleSet;
-use crate::consensus::durable::PendingSend;
 use crate::playground::node_names;
 use crate::types::{self, NodeId};
 
@@ -31,7 +31,7 @@ impl Case {
         let (_, output) = self.handled_with(RuleSet::sound());
 
         let mut requests: Vec<Request> = Vec::new();
-        for envelope in output.messages.iter().map(PendingSend::sealed) {
+        for envelope in output.messages.iter().map(peek_held_value) {
             let Some(body) = Body::of_request(&envelope.message) else {
                 continue;
             };

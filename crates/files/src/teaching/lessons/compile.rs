@@ -118,10 +118,10 @@ fn beyond_limits(outline: &Outline) -> Option<Finding> {
         match element {
             Element::Rule => parts += 1,
             Element::Heading(..) | Element::Placeholder(Placeholder::Heading) if !outline.is_deck => {
-                parts += 1
+                parts += 1;
             }
             Element::Paragraph(_) | Element::Placeholder(Placeholder::Paragraph) if !outline.is_deck => {
-                paragraphs += 1
+                paragraphs += 1;
             }
             Element::Commands(block, _) => {
                 blocks += 1;

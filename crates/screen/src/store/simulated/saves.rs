@@ -203,8 +203,10 @@ impl<M: Inspect + Default, S: Store> Saves<NarratedWorld<M>> for Desk<S> {
     }
 
     fn check_scene_files(&self, lecture: &Lecture) -> Vec<Finding> {
-        let shelf = self.store.__private_shelf();
-        shelf.map_or_else(Vec::new, |shelf| check_scene_files(shelf, lecture))
+        match self.store.__private_shelf() {
+            Some(folders) => check_scene_files(folders, lecture),
+            None => Vec::new(),
+        }
     }
 
     fn lecture(&self, name: &str) -> Option<Result<Lecture, FileError>> {
