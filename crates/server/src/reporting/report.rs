@@ -138,7 +138,10 @@ impl Reporter {
 
     /// Prints a lasting lack of a leader, and the members that stay unreachable.
     fn report_lost_contact(&mut self, status: &Status, now: LocalTime) {
-        let needs_leader = status.leader.is_none() && status.configuration.is_member(status.id);
+        // A server that joins knows no members yet. A removed server never hears of a leader again.
+        let members = &status.configuration;
+        let needs_leader =
+            status.leader.is_none() && (members.voters.is_empty() || members.is_member(status.id));
         self.trouble.forget_ended(|topic| match topic {
             Topic::NoLeader => !needs_leader,
             Topic::Unreachable(peer) => !status.unreachable.contains_key(&peer),
@@ -150,7 +153,7 @@ impl Reporter {
             self.trouble.print_if_lasting(Topic::NoLeader, now, message);
         }
         for (&peer, reason) in &status.unreachable {
-            if status.configuration.is_member(peer) {
+            if members.is_member(peer) {
                 self.trouble.print_if_lasting(
                     Topic::Unreachable(peer),
                     now,
