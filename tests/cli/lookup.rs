@@ -1,4 +1,4 @@
-//! What a name opens if several things have it, and the warnings about that.
+//! The lookup of a name that several things have, and the warnings about it.
 
 use std::fs;
 

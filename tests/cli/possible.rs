@@ -151,6 +151,23 @@ fn a_story_is_printed_as_the_manual_has_it_and_saved_as_a_scene() {
 }
 
 #[test]
+fn file_with_clashing_labels_is_refused_with_that_cause() {
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join("logs.txt"), "Node 1: 1 1\nFollower 1: 1\n").unwrap();
+
+    for subcommand in ["possible", "run"] {
+        let mut command = Command::new(program());
+        let output = command
+            .args([subcommand, "logs.txt"])
+            .current_dir(&folder)
+            .output()
+            .unwrap();
+        let error = String::from_utf8(output.stderr).unwrap();
+        assert!(error.contains("Two logs have the name `S1`"), "{error}");
+    }
+}
+
+#[test]
 fn leader_without_a_name_does_not_collide_with_follower_1() {
     let ask = |logs: &str| {
         let folder = tempfile::tempdir().unwrap();

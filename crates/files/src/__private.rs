@@ -48,14 +48,14 @@ pub mod lessons {
     pub use crate::teaching::lessons::*;
 }
 
-/// What a name opens, and the warnings about it.
+/// The lookup of a name, and the warnings about it.
 pub mod lookup {
     pub use crate::teaching::lookup::*;
 }
 
 /// Typed logs: their labels, their setting, and questions about them.
 pub mod typed {
-    pub use crate::language::board::has_numbered_rows;
+    pub use crate::language::board::{has_clashing_names, has_numbered_rows};
     pub use crate::possible::question::Asked;
     pub use crate::possible::typed::{
         asked_of, for_screen, is_logs, is_part_of_a_cluster, labels_of, remarks_on, scene_of, screen_legend,

@@ -1,7 +1,7 @@
 //! Tells our files apart by their content.
 
 use raft_play_files::__private::lessons::{PlainScript, is_lesson};
-use raft_play_files::__private::typed::{has_numbered_rows, is_logs};
+use raft_play_files::__private::typed::{has_clashing_names, has_numbered_rows, is_logs};
 
 use super::slides::around;
 use crate::linear;
@@ -81,7 +81,7 @@ impl Kind {
             Self::Trace
         } else if is_script() {
             Self::Script
-        } else if is_logs(text) || has_numbered_rows(text) {
+        } else if is_logs(text) || has_numbered_rows(text) || has_clashing_names(text) {
             Self::Logs
         } else {
             Self::Unknown

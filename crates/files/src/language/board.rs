@@ -183,6 +183,14 @@ pub fn has_numbered_rows(text: &str) -> bool {
     numbered::check(text).is_err()
 }
 
+/// True if each row of a text is a valid log, but two of them have the same name.
+pub fn has_clashing_names(text: &str) -> bool {
+    matches!(
+        text.parse::<Board>(),
+        Err(BoardError::SameName(_) | BoardError::SameNumber(_) | BoardError::TakenPosition(_))
+    )
+}
+
 /// Reads the terms of a single log, which can follow its indices: `10 11 12 / 3 3 4`. Returns `None` if the
 /// text says anything else.
 pub(crate) fn terms_of_log(text: &str) -> Option<Vec<u64>> {

@@ -121,7 +121,7 @@ pub(super) fn labelled(text: &str) -> Result<(Label, &str), RowError> {
         let has_entries = pieces::words(before)
             .into_iter()
             .any(|word| word.starts_with(|first: char| first.is_ascii_digit() || "([{".contains(first)));
-        match Label::of(before) {
+        match Label::of(before).or_else(|| parse_numbered_leader(before, after)) {
             Some(label) if !is_entry => return Ok((label, after)),
             None if !has_entries => return Err(RowError::Name(brief(before.trim()))),
             Some(_) | None => {}
@@ -158,6 +158,24 @@ pub(super) fn labelled(text: &str) -> Result<(Label, &str), RowError> {
         return Ok((Label::of(name).unwrap_or_default(), rest));
     }
     Ok((Label::default(), text))
+}
+
+/// Reads the label of `Leader 1: 1 2`. `before` and `after` are the texts around the colon.
+///
+/// If a command follows the colon, as in `leader 1:add`, the number is a term instead.
+fn parse_numbered_leader(before: &str, after: &str) -> Option<Label> {
+    let [word, number] = pieces::words(before)[..] else {
+        return None;
+    };
+    let begins_log = after.starts_with(' ')
+        && !after
+            .trim_start()
+            .starts_with(|first: char| first.is_alphabetic() || first == '"');
+
+    (is_leader(word) && is_number(number) && begins_log).then(|| Label {
+        name: Some(format!("S{number}")),
+        attributes: vec![word.to_owned()],
+    })
 }
 
 /// Returns the name of a row, also if its log is wrong.

@@ -152,6 +152,7 @@ fn names_and_roles_can_stand_before_a_log() {
             "Leader's log: 1 2 / Follower's log: 1",
             "S1: 1 2 t2 leader / S2: 1",
         ),
+        ("Follower 1: 1 / Leader 2: 1 2", "S1: 1 / S2: 1 2 t2 leader"),
         ("1 2 <- leader / 1 (term 2)", "S1: 1 2 t2 leader / S2: 1 t2"),
         ("1 2(leader) / 1 term = 2", "S1: 1 2 t2 leader / S2: 1 t2"),
         ("Leader: 1 1 / F: 1", "Leader: 1 1 / F: 1 (LeaderIsOnlyAName)"),

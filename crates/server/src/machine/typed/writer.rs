@@ -48,7 +48,7 @@ pub(super) fn take_fingerprint<V: Serialize>(value: &V) -> Result<Fingerprint> {
     Ok(writer.recorder.finish(value))
 }
 
-/// What a pass over a value produces.
+/// The results that a pass over a value must produce.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Outputs {
     Text,
