@@ -181,4 +181,16 @@ fn missing_title_in_a_file_that_goes_on_gives_no_verdict() {
         "=== RUN A / follower 1 / leader 12",
     ];
     assert_verdicts(logs, &[UNKNOWN, UNKNOWN]);
+
+    let logs = [logs[0], "=== RUN A / follower 1 / leader 10.1"];
+    assert_verdicts(logs, &[UNKNOWN, UNKNOWN]);
+}
+
+#[test]
+fn different_titles_in_the_same_place_give_no_verdict() {
+    let logs = [
+        "=== RUN A / leader 0.2 / === RUN B / leader 5.2",
+        "=== RUN A / follower 0.2 / === RUN B2 / leader 5.2",
+    ];
+    assert_verdicts(logs, &[SOUND, UNKNOWN, UNKNOWN]);
 }

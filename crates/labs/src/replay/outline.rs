@@ -165,6 +165,10 @@ impl Outline {
         outline
     }
 
+    pub(super) fn has_test(&self, test: &TestId) -> bool {
+        self.run_counts.contains_key(test)
+    }
+
     /// True if the file has the title of a test, but no event of it.
     pub(super) fn has_silent_test(&self) -> bool {
         self.tests.iter().enumerate().any(|(position, test)| {

@@ -118,7 +118,7 @@ fn pair_by_title(outlines: &[Outline]) -> Vec<Pairing> {
     let mut disputed_tests = BTreeMap::new();
     for outline in outlines {
         for other in outlines.iter().filter(|other| other.file != outline.file) {
-            for test in find_disputed_tests(outline, other) {
+            for test in find_disputed_tests(outline, other, outlines) {
                 let files = [outline.file.min(other.file), outline.file.max(other.file)];
                 disputed_tests.entry(test).or_insert(files);
             }
@@ -153,7 +153,7 @@ fn pair_by_title(outlines: &[Outline]) -> Vec<Pairing> {
 }
 
 /// Returns the tests of `outline` for which the titles don't show which events of `other` belong to them.
-fn find_disputed_tests<'a>(outline: &'a Outline, other: &Outline) -> Vec<&'a TestId> {
+fn find_disputed_tests<'a>(outline: &'a Outline, other: &Outline, all: &[Outline]) -> Vec<&'a TestId> {
     let shares_title = outline
         .title_counts
         .keys()
@@ -188,9 +188,32 @@ fn find_disputed_tests<'a>(outline: &'a Outline, other: &Outline) -> Vec<&'a Tes
             if !shares_title || has_unexplained_events {
                 disputed.extend([last_shared, test]);
             }
+
+            // Two titles in the same place can name one test, unless some file has both.
+            let has_both = |file: &Outline, rival: &TestId| file.has_test(test) && file.has_test(rival);
+            let mut rivals = unshared_tests_after(other, last_shared, outline);
+            if rivals.any(|rival| !all.iter().any(|file| has_both(file, rival))) {
+                disputed.push(test);
+            }
         }
     }
     disputed
+}
+
+/// Returns the tests with events that `outline` has between `shared` and the next test that `other` has too.
+fn unshared_tests_after<'a>(
+    outline: &'a Outline,
+    shared: &'a TestId,
+    other: &'a Outline,
+) -> impl Iterator<Item = &'a TestId> {
+    let later_tests = outline
+        .tests
+        .iter()
+        .skip_while(move |test| *test != shared)
+        .skip(1);
+    later_tests
+        .take_while(|test| !other.has_test(test))
+        .filter(|test| outline.run_counts[*test] > 0)
 }
 
 /// Disputes two runs if one file is still in the first, while another file has begun the second.
@@ -216,13 +239,15 @@ fn dispute_overlapping_runs(outlines: &[Outline], pairings: &mut [Pairing]) {
             continue;
         };
 
-        // A test runner's title outweighs a small difference between the clocks.
+        // A test runner's title outweighs a small difference between the clocks, if both files have it.
         let is_informal = next_run.title.as_ref().is_some_and(Title::is_informal);
-        let deadline = next_run.start_seconds() + if is_informal { 0.0 } else { STEP_BACK_MAX };
-        let late_member = pairings[position]
-            .members
-            .iter()
-            .find(|member| outlines[member.outline].runs[member.run].end_seconds() > deadline);
+        let is_late = |member: &&Member| {
+            let file = &outlines[member.outline];
+            let trusts_title = !is_informal && file.has_test(&next_run.test);
+            let tolerance = if trusts_title { STEP_BACK_MAX } else { 0.0 };
+            file.runs[member.run].end_seconds() > next_run.start_seconds() + tolerance
+        };
+        let late_member = pairings[position].members.iter().find(is_late);
 
         if let Some(late_member) = late_member {
             let files = [outlines[outline].file, outlines[late_member.outline].file];
