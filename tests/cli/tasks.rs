@@ -317,6 +317,14 @@ fn choices_have_no_letters_if_one_is_a_letter() {
 }
 
 #[test]
+fn letter_that_was_not_offered_names_the_choice_that_it_selects() {
+    let question = r#"(text: "Which?", choices: ["c", "d", "e"])"#;
+    let output = answer_question(question, "answer 1 b");
+    assert!(output.contains("stored as `d`"), "{output}");
+    assert!(!answer_question(question, "answer 1 D").contains("stored as"));
+}
+
+#[test]
 fn choices_that_differ_only_in_signs_are_told_apart() {
     let question = r#"(text: "Which?", choices: ["<", ">"], right: ">")"#;
     let grade = |letter: &str| {

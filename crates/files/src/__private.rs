@@ -6,7 +6,7 @@ pub use crate::course::level::{Level, Pause, Promise};
 pub use crate::homework::answer::is_exact;
 pub use crate::homework::goal::goal_with_names;
 pub use crate::homework::permit::Attempt;
-pub use crate::homework::question::{asks_for_number, offers_letters};
+pub use crate::homework::question::{asks_for_number, find_choice_by_hidden_letter, offers_letters};
 pub use crate::homework::referee::Referee;
 pub use crate::homework::score::{Scale, Score, ScoreError};
 pub use crate::homework::solution::fit::{TaskFit, compare_with_task};

@@ -109,6 +109,15 @@ pub fn offers_letters(question: &Question) -> bool {
     !question.choices.is_empty() && !question.choices.iter().any(is_letter)
 }
 
+/// Returns the choice that an answer selects by its position, although the question offers no letters.
+///
+/// Releases have accepted `b` for the second of the choices `c`, `d` and `e`, so that still works.
+pub fn find_choice_by_hidden_letter<'a>(question: &'a Question, given: &str) -> Option<&'a str> {
+    let choice = &question.choices[question.chosen(given)?];
+    let is_by_position = !offers_letters(question) && !answer::is_same(choice, given);
+    is_by_position.then_some(choice.as_str())
+}
+
 /// Structure of a question with fields.
 #[derive(Default, Deserialize)]
 #[serde(rename = "Question", deny_unknown_fields)]

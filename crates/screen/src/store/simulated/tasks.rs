@@ -64,9 +64,15 @@ impl<S: Store> Tasks for Desk<S> {
             ..Script::default()
         };
         given.check()?;
-        homework.task.questions[place]
-            .check(text)
-            .map_err(FileError::Invalid)?;
+        let question = &homework.task.questions[place];
+        question.check(text).map_err(FileError::Invalid)?;
+
+        if let Some(choice) = raft_play_files::__private::find_choice_by_hidden_letter(question, text) {
+            choice.clone_into(&mut homework.answers[place]);
+            return Ok(format!(
+                "`{text}` is no choice, so it counts as a position in the list. Answer {number} is stored as `{choice}`"
+            ));
+        }
 
         text.clone_into(&mut homework.answers[place]);
         Ok(format!("Answer {number} is stored"))
