@@ -129,6 +129,8 @@ fn check_names_hidden_text_that_a_deck_shows() {
         "::: {.content-visible when-format=\"pdf\"}\n42\n:::",
         "::: notes 42 :::",
         "\\note{42}",
+        "\\iffalse 42 \\fi",
+        "\\begin{comment} 42 \\end{comment}",
         "<!-- .slide: data-visibility=\"hidden\" -->\n42",
         "42 <!-- .element: style=\"display: none\" -->",
         "<!-- _class: hidden -->\n42",
@@ -146,6 +148,7 @@ fn check_names_hidden_text_that_a_deck_shows() {
     ];
     let mut decks = marks.map(|mark| (format!("A\n\n---\n\n{mark}\n"), 5)).to_vec();
     decks.push(("A\n\n---\nhide: true\n---\n\n42\n".to_owned(), 4));
+    decks.push(("A\n\n---\nhide: true # later\n---\n\n42\n".to_owned(), 4));
     decks.push(("---\ntheme: seriph\ndisabled: true\n---\n\n42\n".to_owned(), 3));
     assert_remarks(&decks);
 }

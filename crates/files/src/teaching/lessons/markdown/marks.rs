@@ -18,6 +18,8 @@ const HIDING_CLASSES: &str =
 const HIDING_SETTINGS: &str = "disabled:true exclude:true hidden:true hide:true";
 /// Options, without spaces, that hide a block of code in Quarto or R Markdown.
 const HIDING_OPTIONS: [&str; 4] = ["echo:false", "echo=f", "include:false", "include=f"];
+/// Commands that hide text in Pandoc's slides for Beamer.
+const HIDING_LATEX: [&str; 3] = ["\\note{", "\\iffalse", "\\begin{comment}"];
 /// Beginnings of lines that insert another file or a video.
 const INSERTIONS: [&str; 6] = [
     "{{< include",
@@ -77,7 +79,8 @@ pub(super) fn check_marks(source: &Source<'_>) -> Vec<Finding> {
 
 /// True for a line such as `hide: true`.
 pub(super) fn is_hiding_setting(line: &str) -> bool {
-    is_among(&remove_spaces(line), HIDING_SETTINGS)
+    let (setting, _comment) = line.split_once(" #").unwrap_or((line, ""));
+    is_among(&remove_spaces(setting), HIDING_SETTINGS)
 }
 
 /// Returns the remark for a mark that should hide something.
@@ -115,7 +118,8 @@ fn check_line(number: usize, line: &str) -> Option<Finding> {
 
     // A div that gets here has a form that is not read as speaker notes, such as `::: notes Say this :::`.
     let is_notes_fence = line.starts_with(":::") && line.trim_start_matches([':', ' ']).starts_with("notes");
-    if is_notes_fence || is_hiding_setting(&line) || line.contains("\\note{") {
+    let has_latex_mark = HIDING_LATEX.iter().any(|command| line.contains(command));
+    if is_notes_fence || is_hiding_setting(&line) || has_latex_mark {
         return Some(report_exposed(number, &line));
     }
 
