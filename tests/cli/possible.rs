@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-use crate::common::program::program;
+use crate::common::program::{folder_with, program, run};
 
 /// Returns the exit code, the output and the errors.
 fn raft_play(folder: &Path, arguments: &[&str]) -> (Option<i32>, String, String) {
@@ -151,19 +151,16 @@ fn a_story_is_printed_as_the_manual_has_it_and_saved_as_a_scene() {
 }
 
 #[test]
-fn file_with_clashing_labels_is_refused_with_that_cause() {
-    let folder = tempfile::tempdir().unwrap();
-    std::fs::write(folder.path().join("logs.txt"), "Node 1: 1 1\nFollower 1: 1\n").unwrap();
-
-    for subcommand in ["possible", "run"] {
-        let mut command = Command::new(program());
-        let output = command
-            .args([subcommand, "logs.txt"])
-            .current_dir(&folder)
-            .output()
-            .unwrap();
-        let error = String::from_utf8(output.stderr).unwrap();
-        assert!(error.contains("Two logs have the name `S1`"), "{error}");
+fn file_with_wrong_logs_is_refused_with_the_true_cause() {
+    for (logs, cause) in [
+        ("Node 1: 1 1\nFollower 1: 1\n", "Two logs have the name `S1`"),
+        ("1 1\n1 x2\n1\n", "S2: `x2`"),
+    ] {
+        let folder = folder_with(&[("logs.txt", logs)]);
+        for arguments in ["possible logs.txt", "run logs.txt"] {
+            let error = run(&folder, arguments).error;
+            assert!(error.contains(cause), "{error}");
+        }
     }
 }
 

@@ -140,6 +140,16 @@ fn piped(shelf: &Shelf, name: &str) -> Result<Named, CliError> {
     Ok(Named::Subject(subject))
 }
 
+/// Returns the error of the reader of typed logs, if most words of the text are numbers that can be terms.
+fn find_mistake_in_logs(text: &str) -> Option<String> {
+    let words: Vec<&str> = text.split_whitespace().collect();
+    let term_count = words.iter().filter(|word| word.parse::<u8>().is_ok()).count();
+    if 2 * term_count <= words.len() {
+        return None;
+    }
+    text.parse::<State>().err()
+}
+
 /// Returns the meaning of a text, or `None` if it depends on the place of its file.
 fn of_text(kind: Kind, file: String, text: String) -> Result<Option<Named>, CliError> {
     let (command, what) = match kind {
@@ -165,6 +175,11 @@ fn of_text(kind: Kind, file: String, text: String) -> Result<Option<Named>, CliE
         Kind::Configuration => ("--config", "a configuration"),
         Kind::Unknown => {
             let (name, word) = (neutralised(&file), neutralised(&shell_word(&file)));
+            if let Some(mistake) = find_mistake_in_logs(&text) {
+                return Err(CliError::Usage(format!(
+                    "{name} seems to have typed logs. {mistake}"
+                )));
+            }
             return Err(CliError::Usage(format!(
                 "{name} is no save, script, lecture or other file of raft-play. If it is the log of another \
                  implementation: raft-play replay {word}"
