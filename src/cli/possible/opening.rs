@@ -54,7 +54,7 @@ pub(super) fn open_cluster(shelf: &Shelf, name: &str) -> Result<Cluster, CliErro
         },
         Subject::Task(_) => Err(refuse_task(name)),
         // Any name with a comma counts as a list of scenes. The shelf says that no such save exists.
-        Subject::Slides(_) if !has_file && lecture_names().all(|own| own != name) => load(name),
+        Subject::Slides(_) if !has_file && lecture_names().all(|lecture| lecture != name) => load(name),
         Subject::Slides(_) => Err(CliError::Usage(format!(
             "{} is read as a lecture, but a question needs a save or typed logs. Put the logs into a file that \
              ends in .txt, or `:save` the slide that you want to ask about",

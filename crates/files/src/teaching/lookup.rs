@@ -29,7 +29,9 @@ fn included_kind(shelf: &Shelf, name: &str) -> Option<&'static str> {
     } else if find_included_task(name).is_some() {
         Some("task")
     } else {
-        lecture_names().any(|own| own == name).then_some("lecture")
+        lecture_names()
+            .any(|lecture| lecture == name)
+            .then_some("lecture")
     }
 }
 

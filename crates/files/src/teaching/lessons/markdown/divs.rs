@@ -117,7 +117,12 @@ fn hides_content(attributes: &str) -> bool {
     let mut classes = attributes
         .split_whitespace()
         .map(|word| word.trim_start_matches('.'));
-    !has_condition && classes.any(|class| HIDDEN_CLASSES.iter().any(|own| class.eq_ignore_ascii_case(own)))
+    !has_condition
+        && classes.any(|class| {
+            HIDDEN_CLASSES
+                .iter()
+                .any(|hidden| class.eq_ignore_ascii_case(hidden))
+        })
 }
 
 fn begins_slide(line: &str) -> bool {

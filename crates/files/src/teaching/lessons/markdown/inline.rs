@@ -112,7 +112,7 @@ impl<'a, 'p> Inline<'a, 'p> {
         self.note_divs.hides(self.line) || matches!(self.diversion, Some(Diversion::Notes(_)))
     }
 
-    /// Adds code or the description of a picture to the speaker notes that it stands in.
+    /// Adds code or the description of a picture to the speaker notes that contain it.
     pub(super) fn move_to_notes(&mut self, words: &str) {
         let notes = match &mut self.diversion {
             Some(Diversion::Notes(notes)) => notes,
