@@ -134,6 +134,7 @@ const CRATES: &[Crate] = &[
                     "check",
                     "linear",
                     "explain",
+                    "raft_server::__private",
                 ],
                 never: REPEATABLE,
             },
@@ -173,6 +174,7 @@ const CRATES: &[Crate] = &[
                     "digest",
                     "nearest",
                     "included",
+                    "raft_simulator::__private",
                 ],
                 never: SCREENS,
             },
@@ -198,6 +200,7 @@ const CRATES: &[Crate] = &[
                     "digest",
                     "nearest",
                     "included",
+                    "raft_simulator::__private",
                 ],
                 never: &[
                     "Instant",
@@ -237,6 +240,7 @@ const CRATES: &[Crate] = &[
                     "save",
                     "playground",
                     "consensus",
+                    "raft_simulator::fuzz::Random",
                 ],
                 never: SCREENS,
             },
@@ -270,7 +274,14 @@ const CRATES: &[Crate] = &[
             },
             Layer {
                 module: "teaching::drill",
-                may_use: &["language", "save", "playground", "consensus", "types"],
+                may_use: &[
+                    "language",
+                    "save",
+                    "playground",
+                    "consensus",
+                    "types",
+                    "raft_simulator::fuzz::Random",
+                ],
                 never: SCREENS,
             },
             Layer {
@@ -295,6 +306,7 @@ const CRATES: &[Crate] = &[
                     "syntax",
                     "nearest",
                     "spelling",
+                    "raft_simulator::__private",
                 ],
                 never: PURE,
             },
@@ -318,6 +330,7 @@ const CRATES: &[Crate] = &[
                     "language",
                     "player",
                     "lesson",
+                    "raft_simulator::__private",
                 ],
                 never: PURE,
             },
@@ -388,7 +401,13 @@ const CRATES: &[Crate] = &[
         never: SCREENS,
         layers: &[Layer {
             module: "grade",
-            may_use: &["digest", "homework", "save", "playground"],
+            may_use: &[
+                "digest",
+                "homework",
+                "save",
+                "playground",
+                "raft_play_files::__private",
+            ],
             never: SCREENS,
         }],
         top: Some(&["__private", "lib"]),
@@ -474,6 +493,8 @@ const CRATES: &[Crate] = &[
                     "lesson",
                     "save",
                     "digest",
+                    "raft_play_files::__private",
+                    "raft_consensus::types",
                 ],
                 never: &[
                     "Instant",
@@ -502,6 +523,8 @@ const CRATES: &[Crate] = &[
                     "system",
                     "types",
                     "words",
+                    "raft_play_screen::cluster::observed",
+                    "raft_play_screen::state::servers",
                 ],
                 never: SCREENS,
             },
@@ -598,7 +621,7 @@ fn modules_use_only_what_stands_below_them() {
                 let is_own =
                     is_within(&used, layer.module) || layer.module.rsplit("::").next() == Some(&used[0]);
                 if !is_own && !layer.may_use.iter().any(|allowed| is_within(&used, allowed)) {
-                    findings.push(format!("{} uses crate::{}", row.name(source), used.join("::")));
+                    findings.push(format!("{} uses {}", row.name(source), used.join("::")));
                 }
             }
         }
@@ -756,6 +779,9 @@ fn the_scanner_sees_paths() {
         use crate::types::{Term, disk};
         use crate::{node::Node, storage::{wal::Wal, Other}};
         use super::super::check as oracle;
+        use raft_consensus::{Raft, types::Entry};
+        use ::raft_server as server;
+        use serde::Serialize;
         /* crate::block /* crate::nested */ */
         const TEXT: &str = "crate::string";
         const RAW: &str = r#"crate::raw " "#;
@@ -777,6 +803,9 @@ fn the_scanner_sees_paths() {
             "check",
             "machine::Kv",
             "node::Node",
+            "raft_consensus::Raft",
+            "raft_consensus::types::Entry",
+            "raft_server",
             "storage::Other",
             "storage::wal::Wal",
             "types::Term",

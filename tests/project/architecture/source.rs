@@ -1,6 +1,7 @@
 //! A simple Rust scanner that finds the paths in a source file.
 
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
 /// A source file.
 #[derive(Debug)]
@@ -36,6 +37,19 @@ fn collect(root: &Path, inner: &Path, sources: &mut Vec<Source>) {
 /// Returns true for test modules in their own files: `tests.rs`, and all files in a folder `tests`.
 fn is_test(path: &Path) -> bool {
     path.with_extension("").iter().any(|part| part == "tests")
+}
+
+/// Returns true if this is the name of one of our crates, as Rust code writes it.
+pub fn is_workspace_crate(name: &str) -> bool {
+    static NAMES: LazyLock<Vec<String>> = LazyLock::new(|| {
+        let manifest = include_str!("../../../Cargo.toml");
+        let path_dependencies = manifest
+            .lines()
+            .filter_map(|line| line.split_once(" = { path = "));
+        let packages = path_dependencies.map(|(package, _)| package).chain(["raft-play"]);
+        packages.map(|package| package.replace('-', "_")).collect()
+    });
+    NAMES.iter().any(|known| known == name)
 }
 
 impl Source {
@@ -77,8 +91,9 @@ impl Source {
         names.iter().filter(occurs).copied().collect()
     }
 
-    /// Returns all paths below `crate` that the file uses. Paths in braces are returned
-    /// individually.
+    /// Returns all paths into the workspace that the file uses. A path into another crate begins with
+    /// that crate's name, and a path into the file's own crate begins with a top-level module. Paths in
+    /// braces are returned individually.
     pub fn used_modules(&self) -> Vec<Vec<String>> {
         let mut used = Vec::new();
         let mut at = 0;
@@ -86,6 +101,7 @@ impl Source {
             let base = match self.words[at].as_str() {
                 "crate" => Some(Vec::new()),
                 "super" if at == 0 || self.words[at - 1] != "::" => Some(self.parent()),
+                name if is_workspace_crate(name) && self.word(at + 1) != "(" => Some(vec![name.to_owned()]),
                 _ => None,
             };
             match base {
